@@ -58,12 +58,7 @@ impl Operation {
     {
         let route = post(async move |request: Request| {
             let (mut parts, bytes) = read_body(request).await?;
-            let body = serde_json::from_slice(&bytes).map_err(|error| {
-                Problem::new(
-                    if error.is_data() { Kind::INVALID } else { Kind::MALFORMED },
-                    format!("the body: {error}"),
-                )
-            })?;
+            let body = parse_body(&bytes)?;
             let request = [parts.uri.path().as_bytes(), b" ", &bytes].concat();
             let key = idempotency_key(&parts.headers)?.map(|key| IdempotencyKey::new(key, &request));
             Ok::<_, Problem>(json(&handler(call(&mut parts, key).await?, body).await?))
@@ -108,6 +103,18 @@ async fn read_body(request: Request) -> Result<(Parts, axum::body::Bytes), Probl
         return Err(Problem::new(Kind::MALFORMED, "the body must be a JSON object"));
     }
     Ok((parts, bytes))
+}
+
+fn parse_body<B: DeserializeOwned>(bytes: &[u8]) -> Result<B, Problem> {
+    let malformed = |error: &serde_json::Error| Problem::new(Kind::MALFORMED, format!("the body: {error}"));
+    let mut deserializer = serde_json::Deserializer::from_slice(bytes);
+    let body =
+        serde_path_to_error::deserialize(&mut deserializer).map_err(|error| match error.path().iter().next() {
+            _ if !error.inner().is_data() => malformed(error.inner()),
+            Some(field) => Problem::new(Kind::INVALID, format!("`{field}`: {}", error.inner())),
+            None => Problem::new(Kind::INVALID, format!("the body: {}", error.inner())),
+        })?;
+    deserializer.end().map(|()| body).map_err(|error| malformed(&error))
 }
 
 fn idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, Problem> {

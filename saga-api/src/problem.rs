@@ -76,9 +76,13 @@ impl Problem {
         Problem { uri: kind.uri(), title: kind.2, status: kind.0.as_u16(), detail: detail.to_string(), run: None }
     }
 
+    pub(crate) fn is(&self, kind: Kind) -> bool {
+        self.uri == kind.uri()
+    }
+
     /// Whether an output is valid depends on the review, and not on the request alone. So an invalid one is a conflict.
     pub(crate) fn about_output(self) -> Problem {
-        if self.uri == Kind::INVALID.uri() { Problem::new(Kind::OUTPUT_MISMATCH, self.detail) } else { self }
+        if self.is(Kind::INVALID) { Problem::new(Kind::OUTPUT_MISMATCH, self.detail) } else { self }
     }
 }
 

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
 /// The fields that every action has.
+#[derive(Clone)]
 pub(crate) struct Common {
     pub(crate) reason: String,
     pub(crate) dry_run: bool,
@@ -26,7 +27,8 @@ macro_rules! action {
             /// The reason, for the audit log.
             reason: $reason,
             /// Returns the plan, or the error that the action would get, and changes nothing.
-            dry_run: Option<bool>,
+            #[serde(default)]
+            dry_run: bool,
             /// The `token` of a plan from a dry run. Nothing is done if that plan has changed.
             plan: Option<String>,
         }
@@ -35,7 +37,7 @@ macro_rules! action {
             pub(crate) fn common(&self) -> Common {
                 let reason: Option<Explanation> = self.reason.clone().into();
                 let reason = reason.map_or_else(|| DEFAULT_REASON.to_owned(), |reason| reason.0);
-                Common { reason, dry_run: self.dry_run.unwrap_or_default(), plan: self.plan.clone() }
+                Common { reason, dry_run: self.dry_run, plan: self.plan.clone() }
             }
         }
     };

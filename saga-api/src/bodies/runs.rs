@@ -116,6 +116,8 @@ pub(crate) struct RunDetails {
     pub(crate) owner: String,
     /// The parent, if the run is a child.
     pub(crate) parent: Option<Id>,
+    /// The next turn, if the run is an ended turn of an endless saga.
+    pub(crate) next_turn: Option<Id>,
     /// The labels, each as `name=value`.
     pub(crate) labels: Vec<String>,
     pub(crate) input: Option<Payload>,

@@ -4,11 +4,14 @@ use crate::bodies::actions::{ActionResult, Common, Plan, PlannedEffect, Progress
 use crate::bodies::runs::Money;
 use crate::bodies::scalars::Wait;
 use crate::call::Call;
-use crate::problem::Problem;
+use crate::problem::{Kind, Problem};
 use saga_core::operator::{ActionOutcome, Conditions, OperatorAction};
 use saga_core::{ClientError, RunId};
 use saga_operator::Replay;
 use std::time::Duration;
+
+/// The number of turns of an endless saga that one call tries.
+const MAX_TURNS: usize = 100;
 
 const DEFAULT_WAIT: Duration = Duration::from_secs(5);
 
@@ -53,7 +56,29 @@ pub(super) async fn perform(
     }
     let mut conditions = Conditions::default();
     (conditions.plan, conditions.key) = (common.plan, call.key.clone());
-    Ok(performed(run, call.operator.perform_if(&action, &common.reason, &conditions).await??, false))
+    let (outcome, replayed) = call.operator.perform_or_replay(&action, &common.reason, &conditions).await??;
+    Ok(performed(run, outcome, replayed))
+}
+
+/// Performs an action on the latest turn of the call's run, and returns that turn too. If the turn ends before the action
+/// reaches it, the action goes to the next one.
+pub(super) async fn perform_on_latest_turn(
+    call: &Call,
+    action: impl Fn(RunId) -> OperatorAction,
+    common: Common,
+) -> Result<(RunId, Performed), Problem> {
+    let mut run = call.latest_turn().await?;
+    for _ in 0..MAX_TURNS {
+        let refusal = match perform(call, Some(run), action(run), common.clone()).await {
+            Err(problem) if problem.is(Kind::REFUSED) => problem,
+            performed => return Ok((run, performed?)),
+        };
+        let latest = call.latest_turn().await?;
+        if std::mem::replace(&mut run, latest) == latest {
+            return Err(refusal);
+        }
+    }
+    Err(Problem::new(Kind::STALE, "nothing was done, because each turn ended before the action reached it: try again"))
 }
 
 pub(super) fn performed(run: Option<RunId>, outcome: ActionOutcome, replayed: bool) -> Performed {

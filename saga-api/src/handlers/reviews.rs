@@ -60,7 +60,12 @@ pub(super) async fn answer(call: Call, body: Answer) -> Result<ActionResult, Pro
         (Some(_), false) => {
             return Err(Problem::new(Kind::REFUSED, "several reviews ask for this signal: set `review`"));
         }
-        (None, _) => return Err(Problem::new(Kind::NOT_FOUND, "the run has no such review that asks for this signal")),
+        (None, _) => {
+            return Err(Problem::new(
+                Kind::REFUSED,
+                "the run has no open review that asks for this signal, at least not yet",
+            ));
+        }
     };
     let action = OperatorAction::Answer { run, review: view.review, value: body.value.0.get().to_owned() };
     settle(&call, &view, action, Some(Action::MarkApplied), body.common(), wait_or_default(body.wait.as_ref())).await

@@ -1,6 +1,6 @@
 //! Starting and cancelling runs, and sending them signals and requests.
 
-use super::perform::{add_effects, perform, wait_or_default};
+use super::perform::{add_effects, perform, perform_on_latest_turn, wait_or_default};
 use crate::bodies::actions::{ActionResult, Ask, Cancel, Reply, ReplyState, Signal, Start};
 use crate::bodies::queries::WaitParameters;
 use crate::bodies::runs::Payload;
@@ -27,22 +27,23 @@ pub(super) async fn start(call: Call, body: Start) -> Result<ActionResult, Probl
 }
 
 pub(super) async fn cancel(call: Call, body: Cancel) -> Result<ActionResult, Problem> {
-    let run = call.latest_turn().await?;
-    let (mut result, _) = perform(&call, Some(run), OperatorAction::Cancel { run }, body.common()).await?;
+    let (run, (mut result, _)) =
+        perform_on_latest_turn(&call, |run| OperatorAction::Cancel { run }, body.common()).await?;
     add_effects(&call, run, &mut result, |effect| Some(text::undo(effect.planned.plan))).await?;
     Ok(result)
 }
 
 pub(super) async fn signal(call: Call, body: Signal) -> Result<ActionResult, Problem> {
-    let (run, signal) = (call.latest_turn().await?, call.text("signal").to_owned());
-    let action = OperatorAction::Signal { run, signal, value: body.value.0.get().to_owned() };
-    Ok(perform(&call, Some(run), action, body.common()).await?.0)
+    let (signal, value) = (call.text("signal"), body.value.0.get());
+    let action = |run| OperatorAction::Signal { run, signal: signal.to_owned(), value: value.to_owned() };
+    let (_, (result, _)) = perform_on_latest_turn(&call, action, body.common()).await?;
+    Ok(result)
 }
 
 pub(super) async fn ask(call: Call, body: Ask) -> Result<ActionResult, Problem> {
-    let (run, request) = (call.latest_turn().await?, call.text("signal").to_owned());
-    let action = OperatorAction::Ask { run, request, value: body.value.0.get().to_owned() };
-    let (mut result, outcome) = perform(&call, Some(run), action, body.common()).await?;
+    let (request, value) = (call.text("signal"), body.value.0.get());
+    let action = |run| OperatorAction::Ask { run, request: request.to_owned(), value: value.to_owned() };
+    let (run, (mut result, outcome)) = perform_on_latest_turn(&call, action, body.common()).await?;
     if let Some(ActionOutcome::Asked { request, .. }) = outcome {
         let reply = wait_for_reply(&call, run, request, wait_or_default(body.wait.as_ref())).await?;
         let reason = Some("the run no longer has the request, for example because it was rewound".to_owned());

@@ -10,6 +10,7 @@ use crate::limits::MAX_LABELS;
 use crate::problem::{Kind, Problem};
 use saga_core::operator::StepPage;
 use saga_core::store::{Page, RunFilter, RunQuery};
+use saga_operator::details::Relation;
 
 pub(super) async fn caller(call: Call, _: NoParameters) -> Result<Caller, Problem> {
     let (principal, access) = (call.operator.principal(), call.operator.access());
@@ -59,7 +60,8 @@ pub(super) async fn search(call: Call, query: SearchParameters) -> Result<Search
 }
 
 pub(super) async fn show(call: Call, _: NoParameters) -> Result<RunDetails, Problem> {
-    let saga_core::operator::RunDetails { page, step_facts, .. } = call.operator.run_details(call.run()?, true).await?;
+    let saga_core::operator::RunDetails { page, step_facts, related, .. } =
+        call.operator.run_details(call.run()?, true).await?;
     let step = |StepPage { view, key, .. }: StepPage| Step {
         call: view.call.0,
         state: view.state.to_string(),
@@ -79,6 +81,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<RunDetails, Prob
             .map(|entry| entry.words.clone())
             .collect(),
         summary: page.status.into(),
+        next_turn: related.iter().find(|(relation, _)| *relation == Relation::NextTurn).map(|(_, run)| (*run).into()),
         owner: page.owner,
         parent: page.parent.map(Into::into),
         input: page.inputs.map(Payload::of),

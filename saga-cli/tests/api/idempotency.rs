@@ -1,7 +1,7 @@
 //! Idempotency keys.
 
 use super::{SHOP, assert_problem};
-use crate::company::sagas::{Proceed, tab, trip};
+use crate::company::sagas::{Proceed, account, tab, trip};
 use crate::company::{ADMIN, Company, Response, identify, request, send};
 use axum::Router;
 use saga_api::Api;
@@ -49,6 +49,8 @@ async fn concurrent_repeats_on_two_servers_perform_each_action_once() {
         }
         let (mut responses, late) = (calls.join_all().await, keyed(&servers[1], ADMIN, action, &line).await);
         assert_eq!(late.json()["replayed"], true, "{action}: {late:?}");
+        let performers = responses.iter().filter(|response| response.json()["replayed"] == false).count();
+        assert_eq!(performers, 1, "{action}: {responses:?}");
         let result =
             |response: Response| (response.status, response.json()["run"].clone(), response.json()["reply"].clone());
         let expected = result(late);
@@ -102,4 +104,28 @@ async fn later_requests_delete_expired_keys() {
         receipts().await.iter().all(|(_, text)| !text.contains("\"at\":\"19"))
     });
     assert_eq!(keyed(&company.api, SHOP, "recent", start).await.json()["replayed"], true);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn requests_reach_an_endless_saga_once_while_its_turns_end() {
+    let company = Company::open().await;
+    let first = company.engine.start(account(0)).await.unwrap().run();
+    let add = format!(r#"POST /v1/runs/{first}/requests/Add {{"value":{{"cents":1}},"wait":30}}"#);
+    let mut callers = tokio::task::JoinSet::new();
+    // Each pair of callers sends the same keys.
+    for (caller, api, add) in (0..6).map(|caller| (caller, company.api.clone(), add.clone())) {
+        callers.spawn(async move {
+            let mut balances = Vec::new();
+            for call in 0..15 {
+                let response = keyed(&api, ADMIN, &format!("{}-{call}", caller / 2), &add).await;
+                let balance = response.json()["reply"]["answer"]["value"].as_u64();
+                balances.push(balance.unwrap_or_else(|| panic!("{response:?}")));
+            }
+            balances
+        });
+    }
+    let mut balances = callers.join_all().await.concat();
+    balances.sort_unstable();
+    assert_eq!(balances, Vec::from_iter((1..=45).flat_map(|balance| [balance; 2])));
+    assert!(company.call(ADMIN, &format!("GET /v1/runs/{first}")).await.json()["next_turn"].is_string());
 }

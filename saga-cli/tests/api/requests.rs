@@ -22,6 +22,8 @@ async fn a_bad_request_says_what_was_expected_and_changes_nothing() {
         (format!(r#"{start} {{{input},"tenant":"globex"}}"#), 403, "forbidden", "tenant acme"),
         (format!(r#"{start} {{"input":{{"customer":"Ida","cents":"1"}}}}"#), 422, "invalid", "`cents` must be"),
         (format!(r#"{start} {{"input":{{"customer":"Ida","cents":1.01e1}}}}"#), 422, "invalid", "`cents` must be"),
+        (format!(r#"{start} {{{input},"dry_run":null}}"#), 422, "invalid", "`dry_run`: invalid type"),
+        (huge(3 << 19).replace("}}", r#"},"dry_run":true}"#), 413, "too-large", "1048576"),
         (huge(3 << 20), 413, "too-large", "2097152 bytes"),
         (huge(3 << 19), 413, "too-large", "1048576"),
         (format!("POST /v1/sagas/other/runs {{{input}}}"), 404, "not-found", "order v1"),

@@ -16,7 +16,7 @@ use saga_core::{Engine, RunId, Settings};
 use saga_faults::person;
 use saga_faults::{Act, FakeRemote, wait_for};
 use saga_sqlite::SqliteStore;
-use sagas::{card, newsletter, order, payment, seating, tab, trip};
+use sagas::{account, card, newsletter, order, payment, seating, tab, trip};
 use serde_json::Value;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
@@ -88,8 +88,15 @@ impl Company {
         let mut settings = Settings::default();
         settings.poll = Duration::from_millis(20);
         let engine = Engine::builder(store.clone(), bank.clone()).saga::<order>().saga::<trip>().saga::<payment>();
-        let engine =
-            engine.saga::<tab>().saga::<card>().saga::<seating>().settings(settings.clone()).start().await.unwrap();
+        let engine = engine
+            .saga::<tab>()
+            .saga::<card>()
+            .saga::<seating>()
+            .saga::<account>()
+            .settings(settings.clone())
+            .start()
+            .await
+            .unwrap();
         let press = Engine::builder(store.clone(), (*store).clone()).saga::<newsletter>().settings(settings);
         let client = OperatorClient::new(store.clone());
         let console = Console::with_identity(client.clone(), identify).router();

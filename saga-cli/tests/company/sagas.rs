@@ -1,6 +1,6 @@
 //! The sagas of the company.
 
-use saga_core::{Saga, Signal, StepCx, StepError, UndoCx, answer_request, child, request, saga, signal, step};
+use saga_core::{Saga, Signal, StepCx, StepError, UndoCx, again, answer_request, child, request, saga, signal, step};
 use saga_faults::{FakeRemote, RemoteError};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde::{Deserialize, Serialize};
@@ -131,4 +131,13 @@ pub async fn seating(cx: &mut Saga) -> Result<u32, Failed> {
     let (Move(Lucky(second)), reply) = request::<Move>(cx).forever().await;
     answer_request(cx, reply, first).await;
     Ok(second)
+}
+
+/// Takes one request per turn, and answers with the balance.
+#[saga(version = 1, owner = "shop")]
+pub async fn account(cx: &mut Saga, balance: u64) -> Result<(), Failed> {
+    let (add, reply) = request::<Add>(cx).forever().await;
+    let balance = balance + u64::from(add.cents);
+    answer_request(cx, reply, balance).await;
+    again(cx, account(balance)).await
 }

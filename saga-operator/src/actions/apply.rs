@@ -103,21 +103,34 @@ impl Operator {
         reason: &str,
         conditions: &Conditions,
     ) -> Result<Result<ActionOutcome, Refusal>, ClientError> {
+        Ok(self.perform_or_replay(action, reason, conditions).await?.map(|(outcome, _)| outcome))
+    }
+
+    /// Like [`Operator::perform_if`], but also returns whether another request with the key performed the action.
+    #[doc(hidden)]
+    pub async fn perform_or_replay(
+        &self,
+        action: &OperatorAction,
+        reason: &str,
+        conditions: &Conditions,
+    ) -> Result<Result<(ActionOutcome, bool), Refusal>, ClientError> {
         let scoped = conditions.key.as_ref().map(|key| self.scoped(key));
         let mut attempt = self.attempt(Mode::Perform, action, reason);
         (attempt.shown_token, attempt.key) = (conditions.plan.as_deref(), scoped.as_ref());
-        let Some(key) = &conditions.key else { return self.execute(action, attempt).await };
+        let Some(key) = &conditions.key else {
+            return Ok(self.execute(action, attempt).await?.map(|outcome| (outcome, false)));
+        };
         if !action.takes_key() {
             return Ok(Err(Refusal::InvalidInput("this action cannot have an idempotency key".to_owned())));
         }
         if let Some(first) = self.replay(key).await? {
-            return Ok(first.map(|first| first.outcome));
+            return Ok(first.map(|first| (first.outcome, true)));
         }
         self.expire_receipts(key).await;
         Ok(match self.execute(action, attempt).await? {
             // A concurrent request with the same key may have caused the refusal.
-            Err(refusal) => self.replay(key).await?.unwrap_or(Err(refusal)).map(|first| first.outcome),
-            accepted => accepted,
+            Err(refusal) => self.replay(key).await?.unwrap_or(Err(refusal)).map(|first| (first.outcome, true)),
+            Ok(outcome) => Ok((outcome, false)),
         })
     }
 

@@ -56,7 +56,7 @@ pub(super) type Written = Result<Result<Timestamp, Refused>, ClientError>;
 
 impl<'a> Attempt<'a> {
     pub(super) fn new(mode: Mode<'a>, record: AuditRecord) -> Attempt<'a> {
-        let subject = (record.action.clone(), record.run, record.review);
+        let subject = (record.action.clone(), record.run, record.review, record.saga.clone());
         let mut attempt = Attempt {
             mode,
             record,

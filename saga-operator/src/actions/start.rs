@@ -1,7 +1,7 @@
 //! Starting a run from an input that an operator enters, and restarting a run with another input.
 
 use super::action::NewStart;
-use super::attempt::{Attempt, Step, Stop, refuse};
+use super::attempt::{Attempt, Mode, Step, Stop, refuse};
 use super::legacy::RestartLink;
 use super::plan::ActionOutcome;
 use super::receipts::Accepted;
@@ -160,6 +160,12 @@ impl Operator {
         attempt.details.version = Some(definition.version);
         attempt.record.detail = format!("v{}", definition.version);
         self.check_key(&start.tenant, key).await??;
+        if matches!(attempt.mode, Mode::Plan) {
+            // Predicts the failure of an input that is too large.
+            self.encoding()
+                .encode("the input", &mut Payload::from_bytes(input.as_bytes()))
+                .map_err(ClientError::from)?;
+        }
         let run = RunId::fresh();
         let record = AuditRecord { run: Some(run), ..attempt.proceed()? };
         let started = self.client.values(&definition).await?.unwrap_or_default().started;

@@ -95,7 +95,17 @@ impl Operator {
         let (deadline, whole) = (Instant::now() + timeout, self.client.unrestricted());
         let definition = self.client.definition(&self.client.definition_row(run).await?).await?;
         let Some(sent) = whole.store.deduplication() else { return Ok(None) };
-        let Some((turn, item)) = sent.sent_once(run, &request_id(request)).await? else { return Ok(None) };
+        let mut current = run;
+        let (turn, item) = loop {
+            if let Some(found) = sent.sent_once(current, &request_id(request)).await? {
+                break found;
+            }
+            // Only the latest turn sees the requests of all turns, and `current` may have ended meanwhile.
+            match whole.latest_turn(current).await? {
+                Some(latest) if latest.run != current => current = latest.run,
+                _ => return Ok(None),
+            }
+        };
         let (definition, payloads) = (definition.as_deref(), self.principal.payloads);
         Ok(Some(match whole.client.answer_before(turn, item.number, deadline).await? {
             None => RequestState::Pending,
