@@ -85,6 +85,12 @@ pub(crate) enum ControlCommand {
         /// Withdraws your proposal for this rewind, or rejects another person's
         #[arg(long)]
         withdraw: bool,
+        /// Only proposes the rewind. Fails if it is already proposed, or needs no second person
+        #[arg(long, conflicts_with_all = ["withdraw", "approve"])]
+        propose: bool,
+        /// Only approves another person's proposal. Fails if there is none
+        #[arg(long, conflicts_with = "withdraw")]
+        approve: bool,
         #[command(flatten)]
         reason: ReasonArg,
     },

@@ -7,7 +7,7 @@ use crate::arguments::{Arguments, ControlCommand, RunAction};
 use crate::connection::{find_run, operator};
 use crate::escape::quoted;
 use crate::exit::Exit;
-use crate::screen::Screen;
+use crate::screen::{Screen, print_message};
 use saga_core::decide::Planned;
 use saga_core::operator::{Answer, Operator, OperatorAction, RewindProposal, SeenRewind};
 use saga_core::{CallNumber, RunId};
@@ -25,11 +25,12 @@ pub(super) async fn perform(arguments: &Arguments, command: &ControlCommand, scr
             let run = find_run(&operator, selector).await?;
             (OperatorAction::ResumeRun { run }, reason, format!("resume run {run}").into())
         }
-        ControlCommand::Back { run: selector, to, withdraw, reason } => {
+        ControlCommand::Back { run: selector, to, withdraw, propose, approve, reason } => {
             let run = find_run(&operator, selector).await?;
             let to = find_call(&operator, run, to).await?;
             if !withdraw {
-                return rewind(&operator, run, to, &reason.text, screen).await;
+                let part = (*propose).then_some(Part::Proposer).or((*approve).then_some(Part::Approver));
+                return rewind(&operator, run, to, part, &reason.text, screen).await;
             }
             (
                 OperatorAction::WithdrawRewind { run, to, seen_proposal: None },
@@ -73,11 +74,34 @@ struct DryRunDetails<'a> {
     proposed: Option<&'a RewindProposal>,
 }
 
-async fn rewind(operator: &Operator, run: RunId, to: CallNumber, reason: &str, screen: Screen) -> Result<(), Exit> {
+/// The part that the user has asked to take in a rewind that needs two people.
+#[derive(Clone, Copy)]
+enum Part {
+    Proposer,
+    Approver,
+}
+
+async fn rewind(
+    operator: &Operator,
+    run: RunId,
+    to: CallNumber,
+    part: Option<Part>,
+    reason: &str,
+    screen: Screen,
+) -> Result<(), Exit> {
     // Plan before the preview: if the run changes in between, the plan is stale and is refused.
     let action = OperatorAction::Rewind { run, to, seen: SeenRewind::default() };
     let mut request = Request::new(operator, action, reason, String::new()).await?;
     let (preview, key) = (operator.preview_rewind(run, to).await?, operator.run(run, false).await?.status.key);
+    let mismatch = match (part, &preview.proposed) {
+        (Some(Part::Proposer), Some(proposal)) => Some(format!("{} has already proposed this rewind", proposal.by)),
+        (Some(Part::Proposer), None) if !preview.two_people => Some("this rewind needs no second person".to_owned()),
+        (Some(Part::Approver), None) => Some("nobody has proposed this rewind".to_owned()),
+        _ => None,
+    };
+    if let Some(mismatch) = mismatch.filter(|_| request.refusal().is_none()) {
+        return Err(Exit::Refused(format!("refused: {mismatch}")));
+    }
     request.intent = Intent::new(
         format!("rewind run {run} ({key}) to {to} {}", preview.step),
         format!("take run {run} ({key}) back to {to} {}", preview.step),
@@ -93,7 +117,12 @@ async fn rewind(operator: &Operator, run: RunId, to: CallNumber, reason: &str, s
     text.push_str(&format!("\nThe run then continues at `{}`, under new keys. Remote services treat these as new requests, so a charge or an email is repeated.", preview.step));
     match &preview.proposed {
         Some(RewindProposal { by, at, why, .. }) => {
-            text.push_str(&format!("\n{}", quoted(&format!("{by} proposed this at {at}: {why}"))));
+            let proposal = quoted(&format!("{by} proposed this at {at}: {why}"));
+            text.push_str(&format!("\n{proposal}\nYou are the second person, so the rewind is carried out."));
+            // Scripts for earlier releases approve without `--approve`, so this can only warn.
+            if part.is_none() && screen.yes && !screen.dry_run && request.refusal().is_none() {
+                print_message(&format!("warning: this approves a proposal: {proposal}"));
+            }
         }
         None if preview.two_people => text.push_str("\nA second person must approve."),
         None => {}
@@ -110,7 +139,7 @@ async fn rewind(operator: &Operator, run: RunId, to: CallNumber, reason: &str, s
         return Ok(());
     };
     screen.one(&answer, || match answer {
-        Answer::Proposed { .. } => format!("{answer}, with `saga run back {run} --to {to} --reason ..`"),
+        Answer::Proposed { .. } => format!("{answer}, with `saga run back {run} --to {to} --reason .. --approve`"),
         _ => format!("accepted: a worker will rewind the run; follow it with `saga run show {run}`"),
     })
 }

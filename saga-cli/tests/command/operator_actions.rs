@@ -177,7 +177,9 @@ async fn a_rewind_shows_its_undos_and_large_amounts_need_approval() {
     saga.expect_exit(0, &format!("--as carl {back} --withdraw"));
     saga.expect_output(3, &format!("{back} --withdraw"), &["nobody has proposed"]);
     assert_eq!(saga.json_line("--as carl review list --to-approve"), json!([]));
-    saga.expect_output(0, &format!("{back} --yes"), &["proposed"]);
+    saga.expect_output(3, &format!("--as carl {back} --approve --yes"), &["nobody has proposed"]);
+    saga.expect_output(0, &format!("{back} --propose --yes"), &["proposed"]);
+    saga.expect_output(3, &format!("--as carl {back} --propose --yes"), &["anna has already proposed"]);
     saga.expect_output(3, &format!("{back} --yes"), &["you proposed it"]);
     saga.expect_output(3, &format!("{back} --dry-run"), &["you proposed it"]);
     saga.expect_output(3, &format!("--as bert --role operator {back} --yes"), &["takes the role approver"]);
@@ -185,7 +187,7 @@ async fn a_rewind_shows_its_undos_and_large_amounts_need_approval() {
     assert_eq!(saga.json_line("--as carl review list --to-approve --saga complaint"), json!([]));
     saga.expect_output(2, &format!("--as carl {back}"), &["anna proposed this"]);
     assert_eq!(bank.count("pay_back"), 1);
-    saga.expect_exit(0, &format!("--as carl {back} --yes"));
+    saga.expect_output(0, &format!("--as carl {back} --yes"), &["warning: this approves a proposal: anna"]);
     wait_until!(bank.made("charge") == 4);
     assert_eq!(bank.count("pay_back"), 2);
 }
