@@ -2,7 +2,11 @@
 //!
 //! A double click, a reload or the back button can submit a form again. The duplicate is not executed, and its response
 //! reports the result of the first submission. A form with changed values is not a duplicate.
+//!
+//! If the back button reloads the page, the browser refills the form under a new one-time key. Forms whose repeat has
+//! a second effect therefore ask for confirmation when only their key differs from a recent submission.
 
+use crate::components::form_key;
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
@@ -30,16 +34,26 @@ pub(crate) async fn deduplicate(context: RequestContext, request: Request, next:
         Err(rejection) => return rejection.into_response(),
     };
     let has_key = Fields::parse(&body).get("once").is_some();
-    let digest: FormDigest = Sha256::new()
-        .chain_update(format!("{:?} {}\n", context.operator.principal(), parts.uri))
-        .chain_update(&body)
-        .finalize()
-        .into();
+    let digest_of = |body: &[u8]| -> FormDigest {
+        let sender = format!("{:?} {}\n", context.operator.principal(), parts.uri);
+        Sha256::new().chain_update(sender).chain_update(body).finalize().into()
+    };
+    let fields = Vec::from_iter(form_urlencoded::parse(&body).into_owned());
+    let values = fields.iter().filter(|(name, _)| !matches!(name.as_str(), "once" | "again"));
+    let (digest, of_values) = (digest_of(&body), digest_of(format!("{:?}", Vec::from_iter(values.clone())).as_bytes()));
+    let is_repeatable = parts.uri.path().ends_with("/signal") || fields.contains(&("action".into(), "run".into()));
+    let submissions = context.state.submissions.clone();
+    if has_key
+        && is_repeatable
+        && !Fields::parse(&body).has("again")
+        && let Some(first) = submissions.repeated(of_values, digest)
+    {
+        return confirm_repeat(&context, values, first);
+    }
     let request = Request::from_parts(parts, Body::from(body));
     if !has_key {
         return next.run(request).await;
     }
-    let submissions = context.state.submissions.clone();
     match submissions.register(digest) {
         // Spawn the handler: a double click aborts the first request, but its outcome must still be recorded.
         Ok(sender) => {
@@ -48,6 +62,9 @@ pub(crate) async fn deduplicate(context: RequestContext, request: Request, next:
                 let message = "Internal error. Check whether the action took effect.";
                 (PageError::new(StatusCode::INTERNAL_SERVER_ERROR, message).into_response(), false)
             });
+            if is_repeatable && response.status().is_redirection() {
+                submissions.keep_values(of_values);
+            }
             if !should_cache {
                 submissions.remove(digest);
             }
@@ -81,6 +98,26 @@ async fn record_outcome(response: Response, sender: &watch::Sender<Option<Submis
     sender.send_replace(Some(Submission { at: Instant::now(), outcome }));
     let should_cache = !parts.status.is_server_error() && page.len() <= MAX_CACHED_BYTES;
     (Response::from_parts(parts, Body::from(page)), should_cache)
+}
+
+fn confirm_repeat<'a>(
+    context: &RequestContext,
+    fields: impl Iterator<Item = &'a (String, String)>,
+    first: Instant,
+) -> Response {
+    let content = html! {
+        h1 { "Submit it again?" }
+        p.notice.warn role="alert" {
+            "Nothing was done yet. You submitted the same values " (duration(first.elapsed())) " ago, and that succeeded. "
+            "Submitting them again repeats the effect."
+        }
+        form method="post" {
+            (form_key())
+            @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
+            button.danger type="submit" name="again" value="yes" { "Submit it again" }
+        }
+    };
+    (StatusCode::CONFLICT, layout::page(context, "Submit it again?", &content)).into_response()
 }
 
 fn replay(context: &RequestContext, Submission { at, outcome }: Submission) -> Response {

@@ -7,11 +7,14 @@ use axum::http::{HeaderValue, StatusCode};
 use saga_core::RunId;
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// The number of submissions to keep.
 const MAX_SUBMISSIONS: usize = 512;
+/// How long a submission with the same values counts as a repeat.
+const REPEAT_PERIOD: Duration = Duration::from_secs(60 * 60);
+
 /// The number of answers to keep.
 const MAX_ANSWERS: usize = 64;
 /// The size of the largest response body that is cached.
@@ -26,6 +29,8 @@ pub(crate) struct Submissions(Arc<Mutex<Cache>>);
 struct Cache {
     submissions: HashMap<FormDigest, watch::Receiver<Option<Submission>>>,
     order: VecDeque<FormDigest>,
+    /// The latest successful submissions of forms that can be repeated: the digest of the values alone, and the time.
+    repeatable: VecDeque<(FormDigest, Instant)>,
     /// The latest answers, so that a form can be refilled if a worker rejects its answer.
     answers: VecDeque<(AnswerKey, Fields)>,
 }
@@ -74,6 +79,19 @@ impl Submissions {
             cache.submissions.remove(&oldest);
         }
         Ok(sender)
+    }
+
+    pub(crate) fn keep_values(&self, values: FormDigest) {
+        let repeatable = &mut self.cache().repeatable;
+        repeatable.push_front((values, Instant::now()));
+        repeatable.truncate(MAX_SUBMISSIONS);
+    }
+
+    /// Returns when the same values last succeeded, if that was recent and `submission` is new.
+    pub(crate) fn repeated(&self, values: FormDigest, submission: FormDigest) -> Option<Instant> {
+        let cache = self.cache();
+        let (_, at) = cache.repeatable.iter().find(|(known, _)| *known == values)?;
+        Some(*at).filter(|at| at.elapsed() < REPEAT_PERIOD && !cache.submissions.contains_key(&submission))
     }
 
     pub(crate) fn keep_answer(&self, key: AnswerKey, submitted: Fields) {
