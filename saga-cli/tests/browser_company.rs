@@ -179,3 +179,37 @@ async fn a_support_person_works_within_one_tenant() {
     assert_eq!(company.records("answer").await.pop().unwrap().deed.run, Some(acme.run("asking")));
     browser.driver.quit().await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pages_say_what_will_really_happen() {
+    let company = Company::open().await;
+    let acme = company.tenant("acme").await;
+    let browser = open(&company, CARL).await;
+    browser.open("/questions").await;
+    browser.wait_for_text("proposes to rewind order acme-rewinding").await;
+
+    browser.open(&format!("/runs/{}", acme.get("doubtful"))).await;
+    browser.click("#cancel > summary").await;
+    browser.wait_for_text("An open review must be decided first").await;
+    assert!(!text(&browser, "#time").await.contains("backoff"), "a step in review is not retried");
+
+    let large = company.in_doubt("acme", "large", 240_000).await.run;
+    browser.open(&format!("/batches/new?do=compensate&run={large}&run={}", acme.get("doubtful"))).await;
+    browser.wait_for_text("For 1 of the runs shown, this only makes a proposal").await;
+    fill(&browser, "#preview", "compensate 2\n").await;
+    browser.wait_for_text("1 of the accepted runs got only a proposal").await;
+
+    // After Back, the browser refills the reloaded form, which has a new one-time key.
+    for response in ["send Add", "Nothing was done yet"] {
+        browser.open(&format!("/runs/{}/signal", acme.get("tab"))).await;
+        browser.write("[name='value.cents']", "5").await;
+        browser.write("[name=why]", "by phone").await;
+        browser.click("#signal-Add button").await;
+        browser.wait_for_text(response).await;
+    }
+    assert_eq!(accepted(&company, "send").await, 1);
+    browser.check_page("repeated-signal").await;
+    browser.click("[name=again]").await;
+    wait_until!(accepted(&company, "send").await == 2);
+    browser.driver.quit().await.unwrap();
+}

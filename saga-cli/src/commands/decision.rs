@@ -26,7 +26,7 @@ pub(super) struct Preview {
     unknown: Option<String>,
     plan: Vec<Planned>,
     #[serde(skip)]
-    effects: Vec<PlannedEffect>,
+    pub(super) effects: Vec<PlannedEffect>,
 }
 
 pub(super) async fn preview(operator: &Operator, run: RunId) -> Result<Preview, Exit> {

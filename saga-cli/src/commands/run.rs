@@ -1,6 +1,6 @@
 //! `saga run`: dispatches its subcommands, and implements `show`, `cancel` and `start-again`.
 
-use super::decision::{decide, describe_plan, preview};
+use super::decision::{decide, describe_plan, preview, status_of};
 use super::request::{Confirm, Request};
 use super::{Intent, dry_run, export, run_control, run_input, run_list};
 use crate::arguments::{Arguments, Journal, ReviewSelector, RunAction, RunCommand, RunSelector};
@@ -9,11 +9,11 @@ use crate::escape::{escape_controls, quoted};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::journal::Decision;
-use saga_core::operator::{Operator, OperatorAction, RunDetails, StepFacts, StepPage};
+use saga_core::operator::{Amounts, Operator, OperatorAction, RunDetails, StepFacts, StepPage};
 use saga_core::store::Page;
 use saga_core::store::audit::Recorded;
 use saga_core::{KeyForm, RunId, Timestamp};
-use saga_operator::text::{age, audit_action, stall_reason, step_contract};
+use saga_operator::text::{age, audit_action, cancel_caveat, stall_reason, step_contract};
 use serde::Serialize;
 
 pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen: Screen) -> Result<(), Exit> {
@@ -75,7 +75,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             let operator = reader(*payloads).await?;
             let details = operator.run_details(find_run(&operator, selector).await?, *whole).await?;
             let now = operator.client().now().await?;
-            screen.one(&details, || describe_run(&details, *payloads, now))
+            let in_children = operator.amounts_of_children(details.page.status.run).await?;
+            screen.one(&details, || describe_run(&details, &in_children, *payloads, now))
         }
         RunCommand::Journal(Journal { run: name, tenant, payloads, .. }) => {
             let operator = reader(*payloads).await?;
@@ -177,11 +178,15 @@ async fn cancel(operator: &Operator, selector: &RunSelector, reason: &str, scree
     let run = find_run(operator, selector).await?;
     let plan = preview(operator, run).await?;
     let request = Request::new(operator, OperatorAction::Cancel { run }, reason, format!("cancel run {run}")).await?;
-    let notes = format!("{}\n{}", describe_plan(&plan), saga_operator::text::LATER_EFFECTS);
+    let mut notes = format!("{}\n{}", describe_plan(&plan), saga_operator::text::LATER_EFFECTS);
+    if request.refusal().is_none() {
+        let caveat = cancel_caveat(&status_of(operator, run).await?, &plan.effects);
+        notes.extend(caveat.map(|caveat| format!("\n{caveat}")));
+    }
     request.confirmed(Confirm::Yes, notes).run_with(screen, plan).await
 }
 
-fn describe_run(details: &RunDetails, payloads: bool, now: Timestamp) -> String {
+fn describe_run(details: &RunDetails, in_children: &Amounts, payloads: bool, now: Timestamp) -> String {
     let RunDetails { page, amounts, step_facts, related, trace_id, .. } = details;
     let status = &page.status;
     let mut readable = status.clone();
@@ -196,6 +201,7 @@ fn describe_run(details: &RunDetails, payloads: bool, now: Timestamp) -> String 
     fact("tenant", &status.tenant);
     fact("owner", &page.owner);
     fact("amount", &amounts.to_string());
+    fact("children", &in_children.to_string());
     fact("created", &format!("{} ({} ago)", status.created, age(now, status.created)));
     fact("updated", &format!("{} ({} ago)", status.updated, age(now, status.updated)));
     fact("deadline", &page.deadline.map(|at| at.to_string()).unwrap_or_default());

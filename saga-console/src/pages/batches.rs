@@ -14,9 +14,9 @@ use crate::{display, layout};
 use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::operator::{ActionOutcome, BatchAction, OperatorAction, Refusal};
-use saga_core::store::ListedState;
 use saga_core::store::audit::AuditFilter;
-use saga_core::store::{BatchRow, RunQuery};
+use saga_core::store::limits::LONGEST_BATCH;
+use saga_core::store::{BatchRow, ListedState, RunQuery};
 use saga_core::{RunId, Status, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
@@ -222,6 +222,12 @@ async fn preview_section(
             shown.push(Status::of(&**store, row).await?);
         }
     }
+    let mut proposals = 0;
+    // Only a decision can need a second person.
+    let decisions = list.items.iter().take(MAX_SHOWN).filter(|(_, review)| review.is_some() && forbidden.is_none());
+    for decision in Vec::from_iter(decisions.filter_map(|(run, review)| list.action.for_item(*run, *review))) {
+        proposals += usize::from(context.operator.plan(decision).await?.details.proposes);
+    }
     let (first, others) = shown.split_at(shown.len().min(SAMPLE));
     Ok(html! {
         section #preview {
@@ -231,6 +237,7 @@ async fn preview_section(
                 details.offer { summary { b { "Show " (others.len()) " more" } } (super::runs::table(context, others, now).await?) }
             }
             @if count > shown.len() { p.hint { "Another " (count - shown.len()) " runs are included but not shown." } }
+            @if proposals > 0 { p.notice.warn { "For " (proposals) " of the runs shown, this only makes a proposal, which a second person must approve." } }
             @if let Some(reason) = &forbidden { (components::disabled_action("Start the batch", reason)) }
             @if count > 0 && forbidden.is_none() {
                 form.sheet method="post" action={ (context.url("/batches")) (context.query.query_string()) } {
@@ -309,12 +316,19 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
     let (all, left) = (row.frozen.items.len(), row.left());
     let to = |path: &str| context.url(format_args!("/batches/{batch}/{path}"));
     let (results, states) = (latest_results(context, batch).await?, summarize_states(context, &row).await?);
+    let proposed = AuditFilter { batch: Some(batch), action: Some("propose".to_owned()), ..AuditFilter::default() };
+    let proposed = context.operator.client().store().audit(proposed, 0, LONGEST_BATCH).await?;
+    let proposed = proposed.iter().filter(|entry| entry.recorded.refused.is_none()).count();
     let content = html! {
         p.crumbs { a href=(context.url("/batches")) { "Batches" } }
         div.title { h1 { (title(&row)) } div #status data-live { (status_badge(context, &row)) } }
         (components::form_error(form_error.as_ref()))
         section #progress data-live data-soon[left > 0 && is_running_here(context, &row)] {
             @if let Some(states) = &states { p { "Current states: " (states) "." } }
+            @if proposed > 0 { p.notice.warn {
+                (proposed) @if proposed >= LONGEST_BATCH as usize { " or more" } " of the accepted runs got only a proposal, which a second person must approve. "
+                a href=(context.url("/questions?agreement=yes")) { "See the proposals of others" }
+            } }
             progress max=(all) value=(row.done + row.refused) aria-label="Progress" {}
             dl.facts.across {
                 div { dt { "Accepted" } dd { (row.done) } }
@@ -363,7 +377,7 @@ async fn latest_results(context: &RequestContext, batch: Uuid) -> PageResult<Opt
             @if let Some(run) = recorded.deed.run {
                 li {
                     a href=(context.run_url(run)) { code { (run) } } " "
-                    @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (reason) } None => span.state.completed { "accepted" } }
+                    @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (reason) } None if recorded.deed.action == "propose" => span.state.waiting { "proposed" }, None => span.state.completed { "accepted" } }
                 }
             }
         } }

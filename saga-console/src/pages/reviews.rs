@@ -34,6 +34,8 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     let page_links = components::paginate(&context, &mut reviews, |review| format!("{}/{}", review.run, review.review));
     let now = context.operator.client().now().await?;
     let amounts = operator.amounts_in_review(&reviews).await?;
+    let can_approve = operator.may_not(Right::Approve).is_none();
+    let notices = if can_approve { proposed_rewinds(&context, &review_filter).await? } else { Vec::new() };
     let is_filtered = query.first_page().filled().next().is_some();
     let content = html! {
         div.title {
@@ -43,6 +45,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
         }
         (components::collapsible_filter(query, &form))
         section #reviews data-live {
+            @for notice in &notices { (notice) }
             @if reviews.is_empty() {
                 p.empty { @if is_filtered { "No reviews match this filter." } @else { "No reviews are open." } }
             } @else {
@@ -54,15 +57,19 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     Ok(layout::page(&context, "Reviews", &content).into_response())
 }
 
+/// Renders a notice for each rewind that others have proposed.
+async fn proposed_rewinds(context: &RequestContext, query: &ReviewQuery) -> PageResult<Vec<Markup>> {
+    let rewinds = context.operator.rewinds_awaiting_approval(&query.filter).await?;
+    let matching = rewinds.iter().filter(|(row, _)| query.access.allows_tenant(&row.tenant));
+    Ok(matching
+        .map(|(row, preview)| rewind::notice(context, preview, &format!("{} {}", row.definition.saga, row.key)))
+        .collect())
+}
+
 /// Lists the decisions, answers and rewinds that others have proposed.
 async fn proposals(context: &RequestContext, review_filter: ReviewQuery, form: &Markup) -> PageResult {
     let operator = &context.operator;
-    let mut rewinds = operator.rewinds_awaiting_approval(&review_filter.filter).await?;
-    rewinds.retain(|(row, _)| review_filter.access.allows_tenant(&row.tenant));
-    let notices: Vec<Markup> = rewinds
-        .iter()
-        .map(|(row, preview)| rewind::notice(context, preview, &format!("{} {}", row.definition.saga, row.key)))
-        .collect();
+    let notices = proposed_rewinds(context, &review_filter).await?;
     let mut reviews = operator.query_reviews_awaiting_approval(review_filter, PAGE_SIZE + 1).await?;
     let has_more = reviews.len() > PAGE_SIZE as usize;
     reviews.truncate(PAGE_SIZE as usize);

@@ -196,6 +196,7 @@ fn general_actions(
                         (components::form_key())
                         (components::plan_field(&cancel_plan.token))
                         (plan.in_order())
+                        @if let Some(caveat) = saga_operator::text::cancel_caveat(status, &plan.effects) { p.hint { (caveat) } }
                         @if cancel.is_some_and(|form| form.has("anyway") || form.get("plan") != Some(&cancel_plan.token)) {
                             label.tick { input type="checkbox" name="anyway" value="yes"; span { "Cancel even if this list changes again" } }
                         }

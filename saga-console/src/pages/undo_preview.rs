@@ -11,7 +11,7 @@ use saga_operator::text;
 #[derive(Debug, Default)]
 pub(crate) struct UndoPreview {
     pub(crate) plan: Vec<Planned>,
-    effects: Vec<PlannedEffect>,
+    pub(crate) effects: Vec<PlannedEffect>,
     /// The error, if a journal cannot be read.
     unknown: Option<String>,
 }

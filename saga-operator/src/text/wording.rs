@@ -3,7 +3,7 @@
 use crate::{PlannedEffect, ReviewView};
 use saga_engine::Status;
 use saga_model::contract::{Idempotency, Reversibility};
-use saga_model::decide::{Plan, Planned};
+use saga_model::decide::{Plan, Planned, State};
 use saga_model::definition::Promise;
 use saga_model::journal::{Action, Amount, QUARANTINE_REVIEW, Reason, ReviewKind};
 use saga_model::run::{CallNumber, Timestamp};
@@ -92,6 +92,14 @@ pub fn undo_for_rewind(plan: Plan) -> String {
     if plan == Plan::Keep { "is not undone, and is sent again".to_owned() } else { undo(plan) }
 }
 
+/// Returns the caveat for a cancel that an open review may hold up. `effects` includes those of children.
+pub fn cancel_caveat(run: &Status, effects: &[PlannedEffect]) -> Option<&'static str> {
+    let is_in_doubt = |effect: &PlannedEffect| matches!(effect.planned.plan, Plan::UndoInCase | Plan::FindOutFirst);
+    (run.state == State::Review || effects.iter().any(is_in_doubt)).then_some(
+        "An open review must be decided first. If its effect turns out not to exist, that effect is not undone.",
+    )
+}
+
 /// One effect in the preview of an undo.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -171,6 +179,9 @@ pub fn step_contract(promise: &Promise) -> String {
 pub fn stall_reason(status: &Status) -> Option<String> {
     let reworded = |why: &String| match why.strip_prefix("is completed, and ends with its parent") {
         Some(parent) => format!("done; can still be undone by its parent{parent}"),
+        None if status.cancel_requested && status.state == State::Review => {
+            format!("{why}; the run was cancelled, and is undone after the decision")
+        }
         None => why.clone(),
     };
     status

@@ -91,6 +91,8 @@ struct Rows {
     index: BTreeMap<Subject, usize>,
     /// The open blocking review, with its call.
     review: Option<(u32, Option<CallNumber>)>,
+    /// The call and the opening time of each blocking review.
+    reviewed: Vec<(Option<CallNumber>, Timestamp)>,
 }
 
 /// Returns the rows of one run, without those of its children.
@@ -107,11 +109,12 @@ pub(super) fn rows(run: &Run, entries: &[StoredEntry], encoding: &Encoding, now:
         rows.close(Subject::Delay, until.max(run.started), "elapsed");
     }
     for (call, attempts) in attempts(entries, encoding) {
+        let reviews = Vec::from_iter(rows.reviewed.iter().filter(|(about, _)| *about == Some(call)).map(|(_, at)| *at));
         let Some(row) = rows.get(Subject::Step(call)) else { continue };
         // The entry that settles a step during its backoff has left a period without a length.
         let settled = row.periods.pop_if(|period| period.activity == Activity::Attempt);
         row.close(attempts[0].began, "waited for a permit");
-        add_attempts(row, &attempts, settled);
+        add_attempts(row, &attempts, &reviews, settled);
     }
     if run.ended().is_some() {
         rows.rows.iter_mut().for_each(|row| row.close(run.updated, "stopped"));
@@ -244,11 +247,15 @@ impl Rows {
                 if !ReviewKind::of(review).is_non_blocking() {
                     self.close_review(at);
                     self.review = Some((review, call));
+                    self.reviewed.push((call, at));
                 }
                 let label = format!("review of {}", call.map_or("the run", step_name));
                 self.add(Subject::Review(review), label).open(Activity::Review, at, &format!("waits for {owner}"));
             }
-            Entry::ReviewSettled { decision: Decision::Escalate { .. }, .. } => {}
+            Entry::ReviewSettled { review, decision: Decision::Escalate { owner }, .. } => {
+                let open = self.get(Subject::Review(review)).and_then(|row| row.periods.last_mut());
+                open.into_iter().for_each(|period| period.text = format!("waits for {owner}"));
+            }
             Entry::ReviewSettled { review, by, .. } => {
                 self.close(Subject::Review(review), at, &format!("decided by {by}"))
             }
@@ -259,8 +266,9 @@ impl Rows {
     }
 }
 
-/// Adds a period for each attempt and each backoff. `settled` is the step's latest outcome, if it has one.
-fn add_attempts(row: &mut Row, attempts: &[AttemptView], settled: Option<Period>) {
+/// Adds a period for each attempt and each backoff. `reviews` has the times at which the step went to review, and
+/// `settled` its latest outcome, if it has one.
+fn add_attempts(row: &mut Row, attempts: &[AttemptView], reviews: &[Timestamp], settled: Option<Period>) {
     for (index, attempt) in attempts.iter().enumerate() {
         let (activity, name) = match attempt.phase {
             Phase::Forward => (Activity::Attempt, "attempt"),
@@ -277,7 +285,9 @@ fn add_attempts(row: &mut Row, attempts: &[AttemptView], settled: Option<Period>
             to: attempt.ended.or(next),
             text: if is_routine { outcome.clone() } else { format!("{name} {}: {outcome}", attempt.attempt) },
         });
-        if let (Some(from), Some(again)) = (attempt.ended, attempt.again) {
+        // A review replaces the next attempt, so the step is not waiting for one.
+        let is_reviewed = |from| reviews.iter().any(|at| *at >= from && next.is_none_or(|next| *at <= next));
+        if let (Some(from), Some(again)) = (attempt.ended.filter(|from| !is_reviewed(*from)), attempt.again) {
             let cut_short = settled.as_ref().map(|settled| settled.from).filter(|at| *at >= from);
             let to = next.or(cut_short).map(|end| end.min(again).max(from));
             row.periods.push(Period {

@@ -180,6 +180,13 @@ impl Store for InterceptedStore {
         Box::pin(async move { Ok(self.interceptor.run_summary(row.await?)) })
     }
 
+    fn runs_by_id(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunRow>> {
+        let rows = self.intercept("runs_by_id", move |store| store.runs_by_id(runs));
+        Box::pin(async move {
+            Ok(rows.await?.into_iter().filter_map(|row| self.interceptor.run_summary(Some(row))).collect())
+        })
+    }
+
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
         let (tenant, key) = (tenant.to_owned(), key.to_owned());
         let row = self.intercept("find", move |store| store.find(&tenant, &key));
