@@ -244,7 +244,7 @@ async fn an_undelivered_message_belongs_to_the_tenant_of_its_run() {
     let mut runs = Vec::new();
     for tenant in ["acme", "globex"] {
         let run = engine.start(order(tenant.to_owned(), false)).tenant(tenant).await.unwrap();
-        run.outcome().await.unwrap();
+        assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
         runs.push(run.run());
     }
     for message in store.take("", 9, Duration::from_secs(600)).await.unwrap() {

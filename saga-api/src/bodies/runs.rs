@@ -118,7 +118,7 @@ pub(crate) struct RunDetails {
     pub(crate) parent: Option<Id>,
     /// The next turn, if the run is an ended turn of an endless saga.
     pub(crate) next_turn: Option<Id>,
-    /// The labels, each as `name=value`.
+    /// The labels, each as `name = value`.
     pub(crate) labels: Vec<String>,
     pub(crate) input: Option<Payload>,
     /// The state that the saga published last.

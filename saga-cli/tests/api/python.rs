@@ -76,7 +76,8 @@ async fn schemathesis_finds_nothing() {
     std::fs::write(company.path("schemathesis.toml"), "[parameters]\nwait = 0\n\"body.wait\" = 0\n").unwrap();
     let mut schemathesis = Command::new(tool("schemathesis"));
     schemathesis.args(["run", &format!("{}/v1/openapi.json", server.url), "--checks", "all", "--max-examples", "30"]);
-    println!("{}", run(&company, schemathesis.args(["--header", &format!("Authorization: Bearer {}", server.token)])));
+    let report = run(&company, schemathesis.args(["--header", &format!("Authorization: Bearer {}", server.token)]));
+    assert!(report.contains("Stateful") && !report.contains("Tested: 0"), "{report}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -66,6 +66,6 @@ pub async fn waiting_turns(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn an_unreadable_signal_is_discarded_in_a_child_and_in_a_later_turn() {
-    let setup = explore(waiting_turns).child::<waiting_child>().signal(Paid).signal(Packed);
+    let setup = explore(waiting_turns).child::<waiting_child>().signal_of::<waiting_child, _>(Paid).signal(Packed);
     assert_simulated(&setup.everything().faults(0).prove(), &["unreadable-signal"]);
 }
