@@ -52,6 +52,7 @@ pub async fn routes(
     for_child: String,
     in_branch: String,
     compared: String,
+    tested: String,
 ) -> Result<(), NoTrip> {
     let name = customer.trim();
     if mode != "quick" {
@@ -79,6 +80,8 @@ pub async fn routes(
         { Ok(()) },
     )
     .await?;
+    let is_positive = tested == "positive";
+    check_pin(cx, "", &is_positive.to_string()).await?;
     if compared == whole {
         signal::<Go>(cx).forever().await;
     }
@@ -93,14 +96,14 @@ async fn only_parameters_that_cannot_reach_a_redacted_value_are_shown() {
     let s = || SECRET.to_owned();
     let wallet = Wallet { owner: "Lind".to_owned(), number: s() };
     let (customer, mode) = ("C-17".to_owned(), "slow".to_owned());
-    let start = routes(customer, mode, s(), wallet, s(), s(), s(), vec![s()], s(), s(), s(), s());
+    let start = routes(customer, mode, s(), wallet, s(), s(), s(), vec![s()], s(), s(), s(), s(), s());
     let run = engine.start(start).await.unwrap().run();
     shapes.until(run, "waits for the signal Go").await;
 
     let details = shapes.admin.run_details(run, true).await.unwrap();
     let input = details.page.inputs.as_deref().unwrap();
     let shown = r#"{"customer":"C-17","mode":"slow","whole":"[redacted]","#;
-    assert!(input.starts_with(shown) && input.matches("[redacted]").count() == 10, "{input}");
+    assert!(input.starts_with(shown) && input.matches("[redacted]").count() == 11, "{input}");
     assert!(!details.shows_input, "a restart must not copy the masks");
 
     // The child does not use `remark`, but its parent redacts that value.
@@ -114,4 +117,38 @@ async fn only_parameters_that_cannot_reach_a_redacted_value_are_shown() {
     assert_eq!(input, r#"{"code":"[redacted]","remark":"urgent","pin":"[redacted]"}"#, "`pin` has a redacted name");
     let viewer = shapes.client.operator(principal("vera", Role::Viewer));
     assert_eq!(viewer.run_details(run, true).await.unwrap().page.inputs.unwrap(), "[not shown]");
+}
+
+mod before {
+    use super::*;
+
+    #[saga(version = 1, owner = "tests")]
+    pub async fn pay(cx: &mut Saga, customer: String, number: String, token: String) -> Result<(), Failed> {
+        let _ = token;
+        check_pin(cx, &customer, &number).await?;
+        Ok(())
+    }
+}
+
+mod after {
+    use super::*;
+
+    #[saga(version = 1, owner = "tests")]
+    pub async fn pay(cx: &mut Saga, customer: String, number: String, token: String) -> Result<(), Failed> {
+        let _ = number;
+        check_pin(cx, &customer, &token).await?;
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn an_edit_within_a_version_does_not_reveal_the_secrets_of_earlier_runs() {
+    let shapes = shapes().await;
+    let builder = || Engine::builder(shapes.store.clone(), shapes.remote.clone()).settings(settings());
+    let old = builder().saga::<before::pay>().start().await.unwrap();
+    let run = old.start(before::pay("C-17".to_owned(), SECRET.to_owned(), String::new())).await.unwrap();
+    assert_eq!(run.outcome().await.unwrap(), saga_core::RunOutcome::Completed(()));
+    let _new = builder().saga::<after::pay>().start().await.unwrap();
+    let input = shapes.admin.run_details(run.run(), true).await.unwrap().page.inputs.unwrap();
+    assert_eq!(input, r#"{"customer":"C-17","number":"[redacted]","token":"[redacted]"}"#);
 }

@@ -10,7 +10,7 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use std::collections::BTreeSet;
 use syn::visit_mut::{self, VisitMut};
-use syn::{BinOp, Expr, ExprAwait, ExprForLoop, Ident, Local, Pat, Path, parse_quote};
+use syn::{BinOp, Expr, ExprAwait, ExprForLoop, ExprIf, ExprWhile, Ident, Local, Pat, Path, parse_quote};
 
 /// Generates `SagaType::INPUT_USES`, unless it would be empty.
 pub(super) fn constant(saga: &SagaModel) -> Option<TokenStream> {
@@ -93,19 +93,31 @@ impl VisitMut for Flows<'_> {
         visit_mut::visit_expr_for_loop_mut(self, for_loop);
     }
 
-    fn visit_expr_mut(&mut self, expr: &mut Expr) {
-        // A comparison with a variable is not harmless: if the two are equal, one reveals the other.
-        if let Expr::Binary(test) = expr
-            && matches!(
-                test.op,
-                BinOp::Eq(_) | BinOp::Ne(_) | BinOp::Lt(_) | BinOp::Le(_) | BinOp::Gt(_) | BinOp::Ge(_)
-            )
-            && matches!(*test.right, Expr::Lit(_))
-            && is_pure(&test.left)
-        {
-            *expr = parse_quote!(());
+    fn visit_expr_if_mut(&mut self, branch: &mut ExprIf) {
+        erase_comparisons(&mut branch.cond);
+        visit_mut::visit_expr_if_mut(self, branch);
+    }
+
+    fn visit_expr_while_mut(&mut self, repeat: &mut ExprWhile) {
+        erase_comparisons(&mut repeat.cond);
+        visit_mut::visit_expr_while_mut(self, repeat);
+    }
+}
+
+/// Removes the comparisons with a literal from a condition. Anywhere else, their result is a value that could be secret.
+fn erase_comparisons(condition: &mut Expr) {
+    match condition {
+        Expr::Paren(inner) => erase_comparisons(&mut inner.expr),
+        Expr::Unary(not) => erase_comparisons(&mut not.expr),
+        Expr::Binary(both) if matches!(both.op, BinOp::And(_) | BinOp::Or(_)) => {
+            erase_comparisons(&mut both.left);
+            erase_comparisons(&mut both.right);
         }
-        visit_mut::visit_expr_mut(self, expr);
+        // A comparison with a variable is not harmless: if the two are equal, one reveals the other.
+        Expr::Binary(test) if matches!(*test.right, Expr::Lit(_)) && is_pure(&test.left) => {
+            *condition = parse_quote!(())
+        }
+        _ => {}
     }
 }
 

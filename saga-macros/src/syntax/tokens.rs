@@ -41,5 +41,5 @@ pub(crate) fn place_of(tokens: &TokenStream) -> String {
 pub(crate) fn uses(tokens: &impl ToTokens, name: &str) -> bool {
     let tokens = tokens.to_token_stream();
     let text = tokens.to_string();
-    mentions(tokens, name) || ["}", ":"].iter().any(|end| text.contains(&format!("{{{name}{end}")))
+    mentions(tokens, name) || ["}", ":", " }", " :"].iter().any(|end| text.contains(&format!("{{{name}{end}")))
 }

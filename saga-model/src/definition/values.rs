@@ -138,15 +138,23 @@ impl Values {
         serde_json::to_string(&Described { definition, values }).ok()
     }
 
-    /// Merges the metadata `own` with `stored`, if a later saga version wrote `stored`. Otherwise returns `None`. Keeps
-    /// the entries that only the later version has, because runs may have reached that version's steps and waits.
+    /// Merges the metadata `own` with `stored`, which applies to the same runs. Returns `None` if `own` can replace it.
+    ///
+    /// If a later saga version wrote `stored`, the entries that only it has are kept, because runs may have reached that
+    /// version's steps and waits. A parameter that `stored` hides stays hidden: the fingerprint does not cover the
+    /// arguments of steps, so an earlier body may have passed it to a redacted input.
     pub fn merge(own: &str, stored: &str) -> Option<String> {
         fn fill<T>(own: &mut BTreeMap<String, T>, mut later: BTreeMap<String, T>) {
             later.append(own);
             *own = later;
         }
         let mut values = Values::read(own)?;
-        let later = Values::read(stored).filter(|stored| stored.continued_by > values.continued_by)?;
+        let later = Values::read(stored).unwrap_or_default();
+        if later.continued_by <= values.continued_by {
+            let hidden = Vec::from_iter(values.unredacted_parameters.difference(&later.unredacted_parameters).cloned());
+            values.unredacted_parameters.retain(|name| !hidden.contains(name));
+            return if hidden.is_empty() { None } else { values.beside(&serde_json::from_str(own).ok()?) };
+        }
         fill(&mut values.outputs, later.outputs);
         fill(values.signals.get_or_insert_default(), later.signals.unwrap_or_default());
         fill(&mut values.keys, later.keys);
