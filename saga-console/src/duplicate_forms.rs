@@ -35,7 +35,9 @@ pub(crate) async fn deduplicate(context: RequestContext, request: Request, next:
     };
     let has_key = Fields::parse(&body).get("once").is_some();
     let digest_of = |body: &[u8]| -> FormDigest {
-        let sender = format!("{:?} {}\n", context.operator.principal(), parts.uri);
+        // Not the whole principal: its origin changes with the user's network.
+        let (principal, access) = (context.operator.principal(), context.operator.access());
+        let sender = format!("{:?} {}\n", (&principal.actor, principal.role, principal.payloads, access), parts.uri);
         Sha256::new().chain_update(sender).chain_update(body).finalize().into()
     };
     let fields = Vec::from_iter(form_urlencoded::parse(&body).into_owned());
@@ -57,18 +59,27 @@ pub(crate) async fn deduplicate(context: RequestContext, request: Request, next:
     match submissions.register(digest) {
         // Spawn the handler: a double click aborts the first request, but its outcome must still be recorded.
         Ok(sender) => {
-            let handled = tokio::spawn(async move { record_outcome(next.run(request).await, &sender).await }).await;
-            let (response, should_cache) = handled.unwrap_or_else(|_| {
-                let message = "Internal error. Check whether the action took effect.";
-                (PageError::new(StatusCode::INTERNAL_SERVER_ERROR, message).into_response(), false)
-            });
-            if is_repeatable && response.status().is_redirection() {
+            // Keep the values from the start, because a user may reload and resend while the store is slow.
+            if is_repeatable {
                 submissions.keep_values(of_values);
             }
-            if !should_cache {
+            let cache = submissions.clone();
+            let handled = tokio::spawn(async move {
+                let (response, should_cache) = record_outcome(next.run(request).await, &sender).await;
+                // After a server error, the action may have taken effect.
+                if is_repeatable && !response.status().is_redirection() && !response.status().is_server_error() {
+                    cache.forget_values(of_values);
+                }
+                if !should_cache {
+                    cache.remove(digest);
+                }
+                response
+            });
+            handled.await.unwrap_or_else(|_| {
                 submissions.remove(digest);
-            }
-            response
+                let message = "Internal error. Check whether the action took effect.";
+                PageError::new(StatusCode::INTERNAL_SERVER_ERROR, message).into_response()
+            })
         }
         Err(mut first) => match first.wait_for(Option::is_some).await.ok().and_then(|first| first.clone()) {
             Some(submission) => replay(&context, submission),
@@ -108,8 +119,8 @@ fn confirm_repeat<'a>(
     let content = html! {
         h1 { "Submit it again?" }
         p.notice.warn role="alert" {
-            "Nothing was done yet. You submitted the same values " (duration(first.elapsed())) " ago, and that succeeded. "
-            "Submitting them again repeats the effect."
+            "Nothing was done yet. You submitted the same values " (duration(first.elapsed())) " ago. "
+            "Submitting them again can repeat the effect."
         }
         form method="post" {
             (form_key())

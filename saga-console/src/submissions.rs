@@ -29,7 +29,7 @@ pub(crate) struct Submissions(Arc<Mutex<Cache>>);
 struct Cache {
     submissions: HashMap<FormDigest, watch::Receiver<Option<Submission>>>,
     order: VecDeque<FormDigest>,
-    /// The latest successful submissions of forms that can be repeated: the digest of the values alone, and the time.
+    /// The latest unrefused submissions of forms that can be repeated: the digest of the values alone, and the time.
     repeatable: VecDeque<(FormDigest, Instant)>,
     /// The latest answers, so that a form can be refilled if a worker rejects its answer.
     answers: VecDeque<(AnswerKey, Fields)>,
@@ -87,7 +87,15 @@ impl Submissions {
         repeatable.truncate(MAX_SUBMISSIONS);
     }
 
-    /// Returns when the same values last succeeded, if that was recent and `submission` is new.
+    /// Reverts the latest [`Submissions::keep_values`] for these values.
+    pub(crate) fn forget_values(&self, values: FormDigest) {
+        let repeatable = &mut self.cache().repeatable;
+        if let Some(position) = repeatable.iter().position(|(known, _)| *known == values) {
+            repeatable.remove(position);
+        }
+    }
+
+    /// Returns when the same values were last submitted, if that was recent and `submission` is new.
     pub(crate) fn repeated(&self, values: FormDigest, submission: FormDigest) -> Option<Instant> {
         let cache = self.cache();
         let (_, at) = cache.repeatable.iter().find(|(known, _)| *known == values)?;
