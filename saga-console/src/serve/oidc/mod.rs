@@ -36,10 +36,11 @@ const DEFAULT_LIFETIME: Duration = Duration::from_secs(3_600);
 /// The time for which the discovery document is cached.
 const DISCOVERY_LIFETIME: Duration = Duration::from_secs(3_600);
 
-/// The standard claims that can change, or that two users can share. With one of them as the ID, a user could approve
-/// their own proposal after a rename.
-const UNSTABLE_CLAIMS: [&str; 8] =
-    ["email", "preferred_username", "name", "given_name", "family_name", "middle_name", "nickname", "phone_number"];
+/// The common claims that can change, differ at each login, or be shared by two users. With one of them as the ID, a
+/// user could approve their own proposal.
+const UNSTABLE_CLAIMS: &str = "email preferred_username name given_name family_name middle_name nickname phone_number \
+                               profile picture website gender birthdate zoneinfo locale updated_at upn unique_name \
+                               sid jti nonce at_hash c_hash session_state auth_time iat exp nbf iss aud azp acr amr";
 
 type Client =
     CoreClient<EndpointSet, EndpointNotSet, EndpointNotSet, EndpointNotSet, EndpointMaybeSet, EndpointMaybeSet>;
@@ -128,7 +129,7 @@ impl Oidc {
             parse_config(json)?;
         let invalid = |message: &str| LoginConfigError(message.to_owned());
         mapping.validate()?;
-        if UNSTABLE_CLAIMS.contains(&mapping.id.as_str()) {
+        if UNSTABLE_CLAIMS.split(' ').any(|claim| claim == mapping.id) {
             return Err(LoginConfigError(format!(
                 "`mapping.id`: the claim `{}` can change or be shared, which defeats the two-person rule; expected \
                  `sub`, or another claim that is permanent and unique",
