@@ -97,7 +97,7 @@ impl Operator {
         let value = self.check_signal(run, name, value).await??;
         if !self.client.values_of(run).await?.signal_notes.get(name).is_some_and(|notes| notes.is_request) {
             return refuse(Refusal::NotFound(format!(
-                "no worker has registered `{name}` as a request: send it as a signal"
+                "no worker has registered `{name}` as a request: if it is one, restart an up-to-date worker"
             )));
         }
         if self.client.store.deduplication().is_none() {

@@ -95,9 +95,10 @@ pub fn undo_for_rewind(plan: Plan) -> String {
 /// Returns the caveat for a cancel that an open review may hold up. `effects` includes those of children.
 pub fn cancel_caveat(run: &Status, effects: &[PlannedEffect]) -> Option<&'static str> {
     let is_in_doubt = |effect: &PlannedEffect| matches!(effect.planned.plan, Plan::UndoInCase | Plan::FindOutFirst);
-    (run.state == State::Review || effects.iter().any(is_in_doubt)).then_some(
-        "An open review must be decided first. If its effect turns out not to exist, that effect is not undone.",
-    )
+    if run.state == State::Review {
+        return Some("An open review must be decided first. If its effect turns out not to exist, it is not undone.");
+    }
+    effects.iter().any(is_in_doubt).then_some("An unknown outcome may need a review before the run can be undone.")
 }
 
 /// One effect in the preview of an undo.
