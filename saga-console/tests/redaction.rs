@@ -52,7 +52,6 @@ pub async fn routes(
     for_child: String,
     in_branch: String,
     compared: String,
-    tested: String,
 ) -> Result<(), NoTrip> {
     let name = customer.trim();
     if mode != "quick" {
@@ -80,8 +79,6 @@ pub async fn routes(
         { Ok(()) },
     )
     .await?;
-    let is_positive = tested == "positive";
-    check_pin(cx, "", &is_positive.to_string()).await?;
     if compared == whole {
         signal::<Go>(cx).forever().await;
     }
@@ -96,14 +93,14 @@ async fn only_parameters_that_cannot_reach_a_redacted_value_are_shown() {
     let s = || SECRET.to_owned();
     let wallet = Wallet { owner: "Lind".to_owned(), number: s() };
     let (customer, mode) = ("C-17".to_owned(), "slow".to_owned());
-    let start = routes(customer, mode, s(), wallet, s(), s(), s(), vec![s()], s(), s(), s(), s(), s());
+    let start = routes(customer, mode, s(), wallet, s(), s(), s(), vec![s()], s(), s(), s(), s());
     let run = engine.start(start).await.unwrap().run();
     shapes.until(run, "waits for the signal Go").await;
 
     let details = shapes.admin.run_details(run, true).await.unwrap();
     let input = details.page.inputs.as_deref().unwrap();
     let shown = r#"{"customer":"C-17","mode":"slow","whole":"[redacted]","#;
-    assert!(input.starts_with(shown) && input.matches("[redacted]").count() == 11, "{input}");
+    assert!(input.starts_with(shown) && input.matches("[redacted]").count() == 10, "{input}");
     assert!(!details.shows_input, "a restart must not copy the masks");
 
     // The child does not use `remark`, but its parent redacts that value.
@@ -123,8 +120,10 @@ mod before {
     use super::*;
 
     #[saga(version = 1, owner = "tests")]
-    pub async fn pay(cx: &mut Saga, customer: String, number: String, token: String) -> Result<(), Failed> {
+    pub async fn pay(cx: &mut Saga, customer: String, number: String, token: String, age: u8) -> Result<(), Failed> {
         let _ = token;
+        let is_minor = age < 18;
+        check_pin(cx, "", &is_minor.to_string()).await?;
         check_pin(cx, &customer, &number).await?;
         Ok(())
     }
@@ -134,8 +133,10 @@ mod after {
     use super::*;
 
     #[saga(version = 1, owner = "tests")]
-    pub async fn pay(cx: &mut Saga, customer: String, number: String, token: String) -> Result<(), Failed> {
+    pub async fn pay(cx: &mut Saga, customer: String, number: String, token: String, age: u8) -> Result<(), Failed> {
         let _ = number;
+        let is_minor = age < 18;
+        check_pin(cx, "", &is_minor.to_string()).await?;
         check_pin(cx, &customer, &token).await?;
         Ok(())
     }
@@ -146,9 +147,9 @@ async fn an_edit_within_a_version_does_not_reveal_the_secrets_of_earlier_runs() 
     let shapes = shapes().await;
     let builder = || Engine::builder(shapes.store.clone(), shapes.remote.clone()).settings(settings());
     let old = builder().saga::<before::pay>().start().await.unwrap();
-    let run = old.start(before::pay("C-17".to_owned(), SECRET.to_owned(), String::new())).await.unwrap();
+    let run = old.start(before::pay("C-17".to_owned(), SECRET.to_owned(), String::new(), 17)).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), saga_core::RunOutcome::Completed(()));
     let _new = builder().saga::<after::pay>().start().await.unwrap();
     let input = shapes.admin.run_details(run.run(), true).await.unwrap().page.inputs.unwrap();
-    assert_eq!(input, r#"{"customer":"C-17","number":"[redacted]","token":"[redacted]"}"#);
+    assert_eq!(input, r#"{"customer":"C-17","number":"[redacted]","token":"[redacted]","age":"[redacted]"}"#);
 }

@@ -27,7 +27,7 @@ mod views;
 
 pub use actions::{
     ActionOutcome, ActionPlan, BatchAction, Conditions, IdempotencyKey, NewStart, OperatorAction, PlanDetails,
-    Progress, Replay, Report, Restart, SeenRewind,
+    Progress, Replay, Report, Restart, SeenRewind, StartWarning,
 };
 pub use answer::{Answer, CarriedOut, Reported};
 pub use client::{Operator, OperatorClient};
@@ -36,14 +36,13 @@ pub use role::{Identity, Principal, Right, Role, is_joint_name, is_same_person, 
 pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
 pub use saga_model::shape::form::{self, Field, FieldError, FieldKind, Form};
 pub use saga_store::Access;
+#[cfg(feature = "text")]
+pub use text::tables::{Table, plain_number};
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
     HistoryEntry, KeepReason, MessageDetails, Offer, Overview, PlannedEffect, Proposed, RequestState, ReviewView,
-    RewindPreview, RewindProposal, RunPage, SearchResult, StartWarning, StepFacts, StepPage, UndeliveredPlace, details,
-    ended_before,
+    RewindPreview, RewindProposal, RunPage, SearchResult, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
 };
 #[cfg(feature = "schedules")]
 pub use views::{HoldUp, RequestedRun, ScheduleView};
 pub use views::{RunView, diagram, timeline};
-#[cfg(feature = "text")]
-pub use views::{Table, plain_number};

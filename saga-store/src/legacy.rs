@@ -2,17 +2,16 @@
 //! directly.
 
 use crate::limits::LONGEST_BATCH;
-use crate::pagination::{after, filtered};
+use crate::pagination::after;
 use crate::{
-    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, ListedReview, NewRun, OperatorStore, Page, Refused,
-    ReviewQuery, RunFilter, RunQuery, RunRow, Store, StoreError, StoreFuture,
+    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, NewRun, Page, Refused, RunFilter, RunQuery, RunRow,
+    Store, StoreError,
 };
 use saga_model::decide::{RunSummary, State};
 use saga_model::definition::Fingerprint;
 use saga_model::run::{RunId, Timestamp};
 use std::cmp::Reverse;
 use std::collections::HashSet;
-use std::future::ready;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -127,25 +126,6 @@ async fn scan<S: Store + ?Sized>(
         if !rows.into_iter().filter(|row| query.allows(row, || reviewed.contains(&row.run))).all(&mut visit) {
             return Ok(());
         }
-    }
-}
-
-/// Answers a query by scanning [`OperatorStore::questions`].
-pub(crate) async fn query_reviews<S: OperatorStore + ?Sized>(
-    store: &S,
-    query: ReviewQuery,
-    page: Page,
-) -> Result<Vec<ListedReview>, StoreError> {
-    let read = |page| store.questions(query.filter.clone(), page);
-    match query.after {
-        _ if query.access.is_limited() || query.after.is_some() && page.skip > 0 => {
-            let keep = |rows: Vec<ListedReview>| -> StoreFuture<'_, _> {
-                Box::pin(ready(Ok(rows.into_iter().filter(|row| query.allows(row)).collect())))
-            };
-            filtered(read, keep, page).await
-        }
-        Some(last) => after(read, |row| row.review.sort_key(), &last, page.limit).await,
-        None => read(page).await,
     }
 }
 

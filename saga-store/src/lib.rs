@@ -27,7 +27,6 @@ mod operators;
 pub mod outbox;
 mod pagination;
 mod registers;
-mod review_query;
 mod rows;
 pub mod rules;
 mod run_query;
@@ -53,11 +52,10 @@ pub use memory::{MemoryBackend, MemoryStore};
 pub use operator_state::{OperatorState, StateChange, StoredState, forget_states};
 pub use operators::{
     BatchRow, Change, DescriptionRow, ListedReview, MessageAction, MessageContent, NewBatch, OperatorStateStore,
-    OperatorStore, PausedRow, ReviewFilter, UndeliveredRow,
+    OperatorStore, PausedRow, ReviewFilter, ReviewQuery, UndeliveredRow,
 };
 pub use pagination::{after, filtered};
 pub use registers::RegisterStore;
-pub use review_query::ReviewQuery;
 pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, OpenRuns, Page, Proposal, Quarantined,
     ReviewRow, RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,

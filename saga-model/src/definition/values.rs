@@ -189,3 +189,20 @@ impl Values {
         Some(Values { input, outputs, signals, ..serde_json::from_str(json).ok()? })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::shape::Format;
+    use serde_json::json;
+
+    #[test]
+    fn exact_shapes_from_a_later_release_fall_back_to_the_basic_ones() {
+        let read = |format: &str| {
+            let exact = json!({"input": {"formatted": format}, "outputs": {}});
+            let stored = json!({"values": {"input": {"text": null}, "outputs": {}, "exact_shapes": exact}});
+            Values::read(&stored.to_string()).unwrap().input
+        };
+        assert_eq!((read("uuid"), read("iban")), (JsonShape::Formatted(Format::Uuid), JsonShape::Text(None)));
+    }
+}

@@ -196,13 +196,3 @@ fn the_basic_form_of_a_shape_is_what_earlier_releases_store() {
     let typed = [("day", "2026-01-31"), ("big", "5"), ("sum", "12.50")];
     assert_eq!(fill(&basic.into(), &typed).unwrap(), r#"{"day":"2026-01-31","big":5,"sum":12.50}"#);
 }
-
-#[test]
-fn exact_shapes_from_a_later_release_fall_back_to_the_basic_ones() {
-    let read = |format: &str| {
-        let exact = json!({"input": {"formatted": format}, "outputs": {}});
-        let stored = json!({"values": {"input": {"text": null}, "outputs": {}, "exact_shapes": exact}});
-        crate::definition::Values::read(&stored.to_string()).unwrap().input
-    };
-    assert_eq!((read("uuid"), read("iban")), (JsonShape::Formatted(Format::Uuid), JsonShape::Text(None)));
-}

@@ -23,6 +23,7 @@ mod rewind_proposals;
 mod runs;
 mod shorthands;
 mod start;
+mod start_warnings;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -36,6 +37,7 @@ pub use plan::{ActionOutcome, ActionPlan, PlanDetails};
 pub use receipts::{IdempotencyKey, Replay};
 pub use reports::Report;
 pub use start::Restart;
+pub use start_warnings::StartWarning;
 
 use crate::Operator;
 use attempt::{Attempt, Mode, Step};

@@ -4,6 +4,7 @@ mod csv;
 mod files;
 #[cfg(feature = "schedules")]
 mod schedules;
+pub(crate) mod tables;
 mod time;
 mod wording;
 

@@ -24,9 +24,6 @@ mod run_view;
 mod schedules;
 mod search;
 mod sentences;
-mod start_warnings;
-#[cfg(feature = "text")]
-mod tables;
 pub mod timeline;
 
 pub use amounts::StepFacts;
@@ -49,6 +46,3 @@ pub use rewind::{RewindPreview, RewindProposal};
 pub use run::{RunPage, StepPage};
 pub use run_view::RunView;
 pub use search::SearchResult;
-pub use start_warnings::StartWarning;
-#[cfg(feature = "text")]
-pub use tables::{Table, plain_number};

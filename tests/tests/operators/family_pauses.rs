@@ -90,7 +90,7 @@ async fn a_missing_payment_pauses_the_family_until_any_member_is_resumed() {
 
         let (resumed, review) =
             ([run.run(), paid.run(), shipping.run()][resumed], harness.review(paid.run()).await.review);
-        assert_refused(anna.resume_run(resumed, "").await.unwrap(), &format!("settle review {review}"));
+        assert_refused(anna.resume_run(resumed, "").await.unwrap(), "settle the review about it");
         assert_done(anna.decide(paid.run(), review, Decision::MarkUndone, "paid by transfer", None).await.unwrap());
         assert_done(anna.resume_run(resumed, "").await.unwrap());
         harness.program(Role::Operator).report(missing).await.unwrap();

@@ -149,7 +149,7 @@ async fn a_run_does_not_ship_if_the_provider_denies_the_payment() {
     let_workers_run().await;
     assert_eq!(harness.remote.count("ship"), 0);
     let (anna, review) = (harness.anna(), harness.review(run.run()).await.review);
-    assert_refused(anna.resume_run(run.run(), "").await.unwrap(), &format!("settle review {review} first"));
+    assert_refused(anna.resume_run(run.run(), "").await.unwrap(), "settle the review about it first");
     anna.decide(run.run(), review, Decision::MarkUndone, "paid by transfer", None).await.unwrap();
     let at = harness.review(run.run()).await.proposed.unwrap().at;
     assert_done(harness.person("carl", Role::Approver).approve(run.run(), review, at, "", None).await.unwrap());

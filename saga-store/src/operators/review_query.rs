@@ -1,7 +1,10 @@
 //! Searches for reviews, with keyset pagination.
 
-use crate::{Access, ListedReview, ReviewFilter};
+use super::{ListedReview, OperatorStore, ReviewFilter};
+use crate::pagination::{after, filtered};
+use crate::{Access, Page, StoreError, StoreFuture};
 use saga_model::run::{RunId, Timestamp};
+use std::future::ready;
 
 /// A search for reviews. Results are in ascending order of opening time, run and number.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -33,5 +36,24 @@ impl ReviewQuery {
 impl From<ReviewFilter> for ReviewQuery {
     fn from(filter: ReviewFilter) -> ReviewQuery {
         ReviewQuery { filter, ..ReviewQuery::default() }
+    }
+}
+
+/// Answers a query by scanning [`OperatorStore::questions`].
+pub(super) async fn scan<S: OperatorStore + ?Sized>(
+    store: &S,
+    query: ReviewQuery,
+    page: Page,
+) -> Result<Vec<ListedReview>, StoreError> {
+    let read = |page| store.questions(query.filter.clone(), page);
+    match query.after {
+        _ if query.access.is_limited() || query.after.is_some() && page.skip > 0 => {
+            let keep = |rows: Vec<ListedReview>| -> StoreFuture<'_, _> {
+                Box::pin(ready(Ok(rows.into_iter().filter(|row| query.allows(row)).collect())))
+            };
+            filtered(read, keep, page).await
+        }
+        Some(last) => after(read, |row| row.review.sort_key(), &last, page.limit).await,
+        None => read(page).await,
     }
 }

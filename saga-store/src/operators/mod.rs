@@ -3,12 +3,16 @@
 //! Every action is committed in one transaction with its audit record. A store that only runs sagas need not support
 //! any of this.
 
+mod review_query;
+
+pub use review_query::ReviewQuery;
+
 use super::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
 use super::limits::LONGEST_BATCH;
 use super::operator_state::{self, OperatorState, StateChange, StoredState};
 use super::rows::{Page, Proposal, ReviewRow, RunFilter};
 use super::writes::{InboxPost, NewRun, ReviewChange};
-use super::{DefinitionRow, Refused, ReviewQuery, RunQuery, Store, StoreError, StoreFuture, legacy, rules};
+use super::{DefinitionRow, Refused, RunQuery, Store, StoreError, StoreFuture, legacy, rules};
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
@@ -49,7 +53,7 @@ pub trait OperatorStore: Store {
     /// Like [`OperatorStore::questions`], with the further conditions of a query. The offset counts from
     /// [`ReviewQuery::after`], if that is set.
     fn query_reviews(&self, query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
-        Box::pin(legacy::query_reviews(self, query, page))
+        Box::pin(review_query::scan(self, query, page))
     }
 
     /// Returns the definitions that workers have described, ordered by saga and version.

@@ -16,6 +16,7 @@ const RECENT_STARTS: u32 = 50;
 
 /// A reason to confirm a start. `Display` describes it for people.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum StartWarning {
     /// The operator recently started a run of the same saga, for the same tenant and with the same input.
     Repeated {
