@@ -69,7 +69,7 @@ pub(crate) async fn query(
     clock: Option<Timestamp>,
 ) -> Result<Rows, Fault> {
     match query {
-        Query::Journals { runs, limit } => Ok(read::journals(connection, statements, runs, *limit).await?.into()),
+        Query::Journals { runs, limit } => read::journals(connection, statements, runs, *limit).await,
         Query::Health => Ok(vec![read::health(connection, statements, clock).await?].into()),
         query => select(statements, query, clock.map(Timestamptz))?.fetch(connection).await,
     }

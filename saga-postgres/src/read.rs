@@ -10,10 +10,9 @@ use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::Rows;
-use saga_store::{ClaimFigures, Health, Page, Quarantined, StoredEntry, WorkerId, WorkerRow, rules};
+use saga_store::{ClaimFigures, Health, Page, Quarantined, WorkerId, WorkerRow, rules};
 use sqlx::PgConnection;
 use sqlx::postgres::PgRow;
-use std::collections::HashMap;
 use std::time::Duration;
 
 pub(crate) fn journal(statements: &Statements, run: RunId, after: u64, limit: u32) -> Select {
@@ -29,17 +28,13 @@ pub(crate) async fn journals(
     statements: &Statements,
     runs: &[RunId],
     limit: u32,
-) -> Result<Vec<Vec<StoredEntry>>, Fault> {
+) -> Result<Rows, Fault> {
     let select = sql!(
         statements,
         "SELECT run, {ENTRY} FROM {{schema}}.saga_journal WHERE run = ANY($1) AND sequence <= $2 ORDER BY run, sequence"
     );
     let found = select.bind(ids(runs)).bind(i64::from(limit)).fetch_all(connection).await?;
-    let mut journals: HashMap<RunId, Vec<StoredEntry>> = HashMap::new();
-    for (run, entry) in decodable(&found, |from| Ok((from.run()?, rows::entry(from)?))) {
-        journals.entry(run).or_default().push(entry);
-    }
-    Ok(runs.iter().map(|run| journals.remove(run).unwrap_or_default()).collect())
+    Ok(Rows::journals(runs, decodable(&found, |from| Ok((from.run()?, rows::entry(from)?))).collect()))
 }
 
 const QUARANTINED: &str = "
@@ -74,16 +69,10 @@ fn group_by_worker(rows: &[PgRow]) -> Result<Rows, Fault> {
         let from = &mut Columns::of(row);
         let (worker, until) = (WorkerId(from.text()?), from.timestamp()?);
         let claims = ClaimFigures { taken_over: from.number()?, waited: Duration::from_micros(from.number()?) };
-        if live.last().is_none_or(|last| last.worker != worker) {
-            live.push(WorkerRow { worker, until, definitions: Vec::new(), claims });
-        }
-        if from.next()?
-            && let Some(last) = live.last_mut()
-        {
-            last.definitions.push(from.definition()?);
-        }
+        let definitions = if from.next()? { vec![from.definition()?] } else { Vec::new() };
+        live.push(WorkerRow { worker, until, definitions, claims });
     }
-    Ok(live.into())
+    Ok(Rows::workers(live))
 }
 
 const STATES: &str = "SELECT state, count(*) FROM {schema}.saga_runs GROUP BY state";
@@ -103,15 +92,16 @@ pub(crate) async fn health(
     statements: &Statements,
     clock: Option<Timestamp>,
 ) -> Result<Health, Fault> {
-    let mut counted: HashMap<String, u64> = HashMap::new();
+    let mut runs = Vec::new();
     for row in &statements.query(STATES).fetch_all(&mut *connection).await? {
         let from = &mut Columns::of(row);
-        counted.insert(from.next()?, from.number()?);
+        let (state, count): (String, u64) = (from.next()?, from.number()?);
+        runs.extend(State::named(&state).map(|state| (state, count)));
     }
     let row = statements.query(HEALTH).bind(clock.map(Timestamptz)).fetch_one(connection).await?;
     let from = &mut Columns::of(&row);
     Ok(Health {
-        runs: State::ALL.map(|state| (state, counted.get(state.name()).copied().unwrap_or(0))).to_vec(),
+        runs,
         due: from.number()?,
         open_reviews: from.number()?,
         quarantined: from.number()?,

@@ -136,7 +136,7 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             let sql = "SELECT 1 FROM saga_reviews WHERE notify_at <= ?1 LIMIT 1";
             vec![connection.prepare_cached(sql)?.exists([now.0])?].into()
         }
-        Query::Workers { grace } => read::workers(connection, now.minus(*grace))?.into(),
+        Query::Workers { grace } => read::workers(connection, now.minus(*grace))?,
         Query::Description(definition) => operator_reads::description(connection, definition)?.into_iter().collect(),
         Query::Descriptions => operator_reads::descriptions(connection)?.into(),
         Query::Pauses => operator_reads::pauses(connection)?.into(),

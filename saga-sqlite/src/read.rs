@@ -8,6 +8,7 @@ use rusqlite::{Connection, Params, params, params_from_iter};
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::Rows;
 use saga_store::rules::{OPERATORS, QUARANTINE_REVIEW, unreadable_row};
 use saga_store::{
     ClaimFigures, Health, InboxItem, Page, Quarantined, RunFilter, RunQuery, RunRow, StoredEntry, WorkerId, WorkerRow,
@@ -128,7 +129,7 @@ pub(crate) fn quarantined(connection: &Connection, paging: Page) -> Result<Vec<Q
     })
 }
 
-pub(crate) fn workers(connection: &Connection, now: Timestamp) -> Result<Vec<WorkerRow>, Fault> {
+pub(crate) fn workers(connection: &Connection, now: Timestamp) -> Result<Rows, Fault> {
     let sql = "SELECT w.worker, w.until, w.taken_over, w.waited, d.saga, d.version, d.fingerprint
                FROM saga_workers w LEFT JOIN saga_worker_definitions d ON d.worker = w.worker
                WHERE w.until > ?1 ORDER BY w.worker, d.saga, d.version, d.fingerprint";
@@ -139,15 +140,10 @@ pub(crate) fn workers(connection: &Connection, now: Timestamp) -> Result<Vec<Wor
         let columns = &mut Columns::new(row);
         let (worker, until) = (WorkerId(columns.text_or_empty()), columns.timestamp().unwrap_or(Timestamp::LATEST));
         let (taken_over, waited) = (columns.number().unwrap_or_default(), columns.number().unwrap_or_default());
-        if live.last().is_none_or(|last| last.worker != worker) {
-            let claims = ClaimFigures { taken_over, waited: Duration::from_micros(waited) };
-            live.push(WorkerRow { worker, until, definitions: Vec::new(), claims });
-        }
-        if let Some(last) = live.last_mut() {
-            last.definitions.extend(columns.definition());
-        }
+        let claims = ClaimFigures { taken_over, waited: Duration::from_micros(waited) };
+        live.push(WorkerRow { worker, until, definitions: Vec::from_iter(columns.definition()), claims });
     }
-    Ok(live)
+    Ok(Rows::workers(live))
 }
 
 pub(crate) fn health(connection: &Connection, now: Timestamp) -> Result<Health, Fault> {

@@ -13,7 +13,7 @@ use saga_core::store::{
     PausedRow, Quarantined, ReviewRow, RunRow, ScheduleRow, StoredEntry, UndeliveredRow, rules,
 };
 use saga_core::{RunId, Timestamp};
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
 /// Reads only the open runs.
 const OPEN: &str = "FROM saga_runs r FORCE INDEX (by_due) WHERE ended = 0";
@@ -27,7 +27,7 @@ pub(super) fn needs_time(query: &Query) -> bool {
 
 pub(super) async fn run(pipeline: &mut Pipeline<'_>, query: &Query, now: Timestamp) -> Result<Rows, Fault> {
     Ok(match query {
-        Query::Workers { grace } => workers::live_after(pipeline, now.minus(*grace)).await?.into(),
+        Query::Workers { grace } => Rows::workers(workers::live_after(pipeline, now.minus(*grace)).await?),
         Query::Orphans { grace, limit } => orphans(pipeline, now.minus(*grace), *limit).await?.into(),
         Query::Health => vec![health(pipeline, now).await?].into(),
         Query::RecentOpenRuns { saga, from, few } => {
@@ -104,7 +104,7 @@ fn statements(query: &Query, now: Timestamp) -> Result<Select, Fault> {
             let sql =
                 sql!("SELECT * FROM saga_journal WHERE run IN (?) AND seq <= ? ORDER BY run, seq", list(runs), limit);
             let runs = runs.clone();
-            Select(vec![sql], Box::new(move |entries| Ok(journals(&runs, decodable(entries)))))
+            Select(vec![sql], Box::new(move |entries| Ok(Rows::journals(&runs, decodable(entries)))))
         }
         Query::LastEntries(runs) => {
             const JOIN: &str = "saga_runs r STRAIGHT_JOIN saga_journal e ON e.run = r.run AND e.seq = r.length";
@@ -228,9 +228,7 @@ async fn orphans(pipeline: &mut Pipeline<'_>, before: Timestamp, limit: u32) -> 
 }
 
 async fn health(pipeline: &mut Pipeline<'_>, now: Timestamp) -> Result<Health, Fault> {
-    let states = pipeline.fetch(sql!("SELECT state, COUNT(*) FROM saga_runs GROUP BY state")).await?;
-    let states: Vec<(State, u64)> = decodable(&states);
-    let count = |wanted: State| states.iter().find(|(state, _)| *state == wanted).map_or(0, |(_, count)| *count);
+    let runs = decodable(&pipeline.fetch(sql!("SELECT state, COUNT(*) FROM saga_runs GROUP BY state")).await?);
     let served = any_definition(&served(pipeline, now).await?);
     let counts = sql!(
         "SELECT (SELECT COUNT(*) {OPEN} AND due <= ?), (SELECT COUNT(*) FROM saga_reviews WHERE settled_at IS NULL),
@@ -242,12 +240,5 @@ async fn health(pipeline: &mut Pipeline<'_>, now: Timestamp) -> Result<Health, F
     );
     let (due, open_reviews, quarantined, workers, without_worker) =
         pipeline.select(counts).await?.pop().unwrap_or_default();
-    let runs = State::ALL.map(|state| (state, count(state))).to_vec();
     Ok(Health { runs, due, open_reviews, quarantined, workers, without_worker })
-}
-
-fn journals(runs: &[RunId], entries: Vec<(RunId, StoredEntry)>) -> Rows {
-    let mut journals: HashMap<RunId, Vec<StoredEntry>> = HashMap::new();
-    entries.into_iter().for_each(|(run, entry)| journals.entry(run).or_default().push(entry));
-    runs.iter().map(|run| journals.remove(run).unwrap_or_default()).collect()
 }

@@ -83,7 +83,7 @@ pub(crate) async fn renew_waiting(
     }
 }
 
-/// Returns the workers whose lease ends after `time`.
+/// Returns the workers whose lease ends after `time`, with one row for each of their definitions.
 pub(super) async fn live_after(pipeline: &mut Pipeline<'_>, time: Timestamp) -> Result<Vec<WorkerRow>, Fault> {
     let sql = sql!(
         "SELECT w.worker, live_until, taken_over, waited, saga, version, fingerprint
@@ -91,12 +91,5 @@ pub(super) async fn live_after(pipeline: &mut Pipeline<'_>, time: Timestamp) -> 
          WHERE live_until > ? ORDER BY w.worker, saga, version, fingerprint",
         time
     );
-    let mut workers: Vec<WorkerRow> = Vec::new();
-    for (worker, until, claims, definition) in decodable::<(_, _, _, Option<_>)>(&pipeline.fetch(sql).await?) {
-        match workers.last_mut() {
-            Some(last) if last.worker == worker => last.definitions.extend(definition),
-            _ => workers.push(WorkerRow { worker, until, claims, definitions: Vec::from_iter(definition) }),
-        }
-    }
-    Ok(workers)
+    Ok(decodable(&pipeline.fetch(sql).await?))
 }

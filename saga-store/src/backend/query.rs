@@ -1,9 +1,10 @@
 //! The reads that the kernel asks of a backend.
 
 use crate::audit::AuditFilter;
-use crate::{DefinitionRow, Page, ReviewQuery, ReviewRow, RunQuery, StoreError};
+use crate::{DefinitionRow, Page, ReviewQuery, ReviewRow, RunQuery, StoreError, StoredEntry, WorkerRow};
 use saga_model::run::{RunId, Timestamp};
 use std::any::{Any, type_name};
+use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 use uuid::Uuid;
@@ -56,16 +57,16 @@ pub enum Query {
     /// `u64`: for each definition in order, the number of open runs with its saga and version but another fingerprint.
     OtherFingerprints(Vec<DefinitionRow>),
 
-    /// [`StoredEntry`](crate::StoredEntry): a run's entries with a sequence number above `after`, in order.
+    /// [`StoredEntry`]: a run's entries with a sequence number above `after`, in order.
     Journal { run: RunId, after: u64, limit: u32 },
-    /// `Vec<StoredEntry>`: for each run in order, its first `limit` entries.
+    /// `Vec<StoredEntry>`: for each run in order, its first `limit` entries. See [`Rows::journals`].
     Journals { runs: Vec<RunId>, limit: u32 },
     /// `(RunId, StoredEntry, Option<String>)`: for each of these runs, the entry whose sequence number is the run's
     /// `length`, and the run's `error`.
     LastEntries(Vec<RunId>),
     /// `(RunId, StoredEntry)`: the entries of these runs that have this kind.
     EntriesOfKind { runs: Vec<RunId>, kind: &'static str },
-    /// [`StoredEntry`](crate::StoredEntry): the entries of kind `uses_blobs` of all open runs. You may omit an entry
+    /// [`StoredEntry`]: the entries of kind `uses_blobs` of all open runs. You may omit an entry
     /// whose body contains none of these IDs.
     BlobUses(Vec<RunId>),
 
@@ -87,7 +88,7 @@ pub enum Query {
     /// `bool`: one row that says whether [`Load::DueNotices`] would find anything.
     HasDueNotices,
 
-    /// [`WorkerRow`](crate::WorkerRow): the workers whose `until` is after now minus `grace`, ordered by ID.
+    /// [`WorkerRow`]: the workers whose `until` is after now minus `grace`, ordered by ID. See [`Rows::workers`].
     Workers { grace: Duration },
     /// `String`: the stored description of this definition.
     Description(DefinitionRow),
@@ -120,8 +121,8 @@ pub enum Query {
     /// `(String, String)`: the names and values of the registers whose name is `from` or later, ordered by name.
     Registers { from: String, limit: u32 },
 
-    /// [`Health`](crate::Health): one row of counts. `runs` lists every state, even one without runs, and `due`
-    /// includes the runs whose lease has expired.
+    /// [`Health`](crate::Health): one row of counts. `runs` may omit states without runs, and `due` includes the
+    /// runs whose lease has expired.
     Health,
     /// `String`: the problem, if any, that blocks writes until an administrator acts, such as a missing privilege.
     Trouble,
@@ -190,6 +191,26 @@ impl<T: Send + 'static> FromIterator<T> for Rows {
 }
 
 impl Rows {
+    /// Returns the rows of [`Query::Journals`], given the entries of all `runs`. Each run's entries must be in order.
+    pub fn journals(runs: &[RunId], entries: Vec<(RunId, StoredEntry)>) -> Rows {
+        let mut journals: HashMap<RunId, Vec<StoredEntry>> = HashMap::new();
+        entries.into_iter().for_each(|(run, entry)| journals.entry(run).or_default().push(entry));
+        runs.iter().map(|run| journals.remove(run).unwrap_or_default()).collect()
+    }
+
+    /// Returns the rows of [`Query::Workers`], given a join of the workers with their definitions. It merges
+    /// consecutive rows of the same worker.
+    pub fn workers(joined: Vec<WorkerRow>) -> Rows {
+        let mut workers: Vec<WorkerRow> = Vec::new();
+        for row in joined {
+            match workers.last_mut() {
+                Some(last) if last.worker == row.worker => last.definitions.extend(row.definitions),
+                _ => workers.push(row),
+            }
+        }
+        workers.into()
+    }
+
     /// Returns whether there are no rows.
     pub fn is_empty(&self) -> bool {
         self.0.is_none()

@@ -7,7 +7,8 @@ use crate::outbox::Message;
 use crate::working::{ItemKind, LoadedItem, LoadedRun, NewItem};
 use crate::{
     BatchRow, ClaimFigures, DefinitionRow, DescriptionRow, InboxItem, Lease, ListedReview, MessageContent, NewBatch,
-    OpenRuns, PausedRow, Proposal, Quarantined, ReviewRow, RunRow, ScheduleRow, StoredEntry, UndeliveredRow, rules,
+    OpenRuns, PausedRow, Proposal, Quarantined, ReviewRow, RunRow, ScheduleRow, StoredEntry, UndeliveredRow, WorkerRow,
+    rules,
 };
 use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
@@ -205,5 +206,16 @@ impl FromColumns for AuditEntry {
         let (text, hash) = from.clone().get()?;
         AuditEntry::from_row(text, hash, (number, &actor, &action, run, batch))
             .map_err(|error| from.invalid(&format!("an intact audit record ({error})")))
+    }
+}
+
+/// The columns are `worker`, `until`, those of [`ClaimFigures`], and those of one optional [`DefinitionRow`]. Combine
+/// the rows with [`Rows::workers`](crate::backend::Rows::workers).
+impl FromColumns for WorkerRow {
+    const WIDTH: usize = 2 + ClaimFigures::WIDTH + DefinitionRow::WIDTH;
+
+    fn read(from: &mut Columns<'_>) -> Result<WorkerRow, InvalidColumn> {
+        let (worker, until, claims, definition): (_, _, _, Option<DefinitionRow>) = FromColumns::read(from)?;
+        Ok(WorkerRow { worker, until, claims, definitions: Vec::from_iter(definition) })
     }
 }

@@ -311,7 +311,11 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn health(&self) -> StoreFuture<'_, Health> {
-        then(self.all(Query::Health), only)
+        then(self.all(Query::Health), |rows| {
+            let health: Health = only(rows)?;
+            let count = |state| health.runs.iter().copied().find(|(found, _)| *found == state).unwrap_or((state, 0));
+            Ok(Health { runs: State::ALL.map(count).to_vec(), ..health })
+        })
     }
 }
 
