@@ -1,6 +1,6 @@
 //! The backend: runs each request of the kernel on a connection of the right lane.
 
-use crate::connection::{Fault, Lane, Sessions, work};
+use crate::connection::{Fault, LOCK_BACKOFF, Lane, Sessions, work};
 use crate::statements::{self, Tx, claim, workers};
 use crate::{schema, server};
 use saga_core::store::backend::{Backend, Job, JobOutput, Mutation, Query, Rows, Transaction};
@@ -11,8 +11,11 @@ use saga_core::{RunId, Timestamp};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::Notify;
+
+/// How long a renewal tries to lock a run. It covers two lock timeouts, each of which can take two seconds on MySQL.
+const RENEWAL_TIMEOUT: Duration = Duration::from_secs(4);
 
 pub(crate) struct MySqlBackend {
     pub(crate) sessions: Sessions,
@@ -113,21 +116,24 @@ impl MySqlBackend {
     async fn renew_leases(&self, worker: WorkerId, lease: Duration) -> Result<Vec<Lease>, Fault> {
         let (sessions, worker, injected) = (&self.sessions, &worker, self.time.injected());
         let now = sessions.run(Lane::Leases, work!(pipeline, [] statements::now(pipeline, injected).await)).await?;
-        let until = now.plus(lease);
-        let unlocked = || work!(pipeline, [worker] workers::renew_unlocked(pipeline, &worker, until).await);
-        let locked = sessions.transact(Lane::Leases, unlocked()).await?;
-        if !locked.is_empty() {
-            let locked = &locked;
-            let waiting =
-                work!(pipeline, [worker, locked] workers::renew_waiting(pipeline, &worker, &locked, until).await);
-            if !sessions.transact(Lane::Leases, waiting).await? {
-                sessions.transact(Lane::Leases, unlocked()).await?;
-            }
+        let (until, started) = (now.plus(lease), Instant::now());
+        let all = work!(pipeline, [worker] {
+            let runs = workers::renew(pipeline, &worker, until).await?;
+            workers::renew_runs(pipeline, &worker, runs, until, false).await
+        });
+        let (mut locked, mut waits) = (sessions.transact(Lane::Leases, all).await?, true);
+        while !locked.is_empty() && (waits || started.elapsed() < RENEWAL_TIMEOUT.min(lease / 4)) {
+            // After one wait, poll: a commit that is blocked itself releases its runs only while it backs off.
+            tokio::time::sleep(if waits { Duration::ZERO } else { LOCK_BACKOFF / 3 }).await;
+            let rest =
+                work!(pipeline, [worker, locked] workers::renew_runs(pipeline, &worker, locked, until, waits).await);
+            (locked, waits) = (sessions.transact(Lane::Leases, rest).await?, false);
         }
         let read = work!(pipeline, [worker] workers::leases(pipeline, &worker).await);
         let (renewed, missed): (Vec<_>, Vec<_>) =
             sessions.run(Lane::Leases, read).await?.into_iter().partition(|(_, end)| *end >= until);
-        match missed.iter().find(|(held, end)| locked.contains(&held.run) && *end > now.plus(lease / 2)) {
+        let half = now.plus(started.elapsed() + lease / 2);
+        match missed.iter().find(|(held, end)| locked.contains(&held.run) && *end > half) {
             Some((held, _)) => Err(StoreError::Unavailable(format!("a transaction locks the run {}", held.run)).into()),
             None => Ok(renewed.into_iter().map(|(held, _)| held).collect()),
         }

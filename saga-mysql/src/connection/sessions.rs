@@ -5,7 +5,7 @@
 
 use super::fault::Fault;
 use super::pipeline::{Limits, Pipeline};
-use super::sql::{NOW, Scope, Sql, sql};
+use super::sql::{NOW, Scope, sql};
 use saga_core::store::StoreError;
 use sqlx::{ConnectOptions, Connection, MySqlConnection, MySqlPool};
 use std::pin::Pin;
@@ -35,6 +35,10 @@ const MAX_CONFLICTS: u32 = 50;
 /// A retry sees the row that caused a duplicate key, so a duplicate that keeps recurring is rejected data.
 const MAX_DUPLICATES: u32 = 5;
 
+/// A transaction waits for a lock for one second, the server's minimum. It then releases its own locks for this
+/// long, so that the leases of its other runs can be renewed.
+pub(crate) const LOCK_BACKOFF: Duration = Duration::from_millis(300);
+
 /// A connection that was idle this long may have been dropped silently by a firewall.
 const MAX_IDLE: Duration = Duration::from_secs(60);
 
@@ -49,6 +53,9 @@ const SETTINGS: &str = "sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', a
     completion_type = 'NO_CHAIN', sql_safe_updates = 0, sql_big_selects = 1, sql_select_limit = 18446744073709551615
     /*!80000 , range_optimizer_max_mem_size = 0, max_execution_time = 0 */
     /*M! , in_predicate_conversion_threshold = 0, max_statement_time = 0, idle_transaction_timeout = 5 */";
+
+/// The timeouts between transactions, in seconds.
+const TIMEOUTS: &str = "wait_timeout = 3600, innodb_lock_wait_timeout = 1, lock_wait_timeout = 1";
 
 pub(crate) type Attempt<'a, T> = Pin<Box<dyn Future<Output = Result<T, Fault>> + Send + 'a>>;
 
@@ -139,6 +146,7 @@ impl Sessions {
             match &result {
                 // The other writes of a commit must not wait indefinitely for a run that an application has locked.
                 Err(fault) if fault.is_lock_timeout() && started.elapsed() >= self.limits.timeout => return result,
+                Err(fault) if fault.is_lock_timeout() => tokio::time::sleep(LOCK_BACKOFF).await,
                 Err(fault) if fault.is_conflict() && conflicts < MAX_CONFLICTS => conflicts += 1,
                 Err(fault) if fault.is_duplicate() && duplicates < MAX_DUPLICATES => duplicates += 1,
                 Err(fault) if fault.is_lost() && !was_lost => was_lost = true,
@@ -173,7 +181,7 @@ impl Sessions {
         if result.is_ok() {
             pipeline.push(sql!("COMMIT"));
             if !self.has_transaction_timeout {
-                pipeline.push(self.timeouts());
+                pipeline.push(sql!("SET {TIMEOUTS}"));
             }
             result = match pipeline.flush().await {
                 Ok(_) => return Ok((result, true)),
@@ -186,7 +194,7 @@ impl Sessions {
         }
         // A failed statement does not end its transaction, so roll back.
         let mut pipeline = Pipeline::own(&mut session.connection, self.limits);
-        let rollback = vec![sql!("ROLLBACK"), self.timeouts()];
+        let rollback = vec![sql!("ROLLBACK"), sql!("SET {TIMEOUTS}")];
         let is_usable = !result.as_ref().is_err_and(Fault::is_lost) && pipeline.fetch_each(rollback).await.is_ok();
         Ok((result, is_usable))
     }
@@ -214,19 +222,12 @@ impl Sessions {
         }
     }
 
-    /// Returns the timeouts between transactions. The server must stop waiting for a lock before the client gives up.
-    fn timeouts(&self) -> Sql {
-        let seconds = (self.limits.timeout * 2 / 3).as_secs().clamp(1, 3_600);
-        sql!("SET wait_timeout = 3600, innodb_lock_wait_timeout = ?, lock_wait_timeout = ?", seconds, seconds)
-    }
-
     async fn connect(&self) -> Result<Session, Fault> {
         // The statements contain payloads, so they must not be logged.
         let options = (*self.pool.connect_options()).clone().disable_statement_logging();
         let mut connection = self.limits.wait(options.database(&self.scope.database).connect()).await?;
         let mut pipeline = Pipeline::own(&mut connection, self.limits);
-        pipeline.push(sql!("SET {SETTINGS}"));
-        pipeline.push(self.timeouts());
+        pipeline.push(sql!("SET {SETTINGS}, {TIMEOUTS}"));
         // Unlike the default level, this one takes no gap locks, and lets each statement see the latest commits.
         pipeline.push(sql!("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"));
         pipeline.check_writable().await?;

@@ -51,36 +51,30 @@ pub(crate) async fn leases(pipeline: &mut Pipeline<'_>, worker: &WorkerId) -> Re
     Ok(decodable(&pipeline.fetch(sql!("{SELECT} WHERE worker = ?", worker)).await?))
 }
 
-/// Extends the worker's own lease, and the leases of its runs that are not locked. Returns the locked runs.
-pub(crate) async fn renew_unlocked(
-    pipeline: &mut Pipeline<'_>,
-    worker: &WorkerId,
-    until: Timestamp,
-) -> Result<Vec<RunId>, Fault> {
-    pipeline.push(sql!("UPDATE saga_workers SET live_until = ? WHERE worker = ? AND NOT gone", until, worker));
-    let mut runs: Vec<RunId> = leases(pipeline, worker).await?.iter().map(|(lease, _)| lease.run).collect();
-    let held = sql!("run IN (?) AND worker = ? ORDER BY run", list(&runs), worker);
-    let unlocked = pipeline.select(sql!("SELECT run FROM {BY_ID} WHERE ? FOR UPDATE SKIP LOCKED", held)).await?;
-    pipeline.push(sql!("UPDATE {BY_ID} SET due = ? WHERE run IN (?)", until, list(&unlocked)));
-    runs.retain(|run| unlocked.binary_search(run).is_err());
-    Ok(runs)
+/// Extends the worker's own lease, and returns its runs.
+pub(crate) async fn renew(pipeline: &mut Pipeline<'_>, id: &WorkerId, until: Timestamp) -> Result<Vec<RunId>, Fault> {
+    pipeline.push(sql!("UPDATE saga_workers SET live_until = ? WHERE worker = ? AND NOT gone", until, id));
+    Ok(leases(pipeline, id).await?.iter().map(|(lease, _)| lease.run).collect())
 }
 
-/// Extends the leases of these runs. Returns `false` if one of them stays locked for a second.
-pub(crate) async fn renew_waiting(
+/// Extends the worker's leases of these runs, and returns the runs that are locked. With `waits`, it returns all of
+/// them if one stays locked until the lock timeout.
+pub(crate) async fn renew_runs(
     pipeline: &mut Pipeline<'_>,
     worker: &WorkerId,
-    runs: &[RunId],
+    mut runs: Vec<RunId>,
     until: Timestamp,
-) -> Result<bool, Fault> {
-    pipeline.push(sql!("SET @timeout = @@innodb_lock_wait_timeout, innodb_lock_wait_timeout = 1"));
-    let renew = sql!("UPDATE {BY_ID} SET due = ? WHERE run IN (?) AND worker = ?", until, list(runs), worker);
-    let renewed = pipeline.execute(renew).await;
-    pipeline.push(sql!("SET innodb_lock_wait_timeout = @timeout"));
-    match renewed {
-        Err(fault) if fault.is_lock_timeout() => Ok(false),
-        result => result.map(|_| true),
-    }
+    waits: bool,
+) -> Result<Vec<RunId>, Fault> {
+    let skip = if waits { "" } else { "SKIP LOCKED" };
+    let lock = sql!("SELECT run FROM {BY_ID} WHERE run IN (?) ORDER BY run FOR UPDATE {skip}", list(&runs));
+    let free = match pipeline.select(lock).await {
+        Err(fault) if fault.is_lock_timeout() => return Ok(runs),
+        result => result?,
+    };
+    pipeline.push(sql!("UPDATE {BY_ID} SET due = ? WHERE run IN (?) AND worker = ?", until, list(&free), worker));
+    runs.retain(|run| free.binary_search(run).is_err());
+    Ok(runs)
 }
 
 /// Returns the workers whose lease ends after `time`, with one row for each of their definitions.
