@@ -56,7 +56,7 @@ impl MySqlBackend {
         self.schema_error.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn read(&self, query: Query) -> Result<Rows, Fault> {
+    pub(crate) async fn read(&self, query: Query) -> Result<Rows, Fault> {
         let lane = match query {
             Query::Trouble => {
                 let missing = self.sessions.run(Lane::Lookups, work!(pipeline, [] schema::problem(pipeline).await));
@@ -69,15 +69,7 @@ impl MySqlBackend {
                 return Ok(settings.await?.problems(self.durable_storage).into());
             }
             Query::Pauses => Lane::Leases,
-            Query::Runs(..)
-            | Query::RunCounts(_)
-            | Query::OpenRuns { .. }
-            | Query::ListedReviews(..)
-            | Query::Audit { .. }
-            | Query::Batches { .. }
-            | Query::Descriptions
-            | Query::UndeliveredMessages(_)
-            | Query::Health => Lane::Searches,
+            _ if query.is_search() => Lane::Searches,
             _ => Lane::Lookups,
         };
         let (time, query) = (&self.time, Arc::new(query));

@@ -20,11 +20,6 @@ const OPEN: &str = "FROM saga_runs r FORCE INDEX (by_due) WHERE ended = 0";
 
 const ITEM: &str = "i.number, i.at, i.body, i.sent_by, i.note";
 
-/// Returns whether [`run`] uses its argument `now` for this query.
-pub(super) fn needs_time(query: &Query) -> bool {
-    matches!(query, Query::Orphans { .. } | Query::HasDueNotices | Query::Workers { .. } | Query::Health)
-}
-
 pub(super) async fn run(pipeline: &mut Pipeline<'_>, query: &Query, now: Timestamp) -> Result<Rows, Fault> {
     Ok(match query {
         Query::Workers { grace } => Rows::workers(workers::live_after(pipeline, now.minus(*grace)).await?),

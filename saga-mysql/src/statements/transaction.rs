@@ -55,7 +55,7 @@ impl Transaction for Tx<'_, '_> {
     }
 
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
-        let now = if query::needs_time(query) { self.now().await? } else { Timestamp(0) };
+        let now = if query.needs_time() { self.now().await? } else { Timestamp(0) };
         query::run(self.pipeline, query, now).await
     }
 

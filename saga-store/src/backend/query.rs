@@ -130,6 +130,29 @@ pub enum Query {
     Warnings,
 }
 
+impl Query {
+    /// Returns whether the rows depend on the backend's clock.
+    pub fn needs_time(&self) -> bool {
+        matches!(self, Query::Orphans { .. } | Query::HasDueNotices | Query::Workers { .. } | Query::Health)
+    }
+
+    /// Returns whether the query may scan many rows. Give these a separate connection, so that they do not delay runs.
+    pub fn is_search(&self) -> bool {
+        matches!(
+            self,
+            Query::Runs(..)
+                | Query::RunCounts(_)
+                | Query::OpenRuns { .. }
+                | Query::ListedReviews(..)
+                | Query::Audit { .. }
+                | Query::Batches { .. }
+                | Query::Descriptions
+                | Query::UndeliveredMessages(_)
+                | Query::Health
+        )
+    }
+}
+
 /// A read that precedes a write in the same transaction. The documentation of each variant starts with the type of its
 /// [`Rows`]. A backend with a single writer needs no locks. Unlike a query, a load fails if a row cannot be decoded,
 /// except for [`Load::UnlockedRuns`] and where [`OpenReview`] allows it.
