@@ -77,8 +77,8 @@ pub use saga_store::backend::OperationStore;
 pub use saga_store::backend::columns;
 pub use saga_store::backend::{
     Assignment, Backend, DueRuns, Handover, Job, JobOutput, Kernel, Load, Mutation, NoticeSchedule, OpenReview,
-    Operation, Outcome, Query, Rows, SEARCHED_KINDS, Transaction, execute, fast_path_candidates, run_blocking,
-    select_due, unsupported,
+    Operation, Outcome, Query, Rows, SEARCHED_KINDS, Transaction, execute, execute_write, fast_path_candidates,
+    run_blocking, select_due, unsupported,
 };
 pub use saga_store::rules::{UNREADABLE_RETRY, unreadable_review, unreadable_row};
 pub use saga_store::{MemoryBackend, impl_store};

@@ -15,7 +15,7 @@ mod mutation;
 mod query;
 
 pub use claims::{DueRuns, select_due};
-pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, fast_path_candidates};
+pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, execute_write, fast_path_candidates};
 #[doc(hidden)]
 pub use kernel::{OperationStore, fast_path_candidates_with_registers};
 #[doc(hidden)]

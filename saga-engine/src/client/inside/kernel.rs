@@ -4,9 +4,9 @@ use super::request::{KnownRun, OpenTransaction, Request};
 use crate::client::error::ClientError;
 use saga_model::decide::State;
 use saga_model::run::RunId;
-use saga_store::backend::{Operation, Query, Transaction, execute};
+use saga_store::backend::{Query, Transaction, execute_write};
 use saga_store::{
-    DefinitionRow, InboxItem, InboxKind, InboxPost, NewRun, Refused, RunRow, StoreError, StoredEntry, Write,
+    DefinitionRow, InboxItem, InboxKind, InboxPost, NewRun, Refused, RunRow, StoreError, StoredEntry, Write, Written,
 };
 
 impl<T> Request<T> {
@@ -38,9 +38,8 @@ impl<X: Transaction<Error: Into<ClientError>>> KernelTransaction<'_, X> {
         Ok(self.rows(Query::RunByKey { tenant: tenant.to_owned(), key: key.to_owned() }).await?.pop())
     }
 
-    async fn write(&mut self, write: Write) -> Result<(), ClientError> {
-        let results = execute(self.0, &[Operation::from(write)]).await.map_err(Into::into)?;
-        Ok(results.into_iter().try_for_each(|result| result.map(drop))?)
+    async fn write(&mut self, write: Write) -> Result<Written, ClientError> {
+        Ok(execute_write(self.0, write).await.map_err(Into::into)??)
     }
 
     async fn post_to(&mut self, row: &RunRow, post: InboxPost) -> Result<(), ClientError> {
@@ -51,7 +50,7 @@ impl<X: Transaction<Error: Into<ClientError>>> KernelTransaction<'_, X> {
                 return Err(Refused::AlreadyUnwinding(row.run).into());
             }
         }
-        self.write(Write::Post(InboxPost { run: row.run, ..post })).await
+        self.write(Write::Post(InboxPost { run: row.run, ..post })).await.map(drop)
     }
 }
 
@@ -69,17 +68,17 @@ impl<X: Transaction<Error: Into<ClientError>>> OpenTransaction for KernelTransac
     }
 
     async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {
-        let (tenant, key, run) = (new.tenant.clone(), new.key.clone(), new.run);
+        let (tenant, key, created) = (new.tenant.clone(), new.key.clone(), (new.run, new.definition.clone()));
         if let Some(existing) = self.find(&tenant, &key).await? {
             return Ok(existing);
         }
         // Another transaction may take the key first. The write then finds that run, or is refused.
-        let refused = match self.write(Write::Create(new)).await {
-            Ok(()) => Refused::NoSuchRun(run),
-            Err(ClientError::Refused(refused)) => refused,
-            Err(error) => return Err(error),
-        };
-        Ok(self.find(&tenant, &key).await?.ok_or(refused)?)
+        match self.write(Write::Create(new)).await {
+            Ok(Written::Existing(row)) => Ok((row.run, row.definition)),
+            Ok(_) => Ok(created),
+            Err(ClientError::Refused(refused)) => Ok(self.find(&tenant, &key).await?.ok_or(refused)?),
+            Err(error) => Err(error),
+        }
     }
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {

@@ -12,7 +12,8 @@ mod store;
 pub(super) use jobs::commit_in_transactions;
 pub use jobs::{Job, JobOutput};
 pub use operations::{
-    Operation, OperationStore, Outcome, execute, fast_path_candidates, fast_path_candidates_with_registers,
+    Operation, OperationStore, Outcome, execute, execute_write, fast_path_candidates,
+    fast_path_candidates_with_registers,
 };
 
 use super::{Backend, Load, Query, Transaction};

@@ -225,8 +225,6 @@ fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
 
 /// Applies operations in a transaction, and returns their results in order. The number of statements hardly depends on
 /// the number of operations. The caller commits, or rolls back after an error.
-///
-/// Also call it to write to runs from a transactional step's transaction, or from an application's own transaction.
 pub async fn execute<T: Transaction>(
     tx: &mut T,
     operations: &[impl Borrow<Operation>],
@@ -256,6 +254,12 @@ pub async fn execute<T: Transaction>(
     turns.store(tx).await?;
     registers.store(tx).await?;
     Ok(results)
+}
+
+/// Like [`execute`], for one write. Call it to commit a transactional step's outcome in the step's transaction.
+pub async fn execute_write<T: Transaction>(tx: &mut T, write: Write) -> Result<Result<Written, Refused>, T::Error> {
+    let result = execute(tx, &[Operation::from(write)]).await?.pop();
+    Ok(result.unwrap_or(Ok(Outcome::Done)).and_then(Outcome::into_written))
 }
 
 fn write_with_extras(
