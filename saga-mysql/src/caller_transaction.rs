@@ -4,7 +4,7 @@
 //! missing rows take gap locks, which would block the starts of all other runs. Committed rows are therefore read on
 //! one of the store's own connections. The caller's connection reads its own writes, and locks only rows that exist.
 
-use crate::connection::{Fault, Lane, sql, work};
+use crate::connection::{Fault, Lane, Pipeline, sql, work};
 use crate::statements::Tx;
 use crate::store::MySqlStore;
 use saga_core::inside::{JoinsTransactions, Request, no_transaction};
@@ -16,10 +16,14 @@ use sqlx::mysql::MySqlTransactionManager;
 use sqlx::{Connection, Executor, MySql, MySqlConnection};
 use sqlx_core::transaction::TransactionManager;
 use std::pin::Pin;
-use uuid::Uuid;
+use std::time::Duration;
 
 /// Fails unless a transaction is open. After a deadlock the server has rolled back, but sqlx does not know that.
 const CHECK_OPEN: &str = "SAVEPOINT saga_check; RELEASE SAVEPOINT saga_check";
+
+/// Identifies a store and its server. The store's ID is not enough, because a restored copy has the same one.
+const IDENTITY: &str = "CONCAT_WS(' ', (SELECT HEX(id) FROM saga_store), HEX(@@hostname), @@port, HEX(@@datadir)
+    /*!80000 , HEX(@@server_uuid) */)";
 
 impl JoinsTransactions for MySqlStore {
     type Connection<'a> = &'a mut MySqlConnection;
@@ -79,6 +83,14 @@ impl Drop for Savepoint<'_> {
     }
 }
 
+/// Wraps the caller's connection, on which the caller's own lock timeout applies. After a timeout on the client, the
+/// statement would keep waiting, and the caller's rollback would get its error.
+fn pipeline<'c>(store: &'c MySqlStore, connection: &'c mut MySqlConnection) -> Pipeline<'c> {
+    let mut pipeline = store.sessions().shared(connection);
+    pipeline.limits.timeout = Duration::MAX;
+    pipeline
+}
+
 impl CallerTransaction<'_> {
     /// Checks that a transaction is open, and that it is on the store's server.
     async fn check(&mut self) -> Result<(), ClientError> {
@@ -87,14 +99,16 @@ impl CallerTransaction<'_> {
             Ok(_) | Err(sqlx::Error::Database(_)) => return Err(no_transaction("begin()")),
             Err(error) => return Err(Fault::Sql(error).into()),
         }
-        let select = sql!("SELECT id, @@autocommit = 1 FROM saga_store");
-        let cause = match self.store.sessions().shared(self.connection).select::<(Uuid, bool)>(select).await {
-            Ok(found) if found == [(self.store.id, true)] => return Ok(()),
+        let select = &sql!("SELECT {IDENTITY}, @@autocommit = 1");
+        let read = work!(own, [select] own.select::<(String, bool)>(select).await);
+        let expected = self.store.sessions().run(Lane::Lookups, read).await?;
+        let cause = match pipeline(&self.store, self.connection).select::<(String, bool)>(select.clone()).await {
+            Ok(found) if expected == found => return Ok(()),
             // After a deadlock, such a connection would begin another transaction, and the check would pass.
-            Ok(found) if found == [(self.store.id, false)] => {
+            Ok(found) if matches!(found[..], [(_, false)]) => {
                 return Err(StoreError::Unsafe("`autocommit` is 0 on your connection, but must be 1".to_owned()).into());
             }
-            Ok(_) => "its database holds another store".to_owned(),
+            Ok(_) => "its database holds another store, or a copy".to_owned(),
             Err(fault) if fault.is_schema_error() => fault.server_error().map(ToString::to_string).unwrap_or_default(),
             Err(fault) => return Err(fault.into()),
         };
@@ -106,13 +120,21 @@ impl CallerTransaction<'_> {
         self.store.sessions().run(Lane::Lookups, load).await
     }
 
-    async fn query_committed(&self, query: &Query) -> Result<Rows, Fault> {
-        let query = work!(pipeline, [query] Tx::new(pipeline, None).query(&query).await);
-        self.store.sessions().run(Lane::Lookups, query).await
+    async fn load_own(&mut self, load: &Load) -> Result<Rows, Fault> {
+        Tx::new(&mut pipeline(&self.store, self.connection), None).load(load).await
     }
 
-    async fn load_own(&mut self, load: &Load) -> Result<Rows, Fault> {
-        Tx::new(&mut self.store.sessions().shared(self.connection), None).load(load).await
+    async fn query_own(&mut self, query: &Query) -> Result<Rows, Fault> {
+        Tx::new(&mut pipeline(&self.store, self.connection), None).query(query).await
+    }
+
+    /// Returns the runs that the caller has created with these keys. It reads ranges, because a lookup in the unique
+    /// index stops at the first row, which can be a purged run in the snapshot. No key contains NUL.
+    async fn created(&mut self, keys: &[(String, String)]) -> Result<Vec<LoadedRun>, Fault> {
+        let ranges = keys.iter().map(|(tenant, key)| (tenant.clone(), key.clone()..=format!("{key}\0"))).collect();
+        let seen: Vec<(RunId, String, String, bool)> = self.query_own(&Query::RunKeys(ranges)).await?.into_vec()?;
+        let runs: Vec<LoadedRun> = self.lock(seen.iter().map(|(run, ..)| *run).collect()).await?.into_vec()?;
+        Ok(runs.into_iter().filter(|run| keys.iter().any(|(_, key)| *key == run.row.key)).collect())
     }
 
     /// Locks these runs. That omits the ones which only a stale snapshot or a dirty read has shown.
@@ -125,7 +147,7 @@ impl Transaction for CallerTransaction<'_> {
     type Error = Fault;
 
     async fn now(&mut self) -> Result<Timestamp, Fault> {
-        Tx::new(&mut self.store.sessions().shared(self.connection), self.store.backend().time.injected()).now().await
+        Tx::new(&mut pipeline(&self.store, self.connection), self.store.backend().time.injected()).now().await
     }
 
     async fn load(&mut self, load: &Load) -> Result<Rows, Fault> {
@@ -137,7 +159,7 @@ impl Transaction for CallerTransaction<'_> {
             // The run is locked, so the items after its committed `inbox_last` are the caller's own.
             Load::Items { pending, ids } => {
                 let runs: Vec<RunId> = pending.iter().chain(ids.iter().map(|(run, _)| run)).copied().collect();
-                let committed: Vec<RunRow> = self.query_committed(&Query::RunsById(runs)).await?.into_vec()?;
+                let committed: Vec<RunRow> = self.store.backend().read(Query::RunsById(runs)).await?.into_vec()?;
                 let mut items: Vec<(RunId, LoadedItem)> = self.load_own(load).await?.into_vec()?;
                 items.retain(|(run, item)| committed.iter().all(|row| row.run != *run || item.number > row.inbox_last));
                 items.extend(self.committed(load).await?.into_vec::<(RunId, LoadedItem)>()?);
@@ -145,10 +167,7 @@ impl Transaction for CallerTransaction<'_> {
             }
             Load::RunsByKey(_) | Load::Reviews(_) | Load::JournalEnds(_) => match self.committed(load).await? {
                 rows if !rows.is_empty() => Ok(rows),
-                _ if matches!(load, Load::RunsByKey(_)) => {
-                    let seen: Vec<LoadedRun> = self.load_own(load).await?.into_vec()?;
-                    self.lock(seen.iter().map(|run| run.row.run).collect()).await
-                }
+                _ if let Load::RunsByKey(keys) = load => Ok(self.created(keys).await?.into()),
                 _ => self.load_own(load).await,
             },
             other => Err(unsupported(other).into()),
@@ -156,21 +175,27 @@ impl Transaction for CallerTransaction<'_> {
     }
 
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
-        let committed = self.query_committed(query).await?;
-        if !committed.is_empty() {
-            return Ok(committed);
+        let committed = self.store.backend().read(query.clone()).await?;
+        match query {
+            // The caller's version of a run is the newer one if the caller has sent it something.
+            Query::RunsById(_) => {
+                let mut rows: Vec<RunRow> = [committed.into_vec()?, self.query_own(query).await?.into_vec()?].concat();
+                rows.sort_by_key(|row| (row.run, std::cmp::Reverse(row.inbox_last)));
+                rows.dedup_by_key(|row| row.run);
+                Ok(rows.into())
+            }
+            _ if !committed.is_empty() => Ok(committed),
+            Query::RunByKey { tenant, key } => {
+                Ok(self.created(&[(tenant.clone(), key.clone())]).await?.into_iter().map(|run| run.row).collect())
+            }
+            _ => self.query_own(query).await,
         }
-        let own = Tx::new(&mut self.store.sessions().shared(self.connection), None).query(query).await?;
-        let Query::RunByKey { .. } = query else { return Ok(own) };
-        let seen: Vec<RunRow> = own.into_vec()?;
-        let exists = !self.lock(seen.iter().map(|row| row.run).collect()).await?.is_empty();
-        Ok(if exists { seen.into() } else { committed })
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
         MySqlTransactionManager::begin(self.connection, None).await?;
         let mut savepoint = Savepoint { connection: self.connection, is_open: true };
-        let mut pipeline = self.store.sessions().shared(savepoint.connection);
+        let mut pipeline = pipeline(&self.store, savepoint.connection);
         Tx::new(&mut pipeline, None).store(changes).await?;
         if let Err(fault) = pipeline.flush().await {
             drop(savepoint);

@@ -1,7 +1,7 @@
 //! The public store type, and how it is opened.
 
 use crate::backend::MySqlBackend;
-use crate::connection::{Lane, Limits, Sessions, sql, work};
+use crate::connection::{Lane, Limits, Sessions, work};
 use crate::options::MySqlOptions;
 use crate::schema;
 use crate::server::Settings;
@@ -11,14 +11,11 @@ use saga_core::store::backend::{Kernel, impl_store};
 use sqlx::MySqlPool;
 use std::fmt;
 use std::sync::Arc;
-use uuid::Uuid;
 
 /// A store in a MySQL or MariaDB database. Clones share their connections.
 #[derive(Clone)]
 pub struct MySqlStore {
     pub(crate) kernel: Arc<Kernel<MySqlBackend>>,
-    /// The ID in the table `saga_store`.
-    pub(crate) id: Uuid,
     /// The targets that validate the messages which steps write to the outbox.
     pub(crate) targets: Targets,
 }
@@ -86,14 +83,12 @@ impl MySqlOptions {
         let existing = self.existing;
         let prepare = work!(pipeline, [] {
             if existing { schema::check_version(pipeline).await? } else { schema::migrate(pipeline).await? }
-            if let Some(problem) = schema::problem(pipeline).await? {
-                return Err(StoreError::NotAStore(problem).into());
-            }
-            pipeline.select::<Uuid>(sql!("SELECT id FROM saga_store")).await
+            schema::problem(pipeline).await
         });
-        let id = sessions.run(Lane::Writes, prepare).await?.pop();
-        let id = id.ok_or_else(|| StoreError::NotAStore("the table saga_store is empty".to_owned()))?;
+        if let Some(problem) = sessions.run(Lane::Writes, prepare).await? {
+            return Err(StoreError::NotAStore(problem));
+        }
         let backend = MySqlBackend::new(sessions, self.clock, self.durable_storage);
-        Ok(MySqlStore { kernel: Arc::new(Kernel::new(backend)), id, targets: Targets::default() })
+        Ok(MySqlStore { kernel: Arc::new(Kernel::new(backend)), targets: Targets::default() })
     }
 }

@@ -7,5 +7,6 @@ mod claims;
 mod common;
 mod conformance;
 mod failures;
+mod locked_runs;
 mod opening;
 mod transactional;

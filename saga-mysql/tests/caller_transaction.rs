@@ -1,19 +1,17 @@
 //! Starting, signalling and cancelling runs in the caller's transaction, which is `REPEATABLE READ` by default.
 
-use crate::common::{TABLES, connect, count, execute, lose_a_deadlock, start, until_blocked};
+use crate::common::{TABLES, column, connect, count, execute, lose_a_deadlock, start, until_blocked};
 use saga_cluster::MySqlServer;
 use saga_core::decide::State;
 use saga_core::store::{Refused, StoreError};
-use saga_core::{CancelAnswer, Client, ClientError, Engine, Handle, RunOutcome, Uncommitted};
-use saga_core::{PlainFailure, Saga, Settings, StepCx, saga, step};
+use saga_core::time::days;
+use saga_core::{CancelAnswer, ClientError, Engine, Handle, RunOutcome, Uncommitted};
 use saga_faults::shop::{Paid, order, worker};
 use saga_faults::{FakeRemote, wait_until};
 use saga_mysql::{MySqlOptions, MySqlStore};
 use sqlx::{AssertSqlSafe, Connection, Executor, MySql, MySqlConnection, Transaction};
-use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
-use tokio::sync::Semaphore;
 
 const ORDER: &str = "SELECT * FROM orders; INSERT INTO orders VALUES (1)";
 
@@ -235,38 +233,62 @@ async fn the_loser_of_a_deadlock_can_roll_back_and_reuse_its_connection() {
     assert_eq!((second + third, shop.counts().await), (3, [2, 1, 0]));
 }
 
-#[step(idempotent, irreversible)]
-pub async fn pass(cx: &StepCx<Arc<Semaphore>>) -> Result<(), PlainFailure> {
-    drop(cx.env().acquire().await);
-    Ok(())
-}
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_that_was_purged_after_the_snapshot_starts_a_new_run() {
+    let shop = Shop::open().await;
+    let old = shop.waiting("a").await;
+    let mut tx = shop.begin().await;
+    execute(&shop.server.url(), "DELETE FROM saga_journal; DELETE FROM saga_runs").await;
 
-#[saga(version = 1, owner = "shop")]
-pub async fn gate(cx: &mut Saga) -> Result<(), PlainFailure> {
-    pass(cx).await?;
-    Ok(())
+    let run = shop.place(&mut tx, "a").await.unwrap();
+    assert!(run.is_new() && run.run() != old.run());
+    assert_eq!(shop.place(&mut tx, "a").await.unwrap().run(), run.run());
+    run.send(&mut tx, Paid::Cash).await.unwrap();
+    assert!(matches!(run.commit(tx).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(_)));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_worker_gives_up_a_locked_run_and_continues_the_others() {
-    let server = MySqlServer::start().unwrap();
-    let store = MySqlOptions::url(&server.url()).answer_within(Duration::from_secs(2)).open().await.unwrap();
-    let permits = Arc::new(Semaphore::new(0));
-    let mut settings = Settings::default();
-    (settings.lease, settings.renew) = (Duration::from_secs(6), Duration::from_secs(1));
-    let engine =
-        Engine::builder(Arc::new(store), permits.clone()).settings(settings).saga::<gate>().start().await.unwrap();
-    let locked = engine.start(gate()).key("locked").await.unwrap();
-    wait_until!(count(&server.url(), "saga_runs WHERE worker IS NOT NULL").await == 1);
-    let mut application = connect(&server.url()).await;
-    let lock = format!("BEGIN; SELECT 1 FROM saga_runs WHERE run = x'{}' FOR UPDATE", locked.run().0.simple());
-    application.execute(AssertSqlSafe(lock)).await.unwrap();
-    permits.add_permits(9);
-    until_blocked(&server.url()).await;
+async fn a_start_sees_a_cancel_in_its_own_transaction() {
+    let shop = Shop::open().await;
+    shop.waiting("committed").await;
+    let mut tx = shop.begin().await;
+    for key in ["committed", "new"] {
+        let run = shop.place(&mut tx, key).await.unwrap();
+        assert!(!run.was_cancelled(), "{key}");
+        assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelAnswer::Accepted);
+        assert!(shop.place(&mut tx, key).await.unwrap().was_cancelled(), "{key}");
+        let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).inside(&shop.store, &mut tx).await;
+        assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");
+    }
+}
 
-    let client = Client::new(Arc::new(MySqlStore::open(&server.url()).await.unwrap()));
-    let other = client.start(gate()).key("other").await.unwrap();
-    wait_until!(other.status().await.unwrap().state == State::Completed);
-    application.execute("COMMIT").await.unwrap();
-    assert_eq!(locked.outcome().await.unwrap(), RunOutcome::Completed(()));
+#[tokio::test(flavor = "multi_thread")]
+async fn a_transaction_on_a_restored_copy_starts_nothing() {
+    let (shop, (copy, _store)) = (Shop::open().await, start().await);
+    let id = column(&shop.server.url(), "SELECT HEX(id) FROM saga_store").await.remove(0);
+    execute(&copy.url(), &format!("UPDATE saga_store SET id = x'{id}'")).await;
+    let refused = shop.place(&mut connect(&copy.url()).await.begin().await.unwrap(), "a").await;
+    assert!(matches!(refused, Err(ClientError::Store(StoreError::NotAStore(_)))), "{refused:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_request_that_times_out_on_a_lock_can_be_rolled_back() {
+    let mut shop = Shop::open().await;
+    shop.store = MySqlOptions::url(&shop.server.url()).answer_within(Duration::from_secs(2)).open().await.unwrap();
+    let (mut first, mut second) = (shop.begin().await, shop.begin().await);
+    let run = shop.place(&mut first, "a").await.unwrap();
+    second.execute("SET innodb_lock_wait_timeout = 3").await.unwrap();
+    let failed = shop.place(&mut second, "a").await;
+    assert!(matches!(failed, Err(ClientError::Store(StoreError::Unavailable(_)))), "{failed:?}");
+    run.commit(first).await.unwrap();
+    second.rollback().await.unwrap();
+    assert_eq!(shop.counts().await, [1, 1, 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_limit_of_the_server_is_not_reported_as_a_missing_store() {
+    let shop = Shop::open().await;
+    execute(&shop.server.url(), "SET GLOBAL max_prepared_stmt_count = 0").await;
+    let failed = shop.place(&mut *shop.begin().await, "a").await;
+    assert!(matches!(failed, Err(ClientError::Store(StoreError::Unavailable(_)))), "{failed:?}");
 }

@@ -26,6 +26,9 @@ const REJECTIONS: &[u16] = &[1364, 1366, 1644, 3819];
 /// The SQLSTATE classes of data exceptions, constraint violations and triggers' own errors.
 const REJECTION_CLASSES: &[&str] = &["22", "23", "45"];
 
+/// Limits of the server that share a SQLSTATE with missing privileges: on keys, connections and prepared statements.
+const LIMITS: &[u16] = &[1071, 1203, 1226, 1461];
+
 impl Fault {
     /// Returns the error that the server sent, if it sent one.
     pub(crate) fn server_error(&self) -> Option<&MySqlDatabaseError> {
@@ -54,7 +57,7 @@ impl Fault {
 
     /// Returns whether a table, a column or a privilege is missing.
     pub(crate) fn is_schema_error(&self) -> bool {
-        self.is_in(&[], &["42"]) && !self.is_in(REJECTIONS, &[])
+        self.is_in(&[], &["42"]) && !self.is_in(REJECTIONS, &[]) && !self.is_in(LIMITS, &[])
     }
 
     /// Returns whether the statement was rejected because its XA transaction was rolled back or has ended.

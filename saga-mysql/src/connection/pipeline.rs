@@ -55,7 +55,7 @@ pub(crate) struct Reply {
 
 pub(crate) struct Pipeline<'c> {
     connection: &'c mut MySqlConnection,
-    limits: Limits,
+    pub(crate) limits: Limits,
     /// Set if the connection is the application's.
     scope: Option<&'c Scope>,
     queue: Vec<Sql>,
