@@ -31,8 +31,11 @@ const ADD_RUN: &str =
 
 const ADD_ITEM: &str = "SELECT {schema}.saga_add_item($1, $2, $3, $4, $5, $6, $7, $8, $9)";
 
-const IS_CANCELLED: &str =
-    "SELECT EXISTS (SELECT FROM {schema}.saga_runs WHERE run = $1 AND (state = 'cancelled' OR cancel IS NOT NULL))";
+/// A cancel in this transaction is only staged until the commit.
+const IS_CANCELLED: &str = "
+    SELECT EXISTS (SELECT FROM {schema}.saga_runs WHERE run = $1 AND (state = 'cancelled' OR cancel IS NOT NULL))
+        OR EXISTS (SELECT FROM {schema}.saga_pending_items p, {schema}.saga_find(p.tenant, p.key) f
+                   WHERE p.xact = pg_current_xact_id_if_assigned() AND p.kind = 'cancel' AND f.run = $1)";
 
 const SENT_ONCE: &str = "SELECT {schema}.saga_sent_once($1, $2, $3)";
 

@@ -173,3 +173,18 @@ async fn a_connection_without_a_transaction_or_to_another_database_is_refused() 
     let other = PgPool::connect_with((*shop.pool.connect_options()).clone().database("other")).await.unwrap();
     assert!(refusal(&mut other.begin().await.unwrap()).await.contains("in the database of the store"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_start_sees_a_cancel_in_its_own_transaction() {
+    let shop = Shop::open().await;
+    shop.waiting("committed").await;
+    let mut tx = shop.pool.begin().await.unwrap();
+    for key in ["committed", "new"] {
+        let run = shop.place(&mut tx, key).await;
+        assert!(!run.was_cancelled(), "{key}");
+        assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelAnswer::Accepted);
+        assert!(shop.place(&mut tx, key).await.was_cancelled(), "{key}");
+        let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).inside(&shop.store, &mut tx).await;
+        assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");
+    }
+}
