@@ -9,7 +9,7 @@ use crate::connection::{Fault, Lane, Pipeline, sql, work};
 use crate::statements::Tx;
 use crate::store::MySqlStore;
 use saga_core::RunId;
-use saga_core::store::backend::{Backend, Operation, Outcome, execute};
+use saga_core::store::backend::{Backend, execute_write};
 use saga_core::store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Write, Written};
 use sqlx::mysql::MySqlTransactionManager;
 use sqlx::pool::PoolConnection;
@@ -26,6 +26,10 @@ const COMMIT_ALLOWANCE: Duration = Duration::from_secs(10);
 
 /// The largest `wait_timeout` that all platforms accept, in seconds.
 const LONGEST_WAIT: u64 = 2_147_483;
+
+/// Restores a connection's settings. With `completion_type = CHAIN`, sqlx's `ROLLBACK` has begun a new transaction.
+const RESET: &str = "ROLLBACK AND NO CHAIN;
+    SET wait_timeout = @saga_wait_timeout /*!80029 , xa_detach_on_prepare = @saga_detach */";
 
 /// The transaction of a `transactional` step. Use it like a connection: `sqlx::query(..).execute(&mut **tx)`.
 ///
@@ -90,9 +94,11 @@ impl MySqlTransaction {
         let mut transaction = MySqlTransaction { connection, store, run: None, xid, is_reusable: false };
         // A transaction that is idle for longer belongs to a lost worker, and must release its locks.
         let idle = within.saturating_add(COMMIT_ALLOWANCE).as_secs().min(LONGEST_WAIT);
+        // MySQL rejects temporary tables in a transaction that could be detached.
         let begin = format!(
-            "SET @saga_wait_timeout = @@wait_timeout, wait_timeout = {idle}; DO GET_LOCK('{xid}', 0);
-             SET TRANSACTION ISOLATION LEVEL READ COMMITTED; XA START '{xid}'"
+            "SET @saga_wait_timeout = @@wait_timeout, wait_timeout = {idle}
+                 /*!80029 , @saga_detach = @@xa_detach_on_prepare, xa_detach_on_prepare = 0 */;
+             DO GET_LOCK('{xid}', 0); SET TRANSACTION ISOLATION LEVEL READ COMMITTED; XA START '{xid}'"
         );
         // Going through sqlx makes a nested `begin()` create a savepoint.
         let begin = Some(AssertSqlSafe(begin).into_sql_str());
@@ -105,11 +111,11 @@ impl MySqlTransaction {
     async fn end(&mut self, statements: String) -> Result<(), Fault> {
         let limits = self.store.sessions().limits;
         limits.wait(self.connection.execute(AssertSqlSafe(statements))).await?;
-        // The rollback only tells sqlx that the transaction has ended.
-        let reset = format!("SET wait_timeout = @saga_wait_timeout; DO RELEASE_LOCK('{}')", self.xid);
+        let reset = format!("{RESET}; DO RELEASE_LOCK('{}')", self.xid);
         let reset = async {
-            self.connection.execute(AssertSqlSafe(reset)).await?;
-            MySqlTransactionManager::rollback(&mut self.connection).await
+            // This only tells sqlx that the transaction has ended.
+            MySqlTransactionManager::rollback(&mut self.connection).await?;
+            self.connection.execute(AssertSqlSafe(reset)).await
         };
         self.is_reusable =
             limits.wait(reset).await.is_ok() && MySqlTransactionManager::get_transaction_depth(self) == 0;
@@ -129,9 +135,7 @@ impl MySqlTransaction {
         let (store, run) = (self.store.clone(), append.run);
         let mut pipeline = self.pipeline();
         let mut tx = Tx::new(&mut pipeline, store.backend().time.injected());
-        let result = execute(&mut tx, &[Operation::from(Write::Append(append))]).await?.pop();
-        let made_due = tx.made_due;
-        let written = result.unwrap_or(Ok(Outcome::Done)).and_then(Outcome::into_written);
+        let (written, made_due) = (execute_write(&mut tx, Write::Append(append)).await?, tx.made_due);
         if written.is_ok() {
             pipeline.flush().await?;
             self.end(format!("XA END '{0}'; XA COMMIT '{0}' ONE PHASE", self.xid)).await?;

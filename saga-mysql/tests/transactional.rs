@@ -119,6 +119,29 @@ async fn a_step_can_use_savepoints_and_leaves_the_pool_as_it_was() {
 }
 
 #[tokio::test]
+async fn a_step_leaves_no_chained_transaction_in_the_pool() {
+    let server = MySqlServer::with(&["completion_type=CHAIN"]).unwrap();
+    let pool = MySqlPoolOptions::new().max_connections(1).connect(&server.url()).await.unwrap();
+    pool.execute(TABLES).await.unwrap();
+    let store = MySqlOptions::pool(pool.clone()).open().await.unwrap();
+    store.finish(begin_with_an_order(&store).await, append(leased(&store).await, 1)).await.unwrap().unwrap();
+    pool.execute("INSERT INTO orders VALUES (2)").await.unwrap();
+    assert_eq!(count(&server.url(), "orders").await, 2);
+}
+
+#[tokio::test]
+async fn a_step_can_use_a_temporary_table() {
+    let (server, store) = start().await;
+    execute(&server.url(), TABLES).await;
+    let mut transaction = store.begin_for_a_step(LONG).await.unwrap();
+    let statements = "CREATE TEMPORARY TABLE staged (n INT); INSERT INTO staged VALUES (7);
+        INSERT INTO orders SELECT n FROM staged; DROP TEMPORARY TABLE staged";
+    transaction.execute(statements).await.unwrap();
+    store.finish(transaction, append(leased(&store).await, 1)).await.unwrap().unwrap();
+    assert_eq!(column(&server.url(), "SELECT number FROM orders").await, ["7"]);
+}
+
+#[tokio::test]
 async fn an_oversized_message_is_undeliverable_and_a_large_one_arrives() {
     let server = MySqlServer::with(&["max_allowed_packet=20M", "sql_mode="]).unwrap();
     let store = MySqlStore::open(&server.url()).await.unwrap();
