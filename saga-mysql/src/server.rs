@@ -15,7 +15,7 @@ impl Settings {
         let variables = sql!(
             "SHOW GLOBAL VARIABLES WHERE variable_name IN ('version', 'max_allowed_packet', 'log_bin', 'sync_binlog',
                  'binlog_format', 'innodb_flush_log_at_trx_commit', 'innodb_flush_method', 'debug_no_sync', 'wsrep_on',
-                 'group_replication_single_primary_mode', 'innodb_snapshot_isolation')"
+                 'group_replication_single_primary_mode', 'innodb_snapshot_isolation', 'innodb_doublewrite', 'sql_mode')"
         );
         let status = sql!("SHOW GLOBAL STATUS LIKE 'Innodb_redo_log_enabled'");
         let rows = Vec::from_iter(pipeline.fetch_each(vec![variables, status]).await?.into_iter().flatten());
@@ -62,6 +62,9 @@ impl Settings {
         check("binlog_format", &|value| has_binlog && value == "STATEMENT", "ROW or MIXED");
         check("wsrep_on", &|value| value == "ON", "OFF, because Galera does not share row locks between nodes");
         check("group_replication_single_primary_mode", &|value| value == "OFF", "ON, so that writes share row locks");
+        // These modes of MariaDB would change the store's statements on the application's connections.
+        let is_dialect = |value: &str| value.contains("ORACLE") || value.contains("EMPTY_STRING_IS_NULL");
+        check("sql_mode", &is_dialect, "without ORACLE and EMPTY_STRING_IS_NULL");
         if !durable_storage {
             const LOSES: &str = "so that a crash cannot lose commits";
             // The value 3 exists only in MariaDB, and syncs more often than 1.
@@ -70,6 +73,7 @@ impl Settings {
             check("sync_binlog", &|value| has_binlog && value != "1", &format!("1 while `log_bin` is on, {LOSES}"));
             let skips_syncs = |value: &str| ["nosync", "littlesync"].contains(&value);
             check("innodb_flush_method", &skips_syncs, &format!("a method that syncs, {LOSES}"));
+            check("innodb_doublewrite", &|value| ["OFF", "DETECT_ONLY"].contains(&value), &format!("ON, {LOSES}"));
             check("debug_no_sync", &|value| value == "ON", &format!("OFF, {LOSES}"));
             check("Innodb_redo_log_enabled", &|value| value == "OFF", &format!("ON, {LOSES}"));
         }

@@ -63,6 +63,20 @@ async fn unsafe_settings_are_refused_by_name() {
 }
 
 #[tokio::test]
+async fn torn_pages_and_other_sql_dialects_are_refused_by_name() {
+    let server = MySqlServer::with(&["innodb_doublewrite=OFF"]).unwrap();
+    let options = MySqlOptions::url(&server.url());
+    assert!(error(options.clone()).await.contains("`innodb_doublewrite` is OFF"));
+    options.clone().durable_storage().open().await.unwrap();
+    if server.is_mariadb() {
+        for mode in ["EMPTY_STRING_IS_NULL", "ORACLE"] {
+            execute(&server.url(), &format!("SET GLOBAL sql_mode = '{mode}'")).await;
+            assert!(error(options.clone().durable_storage()).await.contains("`sql_mode` is"), "{mode}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn an_invalid_url_is_explained_without_its_password() {
     let server = MySqlServer::start().unwrap();
     let host = format!("127.0.0.1:{}", server.port());
