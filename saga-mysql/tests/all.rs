@@ -9,4 +9,5 @@ mod conformance;
 mod failures;
 mod locked_runs;
 mod opening;
+mod step_errors;
 mod transactional;

@@ -77,7 +77,10 @@ fn is_connect_error(error: &io::Error) -> bool {
 fn class_of_reply(error: &dyn DatabaseError) -> Class {
     match error.code() {
         _ if error.kind() != ErrorKind::Other => Class::Refused,
-        Some(code) if code.len() == 5 => class_of_sqlstate(&code),
+        Some(code) if code.len() == 5 => match class_of_sqlstate(&code) {
+            Class::Unknown => mysql_number(error, &code).map_or(Class::Unknown, class_of_mysql_number),
+            class => class,
+        },
         // SQLite has no SQLSTATE. Its result codes have at most four digits.
         Some(code) => code.parse().map_or(Class::Unknown, class_of_sqlite_code),
         None => Class::Unknown,
@@ -125,6 +128,25 @@ fn class_of_sqlstate(code: &str) -> Class {
         Class::Refused
     } else {
         Class::Unknown
+    }
+}
+
+/// Returns the number of a MySQL error. Without sqlx's MySQL driver, it is available only from the error's text, which
+/// starts with `1205 (HY000): `.
+fn mysql_number(error: &dyn DatabaseError, sqlstate: &str) -> Option<u16> {
+    error.to_string().strip_suffix(&format!(" ({sqlstate}): {}", error.message()))?.parse().ok()
+}
+
+/// Classifies the errors to which MySQL and MariaDB give only a general SQLSTATE.
+fn class_of_mysql_number(number: u16) -> Class {
+    match number {
+        // CHECKREAD (a snapshot conflict), LOCK_WAIT_TIMEOUT, XA_RBDEADLOCK and LOCK_NOWAIT.
+        1020 | 1205 | 1614 | 3572 => Class::Transient,
+        // OPTION_PREVENTS_STATEMENT and READ_ONLY_MODE, as on a replica during a failover.
+        1290 | 1836 => Class::Transient,
+        // DATA_TRUNCATED, TRUNCATED_WRONG_VALUE_FOR_FIELD, VIEW_CHECK_FAILED and SIGNAL_EXCEPTION.
+        1265 | 1366 | 1369 | 1644 => Class::Refused,
+        _ => Class::Unknown,
     }
 }
 
