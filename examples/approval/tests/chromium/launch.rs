@@ -1,5 +1,6 @@
 //! Starts a headless Chromium and its driver. The browser tests of the console use this file too.
 
+use saga_cluster::Port;
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -24,16 +25,16 @@ pub(crate) struct Launched {
 }
 
 pub(crate) async fn launch() -> (WebDriver, Launched) {
-    let mut command = Command::new(find_program("chromedriver"));
-    command.arg("--port=0").stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
+    // With `--port=0`, the driver picks a free IPv6 port, and exits if the same IPv4 port is in use.
+    let reserved = Port::reserve().unwrap();
+    let (port, mut command) = (reserved.number(), Command::new(find_program("chromedriver")));
+    command.arg(format!("--port={port}")).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
     let mut chromedriver = command.spawn().unwrap();
-    let mut lines = BufReader::new(chromedriver.stdout.take().unwrap()).lines();
-    let port = loop {
-        let line = lines.next_line().await.unwrap().expect("chromedriver ended before it was ready");
-        if let Some((_, port)) = line.split_once("started successfully on port ") {
-            break port.trim_end_matches('.').to_owned();
-        }
-    };
+    let (mut lines, mut output) = (BufReader::new(chromedriver.stdout.take().unwrap()).lines(), String::new());
+    while !output.contains("started successfully") {
+        let line = lines.next_line().await.unwrap();
+        output += &(line.unwrap_or_else(|| panic!("chromedriver ended before it was ready:\n{output}")) + "\n");
+    }
     // Later output must not fill the pipe.
     tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
     let (profile, mut capabilities) = (tempfile::tempdir().unwrap(), DesiredCapabilities::chrome());
