@@ -134,7 +134,8 @@
 ///
 /// ## `transactional`
 /// The step writes to tables in the engine's own database. Its effect and its outcome commit together, so the outcome
-/// is never unknown. The second parameter is the transaction: `SqliteTransaction` or `PgTransaction`.
+/// is never unknown. The second parameter is the transaction: `SqliteTransaction`, `PgTransaction` or
+/// `MySqlTransaction`.
 #[cfg_attr(feature = "sqlite", doc = "```")]
 #[cfg_attr(not(feature = "sqlite"), doc = "```ignore")]
 /// # use typed_sagas::{Made, PlainFailure, SqliteStore, SqliteTransaction, StepCx, UndoCx, step};

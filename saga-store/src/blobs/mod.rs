@@ -30,8 +30,8 @@ pub const PIECE: usize = 4 << 20;
 /// The largest input or output if a blob store is configured: 128 MiB. A worker holds all values of a run in memory.
 pub const LARGEST_VALUE: usize = 128 << 20;
 
-/// Storage for the pieces of blobs. `SqliteStore` and `PgStore` implement it, and `ObjectBlobs` adapts any store of the
-/// `object_store` crate.
+/// Storage for the pieces of blobs. `SqliteStore`, `PgStore` and `MySqlStore` implement it, and `ObjectBlobs` adapts
+/// any store of the `object_store` crate.
 pub trait BlobStore: Send + Sync + 'static {
     /// Stores a piece durably. If the same digest is stored again, either copy may be kept.
     ///

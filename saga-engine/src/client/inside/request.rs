@@ -13,7 +13,7 @@ use std::fmt;
 /// A store that can write inside a transaction that you began. See [`StartRun::inside`](crate::StartRun::inside).
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot write inside your own transaction",
-    label = "pass the store of the transaction's database: a `PgStore` for sqlx, a `SqliteStore` for rusqlite"
+    label = "pass the store of the transaction's database: a `PgStore`, a `MySqlStore` or a `SqliteStore`"
 )]
 pub trait JoinsTransactions: Clone + Send + 'static {
     /// A borrowed connection with an open transaction.
