@@ -101,10 +101,14 @@ impl fmt::Debug for TestStore {
     }
 }
 
-/// Creates one store for each combination of worker count and selected kind.
+/// Creates one store for each combination of worker count and selected kind. With `SAGA_SHORT_TESTS`, a
+/// database server gets only the last worker count.
 pub(super) fn test_stores(kinds: &[StoreKind], workers: &[usize], clock: &dyn Fn() -> TestClock) -> Vec<TestStore> {
+    let is_short = std::env::var_os("SAGA_SHORT_TESTS").is_some();
     let mut stores = Vec::new();
     for kind in select(kinds) {
+        let is_sampled = is_short && matches!(kind, StoreKind::Postgres | StoreKind::MySql);
+        let workers = if is_sampled { &workers[workers.len() - 1..] } else { workers };
         for &workers in workers {
             let (folder, clock) = (tempfile::tempdir().unwrap(), clock());
             let file = folder.path().join("sagas.db");
