@@ -28,8 +28,7 @@ const COMMIT_ALLOWANCE: Duration = Duration::from_secs(10);
 const LONGEST_WAIT: u64 = 2_147_483;
 
 /// Restores a connection's settings. With `completion_type = CHAIN`, sqlx's `ROLLBACK` has begun a new transaction.
-const RESET: &str = "ROLLBACK AND NO CHAIN;
-    SET wait_timeout = @saga_wait_timeout /*!80029 , xa_detach_on_prepare = @saga_detach */";
+const RESET: &str = "ROLLBACK AND NO CHAIN; SET wait_timeout = @saga_wait_timeout";
 
 /// The transaction of a `transactional` step. Use it like a connection: `sqlx::query(..).execute(&mut **tx)`.
 ///
@@ -94,11 +93,9 @@ impl MySqlTransaction {
         let mut transaction = MySqlTransaction { connection, store, run: None, xid, is_reusable: false };
         // A transaction that is idle for longer belongs to a lost worker, and must release its locks.
         let idle = within.saturating_add(COMMIT_ALLOWANCE).as_secs().min(LONGEST_WAIT);
-        // MySQL rejects temporary tables in a transaction that could be detached.
         let begin = format!(
-            "SET @saga_wait_timeout = @@wait_timeout, wait_timeout = {idle}
-                 /*!80029 , @saga_detach = @@xa_detach_on_prepare, xa_detach_on_prepare = 0 */;
-             DO GET_LOCK('{xid}', 0); SET TRANSACTION ISOLATION LEVEL READ COMMITTED; XA START '{xid}'"
+            "SET @saga_wait_timeout = @@wait_timeout, wait_timeout = {idle}; DO GET_LOCK('{xid}', 0);
+             SET TRANSACTION ISOLATION LEVEL READ COMMITTED; XA START '{xid}'"
         );
         // Going through sqlx makes a nested `begin()` create a savepoint.
         let begin = Some(AssertSqlSafe(begin).into_sql_str());

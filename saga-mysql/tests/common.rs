@@ -9,11 +9,17 @@ use saga_mysql::MySqlStore;
 use sqlx::{AssertSqlSafe, Connection, Executor, MySqlConnection, Row};
 use std::time::Duration;
 
-/// Starts a server, and opens a store in its database `shop`.
+/// Starts a server, and opens a store in its database `shop` as an [unprivileged] user.
 pub(crate) async fn start() -> (MySqlServer, MySqlStore) {
     let server = MySqlServer::start().unwrap();
-    let store = MySqlStore::open(&server.url()).await.unwrap();
+    let store = MySqlStore::open(&unprivileged(&server).await).await.unwrap();
     (server, store)
+}
+
+/// Creates a user with only the privileges that the book requires, and returns its URL.
+pub(crate) async fn unprivileged(server: &MySqlServer) -> String {
+    execute(&server.url(), "CREATE USER store; GRANT SELECT, INSERT, UPDATE, DELETE, CREATE ON shop.* TO store").await;
+    server.url().replace("root@", "store@")
 }
 
 pub(crate) async fn connect(url: &str) -> MySqlConnection {

@@ -1,6 +1,6 @@
 //! The conformance suites for stores, outboxes and blobs, under various server defaults.
 
-use crate::common::{LONG, column, execute, leased, start};
+use crate::common::{LONG, column, execute, leased, start, unprivileged};
 use saga_cluster::MySqlServer;
 use saga_core::store::conformance::{Fresh, requests, run, run_part};
 use saga_core::store::{ManualClock, TransactionalStore};
@@ -20,8 +20,9 @@ async fn empty(url: &str, options: MySqlOptions) -> MySqlStore {
 }
 
 async fn conforms_with_a_manual_clock(server: &MySqlServer) {
+    let url = unprivileged(server).await;
     run(async || {
-        let (url, clock) = (server.url(), ManualClock::at(Fresh::START));
+        let clock = ManualClock::at(Fresh::START);
         Fresh::with_operators(empty(&url, MySqlOptions::url(&url).clock(clock.clone())).await).with_clock(clock)
     })
     .await;

@@ -130,8 +130,9 @@ async fn a_step_leaves_no_chained_transaction_in_the_pool() {
 }
 
 #[tokio::test]
-async fn a_step_can_use_a_temporary_table() {
-    let (server, store) = start().await;
+async fn a_step_can_use_a_temporary_table_unless_the_server_detaches_transactions() {
+    let server = MySqlServer::with(&["loose-xa_detach_on_prepare=OFF"]).unwrap();
+    let store = MySqlStore::open(&server.url()).await.unwrap();
     execute(&server.url(), TABLES).await;
     let mut transaction = store.begin_for_a_step(LONG).await.unwrap();
     let statements = "CREATE TEMPORARY TABLE staged (n INT); INSERT INTO staged VALUES (7);
