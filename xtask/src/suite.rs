@@ -240,7 +240,7 @@ pub(crate) enum Scope {
     Package(String),
 }
 
-/// The stages of CI, which must finish in 20 minutes from a clean clone on two cores.
+/// The stages of CI, which must finish in 22 minutes from a clean clone on two cores.
 const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, BUILD, TESTS, COMPAT, DOCTESTS, EXAMPLE, BOOK];
 
 /// Stages that take long, or that rebuild the library with other features or flags.
