@@ -23,6 +23,8 @@ fn invalid_programs_fail_with_the_expected_errors() {
         command.args(["-n", "10"]).arg(std::env::current_exe().unwrap());
         // The cases are never linked, so SQLite need not be compiled.
         command.env("LIBSQLITE3_SYS_USE_PKG_CONFIG", "1");
+        // Cargo forks once for each case, which is faster if its heap has huge pages.
+        command.env("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
         assert!(command.args(std::env::args_os().skip(1)).env(OVERRIDE, flags).status().unwrap().success());
     }
 }
