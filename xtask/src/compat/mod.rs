@@ -24,22 +24,15 @@ pub(crate) fn run(workspace: &Workspace) -> Result<()> {
     let count = check(workspace).map_err(|failed| failed.message)?;
     let released =
         releases(workspace)?.iter().map(|release| lists(&release.join("public"))).collect::<Result<Vec<_>>>()?;
-    let crates = released.iter().flat_map(Lists::keys).map(String::as_str).collect();
-    current_lists(workspace, &compiler::documentation(workspace)?, &crates, "documented")?;
+    current_lists(workspace, &released.iter().flat_map(Lists::keys).map(String::as_str).collect(), "documented")?;
     println!("\n{count}");
     Ok(())
 }
 
-/// Checks the public items and the frozen programs concurrently, and reports the failures of both.
+/// Checks the public items and the frozen programs. The second check runs even if the first fails.
 pub(crate) fn check(workspace: &Workspace) -> Result<Count, Failed> {
-    let json = compiler::documentation(workspace)?;
-    let results = std::thread::scope(|scope| {
-        let items = scope.spawn(|| public_items(workspace, &json));
-        let programs = programs(workspace);
-        [items.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), programs]
-    });
     let (mut count, mut messages) = (Count::default(), Vec::new());
-    for result in results {
+    for result in [public_items(workspace), programs(workspace)] {
         match result {
             Ok(passed) => count = count.plus(passed),
             Err(failed) => {
@@ -89,9 +82,9 @@ fn items_tool(workspace: &Workspace) -> Command {
     }
 }
 
-/// Lists the items in the folder `json`. `which` is `all` or `documented`. The lists go to `target/compat/{which}`.
-fn current_lists(workspace: &Workspace, json: &Path, crates: &BTreeSet<&str>, which: &str) -> Result<Lists> {
-    let folder = workspace.target.join("compat").join(which);
+/// Lists the items of the current code. `which` is `all` or `documented`. The lists go to `target/compat/{which}`.
+fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>, which: &str) -> Result<Lists> {
+    let (json, folder) = (compiler::documentation(workspace)?, workspace.target.join("compat").join(which));
     std::fs::create_dir_all(&folder).map_err(|error| format!("cannot create {}: {error}", folder.display()))?;
     for &name in crates {
         let inlined = if name == "saga_core" { INTERNAL_CRATES } else { &[] };
@@ -104,7 +97,7 @@ fn current_lists(workspace: &Workspace, json: &Path, crates: &BTreeSet<&str>, wh
     lists(&folder)
 }
 
-fn public_items(workspace: &Workspace, json: &Path) -> Result<Count, Failed> {
+fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
     let mut released = Vec::new();
     for release in releases(workspace)? {
         let lists = lists(&release.join("public"))?;
@@ -112,7 +105,7 @@ fn public_items(workspace: &Workspace, json: &Path) -> Result<Count, Failed> {
     }
     let crates = released.iter().flat_map(|(_, lists)| lists.keys().map(String::as_str)).collect();
     // `all` includes `#[doc(hidden)]` items: hiding a released item does not withdraw it.
-    let current = current_lists(workspace, json, &crates, "all")?;
+    let current = current_lists(workspace, &crates, "all")?;
     let mut message = String::new();
     for (release, lists) in released {
         let name = release.file_name().unwrap_or_default().to_string_lossy();
