@@ -2,6 +2,7 @@
 //!
 //! These builds only warm cargo's caches. Each stage still runs its own build, which reports any errors.
 
+use crate::stage::wrap;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -60,16 +61,7 @@ fn run(command: &Command, is_wanted: impl Fn() -> bool) {
 /// Wraps a command in `nice`. Tests have deadlines, so a build may use only idle CPU time.
 fn with_lowest_priority(command: &Command) -> Command {
     let mut nice = Command::new("nice");
-    nice.args(["-n", "19"]).arg(command.get_program()).args(command.get_args());
-    for (name, value) in command.get_envs() {
-        match value {
-            Some(value) => nice.env(name, value),
-            None => nice.env_remove(name),
-        };
-    }
-    if let Some(folder) = command.get_current_dir() {
-        nice.current_dir(folder);
-    }
+    wrap(nice.args(["-n", "19"]), command);
     nice.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut nice, 0);

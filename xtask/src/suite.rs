@@ -14,7 +14,7 @@ use crate::install;
 use crate::junit::{self, run_nextest};
 use crate::metamorphic;
 use crate::mutants;
-use crate::stage::{Count, Failed, Overlap, Stage, command_line, run_all, run_command};
+use crate::stage::{Count, Failed, Overlap, Stage, command_line, run_all, run_command, wrap};
 use crate::tools;
 use crate::workspace::{Workspace, metadata, packages, targets};
 use std::process::{Command, Stdio};
@@ -319,6 +319,20 @@ fn nextest(workspace: &Workspace) -> Result<Command> {
     cargo_with_shared_build(workspace, &["nextest", "run", "--test-threads", &tools::test_threads()])
 }
 
+/// Like [`nextest`], but the fault tests and the crash tests share their database servers. Incremental checks do not
+/// build the program that starts those servers.
+fn nextest_with_servers(workspace: &Workspace) -> Result<Command> {
+    let nextest = nextest(workspace)?;
+    if workspace.incremental {
+        return Ok(nextest);
+    }
+    // `--from` may have skipped the `build` stage.
+    compiler::build(workspace)?;
+    let mut command = Command::new(workspace.target.join("debug/with-servers"));
+    wrap(&mut command, &nextest);
+    Ok(command)
+}
+
 /// Returns a cargo command that reuses the `build` stage's output. Cargo does so only with the same compiler wrapper.
 /// Incremental checks have no `build` stage, so they use plain cargo.
 fn cargo_with_shared_build(workspace: &Workspace, arguments: &[&str]) -> Result<Command> {
@@ -343,7 +357,7 @@ fn dependencies(workspace: &Workspace) -> Result<()> {
 
 fn tests(workspace: &Workspace) -> Result<Count, Failed> {
     tools::programs(workspace)?;
-    let mut command = nextest(workspace)?;
+    let mut command = nextest_with_servers(workspace)?;
     command.arg("--all-features").args(workspace.selected());
     require_at_least(workspace, MIN_TESTS, run_nextest(&workspace.target, command)?)
 }
@@ -388,7 +402,7 @@ fn mysql(workspace: &Workspace) -> Result<Count, Failed> {
     tools::programs(workspace)?;
     let server = tools::mysql(workspace)?;
     println!("  SAGA_MYSQL={} SAGA_TEST_STORES=mysql", server.display());
-    let mut command = nextest(workspace)?;
+    let mut command = nextest_with_servers(workspace)?;
     command.args(["--all-features", "--workspace", "-E", "package(saga-mysql) | package(saga-faults) | test(/mysql/)"]);
     command.env("SAGA_MYSQL", server).env("SAGA_TEST_STORES", "mysql");
     run_nextest(&workspace.target, command)

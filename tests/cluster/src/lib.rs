@@ -9,6 +9,7 @@ mod patroni;
 mod port;
 mod proxy;
 mod replicated;
+pub mod shared;
 mod template;
 
 pub use bouncer::Bouncer;

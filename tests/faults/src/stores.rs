@@ -7,11 +7,6 @@ use std::io::Write as _;
 
 const VARIABLE: &str = "SAGA_TEST_STORES";
 
-/// The settings of a MySQL or MariaDB server that many stores share. They only make the server and its tables cheaper
-/// to create: the two caches belong to storage engines that the store does not use.
-pub const MYSQL_SETTINGS: &[&str] =
-    &["max_connections=300", "innodb_file_per_table=OFF", "key_buffer_size=64K", "loose-aria_pagecache_buffer_size=4M"];
-
 /// A kind of store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StoreKind {

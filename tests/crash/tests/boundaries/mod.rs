@@ -3,8 +3,8 @@
 
 mod tables;
 
-use crate::support::{Fixture, ReusedStore, Server, check_waits, journal, settled, was_killed};
-use saga_cluster::{Bouncer, Cluster};
+use crate::support::{Fixture, ReusedStore, check_waits, journal, settled, was_killed};
+use saga_cluster::{MySqlServer, shared};
 use saga_core::{CancelAnswer, Client, RunId};
 use saga_crash::ledger::Count;
 use saga_crash::sagas::{CLASSES, Go, Plan, cancel, child_of, start_run, waiting};
@@ -137,9 +137,9 @@ async fn check_child(fixture: &Fixture, client: &Client, parent: RunId, outcome:
 
 /// Runs cases from the queue one at a time, and returns their failures. Several such lanes run concurrently. Each
 /// lane has one store for all its cases.
-async fn run_lane(lane: usize, queue: Arc<Mutex<std::vec::IntoIter<Case>>>, server: Option<String>) -> Vec<String> {
+async fn run_lane(queue: Arc<Mutex<std::vec::IntoIter<Case>>>, server: Option<String>) -> Vec<String> {
     let next = || queue.lock().unwrap().next();
-    let store = ReusedStore::create(server.as_deref(), &format!("lane_{lane}")).await;
+    let store = ReusedStore::create(server.as_deref(), &format!("lane_{}", uuid::Uuid::new_v4().simple())).await;
     let mut failures = Vec::new();
     while let Some(case) = next() {
         if let Err(failure) = run_case(&case, &store).await {
@@ -155,7 +155,7 @@ async fn run_table(table: &Table, server: Option<String>) {
     let (count, queue) = (cases.len(), Arc::new(Mutex::new(cases.into_iter())));
     // Many cases spend most of their time waiting for a lease to expire, so run six at once. More would overload the
     // machine, and the leases of live workers would expire too.
-    let lanes: JoinSet<_> = (0..count.min(6)).map(|lane| run_lane(lane, queue.clone(), server.clone())).collect();
+    let lanes: JoinSet<_> = (0..count.min(6)).map(|_| run_lane(queue.clone(), server.clone())).collect();
     let failures = lanes.join_all().await.concat();
     assert!(failures.is_empty(), "{} of {count} cases:\n{}", failures.len(), failures.join("\n"));
 }
@@ -176,9 +176,7 @@ macro_rules! tables {
                 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
                 async fn $name() {
                     skip_unless!(Postgres);
-                    let cluster = Cluster::with(&["max_connections=300"]).unwrap();
-                    let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
-                    run_table(&$table, Some(bouncer.url())).await;
+                    run_table(&$table, Some(shared::postgres_url().unwrap())).await;
                 }
             )*
         }
@@ -189,8 +187,7 @@ macro_rules! tables {
                 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
                 async fn $name() {
                     skip_unless!(MySql);
-                    let server = Server::mysql();
-                    run_table(&$table, Some(server.url())).await;
+                    run_table(&$table, Some(MySqlServer::url_at(shared::mysql_port().unwrap(), "shop"))).await;
                 }
             )*
         }

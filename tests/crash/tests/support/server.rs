@@ -1,7 +1,7 @@
 //! The database servers of the crash tests.
 
+use saga_cluster::shared::MYSQL_SETTINGS;
 use saga_cluster::{Cluster, MySqlServer, Proxy};
-use saga_faults::stores::MYSQL_SETTINGS;
 
 /// A server, which stops on drop.
 pub(crate) enum Server {

@@ -2,7 +2,7 @@
 //! memory store.
 
 use crate::harness::new_mysql_database;
-use saga_cluster::Cluster;
+use saga_cluster::shared;
 use saga_core::simulate::{Counterexample, Summary, explore};
 use saga_core::store::{Clock, ManualClock, MemoryStore, OperatorStore, StoreFuture};
 use saga_core::time::{hours, seconds};
@@ -74,8 +74,7 @@ fn sqlite_matches_memory_on_random_schedules() {
 #[test]
 fn postgres_matches_memory_on_random_schedules() {
     skip_unless!(Postgres);
-    let server = Cluster::start().unwrap();
-    let url = server.url();
+    let url = shared::postgres_url().unwrap();
     let open = move |clock| -> OpenFuture {
         let options = PgOptions::url(&url).schema(&format!("saga_{}", uuid::Uuid::new_v4().simple())).clock(clock);
         Box::pin(async { Ok(Arc::new(options.open().await?) as Arc<dyn OperatorStore>) })

@@ -7,7 +7,7 @@ use std::process::Command;
 fn run(test: &str, stores: &str) -> (bool, String) {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["--exact", test]).env("SAGA_TEST_STORES", stores).env("SAGA_MYSQL", "no-such-server");
-    let output = command.output().unwrap();
+    let output = command.env_remove(saga_cluster::shared::MYSQL_PORT).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert!(text.contains("running 1 test"), "{text}");
     (output.status.success(), text)

@@ -3,11 +3,11 @@
 
 use super::clock::TestClock;
 use super::worker::Worker;
-use saga_cluster::{Bouncer, Cluster, MySqlServer};
+use saga_cluster::{MySqlServer, shared};
 use saga_core::store::{ManualClock, MemoryStore, Store};
 use saga_core::{Client, Engine, EngineBuilder, Settings};
 use saga_faults::FakeRemote;
-use saga_faults::stores::{MYSQL_SETTINGS, StoreKind, select};
+use saga_faults::stores::{StoreKind, select};
 use saga_mysql::MySqlOptions;
 use saga_mysql::sqlx::{AssertSqlSafe, Connection, Executor, MySqlConnection};
 use saga_postgres::PgOptions;
@@ -35,13 +35,11 @@ fn sqlite(file: PathBuf, clock: TestClock) -> Opener {
     Arc::new(move || Arc::new(SqliteOptions::file(&file).clock(clock.clone()).open().unwrap()))
 }
 
-/// All stores of a test share one server, which stops with the process. Each store has its own schema.
+/// Each store has its own schema.
 fn postgres(clock: TestClock) -> Opener {
-    static SERVER: LazyLock<Cluster> = LazyLock::new(|| Cluster::with(&["max_connections=300"]).unwrap());
-    static BOUNCER: LazyLock<Bouncer> = LazyLock::new(|| Bouncer::reusing_sessions(&SERVER).unwrap());
     let schema = format!("saga_{}", uuid::Uuid::new_v4().simple());
     Arc::new(move || {
-        let options = PgOptions::url(&BOUNCER.url()).schema(&schema);
+        let options = PgOptions::url(&shared::postgres_url().unwrap()).schema(&schema);
         let options = match &clock {
             TestClock::Real => options,
             other => options.clock(other.clone()),
@@ -62,14 +60,14 @@ fn mysql(clock: TestClock) -> Opener {
     })
 }
 
-/// Creates a database and returns its URL. The first call starts the server, which stops with the process.
+/// Creates a database on the shared server, and returns its URL.
 pub(crate) async fn new_mysql_database() -> String {
-    static SERVER: LazyLock<MySqlServer> = LazyLock::new(|| MySqlServer::with(MYSQL_SETTINGS).unwrap());
+    let port = shared::mysql_port().unwrap();
     let database = format!("saga_{}", uuid::Uuid::new_v4().simple());
-    let mut connection = MySqlConnection::connect(&SERVER.url()).await.unwrap();
+    let mut connection = MySqlConnection::connect(&MySqlServer::url_at(port, "shop")).await.unwrap();
     connection.execute(AssertSqlSafe(format!("CREATE DATABASE {database}"))).await.unwrap();
     connection.close().await.unwrap();
-    MySqlServer::url_at(SERVER.port(), &database)
+    MySqlServer::url_at(port, &database)
 }
 
 /// Runs a future on a separate runtime, because stores outlive the runtimes of killed workers.

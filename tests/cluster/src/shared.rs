@@ -1,0 +1,55 @@
+//! Servers for tests that need only their own schema or database, and that never stop or reconfigure the server.
+//!
+//! nextest runs each test in its own process. Under the program `with-servers`, those processes share its servers.
+//! Otherwise each process starts its own on first use.
+
+use crate::{Bouncer, Cluster, MySqlServer};
+use std::process::Command;
+use std::sync::LazyLock;
+
+const POSTGRES_URL: &str = "SAGA_SHARED_POSTGRES_URL";
+
+/// The variable that passes the port of the MariaDB or MySQL server to other processes.
+pub const MYSQL_PORT: &str = "SAGA_SHARED_MYSQL_PORT";
+
+/// The settings of a MySQL or MariaDB server that many stores share. They only make the server and its tables cheaper
+/// to create: the two caches belong to storage engines that the store does not use.
+pub const MYSQL_SETTINGS: &[&str] = &[
+    "max_connections=1000",
+    "innodb_file_per_table=OFF",
+    "key_buffer_size=64K",
+    "loose-aria_pagecache_buffer_size=4M",
+];
+
+/// Returns the URL of the shared PostgreSQL database. Connections go through [`Bouncer::reusing_sessions`].
+///
+/// # Errors
+/// Returns an error if the server or the pooler does not start.
+pub fn postgres_url() -> Result<String, String> {
+    static OWN: LazyLock<Result<(Bouncer, Cluster), String>> = LazyLock::new(|| {
+        let cluster = Cluster::with(&["max_connections=1000"])?;
+        Ok((Bouncer::reusing_sessions(&cluster)?, cluster))
+    });
+    std::env::var(POSTGRES_URL).or_else(|_| Ok(OWN.as_ref()?.0.url()))
+}
+
+/// Returns the port of the shared MariaDB or MySQL server, for [`MySqlServer::url_at`].
+///
+/// # Errors
+/// Returns an error if the server does not start, or if the inherited port is not a number.
+pub fn mysql_port() -> Result<u16, String> {
+    static OWN: LazyLock<Result<MySqlServer, String>> = LazyLock::new(|| MySqlServer::with(MYSQL_SETTINGS));
+    match std::env::var(MYSQL_PORT) {
+        Ok(port) => port.parse().map_err(|_| format!("{MYSQL_PORT}: expected a port number, found `{port}`")),
+        Err(_) => Ok(OWN.as_ref()?.port()),
+    }
+}
+
+/// Makes `command` and its descendants use the servers of this process.
+///
+/// # Errors
+/// Returns an error if a server does not start.
+pub fn share_with(command: &mut Command) -> Result<(), String> {
+    command.env(POSTGRES_URL, postgres_url()?).env(MYSQL_PORT, mysql_port()?.to_string());
+    Ok(())
+}
