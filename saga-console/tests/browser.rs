@@ -63,9 +63,10 @@ async fn an_operator_can_use_every_page_in_a_browser() {
         ("dates", "/runs?saga=party&from=2020-01-01T08:00&until=2999-01-01".to_owned()),
         ("search", "/search?text=Lind".to_owned()),
     ];
+    let is_short = std::env::var_os("SAGA_SHORT_TESTS").is_some();
     for (width, dark) in [(1280, false), (390, true)] {
         browser.set_viewport(width, HEIGHT, dark).await;
-        for (name, path) in &pages {
+        for (index, (name, path)) in pages.iter().enumerate() {
             browser.open(path).await;
             match *name {
                 "review" => browser.click("#compensate > summary").await,
@@ -74,7 +75,10 @@ async fn an_operator_can_use_every_page_in_a_browser() {
                 _ => {}
             }
             browser.assert_usable(path).await;
-            browser.assert_accessible(path).await;
+            // axe-core takes most of the time, so a short test runs it on each page in only one of the two layouts.
+            if !is_short || index % 2 == usize::from(dark) {
+                browser.assert_accessible(path).await;
+            }
             browser.take_screenshot(name, width, dark).await;
         }
     }
