@@ -2,7 +2,7 @@
 //!
 //! These builds only warm cargo's caches. Each stage still runs its own build, which reports any errors.
 
-use crate::stage::wrap;
+use crate::command::wrap;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -1,7 +1,7 @@
 //! Updates the goldens (expected outputs): compiler messages, macro expansions and the book's list of faults.
 
 use crate::Result;
-use crate::stage::run_command;
+use crate::command::run_command;
 use crate::tools;
 use crate::workspace::Workspace;
 use std::process::Command;

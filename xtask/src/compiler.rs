@@ -5,7 +5,7 @@
 //! which is a complete compiler, and then to rustdoc. Every warning is an error.
 
 use crate::Result;
-use crate::stage::run_command;
+use crate::command::run_command;
 use crate::workspace::{SHORT, Workspace, metadata, packages, targets};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};

@@ -1,6 +1,6 @@
 //! Database checks that take too long for `cargo xtask test --full`, or that need an external server.
 
-use crate::stage::run_command;
+use crate::command::run_command;
 use crate::workspace::Workspace;
 use crate::{Result, tools};
 use std::ffi::OsString;

@@ -4,7 +4,7 @@
 //! would require a nightly compiler, and finds little in code that forbids `unsafe`.
 
 use crate::Result;
-use crate::stage::{command_line, run_command};
+use crate::command::{command_line, run_command};
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};

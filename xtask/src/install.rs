@@ -2,7 +2,7 @@
 //! new user: it runs the README's program and lists the runs with the `saga` command.
 
 use crate::Result;
-use crate::stage::{command_line, run_command};
+use crate::command::{command_line, run_command};
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};

@@ -1,7 +1,8 @@
 //! Test counts from the reports of nextest and libtest.
 
+use crate::command::run_command;
 use crate::scratch::Scratch;
-use crate::stage::{Count, Failed, run_command};
+use crate::stage::{Count, Failed};
 use std::path::Path;
 use std::process::Command;
 

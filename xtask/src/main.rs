@@ -6,6 +6,7 @@ mod background;
 mod bless;
 mod bodies;
 mod book;
+mod command;
 mod compat;
 mod compile_bench;
 mod compiler;
@@ -74,7 +75,7 @@ fn run_task(task: &Task) -> Result<()> {
             let mut command =
                 workspace.cargo(&["run", "--quiet", "--release", "--locked", "--package", "saga-benches", "--"]);
             command.args(forwarded);
-            stage::run_command(command)
+            command::run_command(command)
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::Result;
 use crate::bodies;
+use crate::command::run_command;
 use crate::files::write;
-use crate::stage::run_command;
 use crate::workspace::Workspace;
 use std::fs;
 

@@ -7,6 +7,7 @@
 use crate::Result;
 use crate::bodies;
 use crate::book;
+use crate::command::{command_line, run_command, wrap};
 use crate::compat;
 use crate::compiler;
 use crate::fuzz;
@@ -14,7 +15,7 @@ use crate::install;
 use crate::junit::{self, run_nextest};
 use crate::metamorphic;
 use crate::mutants;
-use crate::stage::{Count, Failed, Overlap, Stage, command_line, run_all, run_command, wrap};
+use crate::stage::{Count, Failed, Overlap, Stage, run_all};
 use crate::tools;
 use crate::workspace::{Workspace, metadata, packages, targets};
 use std::process::{Command, Stdio};

@@ -3,8 +3,8 @@
 //! A tool that is already installed is used. A missing one is downloaded or built into the target folder.
 
 use crate::Result;
+use crate::command::run_command;
 use crate::files::read;
-use crate::stage::run_command;
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,7 +1,7 @@
 //! Builds `tests/generated` with many families (a root saga, its parts and the sagas it starts), and simulates them.
 
 use crate::Result;
-use crate::stage::run_command;
+use crate::command::run_command;
 use crate::workspace::Workspace;
 
 const PACKAGE: &str = "saga-generated";

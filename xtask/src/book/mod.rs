@@ -8,7 +8,7 @@ mod page;
 mod source;
 
 use crate::Result;
-use crate::stage::run_command;
+use crate::command::run_command;
 use crate::tools;
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};

@@ -7,9 +7,10 @@ mod items;
 mod overlay;
 
 use crate::Result;
+use crate::command::run_command;
 use crate::compiler::{self, FROZEN_PROGRAMS as FOLDER, ITEMS_TOOL};
 use crate::junit::run_nextest;
-use crate::stage::{Count, Failed, run_command};
+use crate::stage::{Count, Failed};
 use crate::tools;
 use crate::workspace::{INTERNAL_CRATES, Workspace};
 use std::collections::{BTreeMap, BTreeSet};

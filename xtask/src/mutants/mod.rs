@@ -7,7 +7,7 @@ mod copy;
 mod list;
 
 use crate::Result;
-use crate::stage::{command_line, run_command};
+use crate::command::{command_line, run_command};
 use crate::workspace::Workspace;
 use list::{MUTANTS, Mutant};
 use std::path::Path;
