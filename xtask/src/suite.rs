@@ -22,8 +22,17 @@ use std::process::{Command, Stdio};
 
 /// The quick check runs only the unit tests of these packages. Their other tests compile code, kill processes or wait
 /// for servers.
-const SLOW_PACKAGES: &[&str] =
-    &["saga-tests", "saga-crash", "saga-faults", "saga-postgres", "saga-mysql", "saga-nats", "process-order", "shop"];
+const SLOW_PACKAGES: &[&str] = &[
+    "saga-tests",
+    "saga-cluster",
+    "saga-crash",
+    "saga-faults",
+    "saga-postgres",
+    "saga-mysql",
+    "saga-nats",
+    "process-order",
+    "shop",
+];
 
 /// Lower bounds on the number of tests that run. They detect that a filter or a feature has hidden many tests.
 const MIN_TESTS: u64 = 1_400;

@@ -51,14 +51,22 @@ struct Server {
 impl Server {
     /// Starts `program` in `folder`. If this process dies, the shell stops the program and removes the folder.
     fn start(program: &Path, arguments: &[OsString], folder: &Path) -> Result<Server, String> {
-        Server::start_with_signal(program, arguments, folder, "INT")
+        Server::start_with_signals(program, arguments, folder, "INT", "INT")
     }
 
-    /// Like [`Server::start`], for a program that shuts down on another signal than SIGINT.
-    fn start_with_signal(program: &Path, arguments: &[OsString], folder: &Path, stop: &str) -> Result<Server, String> {
+    /// Like [`Server::start`], with other signals than SIGINT: `stop` for a clean shutdown, and `orphaned` for when
+    /// this process dies.
+    fn start_with_signals(
+        program: &Path,
+        arguments: &[OsString],
+        folder: &Path,
+        stop: &str,
+        orphaned: &str,
+    ) -> Result<Server, String> {
         let mut shell = as_user(Path::new("/bin/sh"));
         shell.args(["-c", SUPERVISOR, "sh"]).arg(program).args(arguments);
-        shell.env("LOG", folder.join("log")).env("FOLDER", folder).env("STOP", stop).current_dir(folder);
+        shell.env("LOG", folder.join("log")).env("FOLDER", folder).current_dir(folder);
+        shell.env("STOP", stop).env("ORPHANED", orphaned);
         // Discard the shell's output. Otherwise the shell would print a message when the server is killed, and would
         // keep a test's output pipes open after the test ends.
         shell.stdout(Stdio::null()).stderr(Stdio::null());
@@ -113,6 +121,7 @@ while read -r request; do
     stop) break ;;
     esac
 done
+[ $keep_folder = yes ] || STOP=$ORPHANED
 kill -"$STOP" "$server" 2>/dev/null
 wait "$server"
 [ $keep_folder = yes ] || { cd / && rm -rf "$FOLDER"; }"#;

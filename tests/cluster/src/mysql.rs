@@ -134,7 +134,8 @@ GRANT ALL ON *.* TO 'root'@'127.0.0.1' WITH GRANT OPTION;\n";
         let address = ["--bind-address=127.0.0.1".to_owned(), format!("--port={}", self.port())];
         let mut arguments = self.arguments();
         arguments.extend(files.iter().chain(&address).chain(&self.settings).map(OsString::from));
-        let mut server = Server::start_with_signal(&self.program, &arguments, folder, "TERM")?;
+        // A clean shutdown of MySQL may never end if the temporary folder is removed meanwhile.
+        let mut server = Server::start_with_signals(&self.program, &arguments, folder, "TERM", "KILL")?;
         let ready = server.wait_until(|| self.is_ready(), folder);
         self.server = Some(server);
         ready

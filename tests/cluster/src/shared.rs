@@ -4,7 +4,7 @@
 //! Otherwise each process starts its own on first use.
 
 use crate::{Bouncer, Cluster, MySqlServer};
-use std::process::Command;
+use std::process::{Command, ExitStatus};
 use std::sync::LazyLock;
 
 const POSTGRES_URL: &str = "SAGA_SHARED_POSTGRES_URL";
@@ -26,10 +26,7 @@ pub const MYSQL_SETTINGS: &[&str] = &[
 /// # Errors
 /// Returns an error if the server or the pooler does not start.
 pub fn postgres_url() -> Result<String, String> {
-    static OWN: LazyLock<Result<(Bouncer, Cluster), String>> = LazyLock::new(|| {
-        let cluster = Cluster::with(&["max_connections=1000"])?;
-        Ok((Bouncer::reusing_sessions(&cluster)?, cluster))
-    });
+    static OWN: LazyLock<Result<(Bouncer, Cluster), String>> = LazyLock::new(start_postgres);
     std::env::var(POSTGRES_URL).or_else(|_| Ok(OWN.as_ref()?.0.url()))
 }
 
@@ -45,11 +42,19 @@ pub fn mysql_port() -> Result<u16, String> {
     }
 }
 
-/// Makes `command` and its descendants use the servers of this process.
+/// Runs `command` with new servers, which its descendants share. The servers have stopped when this returns, so the
+/// caller may remove the temporary folder.
 ///
 /// # Errors
-/// Returns an error if a server does not start.
-pub fn share_with(command: &mut Command) -> Result<(), String> {
-    command.env(POSTGRES_URL, postgres_url()?).env(MYSQL_PORT, mysql_port()?.to_string());
-    Ok(())
+/// Returns an error if a server or the command does not start.
+pub fn run(command: &mut Command) -> Result<ExitStatus, String> {
+    let (bouncer, _cluster) = start_postgres()?;
+    let mysql = MySqlServer::with(MYSQL_SETTINGS)?;
+    command.env(POSTGRES_URL, bouncer.url()).env(MYSQL_PORT, mysql.port().to_string());
+    command.status().map_err(|error| format!("cannot run {}: {error}", command.get_program().display()))
+}
+
+fn start_postgres() -> Result<(Bouncer, Cluster), String> {
+    let cluster = Cluster::with(&["max_connections=1000"])?;
+    Ok((Bouncer::reusing_sessions(&cluster)?, cluster))
 }

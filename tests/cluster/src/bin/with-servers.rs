@@ -13,8 +13,6 @@ fn main() -> ExitCode {
 fn run() -> Result<ExitCode, String> {
     let mut arguments = std::env::args_os().skip(1);
     let program = arguments.next().ok_or("expected a command, such as `cargo nextest run`")?;
-    let mut command = Command::new(&program);
-    saga_cluster::shared::share_with(command.args(arguments))?;
-    let status = command.status().map_err(|error| format!("cannot run {}: {error}", program.display()))?;
+    let status = saga_cluster::shared::run(Command::new(program).args(arguments))?;
     Ok(if status.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
