@@ -79,6 +79,8 @@ async fn torn_pages_and_other_sql_dialects_are_refused_by_name() {
 #[tokio::test]
 async fn an_invalid_url_is_explained_without_its_password() {
     let server = MySqlServer::start().unwrap();
+    // For an unknown user, MySQL 8.4 sometimes reports an unloaded authentication plugin instead of denied access.
+    execute(&server.url(), "CREATE USER ann IDENTIFIED BY 'another'").await;
     let host = format!("127.0.0.1:{}", server.port());
     for (url, expected) in [
         (format!("postgres://ann:hunter2@{host}/shop"), "expected mysql://"),
