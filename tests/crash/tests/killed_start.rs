@@ -1,7 +1,8 @@
 //! A client is killed around the commit that creates a run, and the start is retried with the same key. There must be
 //! one run, and its effect must apply once.
 
-use crate::support::{Fixture, ReusedStore, Server, journal, settled, was_killed};
+use crate::support::{Fixture, ReusedStore, journal, settled, was_killed};
+use saga_cluster::{MySqlServer, shared};
 use saga_core::store::{Page, RunFilter};
 use saga_crash::sagas::{Plan, start_run};
 use saga_faults::skip_unless;
@@ -16,12 +17,11 @@ async fn retrying_a_killed_start_creates_one_run_on_sqlite() {
 #[tokio::test]
 async fn retrying_a_killed_start_creates_one_run_on_mysql() {
     skip_unless!(MySql);
-    let server = Server::mysql();
-    retry_killed_starts(Some(&server.url())).await;
+    retry_killed_starts(Some(&MySqlServer::url_at(shared::mysql_port().unwrap(), "shop"))).await;
 }
 
 async fn retry_killed_starts(server: Option<&str>) {
-    let store = ReusedStore::create(server, "saga").await;
+    let store = ReusedStore::create(server).await;
     for (point, expected_runs) in [("before-commit:started", 0), ("after-commit:started", 1)] {
         let (fixture, client) = Fixture::reusing(&store).await;
         let mut starter = fixture.worker(&["--start", "keyed", "--die", point]);

@@ -139,7 +139,7 @@ async fn check_child(fixture: &Fixture, client: &Client, parent: RunId, outcome:
 /// lane has one store for all its cases.
 async fn run_lane(queue: Arc<Mutex<std::vec::IntoIter<Case>>>, server: Option<String>) -> Vec<String> {
     let next = || queue.lock().unwrap().next();
-    let store = ReusedStore::create(server.as_deref(), &format!("lane_{}", uuid::Uuid::new_v4().simple())).await;
+    let store = ReusedStore::create(server.as_deref()).await;
     let mut failures = Vec::new();
     while let Some(case) = next() {
         if let Err(failure) = run_case(&case, &store).await {

@@ -14,12 +14,13 @@ pub(crate) struct ReusedStore {
 }
 
 impl ReusedStore {
-    /// Creates a store in the PostgreSQL schema or MySQL database `name`, or in a SQLite file if there is no server.
-    pub(crate) async fn create(server: Option<&str>, name: &str) -> ReusedStore {
+    /// Creates a store in a new PostgreSQL schema or MySQL database, or in a SQLite file if there is no server.
+    pub(crate) async fn create(server: Option<&str>) -> ReusedStore {
+        let name = format!("saga_{}", uuid::Uuid::new_v4().simple());
         let folder = tempfile::tempdir().unwrap();
         let address = match server {
-            Some(url) => Address { schema: Some(name.to_owned()), ..Address::new(url) },
-            None => Address::new(folder.path().join(name).to_str().unwrap()),
+            Some(url) => Address { schema: Some(name.clone()), ..Address::new(url) },
+            None => Address::new(folder.path().join(&name).to_str().unwrap()),
         };
         if is_mysql(&address) {
             execute(&address, format!("CREATE DATABASE {name}")).await;
