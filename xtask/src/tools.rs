@@ -101,7 +101,7 @@ pub(crate) fn programs(workspace: &Workspace) -> Result<()> {
     let starts_databases =
         checked.any(|(_, folder)| read(&folder.join("Cargo.toml")).is_ok_and(|text| text.contains("saga-cluster")));
     let starts_browser = ["saga-console", "saga-cli", "approval", "partial-recovery"].into_iter().any(is_checked);
-    let starts_pooler = ["saga-postgres", "saga-crash", "saga-faults"].into_iter().any(is_checked);
+    let starts_pooler = ["saga-postgres", "saga-cluster", "saga-crash", "saga-faults"].into_iter().any(is_checked);
     let programs: [(bool, Program); 9] = [
         (starts_databases, POSTGRES),
         (starts_databases, MARIADB[0]),
