@@ -93,7 +93,7 @@ impl Operator {
     /// # Errors
     /// Fails if the run does not exist or the store is unavailable.
     pub async fn expected_input(&self, run: RunId) -> Result<Option<Expected>, ClientError> {
-        let definition = self.client.restart_definition(&self.client.definition_row(run).await?).await?;
+        let definition = self.definition_to_restart(run).await?;
         Ok(Expected::of(&self.client.values(&definition).await?.unwrap_or_default().input))
     }
 
