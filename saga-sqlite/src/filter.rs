@@ -20,18 +20,16 @@ pub(crate) struct RunCondition {
 }
 
 impl RunCondition {
-    pub(crate) fn new(RunQuery { filter, labels, listed, access, after, .. }: &RunQuery) -> RunCondition {
+    pub(crate) fn new(query @ RunQuery { filter, labels, listed, access, after, .. }: &RunQuery) -> RunCondition {
         let RunFilter { states, saga, version, tenant, key, step, text, reason, reference, .. } = filter;
         let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
-        let are_few =
-            !states.is_empty() && states.iter().all(|state| !state.is_terminal() || *state == State::Abandoned);
         // Keys and labels have selective indexes, and open or abandoned runs are few enough to sort. Other queries scan
         // by age.
         let (index, rows) = match states[..] {
             _ if key.is_some() && tenant.is_some() || !labels.is_empty() => ("", if only_open { OPEN } else { "1" }),
             _ if only_open => ("INDEXED BY saga_runs_open", OPEN),
             [State::Abandoned] => ("INDEXED BY saga_runs_ended", "r.ended = 1"),
-            _ if are_few => ("NOT INDEXED", OPEN_OR_ABANDONED),
+            _ if query.is_open_or_abandoned() => ("NOT INDEXED", OPEN_OR_ABANDONED),
             _ => ("INDEXED BY saga_runs_created", "1"),
         };
         let mut condition = RunCondition { index, sql: rows.to_owned(), values: Vec::new() };

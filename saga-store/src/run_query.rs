@@ -32,6 +32,13 @@ impl RunQuery {
         self
     }
 
+    /// Returns whether only open or abandoned runs can match. They are few, so a backend should find them by their state
+    /// and sort them, instead of reading all runs in order of age.
+    pub fn is_open_or_abandoned(&self) -> bool {
+        let states = &self.filter.states;
+        !states.is_empty() && states.iter().all(|state| !state.is_terminal() || *state == State::Abandoned)
+    }
+
     /// Replaces the conditions on the state. An empty list matches all runs.
     #[must_use]
     pub fn in_states(mut self, states: impl IntoIterator<Item = ListedState>) -> RunQuery {

@@ -1,7 +1,6 @@
 //! Translates the filters for runs, reviews and audit records into conditions.
 
 use crate::connection::{Param, Sql, list, sql};
-use saga_core::decide::State;
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{DefinitionRow, LabelFilter, ListedState, ReviewQuery, RunQuery};
 use std::collections::BTreeSet;
@@ -33,7 +32,7 @@ pub(super) fn any_definition<'a>(definitions: impl IntoIterator<Item = &'a Defin
 }
 
 /// Returns what follows `FROM saga_runs r` to select the matching runs.
-pub(super) fn runs(RunQuery { filter, labels, listed, access, after, .. }: &RunQuery) -> Sql {
+pub(super) fn runs(query @ RunQuery { filter, labels, listed, access, after, .. }: &RunQuery) -> Sql {
     const HAS_REVIEW: &str = "EXISTS (SELECT 1 FROM saga_reviews v WHERE v.run = r.run AND";
     let states = &filter.states;
     let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
@@ -64,8 +63,7 @@ pub(super) fn runs(RunQuery { filter, labels, listed, access, after, .. }: &RunQ
         .and("?", (!listed.is_empty()).then_some(is_listed))
         .and("?", after.map(|(at, run)| sql!("(r.created < ? OR r.created = ? AND r.run < ?)", at, at, run)));
     // The optimizer would rather read the whole history in order of age than sort the few open or abandoned runs.
-    let are_few = !states.is_empty() && states.iter().all(|state| !state.is_terminal() || *state == State::Abandoned);
-    let index = if are_few { "IGNORE INDEX (by_age)" } else { "" };
+    let index = if query.is_open_or_abandoned() { "IGNORE INDEX (by_age)" } else { "" };
     sql!("{index} WHERE ?", conditions.into_sql())
 }
 
