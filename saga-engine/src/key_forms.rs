@@ -78,17 +78,22 @@ impl AttemptForms {
         form
     }
 
-    /// Records the forms of the step's key in a request. Returns `false` if the service knows the effect only by other
+    /// Returns whether a request is a write of the step, or can contradict the forms that the step has sent.
+    pub(crate) fn concerns(&self, has_effect: bool) -> bool {
+        if self.effect.is_some() { self.sent != FormSet::default() } else { has_effect }
+    }
+
+    /// Records the forms of the key in such a request. Returns `false` if the service knows the effect only by other
     /// forms. [`AttemptForms::choose`] cannot prevent that if the step reads a form that it does not send.
-    pub(crate) fn send(&self, sent: FormSet, has_effect: bool) -> bool {
+    pub(crate) fn send(&self, sent: FormSet) -> bool {
         let is_known = !self.sent.contradicts(sent);
         if self.effect.is_some() {
             return is_known;
         }
         let used = &mut self.choices.lock().used;
         // A later write may be one that no earlier attempt has reached.
-        let is_allowed = is_known || !has_effect || used.sent != FormSet::default();
-        if is_allowed && has_effect {
+        let is_allowed = is_known || used.sent != FormSet::default();
+        if is_allowed {
             *used = used.union(UsedForms { sent, ..UsedForms::default() });
         }
         is_allowed

@@ -14,6 +14,7 @@ use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Class;
 use saga_model::exchange::{Failure, FailureReport};
+use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -128,43 +129,38 @@ impl Endpoint {
             None => self.transport.send(request),
         };
         let result = match tokio::time::timeout(timeout, reply).await.unwrap_or(Err(TransportError::TimedOut)) {
-            Ok(response) => self.classify(Response::new(description, response), has_effect),
-            Err(error) => Err(HttpFailure::of_transport(&description, error)),
+            Ok(response) => self.classify(attempt, Response::new(description, response), has_effect, &secrets),
+            Err(error) => Err(HttpFailure::of_transport(&description, error).redacted(&secrets)),
         };
         if let (Some(claim), Err(failure)) = (claim, &result) {
             claim.fail(attempt, failure);
         }
-        let result = result.map_err(|failure| failure.redacted(&secrets));
-        self.log(attempt, &result);
-        result.map(|response| response.watched(attempt, &secrets))
-    }
-
-    /// Records what the engine needs to know in case the attempt's function reads too much into a response.
-    fn log(&self, attempt: &AttemptView<'_>, result: &Result<Response, HttpFailure>) {
         attempt.log().lock().has_requests = true;
-        match result {
-            Ok(response) => {
-                let is_unfinished =
-                    attempt.is_lookup() && self.preset.is_some_and(|preset| preset.is_unfinished(response));
-                attempt.log().lock().is_unfinished = is_unfinished;
-            }
-            Err(failure)
-                if failure.status().is_some_and(not_found::has_status) && failure.class() != Class::Refused =>
-            {
-                attempt.log().lock().foreign_not_found = Some(FailureReport::of(failure));
-            }
-            Err(_) => {}
-        }
+        result
     }
 
-    fn classify(&self, response: Response, has_effect: bool) -> Result<Response, HttpFailure> {
+    /// Also records what the engine needs to know in case the attempt's function reads too much into the response.
+    fn classify(
+        &self,
+        attempt: &AttemptView<'_>,
+        response: Response,
+        has_effect: bool,
+        secrets: &[String],
+    ) -> Result<Response, HttpFailure> {
+        let json: Value = self.preset.and_then(|_| response.json().ok()).unwrap_or_default();
         let class = self.classifier.as_ref().and_then(|classify| classify(&response));
-        let class = class.or_else(|| self.preset?.classify(&response, has_effect));
-        let is_own = self.not_found.as_ref().filter(|_| not_found::has_status(response.status()));
-        match response.to_failure(Overrides { class, is_own: is_own.map(|is_own| is_own(&response)) }) {
-            Some(failure) => Err(failure),
-            None => Ok(response),
+        let class = class.or_else(|| self.preset?.classify(&response, &json, has_effect));
+        let says_not_found = not_found::has_status(response.status());
+        let is_own = self.not_found.as_ref().filter(|_| says_not_found).map(|is_own| is_own(&response));
+        let Some(failure) = response.to_failure(Overrides { class, is_own }) else {
+            attempt.log().lock().is_unfinished = self.preset.is_some_and(|preset| preset.is_unfinished(&json));
+            return Ok(response.watched(attempt, secrets));
+        };
+        let failure = failure.redacted(secrets);
+        if says_not_found && failure.class() != Class::Refused {
+            attempt.log().lock().foreign_not_found = Some(FailureReport::of(&failure));
         }
+        Err(failure)
     }
 
     /// Returns the query string and the credentials of a request, which a service may quote in its error message.

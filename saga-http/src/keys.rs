@@ -57,11 +57,13 @@ pub(crate) fn check_form(
     has_effect: bool,
     description: &str,
 ) -> Result<(), HttpFailure> {
-    let uri = request.uri().to_string();
-    let headers = request.headers().values().map(|value| value.as_bytes());
-    let parts = [uri.as_bytes(), request.body()].into_iter().chain(headers);
-    let text: String = parts.map(|part| percent_decode(part).decode_utf8_lossy()).collect();
-    if attempt.note_request(&text, has_effect) {
+    let text = || {
+        let uri = request.uri().to_string();
+        let headers = request.headers().values().map(|value| value.as_bytes());
+        let parts = [uri.as_bytes(), request.body()].into_iter().chain(headers);
+        parts.map(|part| percent_decode(part).decode_utf8_lossy()).collect()
+    };
+    if attempt.note_request(text, has_effect) {
         Ok(())
     } else {
         Err(fail_attempt(attempt, HttpFailure::key_mismatch(description)))

@@ -41,24 +41,23 @@ const PAYPAL_CONFLICTS: [&str; 7] = [
 
 impl Preset {
     /// Returns `None` to keep the default, under which a 2xx response is a success.
-    pub(crate) fn classify(self, response: &Response, has_effect: bool) -> Option<Class> {
-        let (status, body) = (response.status(), response.json::<Value>().unwrap_or_default());
+    pub(crate) fn classify(self, response: &Response, body: &Value, has_effect: bool) -> Option<Class> {
+        let status = response.status();
         match self {
-            Preset::PayPal if is_paypal_conflict(&body) => Some(Class::Unknown),
+            Preset::PayPal if is_paypal_conflict(body) => Some(Class::Unknown),
             _ if !status.is_success() => None,
             _ if status == StatusCode::ACCEPTED => Some(Class::Unknown),
-            Preset::GraphQl => graphql(&body, has_effect),
+            Preset::GraphQl => graphql(body, has_effect),
             _ if !has_effect => None,
             Preset::Adyen | Preset::PayPal if status == StatusCode::NO_CONTENT => None,
-            Preset::Stripe => stripe(response.last_segment(), &body),
-            Preset::Adyen => adyen(&body),
-            Preset::PayPal => paypal(response.last_segment(), &body),
+            Preset::Stripe => stripe(response.last_segment(), body),
+            Preset::Adyen => adyen(body),
+            Preset::PayPal => paypal(response.last_segment(), body),
         }
     }
 
     /// Whether a lookup has found only payments that are not finished.
-    pub(crate) fn is_unfinished(self, response: &Response) -> bool {
-        let body = response.json::<Value>().unwrap_or_default();
+    pub(crate) fn is_unfinished(self, body: &Value) -> bool {
         match self {
             Preset::Stripe => {
                 let states =
@@ -66,7 +65,7 @@ impl Preset {
                 let is_open = |found: &Value| {
                     is_in(&found["object"], &["payment_intent", "charge", "refund"]) && is_in(&found["status"], &states)
                 };
-                is_open(&body) || is_open(&body["data"][0]) && items(&body["data"]).all(is_open)
+                is_open(body) || is_open(&body["data"][0]) && items(&body["data"]).all(is_open)
             }
             Preset::PayPal => is_in(&body["status"], &["PENDING", "PAYER_ACTION_REQUIRED"]),
             // Adyen's Checkout API reports through webhooks instead of lookups.
