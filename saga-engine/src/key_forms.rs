@@ -5,7 +5,7 @@
 
 use crate::sync::Mutex;
 use saga_model::journal::{Phase, Run};
-use saga_model::key::{FormSet, KeyForm, UsedForms};
+use saga_model::key::{Conflict, FormSet, KeyForm, UsedForms};
 use saga_model::run::CallNumber;
 use saga_store::{RegisterStore, Store, StoreError, WorkerId};
 use std::collections::HashMap;
@@ -31,6 +31,7 @@ pub(crate) struct AttemptForms {
     effect: Option<FormSet>,
     /// The forms of the step's key that the service has seen in earlier attempts.
     sent: FormSet,
+    is_in_doubt: bool,
     choices: Mutex<Choices>,
     register: Option<(Arc<WorkerForms>, &'static str, Phase)>,
 }
@@ -50,10 +51,12 @@ impl AttemptForms {
         step: &'static str,
         worker: Option<Arc<WorkerForms>>,
     ) -> Self {
+        let is_in_doubt = run.step(call).is_some_and(|step| step.doubt.is_some());
         AttemptForms {
             earlier: run.key_forms(call, phase),
             effect: (phase != Phase::Forward).then(|| run.effect_key_forms(call)),
             sent: run.key_forms(call, Phase::Forward).sent,
+            is_in_doubt,
             choices: Mutex::default(),
             register: worker.map(|worker| (worker, step, phase)),
         }
@@ -103,6 +106,11 @@ impl AttemptForms {
         self.choices.lock().used.items = true;
     }
 
+    pub(crate) fn note_conflict(&self) {
+        let conflict = if self.is_in_doubt { Conflict::InProgress } else { Conflict::Unrelated };
+        self.choices.lock().used.conflict = self.effect.is_none().then_some(conflict);
+    }
+
     pub(crate) fn used(&self) -> UsedForms {
         self.choices.lock().used
     }
@@ -112,7 +120,7 @@ impl AttemptForms {
         let used = self.used();
         match &self.register {
             Some((worker, step, phase)) if self.earlier.union(used) != self.earlier => {
-                worker.add(step, *phase, used).await
+                worker.add(step, *phase, used.answered()).await
             }
             _ => Ok(()),
         }

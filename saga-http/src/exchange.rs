@@ -4,10 +4,10 @@ use crate::context::{self, KeyStyle};
 use crate::failure::{HttpFailure, Overrides};
 use crate::intercept::{self, Outgoing};
 use crate::keys::{Claim, check_form, implicit_item};
-use crate::not_found;
 use crate::preset::Preset;
 use crate::response::Response;
 use crate::transport::{Transport, TransportError};
+use crate::{not_found, status};
 use bytes::Bytes;
 use http::Method;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
@@ -159,6 +159,11 @@ impl Endpoint {
         let failure = failure.redacted(secrets);
         if says_not_found && failure.class() != Class::Refused {
             attempt.log().lock().foreign_not_found = Some(FailureReport::of(&failure));
+        }
+        let is_conflict = status::is_in_progress(response.status(), response.headers(), response.bytes())
+            || self.preset.is_some_and(|preset| preset.is_conflict(&json));
+        if has_effect && is_conflict && failure.class() == Class::Unknown {
+            attempt.note_conflict();
         }
         Err(failure)
     }

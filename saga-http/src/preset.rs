@@ -44,7 +44,7 @@ impl Preset {
     pub(crate) fn classify(self, response: &Response, body: &Value, has_effect: bool) -> Option<Class> {
         let status = response.status();
         match self {
-            Preset::PayPal if is_paypal_conflict(body) => Some(Class::Unknown),
+            _ if self.is_conflict(body) => Some(Class::Unknown),
             _ if !status.is_success() => None,
             _ if status == StatusCode::ACCEPTED => Some(Class::Unknown),
             Preset::GraphQl => graphql(body, has_effect),
@@ -54,6 +54,11 @@ impl Preset {
             Preset::Adyen => adyen(body),
             Preset::PayPal => paypal(response.last_segment(), body),
         }
+    }
+
+    /// Whether the service reports that an earlier request is in progress, or has taken effect.
+    pub(crate) fn is_conflict(self, body: &Value) -> bool {
+        self == Preset::PayPal && items(&body["details"]).any(|detail| is_in(&detail["issue"], &PAYPAL_CONFLICTS))
     }
 
     /// Whether a lookup has found only payments that are not finished.
@@ -123,10 +128,6 @@ fn paypal(action: &str, body: &Value) -> Option<Class> {
         Some(first) if body["status"] == "COMPLETED" && classes.all(|class| class == first) => first,
         _ => Some(Class::Unknown),
     }
-}
-
-fn is_paypal_conflict(body: &Value) -> bool {
-    items(&body["details"]).any(|detail| is_in(&detail["issue"], &PAYPAL_CONFLICTS))
 }
 
 fn graphql(body: &Value, has_effect: bool) -> Option<Class> {

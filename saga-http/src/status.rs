@@ -13,9 +13,6 @@ const MAX_REASON: usize = 200;
 /// The headers with which Stripe and Adyen ask for a retry under the same key.
 const RETRY_HINTS: [&str; 2] = ["stripe-should-retry", "transient-error"];
 
-/// The fields with which Stripe and Adyen report that they have already received a request with this key.
-const KEY_CONFLICTS: [(&str, &str); 2] = [("/error/type", "idempotency_error"), ("/errorCode", "704")];
-
 /// The errors of RFC 6749, section 5.2, that concern our credentials or settings.
 const OAUTH_ERRORS: [&str; 5] =
     ["invalid_client", "invalid_grant", "invalid_scope", "unauthorized_client", "unsupported_grant_type"];
@@ -45,21 +42,29 @@ pub(crate) fn classify(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> 
         _ if is_unauthorized(status, body) => Class::Transient,
         421 | 425 | 429 => Class::Transient,
         400 if has_aws_code(&AWS_THROTTLING, headers, body) => Class::Transient,
-        400 if has_aws_code(&AWS_IN_PROGRESS, headers, body) => Class::Unknown,
-        // A gateway timed out (408, 499), an earlier request with this key is still in progress (409, 423), or the
-        // service's own request to a third party failed (424).
-        408 | 409 | 423 | 424 | 499 => Class::Unknown,
+        _ if is_in_progress(status, headers, body) => Class::Unknown,
+        // A gateway timed out (408, 499), or the service's own request to a third party failed (424).
+        408 | 424 | 499 => Class::Unknown,
         400..=498 if !is_inconclusive(headers, body) => Class::Refused,
         // This includes redirects, with which some services answer a request that they have processed.
         _ => Class::Unknown,
     })
 }
 
+/// Whether a response can mean that an earlier request with the same key is still in progress.
+pub(crate) fn is_in_progress(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> bool {
+    match status.as_u16() {
+        409 | 423 => true,
+        400 if has_aws_code(&AWS_IN_PROGRESS, headers, body) => true,
+        // Adyen's "request already processed or in progress".
+        _ => encoding::json::<Value>(body).is_ok_and(|json| json["errorCode"] == "704"),
+    }
+}
+
 /// Whether a provider has marked a 4xx response as temporary, or as caused by an earlier request with the same key.
 fn is_inconclusive(headers: &HeaderMap, body: &[u8]) -> bool {
     let json = encoding::json::<Value>(body).unwrap_or_default();
-    RETRY_HINTS.iter().any(|name| text(headers, name) == Some("true"))
-        || KEY_CONFLICTS.iter().any(|(field, value)| json.pointer(field).is_some_and(|found| found == value))
+    RETRY_HINTS.iter().any(|name| text(headers, name) == Some("true")) || json["error"]["type"] == "idempotency_error"
 }
 
 /// Whether a body is an error of GraphQL or JSON-RPC, both of which send it with `200 OK`.

@@ -7,7 +7,7 @@ use saga_core::simulate::{World, explore};
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::{Engine, Found, Made, OutcomeOrReview, PlainFailure, RunsOn, Saga, Start, StepCx, UndoCx, saga, step};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use tokio::time::Instant;
 
 #[step(compensable(undo = release), idempotent(key))]
@@ -29,8 +29,8 @@ async fn booking(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[step(irreversible, verifiable(check = exists), idempotent(key))]
-async fn pay(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
-    cx.env().post("/payment_intents").send(cx).await.map(drop)
+async fn pay(cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
+    Ok(cx.env().post("/payment_intents").send(cx).await.map(drop)?)
 }
 
 async fn exists(cx: &StepCx<Remote>) -> Result<Found<()>, HttpFailure> {
@@ -97,13 +97,27 @@ async fn a_check_does_not_complete_an_unfinished_payment() {
 
 #[tokio::test(start_paused = true)]
 async fn an_empty_lookup_does_not_overrule_a_service_that_reports_a_request_in_progress() {
-    for (first, retries, expected) in [(504, 409, true), (504, 504, false), (409, 409, false)] {
-        let is_retry = Arc::new(AtomicBool::new(false));
+    const PAYPAL: &str = r#"{"details":[{"issue":"PREVIOUS_REQUEST_IN_PROGRESS"}]}"#;
+    for (statuses, body, expected) in [
+        ([504, 409, 409], "", true),
+        ([504, 423, 504], "", true),
+        ([504, 422, 422], r#"{"errorCode":"704"}"#, true),
+        ([504, 400, 400], r#"{"__type":"TransactionInProgressException"}"#, true),
+        ([504, 422, 422], PAYPAL, true),
+        ([504, 409, 402], "", false),
+        ([504, 504, 504], "", false),
+        ([409, 409, 409], "", false),
+    ] {
+        let sent = Arc::new(AtomicUsize::new(0));
         let provider = remote(move |method| match method {
-            Method::POST => (if is_retry.swap(true, Ordering::Relaxed) { retries } else { first }, ""),
-            _ => (404, "{}"),
+            Method::POST => match sent.fetch_add(1, Ordering::Relaxed) {
+                0 => (statuses[0], ""),
+                retry => (statuses[retry.min(2)], body),
+            },
+            _ => (404, r#"{"name":"RESOURCE_NOT_FOUND"}"#),
         });
-        assert_eq!(opens_a_review(provider, payment()).await, expected, "{first}, then {retries}");
+        let provider = if body == PAYPAL { provider.preset(Preset::PayPal) } else { provider };
+        assert_eq!(opens_a_review(provider, payment()).await, expected, "{statuses:?} {body}");
     }
 }
 

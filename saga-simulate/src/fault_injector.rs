@@ -95,7 +95,7 @@ impl FaultInjector {
         let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
         finish_arrivals(&context, &cx).await;
         let call = (cx.run, cx.call);
-        let rejection = context.record().faults.rejection(contract, call, phase, &cx.key);
+        let rejection = context.record().faults.rejection(contract, phase, &cx);
         let is_polling = phase == Phase::Check && cx.attempt > 1 && context.record().faults.is_in_progress(call);
         let is_waiting = is_polling || rejection.is_some();
         let is_skipped = context.record().long_retries.skips_attempt(&self.retries, contract, phase, &cx, is_waiting);

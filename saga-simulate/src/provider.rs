@@ -1,5 +1,6 @@
 //! The state that faults leave at the remote services: requests in progress, stored errors and forgotten keys.
 
+use saga_engine::authoring::AttemptCx;
 use saga_model::contract::{Class, Idempotency, StepContract};
 use saga_model::exchange::FailureReport;
 use saga_model::journal::Phase;
@@ -59,21 +60,16 @@ impl ProviderFaults {
     ///
     /// A conflict lasts long enough to make the engine call the step's check. For a step without a check, it would
     /// have the same result as a stored error, so its retry overtakes the request in progress instead.
-    pub(crate) fn rejection(
-        &self,
-        contract: &StepContract,
-        call: Call,
-        phase: Phase,
-        key: &str,
-    ) -> Option<FailureReport> {
+    pub(crate) fn rejection(&self, contract: &StepContract, phase: Phase, cx: &AttemptCx) -> Option<FailureReport> {
         let locks_key = contract.idempotency == Idempotency::ByKey && contract.verification.is_some();
-        if phase == Phase::Forward && locks_key && self.is_in_progress(call) {
+        if phase == Phase::Forward && locks_key && self.is_in_progress((cx.run, cx.call)) {
+            cx.note_conflict();
             return Some(FailureReport::internal(
                 Class::Unknown,
                 "simulated",
                 "a request with this key is in progress",
             ));
         }
-        self.stored_under(key, phase).map(StoredError::report)
+        self.stored_under(&cx.key, phase).map(StoredError::report)
     }
 }

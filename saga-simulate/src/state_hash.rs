@@ -233,7 +233,8 @@ impl StateHasher<'_> {
                 self.payload(&step.inputs);
                 self.attempts(&step.forward);
                 self.attempts(&step.check);
-                self.add((step.doubt.is_some(), step.first_unknown.is_some()));
+                let used = run.key_forms(call, Phase::Forward);
+                self.add((step.doubt.is_some(), step.first_unknown.is_some(), used.items, used.conflict));
                 if contract.and_then(|contract| contract.verification).is_some_and(|known| known.declares_settle()) {
                     self.since(step.doubt);
                 }

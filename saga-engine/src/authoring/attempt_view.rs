@@ -69,6 +69,10 @@ impl SharedLog {
 impl Requests {
     /// Corrects an outcome that claims more than the attempt's requests prove.
     pub(crate) fn correct(&self, outcome: &mut Outcome, mut is_explicit: bool, forms: &AttemptForms) {
+        // The conflict of another client shows only in the code that `HttpFailure::from_response` gives it.
+        if matches!(outcome.error_type(), Some("http_409" | "http_423")) && self.log.get().is_none() {
+            forms.note_conflict();
+        }
         if let Some(mut log) = self.log.get().map(SharedLog::lock) {
             // The decline of one item says nothing about the others.
             is_explicit &= !(log.has_several_writes && forms.used().items);
@@ -143,6 +147,11 @@ impl AttemptView<'_> {
     /// Records that the effect consists of items, each with its own key.
     pub fn note_item(&self) {
         self.forms.note_item();
+    }
+
+    /// Records that the service has answered a write as it does while another request with its key is in progress.
+    pub fn note_conflict(&self) {
+        self.forms.note_conflict();
     }
 
     /// Makes the forms of the key durable, so that another worker uses them too. Call it before sending a write.

@@ -167,6 +167,11 @@ impl AttemptCx {
         AttemptCx { deadline: Instant::now() + timeout, ..self }
     }
 
+    /// Records that the simulator rejects the attempt because an earlier request is in progress.
+    pub fn note_conflict(&self) {
+        self.forms.note_conflict();
+    }
+
     /// The request that `key` identifies.
     pub fn target(&self) -> KeyTarget {
         KeyTarget { is_undo: self.key != self.effect_key, ..self.effect_target() }

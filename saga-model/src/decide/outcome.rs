@@ -1,9 +1,11 @@
 //! Turns the result of an attempt into entries. Computes the backoff, and decides whether "not found" is conclusive.
 
 use super::blob_store;
+use super::failures::last_failure;
 use crate::contract::{Class, Retry, StepContract};
 use crate::exchange::{FailureReport, Found};
 use crate::journal::{By, Entry, Look, Phase, Run, StepState};
+use crate::key::{Conflict, UsedForms};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
@@ -63,14 +65,14 @@ impl Outcome {
         }
     }
 
-    /// Returns whether a later retry, check or undo may have to refer to this attempt's request by its key.
+    /// Returns what a later retry, check or undo must know about the attempt's use of its key.
     #[doc(hidden)]
-    pub fn needs_its_key(&self, contract: &StepContract) -> bool {
+    pub fn needed_later(&self, contract: &StepContract, used: UsedForms) -> UsedForms {
         match self {
-            Outcome::Done(_) => contract.is_compensable(),
-            Outcome::Found(_) | Outcome::Undone => false,
-            Outcome::Failed(report, _) | Outcome::Deferred(report, ..) => report.class == Class::Unknown,
-            Outcome::Interrupted => true,
+            Outcome::Done(_) if contract.is_compensable() => used.answered(),
+            Outcome::Failed(report, _) | Outcome::Deferred(report, ..) if report.class == Class::Unknown => used,
+            Outcome::Interrupted => used,
+            _ => UsedForms::default(),
         }
     }
 
@@ -153,7 +155,7 @@ fn not_found(
     jitter: f64,
 ) -> Entry {
     let settled_at = run.settles_at(call, Phase::Forward, contract).unwrap_or(started);
-    if started >= settled_at && may_outlast_its_timeout(step, contract) {
+    if started >= settled_at && may_outlast_its_timeout(run, call, step, contract) {
         return Entry::Looked { call, found: Look::Pending, again_in: next_check_delay(step, contract, jitter) };
     }
     if started >= settled_at {
@@ -164,14 +166,11 @@ fn not_found(
     Entry::Looked { call, found: Look::NotYet, again_in }
 }
 
-/// Returns whether the service's last answer was that an unanswered request is in progress, and neither `settle` nor an
+/// Returns whether the service has reported an unanswered request as in progress, and neither a refusal, `settle` nor an
 /// undo rules out its effect. The timeout is only a guess at how long that request takes.
-fn may_outlast_its_timeout(step: &StepState, contract: &StepContract) -> bool {
-    let is_conflict = |report: &FailureReport| {
-        report.class == Class::Unknown && matches!(report.code.as_deref(), Some("http_409" | "http_423"))
-    };
-    step.forward.last.as_deref().is_some_and(|(last, _)| is_conflict(last))
-        && step.first_unknown.as_deref().is_some_and(|first| !is_conflict(first))
+fn may_outlast_its_timeout(run: &Run, call: CallNumber, step: &StepState, contract: &StepContract) -> bool {
+    run.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
+        && last_failure(step).class != Class::Refused
         && contract.declared_settle().is_none()
         && !contract.undo_is_safe_when_absent()
 }

@@ -35,7 +35,11 @@ impl Run {
         // One attempt may have only logged its key before it timed out, and a lost one may have sent another form.
         let only_read = UsedForms { read: FormSet::default().with(KeyForm::Long), ..UsedForms::default() };
         let is_lost = |step: &StepState| step.output().is_none() && step.forward.lost > 0;
-        if used == only_read && self.step(call).is_some_and(is_lost) { FormSet::default() } else { used.all() }
+        if used.answered() == only_read && self.step(call).is_some_and(is_lost) {
+            FormSet::default()
+        } else {
+            used.all()
+        }
     }
 
     /// Adds the forms that an attempt has used. They are stored with the entry that ends the attempt.
@@ -60,6 +64,9 @@ impl Run {
     pub(super) fn renew_key(&mut self, call: CallNumber) -> Result<(), &'static str> {
         let key = self.renewed_key(call).ok_or("only a step without an effect can get a new key")?;
         self.step_mut(call)?.key = Some(key);
+        if let Some((_, used)) = self.key_forms.iter_mut().find(|(known, _)| *known == (call, false)) {
+            *used = used.answered();
+        }
         Ok(())
     }
 }

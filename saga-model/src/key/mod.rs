@@ -9,7 +9,7 @@ mod tests;
 mod used;
 
 pub use pattern::RunIdPattern;
-pub use used::{FormSet, UsedForms};
+pub use used::{Conflict, FormSet, UsedForms};
 
 use crate::run::{CallNumber, RunId};
 use sha2::{Digest, Sha256};

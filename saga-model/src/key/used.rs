@@ -52,7 +52,17 @@ impl FormSet {
     }
 }
 
-/// The forms in which a step or an undo has used its key. Its JSON is a stored format.
+/// The meaning of a step's first conflict, such as a 409 response.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Conflict {
+    /// No request was unanswered, so the conflict has another cause, such as a taken seat.
+    Unrelated,
+    /// The service was still working on an unanswered request.
+    InProgress,
+}
+
+/// How a step or an undo has used its key. Its JSON is a stored format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UsedForms {
@@ -68,10 +78,13 @@ pub struct UsedForms {
     /// Whether keys for single items were derived from it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub items: bool,
+    /// The first conflict with which the service has answered a write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub conflict: Option<Conflict>,
 }
 
 impl UsedForms {
-    /// Returns the uses of both.
+    /// Returns the uses of both. `other` is the later one.
     #[must_use]
     pub fn union(self, other: UsedForms) -> UsedForms {
         UsedForms {
@@ -79,12 +92,19 @@ impl UsedForms {
             header: self.header.union(other.header),
             sent: self.sent.union(other.sent),
             items: self.items || other.items,
+            conflict: self.conflict.or(other.conflict),
         }
+    }
+
+    /// Drops the parts that matter only while a request under the key is unanswered.
+    #[must_use]
+    pub fn answered(self) -> UsedForms {
+        UsedForms { conflict: None, ..self }
     }
 
     /// Returns whether the key was not used at all.
     pub fn is_empty(self) -> bool {
-        self.all().is_empty()
+        self == UsedForms::default()
     }
 
     pub(crate) fn all(self) -> FormSet {

@@ -14,7 +14,7 @@ const FIELD: &[u8] = br#","key_forms":"#;
 const END: &[u8] = b"}}";
 
 /// Longer than any value of the field.
-const MAX_LENGTH: usize = 192;
+const MAX_LENGTH: usize = 384;
 
 fn ended_attempt(entry: &Entry) -> Option<(CallNumber, Phase)> {
     match *entry {
