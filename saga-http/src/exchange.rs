@@ -75,17 +75,18 @@ impl Endpoint {
             Ok(request) => self.exchange(&attempt, request, has_effect, options).await,
             Err(invalid) => Err(invalid),
         };
+        attempt.log().lock().is_unanswered = false;
         result.map_err(|failure| {
-            attempt.log().lock().has_missed |= has_effect && failure.is_not_found();
             let is_in_doubt = has_effect && failure.class() == Class::Unknown;
             if has_effect && !is_in_doubt {
                 attempt.remove_possible_effect();
             }
-            match attempt.possible_effects() {
-                0 => failure,
-                1 if is_in_doubt => failure.into_only_doubt(),
-                _ => failure.after_an_effect(),
-            }
+            let is_only_doubt = is_in_doubt && attempt.possible_effects() == 1;
+            let failure = if is_only_doubt { failure.into_only_doubt() } else { failure };
+            let mut log = attempt.log().lock();
+            log.has_missed |= has_effect && failure.is_not_found();
+            log.is_unanswered = !failure.may_be_a_decline();
+            if is_only_doubt || attempt.possible_effects() == 0 { failure } else { failure.after_an_effect() }
         })
     }
 

@@ -100,7 +100,8 @@ impl HttpFailure {
         HttpFailure::classified(Overrides::default(), "the request", status, headers, body)
     }
 
-    /// Replaces the class. Use a class other than `Unknown` only if the effect is certain not to exist.
+    /// Replaces the class. Use a class other than `Unknown` only if the effect is certain not to exist. After a
+    /// write without a response, or with that of a proxy, the attempt's outcome stays unknown.
     #[must_use]
     pub fn with_class(mut self, class: Class) -> HttpFailure {
         self.0.class = class;
@@ -260,6 +261,18 @@ impl HttpFailure {
     pub(crate) fn into_only_doubt(mut self) -> HttpFailure {
         self.0.is_only_doubt = true;
         self
+    }
+
+    /// Returns whether a step can read from this failure that the service has declined its effect.
+    pub(crate) fn may_be_a_decline(&self) -> bool {
+        match (self.0.class, self.0.status) {
+            (_, None) | (Class::Transient, _) => false,
+            (Class::Refused, _) => true,
+            // These come from a proxy.
+            (_, Some(404 | 408 | 410 | 499 | 502 | 504)) => false,
+            // SOAP services decline with 500, but a server error says nothing about another request.
+            (_, Some(status)) => status < 500 || self.0.is_only_doubt,
+        }
     }
 
     /// Accounts for an earlier request of the same attempt, whose effect may exist.

@@ -154,3 +154,32 @@ fn a_simulated_step_is_in_doubt_too() {
         .unwrap_err();
     assert!(finding.fault.contains("unknown_outcome: the database is busy"), "{finding}");
 }
+
+#[step(irreversible, not_idempotent, unknown = review)]
+async fn blame_the_card(cx: &StepCx<Remote>, statuses: Vec<u16>) -> Result<(), PayError> {
+    for status in statuses {
+        cx.env()
+            .post(format!("/{status}"))
+            .send(cx)
+            .await
+            .map_err(|failure| PayError::Declined(failure.to_string()))?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_refusal_needs_a_response_that_can_be_a_decline() {
+    const HANG: u16 = 0;
+    let bank = Router::new().fallback(async |uri: http::Uri| match uri.path()[1..].parse::<StatusCode>() {
+        Ok(status) => (status, "<html>"),
+        Err(_) => std::future::pending().await,
+    });
+    let test = TestCx::new(Remote::builder("https://bank.test").service(bank).build().unwrap());
+    let unproven: &[&[u16]] = &[&[HANG], &[504], &[404], &[200, HANG], &[200, 429], &[200, 500]];
+    let declined: &[&[u16]] = &[&[402], &[409], &[429], &[500], &[200, 402]];
+    for statuses in [unproven, declined].concat() {
+        let call = test.call(|cx| blame_the_card(cx, statuses.to_vec()));
+        call.run().await.unwrap_err();
+        assert_eq!(call.has_possible_effect(), unproven.contains(&statuses), "{statuses:?}");
+    }
+}

@@ -38,6 +38,8 @@ pub struct RequestLog {
     pub has_several_writes: bool,
     /// Whether the service has answered a write with its own "not found".
     pub has_missed: bool,
+    /// Whether the latest request has failed in a way that cannot be the service's decline.
+    pub is_unanswered: bool,
     /// Whether the client has sent any request.
     pub has_requests: bool,
     /// Whether the latest response shows an unfinished payment. A check cannot take that for its effect.
@@ -76,6 +78,7 @@ impl Requests {
         if let Some(mut log) = self.log.get().map(SharedLog::lock) {
             // The decline of one item says nothing about the others.
             is_explicit &= !(log.has_several_writes && forms.used().items);
+            is_explicit &= !log.is_unanswered;
             let (has_failed, value) = match outcome {
                 Outcome::Failed(_, value) | Outcome::Deferred(_, value, _) => (true, value.clone()),
                 _ => (false, None),
