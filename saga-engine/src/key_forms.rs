@@ -5,7 +5,7 @@
 
 use crate::sync::Mutex;
 use saga_model::journal::{Phase, Run};
-use saga_model::key::{Conflict, FormSet, KeyForm, UsedForms};
+use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
 use saga_model::run::CallNumber;
 use saga_store::{RegisterStore, Store, StoreError, WorkerId};
 use std::collections::HashMap;
@@ -52,10 +52,13 @@ impl AttemptForms {
         worker: Option<Arc<WorkerForms>>,
     ) -> Self {
         let is_in_doubt = run.step(call).is_some_and(|step| step.doubt.is_some());
+        // Once the step is known to have no effect, it may start afresh with whatever the code now sends.
+        let is_afresh = phase == Phase::Forward && !is_in_doubt;
+        let earlier = run.key_forms(call, phase);
         AttemptForms {
-            earlier: run.key_forms(call, phase),
+            earlier: if is_afresh { earlier.answered() } else { earlier },
             effect: (phase != Phase::Forward).then(|| run.effect_key_forms(call)),
-            sent: run.key_forms(call, Phase::Forward).sent,
+            sent: if is_afresh { FormSet::default() } else { run.key_forms(call, Phase::Forward).sent },
             is_in_doubt,
             choices: Mutex::default(),
             register: worker.map(|worker| (worker, step, phase)),
@@ -106,6 +109,14 @@ impl AttemptForms {
         self.choices.lock().used.items = true;
     }
 
+    pub(crate) fn earlier_write(&self) -> Option<FirstWrite> {
+        self.earlier.first_write
+    }
+
+    pub(crate) fn note_first_write(&self, write: FirstWrite) {
+        self.choices.lock().used.first_write = Some(write);
+    }
+
     pub(crate) fn note_conflict(&self) {
         let conflict = if self.is_in_doubt { Conflict::InProgress } else { Conflict::Unrelated };
         self.choices.lock().used.conflict = self.effect.is_none().then_some(conflict);
@@ -120,7 +131,7 @@ impl AttemptForms {
         let used = self.used();
         match &self.register {
             Some((worker, step, phase)) if self.earlier.union(used) != self.earlier => {
-                worker.add(step, *phase, used.answered()).await
+                worker.add(step, *phase, used.of_any_call()).await
             }
             _ => Ok(()),
         }
@@ -157,7 +168,8 @@ impl WorkerForms {
     /// Returns all of this worker's forms for the step, unless they are stored already.
     fn missing(&self, step: &'static str, phase: Phase, used: UsedForms) -> Option<UsedForms> {
         let stored = self.stored.lock().get(&(step, phase)).copied().unwrap_or_default();
-        Some(stored.union(used)).filter(|all| *all != stored)
+        // The stored write takes precedence, so that a step with several services does not keep rewriting its register.
+        Some(used.union(stored)).filter(|all| *all != stored)
     }
 
     async fn add(self: &Arc<Self>, step: &'static str, phase: Phase, used: UsedForms) -> Result<(), StoreError> {

@@ -3,11 +3,11 @@
 use crate::context::{self, KeyStyle};
 use crate::failure::{HttpFailure, Overrides};
 use crate::intercept::{self, Outgoing};
-use crate::keys::{Claim, check_form, implicit_item};
+use crate::keys::implicit_item;
 use crate::preset::Preset;
 use crate::response::Response;
 use crate::transport::{Transport, TransportError};
-use crate::{not_found, status};
+use crate::{key_guards, not_found, status};
 use bytes::Bytes;
 use http::Method;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
@@ -113,18 +113,15 @@ impl Endpoint {
         // The query string is left out, because it may contain secrets.
         let uri = request.uri();
         let description = format!("{} {}{}", request.method(), address(uri), uri.path());
-        if simulator.is_none() {
-            check_form(attempt, &request, has_effect, &description)?;
-        }
+        let claim = match simulator {
+            None => key_guards::check(attempt, &request, &key, has_effect, &description)?,
+            Some(_) => None,
+        };
+        attempt.log().lock().has_looked_up |= !has_effect && !is_token_request(&request);
         if has_effect && let Err(error) = attempt.store_key_forms().await {
             let cause = format!("the form of its key could not be stored: {error}");
             return Err(HttpFailure::of_transport(&description, TransportError::NotSent(cause)));
         }
-        let claim = match &key.header {
-            // The simulator reports a shared key as a mistake, so it must see the request.
-            Some(header) if has_effect && simulator.is_none() => Claim::new(attempt, &request, header, &description)?,
-            _ => None,
-        };
         let reply = match simulator {
             Some(simulator) => simulator.send(Outgoing { request, has_effect, key_header: self.key.header.clone() }),
             None => self.transport.send(request),

@@ -34,7 +34,8 @@ const INVALID_REQUEST: &str = "invalid_request";
 /// | the request timed out | unknown | `timeout` |
 /// | the connection was dropped | unknown | `connection_lost` |
 /// | the response cannot be read, or is larger than 16 MiB | unknown | `unreadable_response` |
-/// | a different write of the attempt has used the key | unknown | `key_reused` |
+/// | a different write has used the key | unknown | `key_reused` |
+/// | the service has seen the key only in another form or header | unknown | `key_mismatch` |
 /// | the request cannot be built | refused | `invalid_request` |
 ///
 /// A 429 or 503 response sets [`Failure::retry_after`] from its `Retry-After` header. If an earlier request of the same
@@ -234,7 +235,7 @@ impl HttpFailure {
 
     pub(crate) fn key_reused(request: &str) -> HttpFailure {
         let message = format!(
-            "{request} was not sent, because a different request of this attempt has used its idempotency key, and may \
+            "{request} was not sent, because a different request has used its idempotency key, and may \
              have taken effect. Before a retry, give this request its own key with `.item(..)`, and leave the key of \
              the first unchanged. Mark a request without an effect with `.read_only()`"
         );
@@ -245,6 +246,14 @@ impl HttpFailure {
         let message = format!(
             "{request} was not sent, because it has the step's key in another form than the service has seen. Use the \
              same `KeyForm` as the step's first request"
+        );
+        HttpFailure::new(Class::Unknown, Some(KEY_MISMATCH), message)
+    }
+
+    pub(crate) fn key_changed(request: &str) -> HttpFailure {
+        let message = format!(
+            "{request} was not sent, because an earlier attempt may have taken effect with another idempotency key or \
+             header. Restore the key and retry, or look for the effect at the service and mark the step"
         );
         HttpFailure::new(Class::Unknown, Some(KEY_MISMATCH), message)
     }

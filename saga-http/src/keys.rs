@@ -1,17 +1,12 @@
-//! Keys for the items of one attempt, and the guards against a key that is reused or has the wrong form.
+//! Keys for the items of one attempt.
 
-use crate::failure::HttpFailure;
 use bytes::Bytes;
-use http::{HeaderName, Method};
-use percent_encoding::{NON_ALPHANUMERIC, percent_decode, utf8_percent_encode};
-use saga_engine::authoring::{AttemptView, KeyedWrite};
-use saga_model::contract::{Class, Idempotency};
-use saga_model::exchange::{Failure, FailureReport};
+use http::Method;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use saga_engine::authoring::AttemptView;
 use saga_model::key::KeyForm;
-use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::fmt;
-use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// Derives the key that [`Request::item`](crate::Request::item) sends. A check or an undo identifies the item by
 /// `item_key(cx.effect_key(), item)`, or with `effect_key_in` if the step sends another form.
@@ -45,88 +40,6 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
     })
 }
 
-fn service(request: &http::Request<Bytes>) -> String {
+pub(crate) fn service(request: &http::Request<Bytes>) -> String {
     request.uri().authority().map(ToString::to_string).unwrap_or_default()
-}
-
-/// Fails the whole attempt if a request names the step's effect only in forms that the service has not seen. A retry
-/// would repeat the effect, and a check or an undo would miss it.
-pub(crate) fn check_form(
-    attempt: &AttemptView<'_>,
-    request: &http::Request<Bytes>,
-    has_effect: bool,
-    description: &str,
-) -> Result<(), HttpFailure> {
-    let text = || {
-        let uri = request.uri().to_string();
-        let headers = request.headers().values().map(|value| value.as_bytes());
-        let parts = [uri.as_bytes(), request.body()].into_iter().chain(headers);
-        parts.map(|part| percent_decode(part).decode_utf8_lossy()).collect()
-    };
-    if attempt.note_request(text, has_effect) {
-        Ok(())
-    } else {
-        Err(fail_attempt(attempt, HttpFailure::key_mismatch(description)))
-    }
-}
-
-/// Makes the attempt fail with this mistake, even if its function ignores the error.
-fn fail_attempt(attempt: &AttemptView<'_>, failure: HttpFailure) -> HttpFailure {
-    // No retry can help. A refused undo opens a review, but a refused step would claim that it had no effect.
-    let class = if attempt.is_undo() || attempt.is_lookup() { Class::Refused } else { Class::Unknown };
-    attempt.log().lock().misuse.get_or_insert(FailureReport { class, ..FailureReport::of(&failure) });
-    failure
-}
-
-/// The first use of a key at one service.
-pub(crate) struct Claim((String, Vec<u8>));
-
-impl Claim {
-    /// Records a write. Fails the whole attempt if a different write has used the key, because the service would
-    /// replay its first response.
-    pub(crate) fn new(
-        attempt: &AttemptView<'_>,
-        request: &http::Request<Bytes>,
-        header: &HeaderName,
-        description: &str,
-    ) -> Result<Option<Claim>, HttpFailure> {
-        let may_deduplicate = attempt.idempotency().is_some_and(|declared| declared != Idempotency::NotIdempotent);
-        let Some(key) = request.headers().get(header).filter(|_| may_deduplicate) else { return Ok(None) };
-        let slot = (service(request), key.as_bytes().to_vec());
-        let write = KeyedWrite { digest: digest(request), is_idempotent: request.method().is_idempotent() };
-        let mut log = attempt.log().lock();
-        let Some(first) = log.writes.get(&slot) else {
-            log.writes.insert(slot.clone(), write);
-            return Ok(Some(Claim(slot)));
-        };
-        // Services ignore the keys of `PUT` and `DELETE` requests.
-        if *first == write || first.is_idempotent && write.is_idempotent {
-            return Ok(None);
-        }
-        drop(log);
-        Err(fail_attempt(attempt, HttpFailure::key_reused(description)))
-    }
-
-    /// Frees the key unless a replay of this failure could hide that a later write was skipped.
-    pub(crate) fn fail(self, attempt: &AttemptView<'_>, failure: &HttpFailure) {
-        // A step that needs no key may try something else after a rejection, such as an update after a failed insert.
-        let may_fall_back = attempt.idempotency() != Some(Idempotency::ByKey)
-            && failure.status().is_some_and(|status| status.is_client_error());
-        // If the service replays a refusal, the next write fails too. Only "not found" could pass for a success.
-        let is_refused = failure.class() == Class::Refused && !failure.is_not_found();
-        if may_fall_back || is_refused || failure.class() == Class::Transient {
-            attempt.log().lock().writes.remove(&self.0);
-        }
-    }
-}
-
-/// Ignores the order of JSON fields, and the `id` that only pairs a JSON-RPC request with its response.
-fn digest(request: &http::Request<Bytes>) -> u64 {
-    let mut json = serde_json::from_slice::<Value>(request.body()).ok();
-    if let Some(fields) = json.as_mut().and_then(Value::as_object_mut).filter(|fields| fields.contains_key("jsonrpc")) {
-        fields.remove("id");
-    }
-    let mut hasher = DefaultHasher::new();
-    (request.method(), request.uri(), json.ok_or(request.body())).hash(&mut hasher);
-    hasher.finish()
 }

@@ -12,6 +12,7 @@ mod exchange;
 mod failure;
 mod grpc;
 pub mod intercept;
+mod key_guards;
 mod keys;
 mod not_found;
 mod preset;

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
 mod bank;
+mod changed_retries;
 mod client;
 mod evidence;
 mod formats;

@@ -5,7 +5,7 @@ use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
 use saga_model::exchange::{FailureReport, Found, cut};
-use saga_model::key::{FormSet, KeyForm, KeyTarget};
+use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget};
 use saga_store::StoreError;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -30,6 +30,10 @@ pub(crate) struct Requests {
 pub struct RequestLog {
     /// The first write under each key, by the service's address and the key.
     pub writes: BTreeMap<(String, Vec<u8>), KeyedWrite>,
+    /// The first write that relies on its key.
+    pub first_write: Option<FirstWrite>,
+    /// Whether the client has sent a request without an effect, other than one for a token.
+    pub has_looked_up: bool,
     /// A mistake in the use of the client. The attempt fails with it, whatever its function returns.
     pub misuse: Option<FailureReport>,
     /// The errors inside successful responses. Reading a response clears its entry. One that remains fails the attempt.
@@ -150,6 +154,17 @@ impl AttemptView<'_> {
     /// Records that the effect consists of items, each with its own key.
     pub fn note_item(&self) {
         self.forms.note_item();
+    }
+
+    /// Returns the first write of an earlier attempt, if it may have taken effect.
+    pub fn earlier_write(&self) -> Option<FirstWrite> {
+        self.forms.earlier_write()
+    }
+
+    /// Records the first write of this attempt, for comparison with that of a retry.
+    pub fn note_first_write(&self, write: FirstWrite) {
+        self.log().lock().first_write = Some(write);
+        self.forms.note_first_write(write);
     }
 
     /// Records that the service has answered a write as it does while another request with its key is in progress.

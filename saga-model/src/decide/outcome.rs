@@ -3,7 +3,7 @@
 use super::blob_store;
 use super::failures::last_failure;
 use crate::contract::{Class, Retry, StepContract};
-use crate::exchange::{FailureReport, Found};
+use crate::exchange::{FailureReport, Found, KEY_REUSED};
 use crate::journal::{By, Entry, Look, Phase, Run, StepState};
 use crate::key::{Conflict, UsedForms};
 use crate::payload::Payload;
@@ -71,6 +71,8 @@ impl Outcome {
         match self {
             Outcome::Done(_) if contract.is_compensable() => used.answered(),
             Outcome::Failed(report, _) | Outcome::Deferred(report, ..) if report.class == Class::Unknown => used,
+            // The first write of such an undo was sent.
+            Outcome::Failed(report, _) if report.code.as_deref() == Some(KEY_REUSED) => used,
             Outcome::Interrupted => used,
             _ => UsedForms::default(),
         }

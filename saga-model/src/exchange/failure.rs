@@ -21,7 +21,7 @@ pub const BLOB_STORE_FAILED: &str = "blob_store_failed";
 /// is incomplete even if a check finds it.
 pub const KEY_REUSED: &str = "key_reused";
 
-/// The code of a failure that is caused by naming an effect in another key form than the step has sent.
+/// The code of a failure that is caused by naming an effect by another key, form or header than the service has seen.
 pub const KEY_MISMATCH: &str = "key_mismatch";
 
 /// The error type of a step, which states whether the effect may exist. Use `#[derive(Failure)]`, with

@@ -2,12 +2,14 @@
 //!
 //! Other systems store these keys, so **no encoding here may ever change**.
 
+mod first_write;
 mod pattern;
 mod short;
 #[cfg(test)]
 mod tests;
 mod used;
 
+pub use first_write::{FirstWrite, WriteContent};
 pub use pattern::RunIdPattern;
 pub use used::{Conflict, FormSet, UsedForms};
 

@@ -1,6 +1,6 @@
 //! The forms in which a key was used. A call keeps them, because a service treats another form as another key.
 
-use super::KeyForm;
+use super::{FirstWrite, KeyForm};
 use serde::{Deserialize, Serialize};
 
 /// A set of forms.
@@ -81,6 +81,9 @@ pub struct UsedForms {
     /// The first conflict with which the service has answered a write.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub conflict: Option<Conflict>,
+    /// The first write of the latest attempt that may have taken effect.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_write: Option<FirstWrite>,
 }
 
 impl UsedForms {
@@ -93,13 +96,23 @@ impl UsedForms {
             sent: self.sent.union(other.sent),
             items: self.items || other.items,
             conflict: self.conflict.or(other.conflict),
+            first_write: other.first_write.or(self.first_write),
         }
     }
 
     /// Drops the parts that matter only while a request under the key is unanswered.
     #[must_use]
     pub fn answered(self) -> UsedForms {
-        UsedForms { conflict: None, ..self }
+        UsedForms { conflict: None, first_write: None, ..self }
+    }
+
+    /// Returns the parts that all calls of a step have in common.
+    #[must_use]
+    pub fn of_any_call(self) -> UsedForms {
+        UsedForms {
+            first_write: self.first_write.map(|write| FirstWrite { content: None, ..write }),
+            ..self.answered()
+        }
     }
 
     /// Returns whether the key was not used at all.
