@@ -107,23 +107,24 @@ impl Endpoint {
         let secrets = self.secrets(&request);
         let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
         let simulator = intercept::current();
-        let item = options.item.or_else(|| implicit_item(attempt, &request).filter(|_| simulator.is_none()));
-        let key = KeyStyle { item, ..self.key.clone() };
+        let derived = options.item.is_none().then(|| implicit_item(attempt, &request)).flatten();
+        let has_derived_key = derived.is_some();
+        let outgoing = |request| Outgoing { request, has_effect, key_header: self.key.header.clone(), has_derived_key };
+        let key = KeyStyle { item: options.item.or(derived), ..self.key.clone() };
         context::add_headers(request.headers_mut(), attempt, has_effect.then_some(&key), timeout);
         // The query string is left out, because it may contain secrets.
         let uri = request.uri();
         let description = format!("{} {}{}", request.method(), address(uri), uri.path());
-        let claim = match simulator {
-            None => key_guards::check(attempt, &request, &key, has_effect, &description)?,
-            Some(_) => None,
-        };
+        let claim = key_guards::check(attempt, &request, &key, has_effect, &description).inspect_err(|failure| {
+            simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
+        })?;
         attempt.log().lock().has_looked_up |= !has_effect && !is_token_request(&request);
         if has_effect && let Err(error) = attempt.store_key_forms().await {
             let cause = format!("the form of its key could not be stored: {error}");
             return Err(HttpFailure::of_transport(&description, TransportError::NotSent(cause)));
         }
         let reply = match simulator {
-            Some(simulator) => simulator.send(Outgoing { request, has_effect, key_header: self.key.header.clone() }),
+            Some(simulator) => simulator.send(outgoing(request)),
             None => self.transport.send(request),
         };
         let result = match tokio::time::timeout(timeout, reply).await.unwrap_or(Err(TransportError::TimedOut)) {

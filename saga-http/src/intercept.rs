@@ -1,5 +1,6 @@
 //! The hook through which the simulator receives a step's requests in place of the network.
 
+use crate::failure::HttpFailure;
 use crate::transport::ReplyFuture;
 use bytes::Bytes;
 use http::HeaderName;
@@ -18,12 +19,17 @@ pub struct Outgoing {
     pub has_effect: bool,
     /// The header from which the remote service reads the idempotency key.
     pub key_header: Option<HeaderName>,
+    /// Whether the client has derived the key from the request itself, as it does for a second `DELETE`.
+    pub has_derived_key: bool,
 }
 
 /// A replacement for all transports.
 pub trait Interceptor: Send + Sync {
     /// Answers a request.
     fn send(self: Arc<Self>, outgoing: Outgoing) -> ReplyFuture;
+
+    /// Learns of a request that the client does not send because of its key.
+    fn withheld(&self, _outgoing: Outgoing, _failure: &HttpFailure) {}
 }
 
 /// Passes all requests of `attempt` to `interceptor`.

@@ -9,10 +9,12 @@ use crate::record::hash;
 use bytes::Bytes;
 use http::{Method, StatusCode};
 use saga_engine::authoring::step_table::{AnyStep, AttemptInput};
+use saga_http::HttpFailure;
 use saga_http::intercept::{self, Interceptor, Outgoing};
 use saga_http::transport::{Reply, ReplyFuture, Transport, TransportError};
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
+use saga_model::exchange::{Failure, KEY_MISMATCH};
 use saga_model::journal::Phase;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -43,6 +45,16 @@ impl Drop for HttpAttempt {
 impl Interceptor for HttpAttempt {
     fn send(self: Arc<Self>, outgoing: Outgoing) -> ReplyFuture {
         Box::pin(self.carry(outgoing))
+    }
+
+    fn withheld(&self, outgoing: Outgoing, failure: &HttpFailure) {
+        let exchange = Exchange { outgoing, attempt: self.link.cx.attempt, response: None };
+        let (subject, request) = (self.link.subject(), exchange.describe());
+        let mistake = exchange.outgoing.has_effect.then(|| self.compare_write(&exchange)).flatten();
+        self.report(Some(mistake.unwrap_or_else(|| match failure.code() {
+            Some(KEY_MISMATCH) => format!("{subject} sends {request} with {}", effects::UNSENT_KEY),
+            _ => format!("{subject} fails: {failure}"),
+        })));
     }
 }
 
@@ -100,6 +112,15 @@ impl HttpAttempt {
         mistake.into_iter().for_each(|mistake| self.link.context.report_bug(&*self.step, mistake));
     }
 
+    /// Compares a write with the earlier ones of its call, and describes its mistake.
+    fn compare_write(&self, write: &Exchange) -> Option<String> {
+        let (link, answered) = (&self.link, self.exchanges().clone());
+        self.traffic.with_history(&link.cx.key, |history| {
+            repeats::check_shared_key(link, &history.sent, &answered, write)
+                .or_else(|| repeats::check_retry(link, &history.sent, write))
+        })
+    }
+
     async fn carry(self: Arc<Self>, outgoing: Outgoing) -> Reply {
         let (link, has_effect) = (&self.link, outgoing.has_effect);
         let exchange = Exchange { outgoing, attempt: link.cx.attempt, response: None };
@@ -116,13 +137,8 @@ impl HttpAttempt {
             return Err(TransportError::NotSent("the service has no mock".to_owned()));
         };
         if has_effect {
-            let answered = self.exchanges().clone();
-            let mistake = self.traffic.with_history(&link.cx.key, |history| {
-                let mistake = repeats::check_shared_key(link, &history.sent, &answered, &exchange)
-                    .or_else(|| repeats::check_retry(link, &history.sent, &exchange));
-                history.sent.push(exchange.clone());
-                mistake
-            });
+            let mistake = self.compare_write(&exchange);
+            self.traffic.with_history(&link.cx.key, |history| history.sent.push(exchange.clone()));
             if self.has_ticked && mistake.is_none() {
                 self.traffic.timeless().insert((link.contract.name, link.phase));
             }

@@ -18,6 +18,8 @@ use saga_model::journal::{Phase, Run};
 use saga_model::payload::Payload;
 use serde_json::Value;
 
+pub(super) const UNSENT_KEY: &str = "a key that the step has not sent (use the same key format: long, short or UUID)";
+
 /// Records a request of a step that has reached the mock. `reading` is the step's outcome for the mock's response, if
 /// it is known. Returns a description of the mistake if the effect is duplicated.
 pub(super) fn record_step(
@@ -171,7 +173,7 @@ async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<
                 return None;
             }
             content = content.replace(&key, " ");
-            mistake = Some("a key that the step has not sent (use the same key format: long, short or UUID)");
+            mistake = Some(UNSENT_KEY);
         }
     }
     mistake?;

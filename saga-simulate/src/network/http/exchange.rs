@@ -31,6 +31,11 @@ impl Exchange {
         self.request().headers().get(self.outgoing.key_header.as_ref()?)
     }
 
+    /// Ignores a difference that the client has made, not the user's code.
+    pub(super) fn has_same_key(&self, other: &Exchange) -> bool {
+        self.key() == other.key() || self.outgoing.has_derived_key || other.outgoing.has_derived_key
+    }
+
     /// Whether HTTP itself defines that repeating the request changes nothing.
     pub(super) fn has_idempotent_method(&self) -> bool {
         matches!(*self.request().method(), Method::PUT | Method::DELETE)

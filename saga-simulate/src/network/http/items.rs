@@ -28,5 +28,5 @@ pub(super) fn has_item_key(link: &Link, exchange: &Exchange) -> bool {
 
 /// Whether two writes are separate parts of one effect, so that neither repeats the other.
 pub(super) fn are_separate(link: &Link, first: &Exchange, second: &Exchange) -> bool {
-    first.key() != second.key() && (has_item_key(link, first) || has_item_key(link, second))
+    !first.has_same_key(second) && (has_item_key(link, first) || has_item_key(link, second))
 }

@@ -65,7 +65,7 @@ pub(super) fn check_retry(link: &Link, history: &[Exchange], new: &Exchange) -> 
             )
         });
     }
-    if earlier.key() == new.key() {
+    if earlier.has_same_key(new) {
         return Some(format!(
             "{subject} sends {request} with a body that changes between attempts, from `{}` to `{}`. {SAME_REQUEST}",
             excerpt(earlier.request().body()),
@@ -93,7 +93,7 @@ fn comparable<'a>(link: &Link, history: &'a [Exchange], new: &'a Exchange) -> im
 }
 
 fn is_same(first: &Exchange, second: &Exchange) -> bool {
-    first.has_same_target(second) && first.has_same_body(second) && first.key() == second.key()
+    first.has_same_target(second) && first.has_same_body(second) && first.has_same_key(second)
 }
 
 /// Services ignore the keys of `PUT` and `DELETE` requests.
