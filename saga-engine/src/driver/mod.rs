@@ -231,6 +231,9 @@ impl RunDriver {
         if self.journal.is_full() && self.run.ended().is_none() {
             self.persist(shared, LeaseAction::Keep, true).await?;
         }
+        if self.must_read_ancestors() {
+            Box::pin(self.read_ancestors(shared)).await;
+        }
         let Some(wait_for) = self.decide_and_apply(shared)? else { return Ok(()) };
         match wait_for {
             WaitFor::Commit => self.persist(shared, LeaseAction::Keep, true).await,
@@ -351,7 +354,7 @@ impl RunDriver {
                 limited,
                 granted: &granted,
                 lacks_key: self.lacks_key(),
-                is_exclusive: self.is_exclusive(shared),
+                is_exclusive: self.is_exclusive(),
                 endless_holder,
             },
             run: &self.run,
@@ -431,7 +434,7 @@ impl RunDriver {
     }
 
     async fn suspend(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
-        self.explain_late_request(shared, until);
+        self.explain_late_request(until);
         let length = until.map(|until| until.since(shared.clock.now()));
         // A run that sleeps often must release its slot when the worker is full.
         let must_release = shared.random.is_simulated() || shared.slots.is_full();

@@ -188,14 +188,6 @@ impl Registry {
         sagas.map(|saga| saga.definition.name).collect()
     }
 
-    /// Returns whether a saga with `alone` can start this one, directly or through its children.
-    pub(crate) fn has_exclusive_ancestor(&self, saga: &str) -> bool {
-        fn starts(parent: &Definition, saga: &str) -> bool {
-            parent.children().any(|child| child.name == saga || starts(child, saga))
-        }
-        self.sagas.values().any(|ancestor| ancestor.alone.is_some() && starts(ancestor.definition, saga))
-    }
-
     /// Removes all limits, for an engine that sends no requests.
     pub(crate) fn without_limits(mut self) -> Self {
         self.sagas.values_mut().filter_map(Arc::get_mut).for_each(|saga| saga.limited.clear());

@@ -37,6 +37,8 @@ pub(super) struct KeyState {
     hold: Option<Hold>,
     /// The run that holds the key, if it is a turn of an endless saga. The next `decide` call consumes this value.
     pub(super) endless_holder: Option<RunId>,
+    /// Whether an ancestor may hold a key. It is read only after an unanswered attempt.
+    is_inherited: Option<bool>,
     uncontended: Uncontended,
 }
 
@@ -46,15 +48,37 @@ impl RunDriver {
     }
 
     /// Returns whether the run has an unanswered attempt, and it or an ancestor may hold a key.
-    pub(super) fn is_exclusive(&self, shared: &Shared) -> bool {
+    pub(super) fn is_exclusive(&self) -> bool {
         self.run.unanswered().next().is_some()
-            && (self.registered.alone.is_some()
-                || self.run.parent.is_some() && shared.registry.has_exclusive_ancestor(&self.run.saga))
+            && (self.registered.alone.is_some() || self.run.parent.is_some() && self.key.is_inherited != Some(false))
+    }
+
+    /// Returns whether [`RunDriver::is_exclusive`] rests on an assumption that the store can replace.
+    pub(super) fn must_read_ancestors(&self) -> bool {
+        // A transactional attempt may hold the connection that the read needs.
+        self.is_exclusive()
+            && self.registered.alone.is_none()
+            && self.key.is_inherited.is_none()
+            && !self.attempts.has_transaction()
+    }
+
+    /// Finds out whether an ancestor may hold a key. It may if this worker does not know its saga, or cannot read it.
+    pub(super) async fn read_ancestors(&mut self, shared: &Shared) {
+        let is_inherited = async {
+            for ancestor in scan::ancestors(shared, &self.run).await? {
+                let saga = shared.store.run(ancestor).await?.and_then(|row| shared.registry.get(&row.definition));
+                if saga.is_none_or(|saga| saga.alone.is_some()) {
+                    return Ok(true);
+                }
+            }
+            Ok::<_, StoreError>(false)
+        };
+        self.key.is_inherited = Some(is_inherited.await.unwrap_or(true));
     }
 
     /// Sets the run's status if it is suspended until a late request can no longer arrive.
-    pub(super) fn explain_late_request(&mut self, shared: &Shared, until: Option<Timestamp>) {
-        if let Some(until) = until.filter(|_| self.is_exclusive(shared))
+    pub(super) fn explain_late_request(&mut self, until: Option<Timestamp>) {
+        if let Some(until) = until.filter(|_| self.is_exclusive())
             && last_arrival(&self.run, self.registered.definition) == Some(until)
         {
             self.journal.wait_reason =

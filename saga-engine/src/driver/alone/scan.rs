@@ -44,6 +44,12 @@ pub(super) fn key_name((name, value): Alone, tenant: &str, run: RunId, inputs: &
 }
 
 pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result<Applicant, StoreError> {
+    let ancestors = ancestors(shared, run).await?;
+    Ok(Applicant { key, member: Member { run: run.id, ancestors }, since: run.delayed_until.unwrap_or(run.started) })
+}
+
+/// Returns the ancestors of a run, starting with the root.
+pub(super) async fn ancestors(shared: &Shared, run: &Run) -> Result<Vec<RunId>, StoreError> {
     let (mut ancestors, mut parent, encoding) = (Vec::new(), run.parent, shared.encoding.clone().lenient());
     while let Some(ancestor) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
         ancestors.insert(0, ancestor.run);
@@ -53,7 +59,7 @@ pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result
             _ => None,
         };
     }
-    Ok(Applicant { key, member: Member { run: run.id, ancestors }, since: run.delayed_until.unwrap_or(run.started) })
+    Ok(ancestors)
 }
 
 /// Queues all open runs with a key called `name` that were created before `since`.

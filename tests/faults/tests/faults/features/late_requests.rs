@@ -92,6 +92,18 @@ pub async fn exclusive_branch(cx: &mut Saga, account: String) -> Result<String, 
     Ok(account)
 }
 
+#[saga(version = 1, owner = "support")]
+pub async fn writing_later(cx: &mut Saga) -> Result<u64, Failed> {
+    sleep(cx, seconds(2)).await;
+    Ok(overwrite(cx).await?.into_inner())
+}
+
+#[saga(version = 1, owner = "support", alone(account))]
+pub async fn exclusive_waiter(cx: &mut Saga, account: String) -> Result<String, StepError<Failed>> {
+    child(cx, writing_later()).await?;
+    Ok(account)
+}
+
 fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     let builder = builder.saga::<holding>().saga::<insisting>().saga::<transferring>().saga::<flagging>();
     builder.saga::<exclusive>().saga::<writing>().saga::<exclusive_parent>()
@@ -184,5 +196,24 @@ fn the_steps_of_an_exclusive_branch_stay_in_order_while_another_branch_waits() {
         store.client().start(exclusive_branch(item())).await.unwrap();
         until_sent(&remote, "pay", 1).await;
         assert_eq!(remote.made("flag"), 2);
+    });
+}
+
+#[test]
+fn a_child_waits_although_its_worker_does_not_know_the_exclusive_parent() {
+    with_one_worker(|store, remote| async move {
+        remote.counts_every_send("overwrite");
+        remote.script("overwrite", &[LATE]);
+        let (first, client) = (
+            store.worker(&remote, |builder| builder.saga::<exclusive_waiter>().saga::<writing_later>()).await,
+            store.client(),
+        );
+        let parent = client.start(exclusive_waiter(item())).await.unwrap().run();
+        let child =
+            until("the child", async || client.inspect(parent).await.unwrap().steps().next()?.1.child).await.run;
+        first.engine().stop(seconds(1)).await;
+        let _second = store.worker(&remote, |builder| builder.saga::<writing_later>()).await;
+        until("the child's result", async || client.inspect(child).await.unwrap().held).await;
+        assert_eq!(remote.made("overwrite"), 2);
     });
 }
