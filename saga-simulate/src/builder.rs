@@ -224,8 +224,8 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Adds an invariant that must hold at the end of every schedule. `name` appears in the failure message.
     ///
-    /// It does not apply if a review is open after a secondary fault, such as `in-progress` or `stored-error`. One such
-    /// fault can outlast every retry of a correct saga.
+    /// One secondary fault, such as `in-progress` or `stored-error`, can outlast every retry of a correct saga. If a review
+    /// is open after one, a failed check is listed in [`Summary::excused`], and fails only a [replay](Explore::replay).
     pub fn check(mut self, name: &str, check: impl Fn(&End) -> bool + Send + Sync + 'static) -> Self {
         self.setup.checks.push((name.to_owned(), Box::new(check)));
         self

@@ -22,6 +22,7 @@ use super::world::World;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::definition::Definition;
+use saga_model::exchange::catch_panic;
 use saga_model::journal::{Run, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_operator::OperatorClient;
@@ -62,8 +63,8 @@ pub(crate) struct Execution {
 }
 
 pub(crate) enum ScheduleEnd {
-    /// All runs are idle or have ended, and all invariants hold.
-    Idle(Box<End>),
+    /// All runs are idle or have ended, and all invariants hold, except for the excused checks with these names.
+    Idle(Box<End>, Vec<String>),
     /// The execution reached an explored state.
     Pruned,
     Endless,
@@ -390,12 +391,21 @@ impl<'a> Driver<'a> {
         if let Starter::Schedule(overlap) = setup.starter {
             violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
         }
+        context.chooser.violation().or(violation).map_or(Ok(()), Err)?;
         // Users' checks rule out reviews for a number of faults, but one secondary fault can use up every retry.
-        let is_exempt = !reviews.is_empty() && context.chooser.has_taken(Choice::is_secondary);
-        let user_checks = || {
-            setup.checks.iter().find(|(_, check)| !is_exempt && !check(&end)).map(|(name, _)| format!("not so: {name}"))
-        };
-        context.chooser.violation().or(violation).or_else(user_checks).map_or(Ok(()), Err)?;
-        Ok(ScheduleEnd::Idle(Box::new(end)))
+        if !reviews.is_empty() && context.chooser.has_taken(Choice::is_secondary) {
+            let failed = setup.checks.iter().filter(|(_, check)| catch_panic(|| check(&end)) != Some(true));
+            let excused = failed.map(|(name, _)| name.clone()).collect();
+            return Ok(ScheduleEnd::Idle(Box::new(end), excused));
+        }
+        match setup.checks.iter().find(|(_, check)| !check(&end)) {
+            Some((name, _)) => Err(failed_check(name)),
+            None => Ok(ScheduleEnd::Idle(Box::new(end), Vec::new())),
+        }
     }
+}
+
+/// Users compare this text in their tests, so it must not change.
+pub(crate) fn failed_check(name: &str) -> String {
+    format!("not so: {name}")
 }

@@ -6,7 +6,7 @@ use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
 use super::chooser::{Chooser, Strategy};
 use super::coverage;
-use super::driver::{Execution, MAX_CHOICE_POINTS, ScheduleEnd, Simulation, definitions_of};
+use super::driver::{Execution, MAX_CHOICE_POINTS, ScheduleEnd, Simulation, definitions_of, failed_check};
 use super::events::adoption::Adoptable;
 use super::invariants::base::End;
 use super::other_store::OtherStore;
@@ -36,7 +36,7 @@ impl Simulation {
         if simulation.setup.events.is_some()
             && simulation.setup.mocks.is_empty()
             && simulation.setup.starter.is_program()
-            && let ScheduleEnd::Idle(end) = simulation.execute(&Schedule::default(), Strategy::HappyPath, None).end
+            && let ScheduleEnd::Idle(end, _) = simulation.execute(&Schedule::default(), Strategy::HappyPath, None).end
         {
             simulation.adoptable = Adoptable::of(&end.run, simulation.sagas.definition());
         }
@@ -66,6 +66,7 @@ impl Simulation {
             });
             for (candidate, execution) in batch.iter().zip(executions) {
                 tried.extend(&execution.tried);
+                self.note_excused(&mut summary, &execution);
                 count_events(&mut summary, &execution);
                 let end = || {
                     let end = evaluate(&candidate.schedule, &execution);
@@ -98,6 +99,7 @@ impl Simulation {
             });
             for execution in executions {
                 tried.extend(&execution.tried);
+                self.note_excused(&mut summary, &execution);
                 let states = execution.visited.iter().map(|visited| visited.state);
                 new_states.extend(states.filter(|state| !search.known.has(*state, Budget::default())));
                 count_schedule(&mut summary, &schedule_of(&execution), &execution)
@@ -124,7 +126,12 @@ impl Simulation {
         let versioned = schedule.trim_start().strip_prefix(VERSION);
         let has_direct_claims = versioned.is_some() || !self.sagas.can_use_direct_claims();
         let schedule: Schedule = versioned.unwrap_or(schedule).parse().map_err(Counterexample::without_schedule)?;
-        let execution = self.compare_stores(self.repeat(None, &schedule, has_direct_claims), has_direct_claims);
+        let mut execution = self.compare_stores(self.repeat(None, &schedule, has_direct_claims), has_direct_claims);
+        if let ScheduleEnd::Idle(_, excused) = &execution.end
+            && let Some(name) = excused.first()
+        {
+            execution.end = ScheduleEnd::Violation(failed_check(name));
+        }
         let points = execution.visited.len();
         count_schedule(&mut summary, &schedule, &execution)
             .map_err(|found| if has_direct_claims { self.add_version(found) } else { found })?;
@@ -144,10 +151,23 @@ impl Simulation {
         self.execute_on(store, chooser)
     }
 
-    fn add_version(&self, mut found: Box<Counterexample>) -> Box<Counterexample> {
-        if self.sagas.can_use_direct_claims() {
-            found.schedule = format!("{VERSION} {}", found.schedule).trim_end().to_owned();
+    fn note_excused(&self, summary: &mut Summary, execution: &Execution) {
+        let ScheduleEnd::Idle(_, excused) = &execution.end else { return };
+        for name in excused {
+            summary.excused.entry(name.clone()).or_insert_with(|| self.versioned(schedule_of(execution).to_string()));
         }
+    }
+
+    fn versioned(&self, schedule: String) -> String {
+        if self.sagas.can_use_direct_claims() {
+            format!("{VERSION} {schedule}").trim_end().to_owned()
+        } else {
+            schedule
+        }
+    }
+
+    fn add_version(&self, mut found: Box<Counterexample>) -> Box<Counterexample> {
+        found.schedule = self.versioned(found.schedule);
         found
     }
 
@@ -160,11 +180,13 @@ impl Simulation {
 
     /// Repeats the execution on the test's other store, if any. A different final state is a violation.
     fn compare_stores(&self, execution: Execution, has_direct_claims: bool) -> Execution {
-        let (Some(store), ScheduleEnd::Idle(end)) = (&self.setup.other_store, &execution.end) else { return execution };
+        let (Some(store), ScheduleEnd::Idle(end, _)) = (&self.setup.other_store, &execution.end) else {
+            return execution;
+        };
         let other = self.repeat(Some(store), &schedule_of(&execution), has_direct_claims);
         let expected = describe_end(end);
         let found = match other.end {
-            ScheduleEnd::Idle(end) => describe_end(&end),
+            ScheduleEnd::Idle(end, _) => describe_end(&end),
             ScheduleEnd::Violation(violation) => violation,
             ScheduleEnd::Pruned | ScheduleEnd::Endless => "no end".to_owned(),
         };
@@ -208,7 +230,7 @@ fn count_schedule(
 /// Describes the end of an execution, or returns `None` if it was pruned. Fails with a counterexample on a violation.
 fn evaluate(schedule: &Schedule, execution: &Execution) -> Result<Option<String>, Box<Counterexample>> {
     let violation = match &execution.end {
-        ScheduleEnd::Idle(end) => return Ok(Some(describe_end(end))),
+        ScheduleEnd::Idle(end, _) => return Ok(Some(describe_end(end))),
         ScheduleEnd::Pruned => return Ok(None),
         ScheduleEnd::Violation(violation) => violation.clone(),
         ScheduleEnd::Endless => format!(

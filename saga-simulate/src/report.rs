@@ -25,6 +25,9 @@ pub struct Summary {
     /// The features that the simulation left out, although they can affect the saga in production.
     /// [`Explore::everything`](super::Explore::everything) covers most of them.
     pub skipped: Vec<&'static str>,
+    /// The [checks](super::Explore::check) that failed only while a review was open after a secondary fault, each with a
+    /// schedule to replay. Assert that it is empty if your checks must hold even then.
+    pub excused: BTreeMap<String, String>,
     /// The number of executed schedules with each kind of event, by the event's name.
     pub events: BTreeMap<&'static str, usize>,
     /// The wall-clock duration of the simulation.
@@ -47,6 +50,9 @@ impl fmt::Display for Summary {
         }
         if !self.events.is_empty() {
             writeln!(f, "  events: {}", Vec::from_iter(self.events.keys().copied()).join(", "))?;
+        }
+        for (check, schedule) in &self.excused {
+            writeln!(f, "  excused by a review: {check}, see .replay(\"{schedule}\")")?;
         }
         let skipped = if self.skipped.is_empty() { "nothing".to_owned() } else { self.skipped.join(", ") };
         writeln!(f, "  skipped: {skipped}")

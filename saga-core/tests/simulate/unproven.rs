@@ -235,7 +235,13 @@ fn a_slow_step_finishes_its_request_in_progress() {
 }
 
 #[test]
-fn a_review_after_a_secondary_fault_does_not_fail_a_users_check() {
-    let summary = explore(engraving).environment(World::clone).check("no review", |end| end.review.is_none()).prove();
-    assert!(summary.ends.keys().any(|end| end.starts_with("review")), "{summary}");
+fn a_review_after_a_secondary_fault_excuses_a_users_check() {
+    let setup = || {
+        let setup = explore(engraving).environment(World::clone).check("at most one", |end| end.world.keys().len() < 2);
+        setup.check("no review", |end| end.review.is_none())
+    };
+    let summary = setup().prove();
+    assert_eq!(Vec::from_iter(summary.excused.keys()), ["no review"]);
+    assert!(summary.to_string().contains("excused by a review: no review"), "{summary}");
+    assert_eq!(setup().replay(&summary.excused["no review"]).unwrap_err().fault, "not so: no review");
 }
