@@ -4,6 +4,7 @@
 mod bank;
 mod changed_retries;
 mod client;
+mod early_marks;
 mod evidence;
 mod formats;
 mod items;

@@ -162,7 +162,7 @@ pub(crate) struct Plan {
     pub(crate) effects: Vec<PlannedEffect>,
     /// The error, if a journal cannot be read. The run may then have effects although none are listed.
     pub(crate) effects_unknown: Option<String>,
-    /// For a start: reasons why it may be a mistake, such as a tenant that has no runs yet.
+    /// Reasons why a start or a decision may be a mistake, such as a new tenant or a request in progress.
     pub(crate) warnings: Vec<String>,
 }
 

@@ -115,6 +115,8 @@ pub(crate) struct ReviewDetails {
     pub(crate) review: Review,
     /// The latest decision that a worker could not carry out, and why.
     pub(crate) failed_decision: Option<String>,
+    /// Set while a request may still be in progress, so that it is too early to look for its effect.
+    pub(crate) warning: Option<String>,
 }
 
 /// A page of reviews, oldest first.

@@ -43,6 +43,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, P
     Ok(ReviewDetails {
         review: Review::of(view.clone(), amount.as_ref()),
         failed_decision: failed.map(|entry| entry.words),
+        warning: call.operator.review_warning(view).await?,
     })
 }
 
@@ -141,6 +142,9 @@ async fn settle(
         }
     };
     add_effects(call, view.run, &mut result, fate).await?;
+    if let Some(plan) = &mut result.plan {
+        plan.warnings.extend(call.operator.review_warning(view).await?);
+    }
     if result.result == Progress::Accepted {
         result.result = wait_for_worker(call, (view.run, view.review, view.length), wait).await?;
     }

@@ -4,7 +4,7 @@
 use super::request::{Confirm, Request};
 use super::{Intent, print_answer};
 use crate::exit::Exit;
-use crate::screen::Screen;
+use crate::screen::{Screen, print_message};
 use saga_core::decide::{Plan, Planned, State};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{
@@ -93,6 +93,16 @@ pub(super) fn cancelled(run: &Status) -> Option<&'static str> {
     is_cancelled.then_some("Somebody cancelled this run: any effect that exists after the decision will be undone.")
 }
 
+/// Prints a warning, even with `--yes`, if a request in progress could make this mark untrue.
+pub(super) async fn warn_of_early_mark(operator: &Operator, view: &ReviewView, action: Action) -> Result<(), Exit> {
+    if matches!(action, Action::MarkNotApplied | Action::MarkUndone)
+        && let Some(warning) = operator.review_warning(view).await?
+    {
+        print_message(&format!("warning: {warning}"));
+    }
+    Ok(())
+}
+
 pub(super) async fn status_of(operator: &Operator, run: RunId) -> Result<Status, Exit> {
     Ok(operator.run(run, false).await?.status)
 }
@@ -124,6 +134,7 @@ pub(super) async fn decide(
     // Plan before reading what the prompt shows, so that a change in between makes the plan stale.
     let decide = OperatorAction::Decide { run, review, decision, seen: Some(view.length) };
     let mut request = Request::new(operator, decide, reason, String::new()).await?;
+    warn_of_early_mark(operator, view, action).await?;
     let (plan, plan_text) = consequences(operator, view, action).await?;
     let status = status_of(operator, run).await?;
     let cancelled = cancelled(&status);

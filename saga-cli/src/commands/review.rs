@@ -1,6 +1,6 @@
 //! `saga review`: lists, shows and resolves reviews.
 
-use super::decision::{cancelled, consequences, decide, print_outcome, status_of};
+use super::decision::{cancelled, consequences, decide, print_outcome, status_of, warn_of_early_mark};
 use super::request::{Confirm, Request};
 use super::{Intent, print_next_page_hint};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
@@ -84,7 +84,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let status = status_of(&operator, view.run).await?;
             let cancelled = cancelled(&status).filter(|_| !view.offers.is_empty());
             let amount = operator.amounts_in_review(std::slice::from_ref(&view)).await?.into_values().next();
-            let page = ReviewPage { view: &view, amount, cancelled, result, form, notes };
+            let warning = operator.review_warning(&view).await?;
+            let page = ReviewPage { view: &view, amount, cancelled, warning, result, form, notes };
             screen.one(&page, || page.text(&status, *payloads, now))
         }
         ReviewCommand::Assign { selector, to } => {
@@ -149,6 +150,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: Some(length), output: entered };
             let request = Request::new(&operator, approve, &reason.text, intent).await?;
             // Show the approver everything that the proposer saw.
+            warn_of_early_mark(&operator, &view, proposed.action).await?;
             let (_, mut effects) = consequences(&operator, &view, proposed.action).await?;
             if let Some(cancelled) = cancelled(&status_of(&operator, run).await?) {
                 effects = format!("{cancelled}\n{effects}");
@@ -183,6 +185,9 @@ struct ReviewPage<'a> {
     /// A warning, if the run is being cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     cancelled: Option<&'static str>,
+    /// A warning, if a request may still be in progress.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
     /// The format that `--result` expects.
     #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<Expected>,
@@ -202,8 +207,8 @@ impl ReviewPage<'_> {
         if !payloads && self.view.proposed.as_ref().is_some_and(|proposed| proposed.output.is_some()) {
             text.push_str("    [not shown]: add `--payloads` to see the proposed value\n");
         }
-        if let Some(cancelled) = self.cancelled {
-            text.push_str(&format!("    {cancelled}\n"));
+        for warning in self.cancelled.into_iter().chain(self.warning.as_deref()) {
+            text.push_str(&format!("    {warning}\n"));
         }
         if let Some(form) = &self.form {
             text.push_str(&format!(

@@ -174,3 +174,22 @@ async fn the_document_has_the_schemas_of_the_registered_sagas() {
     assert!(body("/v1/runs/{run}/answers/Verdict")["value"].to_string().contains("Hold"));
     assert!(body("/v1/runs/{run}/requests/Verdict").is_null() && body("/v1/runs/{run}/answers/Proceed").is_null());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_front_end_warns_of_a_request_in_progress() {
+    let company = Company::open().await;
+    company.bank.script("issue_card", &[Act::LoseReply]);
+    let run = company.engine.start(card()).await.unwrap().run();
+    let path = format!("/runs/{run}/reviews/{}", company.review(run).await.review);
+    let warning = ok(&company, ADMIN, &format!("GET /v1{path}")).await["warning"].as_str().unwrap().to_owned();
+    let mark = format!(r#"POST /v1{path}/decisions/mark_not_applied {{"reason":"r","dry_run":true}}"#);
+    assert_eq!(ok(&company, ADMIN, &mark).await["plan"]["warnings"], json!([warning]));
+    for shown in [
+        company.page(ADMIN, &format!("GET {}", path.replace("reviews", "questions"))).await,
+        company.command(ADMIN, &format!("review show {run}")),
+        company.command(ADMIN, &format!("review resolve {run} --with not-applied --reason r --yes")),
+        company.command("carl/approver//", &format!("review approve {run} --yes")),
+    ] {
+        assert!(shown.text.contains(&warning), "{shown:?}");
+    }
+}

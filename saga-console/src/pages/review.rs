@@ -68,6 +68,7 @@ pub(crate) async fn page(
     // If `version` changes while the user is editing a form, `console.js` shows a warning.
     let proposed = view.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
     let version = format!("{}-{proposed}-{cancelled}-{}", view.length, view.decided.is_some());
+    let warning = context.operator.review_warning(view).await?;
     let run_url = context.run_url(run);
     let content = html! {
         p.crumbs { a href=(context.reviews_url()) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (view.key) } }
@@ -78,7 +79,10 @@ pub(crate) async fn page(
         (components::form_error(form_error.as_ref()))
         div #decision-status data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out)) } }
         div #outcome data-live { (outcome(step, carried_out.as_ref())) }
-        div #notices data-live { (warnings(context, &run_page, view, &plan, failed, now)) }
+        div #notices data-live {
+            @if let Some(warning) = &warning { p.notice.warn { (warning) } }
+            (warnings(context, &run_page, view, &plan, failed, now))
+        }
         div.two {
             div {
                 section #evidence data-live aria-label="What is known" { (evidence(context, &run_page, view, step, &facts, run_amounts.as_ref(), now)) }

@@ -5,7 +5,7 @@ use super::input_uses::InputUses;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
 use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use crate::storage::new_run;
-use saga_model::contract::{KeyMemory, Limit};
+use saga_model::contract::{KeyMemory, Limit, SettleWindow};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::{Definition, On, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
@@ -299,7 +299,7 @@ impl Registry {
             ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
         };
         let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
-        let keys = saga.definition.steps().into_iter();
+        let writes = saga.definition.steps().into_iter().filter(|step| !step.is_read_only());
         Values {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
@@ -325,7 +325,8 @@ impl Registry {
             outputs: saga.steps.shapes().chain(children).collect(),
             signals: Some(signals.collect()),
             started: Entry::started_template(saga.definition, saga.row.version, saga.row.fingerprint),
-            keys: keys.filter_map(|step| Some((step.name.to_owned(), KeyMemory::of(step)?))).collect(),
+            settle_windows: writes.clone().map(|step| (step.name.to_owned(), SettleWindow::of(step))).collect(),
+            keys: writes.filter_map(|step| Some((step.name.to_owned(), KeyMemory::of(step)?))).collect(),
         }
     }
 

@@ -8,12 +8,14 @@ mod key_memory;
 mod limit;
 pub mod outline;
 mod retry;
+mod settle_window;
 
 pub use class::{Class, Idempotency, Needs, OnUnknown, Reversibility, Verification};
 pub use key_memory::KeyMemory;
 pub use limit::Limit;
 pub use outline::Names;
 pub use retry::Retry;
+pub use settle_window::SettleWindow;
 
 use core::time::Duration;
 use outline::DeclaredRetries;

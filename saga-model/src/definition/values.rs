@@ -4,7 +4,7 @@
 //! The metadata can change while the fingerprint stays the same, so a reader reloads it before rejecting any input.
 
 use super::{Lasting, StoredDefinition};
-use crate::contract::KeyMemory;
+use crate::contract::{KeyMemory, SettleWindow};
 use crate::shape::JsonShape;
 use crate::shape::basic::BasicShape;
 use serde::{Deserialize, Serialize};
@@ -27,6 +27,9 @@ pub struct Values {
     /// The retention of idempotency keys, by step name.
     #[serde(default)]
     pub keys: BTreeMap<String, KeyMemory>,
+    /// The settle windows of the steps that have an effect, by name.
+    #[serde(default)]
+    pub settle_windows: BTreeMap<String, SettleWindow>,
     /// The template of a run's first entry, used to start a run from SQL.
     #[serde(default)]
     pub started: serde_json::Value,
@@ -158,6 +161,7 @@ impl Values {
         fill(&mut values.outputs, later.outputs);
         fill(values.signals.get_or_insert_default(), later.signals.unwrap_or_default());
         fill(&mut values.keys, later.keys);
+        fill(&mut values.settle_windows, later.settle_windows);
         fill(&mut values.signal_notes, later.signal_notes);
         fill(&mut values.step_notes, later.step_notes);
         values.lasting.extend(later.lasting);

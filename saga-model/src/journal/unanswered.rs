@@ -2,20 +2,29 @@
 
 use super::entry_fields::Phase;
 use super::state::{Run, UnansweredAttempt};
-use crate::contract::StepContract;
+use crate::contract::{SettleWindow, StepContract};
 use crate::run::{CallNumber, Timestamp};
 
 impl Run {
     /// Returns the end of the settle window: the time until which an unanswered request of the step, or of its undo,
     /// can still take effect. Returns `None` if every attempt was answered.
-    ///
-    /// The window is the step's `settle`. Without that, the only known bound on a request's duration is the timeout.
     pub(crate) fn settles_at(&self, call: CallNumber, phase: Phase, contract: &StepContract) -> Option<Timestamp> {
+        self.window_end(call, phase, SettleWindow::of(contract))
+    }
+
+    /// Returns the time until which a request can change the unknown outcome of a step or of its undo.
+    #[doc(hidden)]
+    pub fn in_progress_until(&self, call: CallNumber, window: SettleWindow) -> Option<Timestamp> {
+        let step = self.step(call).filter(|step| step.undone.is_none())?;
+        step.doubt.and(self.window_end(call, Phase::Forward, window)).max(self.window_end(call, Phase::Undo, window))
+    }
+
+    fn window_end(&self, call: CallNumber, phase: Phase, window: SettleWindow) -> Option<Timestamp> {
         let attempt = self.rare.as_ref()?.unanswered.get(&(call, phase == Phase::Undo))?;
         let given_up = self.lost_lease_end(call, phase).map_or(attempt.recorded, |end| end.max(attempt.recorded));
-        Some(match contract.declared_settle() {
-            Some(settle) => given_up.plus(settle),
-            None => given_up.max(attempt.last_seen.plus(contract.timeout)),
+        Some(match window {
+            SettleWindow::Declared(settle) => given_up.plus(settle),
+            SettleWindow::Timeout(timeout) => given_up.max(attempt.last_seen.plus(timeout)),
         })
     }
 

@@ -16,6 +16,7 @@ mod lists;
 mod messages;
 mod overview;
 mod results;
+mod review_warning;
 mod reviews;
 mod rewind;
 mod run;

@@ -248,8 +248,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "booking",
         breaks: "without `settle`, an empty lookup is trusted while the request is in progress",
         file: "saga-model/src/journal/unanswered.rs",
-        right: "            None => given_up.max(",
-        wrong: "            None if MUTANT => given_up,\n            None => given_up.max(",
+        right: "attempt.last_seen.plus(timeout)",
+        wrong: "if MUTANT { given_up } else { attempt.last_seen.plus(timeout) }",
     },
     Mutant {
         name: "stop_ends_the_request",

@@ -1,0 +1,27 @@
+//! The warning that it is too early to look for an effect.
+
+use super::ReviewView;
+use crate::Operator;
+use crate::client::if_readable;
+use saga_engine::ClientError;
+
+impl Operator {
+    /// Returns a warning if a request of the step under review, or of its undo, may still be in progress.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn review_warning(&self, view: &ReviewView) -> Result<Option<String>, ClientError> {
+        let is_open = view.is_blocking() && !view.offers.is_empty();
+        let Some((call, step)) = view.call.zip(view.step.as_ref()).filter(|_| is_open) else { return Ok(None) };
+        let Some(run) = if_readable(self.client.client.inspect(view.run).await)? else { return Ok(None) };
+        let values = self.client.values(&self.client.definition_row(view.run).await?).await?.unwrap_or_default();
+        let until = values.settle_windows.get(step).and_then(|window| run.in_progress_until(call, *window));
+        let now = self.client.now().await?;
+        Ok(until.filter(|until| *until > now).map(|until| {
+            format!(
+                "An unanswered request may still take effect until {until}. Wait until then before you conclude that it \
+                 has failed, or do its work by hand."
+            )
+        }))
+    }
+}
