@@ -5,6 +5,8 @@
 
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
 
 /// Texts in the responses of proxies, in lower case.
 const PROXY_TEXTS: [&str; 7] = [
@@ -23,6 +25,23 @@ const ROUTING_WORDS: [&str; 10] =
 
 /// The most bytes of a body that are searched for these texts.
 const MAX_SEARCHED: usize = 1_024;
+
+/// Bounds the memory of a process that calls its customers' hosts.
+const MAX_WARNED_HOSTS: usize = 1_024;
+
+/// Warns, once for each host, that a response counts as the service's own only because no known proxy sends it.
+pub(crate) fn warn_of_guess(host: &str) {
+    static WARNED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let mut warned = WARNED.lock().unwrap_or_else(PoisonError::into_inner);
+    if warned.len() < MAX_WARNED_HOSTS && warned.insert(host.to_owned()) {
+        tracing::warn!(
+            target: "saga_core::http",
+            host,
+            "a 404 or 410 is trusted although a proxy may have sent it, which would leave an effect behind: describe \
+             the service's own response with `RemoteBuilder::not_found`"
+        );
+    }
+}
 
 pub(crate) fn has_status(status: StatusCode) -> bool {
     matches!(status, StatusCode::NOT_FOUND | StatusCode::GONE)

@@ -74,6 +74,11 @@ impl Response {
         encoding::json(self.bytes()).map_err(|error| self.unreadable(without_value(error.to_string())))
     }
 
+    /// Returns the host and the port of the request.
+    pub(crate) fn host(&self) -> &str {
+        self.request.split([' ', '/']).nth(1).unwrap_or_default()
+    }
+
     /// Returns the last segment of the request's path.
     pub(crate) fn last_segment(&self) -> &str {
         self.request.trim_end_matches('/').rsplit('/').next().unwrap_or_default()

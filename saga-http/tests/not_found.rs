@@ -3,6 +3,7 @@
 use crate::server::{Server, class_and_code, response};
 use saga_core::http::{Class, Remote, RemoteBuilder, SendStep};
 use saga_core::testing::TestCx;
+use std::sync::Arc;
 
 /// Returns what `send_optional` makes of a response.
 async fn lookup(raw: &str, configure: fn(RemoteBuilder) -> RemoteBuilder) -> String {
@@ -70,4 +71,18 @@ async fn a_remote_can_describe_its_own_not_found() {
     ] {
         assert_eq!(lookup(&response(status, "", body), described).await, expected);
     }
+}
+
+#[tokio::test]
+async fn a_trusted_404_logs_one_warning_unless_it_is_described() {
+    let (reader, writer) = std::io::pipe().unwrap();
+    let logging = tracing::subscriber::set_default(tracing_subscriber::fmt().with_writer(Arc::new(writer)).finish());
+    let guessed = || Remote::builder("https://guessed.test");
+    for remote in [guessed(), guessed(), Remote::builder("https://described.test").not_found(|_| true)] {
+        let remote = remote.service(axum::Router::new()).build().unwrap();
+        assert!(remote.get("/holds/1").send_optional(&TestCx::new(()).step_cx::<()>()).await.unwrap().is_none());
+    }
+    drop(logging);
+    let log = std::io::read_to_string(reader).unwrap();
+    assert!(log.lines().count() == 1 && log.contains("\"guessed.test\""), "{log}");
 }
