@@ -10,6 +10,7 @@ mod formats;
 mod items;
 mod key_forms;
 mod late_errors;
+mod later_turns;
 mod mistakes;
 mod not_found;
 mod partial_effects;

@@ -1,0 +1,175 @@
+//! The simulator plays the rules about HTTP evidence in the child of a later turn.
+
+use axum::Router;
+use axum::http::{HeaderMap, Method, StatusCode, Uri};
+use saga_core::http::{HttpFailure, Remote};
+use saga_core::simulate::{End, Explore, explore};
+use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+
+const URL: &str = "https://venue.test";
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+enum Case {
+    Conflict,
+    Seats(u32),
+    Print,
+}
+
+#[step(irreversible, verifiable(check = find), idempotent(key), retry(times = 2))]
+async fn pay(cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
+    Ok(cx.env().post("/busy").send(cx).await.map(drop)?)
+}
+
+async fn find(_cx: &StepCx<Remote>) -> Result<Found<()>, PlainFailure> {
+    Ok(Found::NotApplied)
+}
+
+#[step(compensable(undo = release), idempotent(key), retry(times = 1))]
+async fn hold(cx: &StepCx<Remote>, seats: u32) -> Result<(), HttpFailure> {
+    for seat in 0..seats {
+        cx.env().post(format!("/{seat}")).item(seat).send(cx).await?;
+    }
+    Ok(())
+}
+
+/// Leaves it to the client to give each request its own key.
+async fn release(cx: &UndoCx<Remote>, seats: u32, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+    for seat in 0..seats {
+        cx.env().delete(format!("/{seat}")).send_optional(cx).await?;
+    }
+    Ok(())
+}
+
+/// Reads a form of its key that it does not send.
+#[step(compensable(undo = shred), idempotent(key))]
+async fn print(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    let key = cx.key_in(KeyForm::Short);
+    tracing::info!(key);
+    cx.env().post("/ticket").send(cx).await.map(drop)
+}
+
+async fn shred(cx: &UndoCx<Remote>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+    let names = (cx.run(), cx.effect_key_in(KeyForm::Short));
+    cx.env().delete("/ticket").json(&names).send_optional(cx).await.map(drop)
+}
+
+#[saga(version = 1, owner = "support")]
+async fn visit(cx: &mut Saga, case: Case) -> Result<(), PlainFailure> {
+    match case {
+        Case::Conflict => {
+            pay(cx).await?;
+            return Ok(());
+        }
+        Case::Print => {
+            print(cx).await?;
+        }
+        Case::Seats(seats) => {
+            hold(cx, seats).await?;
+        }
+    }
+    Err(PlainFailure::refused("the show is off"))
+}
+
+#[saga(version = 1, owner = "support")]
+async fn season(cx: &mut Saga, case: Case, is_first: bool) -> Result<(), PlainFailure> {
+    if is_first {
+        return again(cx, season(case, false)).await;
+    }
+    child(cx, visit(case)).await?;
+    Ok(())
+}
+
+/// A service that deduplicates by key alone, and accepts a hold that arrives after its undo.
+#[derive(Default)]
+struct Venue {
+    keys: BTreeSet<Vec<u8>>,
+    held: Vec<String>,
+}
+
+impl Venue {
+    fn respond(&mut self, method: &Method, path: &str, key: &[u8]) -> StatusCode {
+        match *method {
+            _ if path == "/busy" => return StatusCode::CONFLICT,
+            _ if self.keys.contains(key) => {}
+            Method::POST => self.held.push(path.to_owned()),
+            _ if self.held.iter().any(|held| held == path) => self.held.retain(|held| held != path),
+            _ => return StatusCode::NOT_FOUND,
+        }
+        self.keys.insert(key.to_owned());
+        StatusCode::OK
+    }
+}
+
+fn held(end: &End) -> usize {
+    end.world.state::<Mutex<Venue>>().lock().unwrap().held.len()
+}
+
+fn simulation(case: Case) -> Explore<season, Remote> {
+    let setup = explore(move || season(case, true)).environment(|_| Remote::new(URL).unwrap()).child::<visit>();
+    setup.mock(URL, |world| {
+        let venue = world.state::<Mutex<Venue>>();
+        Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap| {
+            (venue.lock().unwrap().respond(&method, uri.path(), headers["idempotency-key"].as_bytes()), "{}")
+        })
+    })
+}
+
+/// Replays `choices` at all places at which they can follow each other, and returns the distinct ends of the child.
+#[track_caller]
+fn ends(setup: &impl Fn() -> Explore<season, Remote>, choices: &[&str]) -> Vec<String> {
+    let (mut prefixes, mut ends) = (vec![("v2".to_owned(), 0)], BTreeSet::new());
+    for choice in choices {
+        ends.clear();
+        for (prefix, first) in std::mem::take(&mut prefixes) {
+            for place in first.. {
+                let schedule = format!("{prefix} {place}={choice}");
+                match setup().replay(&schedule) {
+                    Ok(summary) => {
+                        ends.extend(
+                            summary.ends.keys().filter_map(|end| Some(end.split_once("; visit ")?.1.to_owned())),
+                        );
+                        prefixes.push((schedule, place + 1));
+                    }
+                    Err(found) if found.fault.contains("` never happens") => break,
+                    Err(found) => assert!(found.fault.contains("` cannot happen"), "{found}"),
+                }
+            }
+        }
+    }
+    Vec::from_iter(ends)
+}
+
+#[test]
+fn a_conflict_after_an_unanswered_request_opens_a_review() {
+    let ends = ends(&|| simulation(Case::Conflict), &["request-lost"]);
+    // The conflict is unrelated if it precedes the lost request.
+    assert_eq!(ends, ["refused, there: nothing", "review (unknown_outcome), there: nothing"]);
+}
+
+#[test]
+fn an_undo_that_finds_nothing_too_early_is_repeated() {
+    let setup = || simulation(Case::Seats(1)).check("no seat stays", |end| held(end) == 0);
+    assert_eq!(ends(&setup, &["in-progress"]), ["refused, there: nothing"]);
+}
+
+#[test]
+fn each_delete_has_its_own_key() {
+    let setup = || simulation(Case::Seats(3)).check("no seat stays", |end| held(end) == 0);
+    assert_eq!(ends(&setup, &["reply-lost"]), ["refused, there: nothing"]);
+}
+
+#[test]
+fn a_reported_failure_does_not_hide_an_earlier_item() {
+    let setup = || simulation(Case::Seats(2)).everything().check("no seat stays", |end| held(end) == 0);
+    let ends = ends(&setup, &["request-lost", "report-failed-2.0.0"]);
+    assert_eq!(ends, ["refused, there: nothing"]);
+}
+
+#[test]
+fn a_request_that_the_client_withholds_is_a_mistake() {
+    let found = simulation(Case::Print).faults(0).run().unwrap_err();
+    assert!(found.fault.contains("sends DELETE /ticket with a key that the step has not sent"), "{found}");
+}
