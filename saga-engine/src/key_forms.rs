@@ -113,8 +113,8 @@ impl AttemptForms {
         self.earlier.first_write
     }
 
-    pub(crate) fn note_first_write(&self, write: FirstWrite) {
-        self.choices.lock().used.first_write = Some(write);
+    pub(crate) fn note_first_write(&self, write: Option<FirstWrite>) {
+        self.choices.lock().used.first_write = write;
     }
 
     pub(crate) fn note_conflict(&self) {

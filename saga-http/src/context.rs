@@ -1,6 +1,7 @@
 //! The headers that a request gets from its attempt: the idempotency key, the trace context and the remaining time.
 
-use crate::keys::item_key;
+use crate::keys::{KeyOrigin, implicit_item, item_key};
+use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use saga_engine::authoring::{AttemptView, StepCx, UndoCx};
 use saga_engine::telemetry::trace;
@@ -43,6 +44,7 @@ pub(crate) struct KeyStyle {
     pub(crate) is_quoted: bool,
     /// The item of one request, from which its key is derived.
     pub(crate) item: Option<String>,
+    pub(crate) origin: KeyOrigin,
 }
 
 impl Default for KeyStyle {
@@ -52,11 +54,28 @@ impl Default for KeyStyle {
             form: KeyForm::Long,
             is_quoted: false,
             item: None,
+            origin: KeyOrigin::Call,
         }
     }
 }
 
 impl KeyStyle {
+    /// Returns the style for one request.
+    pub(crate) fn of(
+        &self,
+        attempt: &AttemptView<'_>,
+        request: &http::Request<Bytes>,
+        item: Option<String>,
+    ) -> KeyStyle {
+        if item.is_some() || self.header.as_ref().is_some_and(|name| request.headers().contains_key(name)) {
+            return KeyStyle { item, origin: KeyOrigin::Chosen, ..self.clone() };
+        }
+        match implicit_item(attempt, request) {
+            None => self.clone(),
+            item => KeyStyle { item, origin: KeyOrigin::Derived, ..self.clone() },
+        }
+    }
+
     /// Rejects a key that its header cannot carry unchanged. A check or an undo would look for the original, and miss
     /// the effect.
     pub(crate) fn problem(&self, attempt: &AttemptView<'_>, headers: &HeaderMap) -> Option<String> {

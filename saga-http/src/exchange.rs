@@ -3,7 +3,7 @@
 use crate::context::{self, KeyStyle};
 use crate::failure::{HttpFailure, Overrides};
 use crate::intercept::{self, Outgoing};
-use crate::keys::implicit_item;
+use crate::keys::KeyOrigin;
 use crate::preset::Preset;
 use crate::response::Response;
 use crate::transport::{Transport, TransportError};
@@ -107,10 +107,9 @@ impl Endpoint {
         let secrets = self.secrets(&request);
         let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
         let simulator = intercept::current();
-        let derived = options.item.is_none().then(|| implicit_item(attempt, &request)).flatten();
-        let has_derived_key = derived.is_some();
+        let key = self.key.of(attempt, &request, options.item);
+        let has_derived_key = key.origin == KeyOrigin::Derived;
         let outgoing = |request| Outgoing { request, has_effect, key_header: self.key.header.clone(), has_derived_key };
-        let key = KeyStyle { item: options.item.or(derived), ..self.key.clone() };
         context::add_headers(request.headers_mut(), attempt, has_effect.then_some(&key), timeout);
         // The query string is left out, because it may contain secrets.
         let uri = request.uri();
@@ -118,7 +117,7 @@ impl Endpoint {
         let claim = key_guards::check(attempt, &request, &key, has_effect, &description).inspect_err(|failure| {
             simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
         })?;
-        attempt.log().lock().has_looked_up |= !has_effect && !is_token_request(&request);
+        attempt.log().lock().has_looked_up |= request.method().is_safe();
         if has_effect && let Err(error) = attempt.store_key_forms().await {
             let cause = format!("the form of its key could not be stored: {error}");
             return Err(HttpFailure::of_transport(&description, TransportError::NotSent(cause)));

@@ -235,7 +235,7 @@ impl HttpFailure {
 
     pub(crate) fn key_reused(request: &str) -> HttpFailure {
         let message = format!(
-            "{request} was not sent, because a different request has used its idempotency key, and may \
+            "{request} was not sent, because a different request of this attempt has used its idempotency key, and may \
              have taken effect. Before a retry, give this request its own key with `.item(..)`, and leave the key of \
              the first unchanged. Mark a request without an effect with `.read_only()`"
         );
@@ -248,6 +248,15 @@ impl HttpFailure {
              same `KeyForm` as the step's first request"
         );
         HttpFailure::new(Class::Unknown, Some(KEY_MISMATCH), message)
+    }
+
+    pub(crate) fn request_changed(request: &str) -> HttpFailure {
+        let message = format!(
+            "{request} was not sent, because an earlier attempt has sent a different request with its idempotency key, \
+             which may have taken effect. If both are the same operation, look for it at the service and mark the step. \
+             Only if they are separate, give this one its own key with `.item(..)` and retry"
+        );
+        HttpFailure::new(Class::Unknown, Some(KEY_REUSED), message)
     }
 
     pub(crate) fn key_changed(request: &str) -> HttpFailure {

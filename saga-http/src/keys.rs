@@ -1,5 +1,7 @@
 //! Keys for the items of one attempt.
 
+use crate::digest::{digest, service, target};
+use crate::retries::earlier_write;
 use bytes::Bytes;
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -7,6 +9,17 @@ use saga_engine::authoring::AttemptView;
 use saga_model::key::KeyForm;
 use sha2::{Digest, Sha256};
 use std::fmt;
+
+/// The source of a request's key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum KeyOrigin {
+    /// It is the key of the step or of its undo.
+    Call,
+    /// The code has named an item, or has set the header.
+    Chosen,
+    /// The client has derived it from the request.
+    Derived,
+}
 
 /// Derives the key that [`Request::item`](crate::Request::item) sends. A check or an undo identifies the item by
 /// `item_key(cx.effect_key(), item)`, or with `effect_key_in` if the step sends another form.
@@ -30,16 +43,18 @@ pub fn item_key(key: impl AsRef<str>, item: impl fmt::Display) -> String {
 pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<String> {
     let needs_item = matches!(*request.method(), Method::PUT | Method::DELETE) && {
         let log = attempt.log().lock();
-        // An undo that lists the remaining items starts each retry with another one.
-        let may_skip_items = attempt.is_undo() && attempt.is_retry() && log.has_requests;
-        may_skip_items || log.writes.keys().any(|(known, _)| *known == service(request))
+        let is_later = log.writes.keys().any(|(known, _)| *known == service(request));
+        // After a lookup, a retry may start with another write. Only a `DELETE` is safe to repeat under a new key, so a
+        // `PUT` keeps its key unless it is known to be another one.
+        let (may_skip, is_delete) = (attempt.is_retry() && log.has_requests, request.method() == Method::DELETE);
+        match earlier_write(attempt, request).and_then(|earlier| earlier.content) {
+            Some(first) if first.request == digest(request) as u16 => false,
+            Some(first) => is_later || may_skip && (is_delete || first.target != target(request)),
+            None => is_later || may_skip && is_delete && attempt.is_undo(),
+        }
     };
     needs_item.then(|| {
         let digest = Sha256::new().chain_update(request.uri().to_string()).chain_update(request.body()).finalize();
         digest.iter().take(8).map(|byte| format!("{byte:02x}")).collect()
     })
-}
-
-pub(crate) fn service(request: &http::Request<Bytes>) -> String {
-    request.uri().authority().map(ToString::to_string).unwrap_or_default()
 }

@@ -7,6 +7,7 @@
 //! through [`intercept`]. `status` classifies the response, and `failure` describes it.
 
 mod context;
+mod digest;
 mod encoding;
 mod exchange;
 mod failure;
@@ -21,6 +22,7 @@ mod remote;
 mod request;
 mod reqwest_client;
 mod response;
+mod retries;
 mod status;
 pub mod transport;
 

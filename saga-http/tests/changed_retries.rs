@@ -17,6 +17,7 @@ const HANG: u16 = 0;
 enum Release {
     First,
     OtherHeader,
+    NoHeader,
     Quoted,
     Items,
     OtherPath,
@@ -100,6 +101,7 @@ impl Service {
         let remote = Remote::builder("https://bank.test").service(provider);
         let remote = match release {
             Release::OtherHeader => remote.key_header("paypal-request-id"),
+            Release::NoHeader => remote.no_key_header(),
             Release::Quoted => remote.quoted_key(),
             _ => remote,
         };
@@ -132,8 +134,10 @@ impl Service {
 
 #[tokio::test(start_paused = true)]
 async fn a_changed_key_opens_a_review_until_it_is_restored() {
-    use Release::{Items, OtherHeader, Quoted};
-    for (fault, release) in [(504, OtherHeader), (HANG, OtherHeader), (504, Quoted), (HANG, Quoted), (504, Items)] {
+    use Release::{Items, NoHeader, OtherHeader, Quoted};
+    for (fault, release) in
+        [(504, OtherHeader), (HANG, OtherHeader), (504, Quoted), (HANG, Quoted), (504, Items), (504, NoHeader)]
+    {
         let service = Service::new(fault);
         let run = service.interrupted_payout().await;
         assert_eq!(service.resume(run, release, None).await, "key_mismatch 1", "{fault} {release:?}");

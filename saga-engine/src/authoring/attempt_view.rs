@@ -30,9 +30,9 @@ pub(crate) struct Requests {
 pub struct RequestLog {
     /// The first write under each key, by the service's address and the key.
     pub writes: BTreeMap<(String, Vec<u8>), KeyedWrite>,
-    /// The first write that relies on its key.
+    /// The first write that has a key.
     pub first_write: Option<FirstWrite>,
-    /// Whether the client has sent a request without an effect, other than one for a token.
+    /// Whether the client has sent a `GET` or `HEAD` request, which can tell a retry what is left to do.
     pub has_looked_up: bool,
     /// A mistake in the use of the client. The attempt fails with it, whatever its function returns.
     pub misuse: Option<FailureReport>,
@@ -164,12 +164,16 @@ impl AttemptView<'_> {
     /// Records the first write of this attempt, for comparison with that of a retry.
     pub fn note_first_write(&self, write: FirstWrite) {
         self.log().lock().first_write = Some(write);
-        self.forms.note_first_write(write);
+        self.forms.note_first_write(Some(write));
     }
 
     /// Records that the service has answered a write as it does while another request with its key is in progress.
     pub fn note_conflict(&self) {
         self.forms.note_conflict();
+        // The service has not executed this write, so a retry may correct it, as under an optimistic lock.
+        if self.possible_effects() == 1 {
+            self.forms.note_first_write(None);
+        }
     }
 
     /// Makes the forms of the key durable, so that another worker uses them too. Call it before sending a write.

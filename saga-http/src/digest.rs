@@ -1,0 +1,41 @@
+//! Digests of requests. Journals store them and keys contain them, so they must never change.
+
+use bytes::Bytes;
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+pub(crate) fn service(request: &http::Request<Bytes>) -> String {
+    request.uri().authority().map(ToString::to_string).unwrap_or_default()
+}
+
+pub(crate) fn target(request: &http::Request<Bytes>) -> u16 {
+    hash(&[request.method().as_str().as_bytes(), request.uri().path().as_bytes()]) as u16
+}
+
+/// Ignores the order of JSON fields, and the `id` that only pairs a JSON-RPC request with its response.
+pub(crate) fn digest(request: &http::Request<Bytes>) -> u64 {
+    let mut json = serde_json::from_slice::<Value>(request.body()).ok();
+    if let Some(fields) = json.as_mut().and_then(Value::as_object_mut).filter(|fields| fields.contains_key("jsonrpc")) {
+        fields.remove("id");
+    }
+    json.iter_mut().for_each(Value::sort_all_objects);
+    let body = json.map_or_else(|| request.body().clone(), |json| json.to_string().into());
+    hash(&[request.method().as_str().as_bytes(), request.uri().to_string().as_bytes(), &body])
+}
+
+pub(crate) fn hash(parts: &[&[u8]]) -> u64 {
+    let digest =
+        parts.iter().fold(Sha256::new(), |hasher, part| hasher.chain_update(part).chain_update(" ")).finalize();
+    digest.iter().take(8).fold(0, |number, byte| (number << 8) | u64::from(*byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_digest_of_a_request_never_changes() {
+        let request = http::Request::post("https://bank.test/refunds").body(Bytes::from(r#"{"b": 1, "a": 2}"#));
+        assert_eq!(request.map(|request| digest(&request)).ok(), Some(0x1cca_1268_a291_2661));
+    }
+}

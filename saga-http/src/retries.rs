@@ -1,0 +1,74 @@
+//! Compares the first write of a retry with that of an earlier attempt, which may have taken effect.
+
+use crate::context::KeyStyle;
+use crate::digest::{digest, hash, service, target};
+use crate::failure::HttpFailure;
+use crate::keys::KeyOrigin;
+use bytes::Bytes;
+use saga_engine::authoring::AttemptView;
+use saga_model::contract::Idempotency;
+use saga_model::key::{FirstWrite, WriteContent};
+
+/// Returns the first write of an earlier attempt, if it went to the service of this request.
+pub(crate) fn earlier_write(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<FirstWrite> {
+    attempt.earlier_write().filter(|earlier| earlier.service == service_digest(request))
+}
+
+fn service_digest(request: &http::Request<Bytes>) -> u32 {
+    hash(&[service(request).as_bytes()]) as u32
+}
+
+/// Records the attempt's first write. Fails if the service would execute it again, or take it for another write.
+pub(crate) fn check(
+    attempt: &AttemptView<'_>,
+    request: &http::Request<Bytes>,
+    style: &KeyStyle,
+    description: &str,
+) -> Result<(), HttpFailure> {
+    let relies_on_key = attempt.idempotency() == Some(Idempotency::ByKey) && style.origin != KeyOrigin::Derived;
+    if !relies_on_key || attempt.log().lock().first_write.is_some() {
+        return Ok(());
+    }
+    let earlier = earlier_write(attempt, request);
+    let sent = earlier.and_then(|earlier| earlier.content);
+    let Some((name, key)) = style.header.as_ref().and_then(|name| Some((name, request.headers().get(name)?))) else {
+        // Dropping the header is the advised fix for a shared key that the service ignores.
+        let has_lost_key = sent.is_some_and(|sent| sent.target == target(request) && !sent.is_shared);
+        return if has_lost_key { Err(HttpFailure::key_changed(description)) } else { Ok(()) };
+    };
+    let header = hash(&[name.as_ref(), &[style.is_quoted.into()]]) as u32;
+    let own = WriteContent {
+        key: hash(&[key.as_bytes()]) as u32,
+        target: target(request),
+        request: digest(request) as u16,
+        is_item: style.origin == KeyOrigin::Chosen,
+        is_shared: sent.is_some_and(|sent| sent.is_shared),
+    };
+    // Two items may have equal requests.
+    let has_new_key =
+        |sent: WriteContent| sent.request == own.request && sent.key != own.key && !(sent.is_item && own.is_item);
+    if earlier.is_some_and(|earlier| earlier.header != header) || sent.is_some_and(has_new_key) {
+        return Err(HttpFailure::key_changed(description));
+    }
+    if !request.method().is_idempotent()
+        && sent.is_some_and(|sent| sent.key == own.key && may_be_another(attempt, sent, own))
+    {
+        return Err(HttpFailure::request_changed(description));
+    }
+    attempt.note_first_write(FirstWrite { service: service_digest(request), header, content: Some(own) });
+    Ok(())
+}
+
+/// Returns whether the code may have moved on to another operation. Otherwise a different request is the same
+/// operation with a new token, quote or timestamp, or from corrected code.
+fn may_be_another(attempt: &AttemptView<'_>, sent: WriteContent, own: WriteContent) -> bool {
+    let may_skip = attempt.log().lock().has_looked_up && (attempt.is_undo() || sent.target != own.target);
+    sent.request != own.request && (sent.is_shared || may_skip)
+}
+
+/// Records that the attempt has several writes for one key. A retry may skip the first, and start with the next.
+pub(crate) fn note_shared_key(attempt: &AttemptView<'_>) {
+    let Some(mut first) = attempt.log().lock().first_write else { return };
+    first.content.iter_mut().for_each(|content| content.is_shared = true);
+    attempt.note_first_write(first);
+}

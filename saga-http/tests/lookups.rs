@@ -1,0 +1,97 @@
+//! Steps and undos that look something up before they write keep one key for each operation.
+
+use crate::replaying::Fault::{Late, Lost, Rejected};
+use crate::replaying::play;
+use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
+use saga_core::{Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+enum Work {
+    Put,
+    Login,
+    Quote,
+    OwnKeys,
+    PostThenPut,
+    DeleteThenPost,
+}
+
+async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(), HttpFailure> {
+    let last = match work {
+        Work::Put => remote.put("/pay").json(&number(cx, remote, "/fresh").await?),
+        Work::Login => remote.post("/pay").json(remote.post("/fresh").read_only().send(cx).await?.text()?),
+        Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
+        Work::OwnKeys => {
+            for part in number(cx, remote, "/pay").await?..2 {
+                remote.post("/pay").header("idempotency-key", format!("part {part}")).send(cx).await?;
+            }
+            return Ok(());
+        }
+        Work::PostThenPut => {
+            if number(cx, remote, "/account").await? == 0 {
+                remote.post("/account").send(cx).await?;
+            }
+            remote.put("/plan")
+        }
+        Work::DeleteThenPost => {
+            if number(cx, remote, "/lock").await? == 0 {
+                remote.delete("/lock").send(cx).await?;
+            }
+            remote.post("/pay")
+        }
+    };
+    last.send_optional(cx).await.map(drop)
+}
+
+async fn number(cx: &impl HttpContext, remote: &Remote, path: &str) -> Result<u32, HttpFailure> {
+    remote.get(path).send(cx).await?.json()
+}
+
+#[step(irreversible, idempotent(key))]
+async fn act(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
+    perform(cx, cx.env(), work).await
+}
+
+#[saga(version = 1, owner = "support")]
+async fn in_step(cx: &mut Saga, work: Work) -> Result<(), PlainFailure> {
+    act(cx, work).await?;
+    Ok(())
+}
+
+#[step(compensable(undo = release), idempotent(key), retry(times = 1))]
+async fn hold(cx: &StepCx<Remote>, _work: Work) -> Result<(), HttpFailure> {
+    cx.env().post("/hold").send(cx).await.map(drop)
+}
+
+async fn release(cx: &UndoCx<Remote>, work: Work, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+    perform(cx, cx.env(), work).await
+}
+
+#[saga(version = 1, owner = "support")]
+async fn in_undo(cx: &mut Saga, work: Work) -> Result<(), PlainFailure> {
+    hold(cx, work).await?;
+    Err(PlainFailure::refused("cancelled"))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_retry_neither_repeats_nor_skips_a_write() {
+    for (work, fault, expected) in [
+        (Work::Put, Lost("/pay"), "/pay"),
+        (Work::Login, Late("/pay"), "/pay"),
+        (Work::Quote, Rejected("/pay", StatusCode::CONFLICT), "/pay"),
+        (Work::OwnKeys, Lost("/pay"), "/pay /pay"),
+        (Work::PostThenPut, Rejected("/plan", StatusCode::SERVICE_UNAVAILABLE), "/account /plan"),
+        (Work::PostThenPut, Rejected("/plan", StatusCode::CONFLICT), "/account /plan"),
+        (Work::PostThenPut, Lost("/plan"), "/account /plan"),
+        (Work::DeleteThenPost, Lost("/lock"), "/lock key_reused"),
+    ] {
+        assert_eq!(play(in_step(work), fault).await, expected, "{work:?} {fault:?}");
+        assert_eq!(play(in_undo(work), fault).await, format!("/hold {expected}"), "{work:?} {fault:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_value_is_the_same_operation_only_in_a_step() {
+    assert_eq!(play(in_step(Work::Quote), Lost("/pay")).await, "/pay");
+    assert_eq!(play(in_undo(Work::Quote), Lost("/pay")).await, "/hold /pay key_reused");
+}
