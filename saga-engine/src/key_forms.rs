@@ -4,9 +4,11 @@
 //! each worker also stores the forms of a step in a register, before the step's first HTTP write.
 
 use crate::sync::Mutex;
+use saga_model::contract::StepContract;
+use saga_model::decide::repeats_early_undo;
 use saga_model::journal::{Phase, Run};
 use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
-use saga_model::run::CallNumber;
+use saga_model::run::{CallNumber, Timestamp};
 use saga_store::{RegisterStore, Store, StoreError, WorkerId};
 use std::collections::HashMap;
 use std::fmt;
@@ -32,6 +34,7 @@ pub(crate) struct AttemptForms {
     /// The forms of the step's key that the service has seen in earlier attempts.
     sent: FormSet,
     is_in_doubt: bool,
+    pub(crate) repeats_early_undo: bool,
     choices: Mutex<Choices>,
     register: Option<(Arc<WorkerForms>, &'static str, Phase)>,
 }
@@ -48,7 +51,8 @@ impl AttemptForms {
         run: &Run,
         call: CallNumber,
         phase: Phase,
-        step: &'static str,
+        contract: &StepContract,
+        now: Timestamp,
         worker: Option<Arc<WorkerForms>>,
     ) -> Self {
         let is_in_doubt = run.step(call).is_some_and(|step| step.doubt.is_some());
@@ -61,7 +65,8 @@ impl AttemptForms {
             sent: if is_afresh { FormSet::default() } else { run.key_forms(call, Phase::Forward).sent },
             is_in_doubt,
             choices: Mutex::default(),
-            register: worker.map(|worker| (worker, step, phase)),
+            register: worker.map(|worker| (worker, contract.name, phase)),
+            repeats_early_undo: repeats_early_undo(run, call, contract, now),
         }
     }
 

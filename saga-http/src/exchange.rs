@@ -17,6 +17,7 @@ use saga_model::exchange::{Failure, FailureReport};
 use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// The words that mark a header's name as that of a credential.
 const CREDENTIALS: [&str; 5] = ["auth", "cookie", "key", "secret", "token"];
@@ -72,7 +73,7 @@ impl Endpoint {
             }
         }
         let result = match request {
-            Ok(request) => self.exchange(&attempt, request, has_effect, options).await,
+            Ok(request) => self.deliver(&attempt, request, has_effect, options).await,
             Err(invalid) => Err(invalid),
         };
         attempt.log().lock().is_unanswered = false;
@@ -90,12 +91,35 @@ impl Endpoint {
         })
     }
 
+    /// A service may replay the "not found" with which it answered an undo that came too early. That answer shows that
+    /// the key has had no effect, so the write is sent once more under a second key.
+    async fn deliver(
+        &self,
+        attempt: &AttemptView<'_>,
+        request: http::Request<Bytes>,
+        has_effect: bool,
+        options: Options,
+    ) -> Result<Response, HttpFailure> {
+        let (started, key) = (Instant::now(), self.key.of(attempt, &request, options.item));
+        let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
+        let renewed = (has_effect && attempt.repeats_early_undo()).then(|| key.renewed(&request)).flatten();
+        let second = renewed.map(|key| Box::new((request.clone(), key)));
+        match (self.exchange(attempt, request, has_effect, key, timeout).await, second) {
+            (Err(failure), Some(second)) if failure.is_not_found() => {
+                let ((request, key), timeout) = (*second, timeout.saturating_sub(started.elapsed()));
+                self.exchange(attempt, request, has_effect, key, timeout).await
+            }
+            (result, _) => result,
+        }
+    }
+
     async fn exchange(
         &self,
         attempt: &AttemptView<'_>,
         mut request: http::Request<Bytes>,
         has_effect: bool,
-        options: Options,
+        key: KeyStyle,
+        timeout: Duration,
     ) -> Result<Response, HttpFailure> {
         if has_effect && let Some(problem) = self.key.problem(attempt, request.headers()) {
             return Err(HttpFailure::invalid_request(problem));
@@ -105,9 +129,7 @@ impl Endpoint {
             request.headers_mut().entry(CONTENT_LENGTH).or_insert(0.into());
         }
         let secrets = self.secrets(&request);
-        let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
         let simulator = intercept::current();
-        let key = self.key.of(attempt, &request, options.item);
         let has_derived_key = key.origin == KeyOrigin::Derived;
         let outgoing = |request| Outgoing { request, has_effect, key_header: self.key.header.clone(), has_derived_key };
         context::add_headers(request.headers_mut(), attempt, has_effect.then_some(&key), timeout);

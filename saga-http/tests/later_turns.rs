@@ -6,7 +6,7 @@ use saga_core::http::{HttpFailure, Remote};
 use saga_core::simulate::{End, Explore, explore};
 use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
 const URL: &str = "https://venue.test";
@@ -82,24 +82,24 @@ async fn season(cx: &mut Saga, case: Case, is_first: bool) -> Result<(), PlainFa
     Ok(())
 }
 
-/// A service that deduplicates by key alone, and accepts a hold that arrives after its undo.
+/// A service that replays its first response to a key, and accepts a hold that arrives after its undo.
 #[derive(Default)]
 struct Venue {
-    keys: BTreeSet<Vec<u8>>,
+    responses: BTreeMap<Vec<u8>, StatusCode>,
     held: Vec<String>,
 }
 
 impl Venue {
     fn respond(&mut self, method: &Method, path: &str, key: &[u8]) -> StatusCode {
-        match *method {
-            _ if path == "/busy" => return StatusCode::CONFLICT,
-            _ if self.keys.contains(key) => {}
-            Method::POST => self.held.push(path.to_owned()),
-            _ if self.held.iter().any(|held| held == path) => self.held.retain(|held| held != path),
-            _ => return StatusCode::NOT_FOUND,
-        }
-        self.keys.insert(key.to_owned());
-        StatusCode::OK
+        *self.responses.entry(key.to_owned()).or_insert_with(|| {
+            match *method {
+                _ if path == "/busy" => return StatusCode::CONFLICT,
+                Method::POST => self.held.push(path.to_owned()),
+                _ if self.held.iter().any(|held| held == path) => self.held.retain(|held| held != path),
+                _ => return StatusCode::NOT_FOUND,
+            }
+            StatusCode::OK
+        })
     }
 }
 

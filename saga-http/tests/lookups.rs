@@ -14,6 +14,7 @@ enum Work {
     OwnKeys,
     PostThenPut,
     DeleteThenPost,
+    Release,
 }
 
 async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(), HttpFailure> {
@@ -21,6 +22,7 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         Work::Put => remote.put("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Login => remote.post("/pay").json(remote.post("/fresh").read_only().send(cx).await?.text()?),
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
+        Work::Release => remote.post("/release"),
         Work::OwnKeys => {
             for part in number(cx, remote, "/pay").await?..2 {
                 remote.post("/pay").header("idempotency-key", format!("part {part}")).send(cx).await?;
@@ -94,4 +96,10 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
 async fn a_new_value_is_the_same_operation_only_in_a_step() {
     assert_eq!(play(in_step(Work::Quote), Lost("/pay")).await, "/pay");
     assert_eq!(play(in_undo(Work::Quote), Lost("/pay")).await, "/hold /pay key_reused");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stored_404_does_not_complete_a_repeated_undo() {
+    assert_eq!(play(in_undo(Work::Release), Late("/hold")).await, "/hold /release");
+    assert_eq!(play(in_undo(Work::Release), Rejected("/hold", StatusCode::BAD_GATEWAY)).await, "");
 }

@@ -196,6 +196,11 @@ impl AttemptView<'_> {
         self.target.is_undo
     }
 
+    /// Returns whether an earlier attempt of this undo may have run before the step's request took effect.
+    pub fn repeats_early_undo(&self) -> bool {
+        self.is_undo() && self.forms.repeats_early_undo
+    }
+
     /// Returns whether an earlier attempt has had the same key.
     pub fn is_retry(&self) -> bool {
         self.attempt > 1

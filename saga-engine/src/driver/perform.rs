@@ -112,7 +112,8 @@ impl RunDriver {
         let spans = AttemptSpans::new(name, start, &sent);
         // A transactional attempt may hold the store's only write lock.
         let registers = shared.key_forms.clone().filter(|_| !contract.is_transactional());
-        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, name, registers));
+        let started_at = shared.clock.now();
+        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, started_at, registers));
         let cx = AttemptCx {
             run: self.id(),
             // The default is shared, so that runs without a tenant do not allocate.
@@ -129,7 +130,6 @@ impl RunDriver {
             cancelled: cancelled.clone(),
             span: spans.attempt.clone(),
         };
-        let started_at = shared.clock.now();
         let future = perform(&*step, phase, cx, input);
         let future: AttemptFuture = match failures.backoff() {
             Duration::ZERO => Box::pin(future),

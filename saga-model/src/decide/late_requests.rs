@@ -40,6 +40,12 @@ pub(super) fn earliest_undo(at: &Situation<'_>, call: CallNumber, contract: &Ste
     waits.then(|| arrival(at.run, call, Phase::Forward, contract))?
 }
 
+/// Returns whether the undo that starts `now` can find a late effect that its earlier attempts have missed.
+pub fn repeats_early_undo(run: &Run, call: CallNumber, contract: &StepContract, now: Timestamp) -> bool {
+    run.step(call).is_some_and(|step| step.doubt.is_some() && step.undo.started > 1)
+        && run.settles_at(call, Phase::Forward, contract).is_some_and(|settled| settled <= now)
+}
+
 /// Under an `alone` key, replaces `next` with a wait if a late request could overwrite the work that follows it.
 pub(super) fn keep_order(at: &Situation<'_>, next: Next) -> Next {
     let moves_on = |entry: &Entry| match entry {

@@ -48,7 +48,7 @@ pub use command::{ChildEffect, Command, Item};
 pub use inbox::left;
 pub use key_expiry::is_key_expired;
 pub use late_items::{LateItem, survive_late_item};
-pub use late_requests::last_arrival;
+pub use late_requests::{last_arrival, repeats_early_undo};
 pub use outcome::{Outcome, outcome};
 pub use pending::PendingRequests;
 pub use permits::{Blocker, LimitedCall, Permits};
