@@ -67,6 +67,7 @@ impl Endpoint {
         // requests whose future is dropped.
         if has_effect {
             attempt.log().lock().has_several_writes |= attempt.possible_effects() > 0;
+            attempt.log().lock().unanswered_writes += 1;
             attempt.add_possible_effect();
             if options.item.is_some() {
                 attempt.note_item();
@@ -76,6 +77,9 @@ impl Endpoint {
             Ok(request) => self.deliver(&attempt, request, has_effect, options).await,
             Err(invalid) => Err(invalid),
         };
+        if has_effect && !result.as_ref().is_err_and(HttpFailure::is_unanswered) {
+            attempt.log().lock().unanswered_writes -= 1;
+        }
         attempt.log().lock().is_unanswered = false;
         result.map_err(|failure| {
             let is_in_doubt = has_effect && failure.class() == Class::Unknown;

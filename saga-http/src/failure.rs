@@ -102,7 +102,7 @@ impl HttpFailure {
     }
 
     /// Replaces the class. Use a class other than `Unknown` only if the effect is certain not to exist. After a
-    /// write without a response, or with that of a proxy, the attempt's outcome stays unknown.
+    /// write without a response, or with a proxy's error, the attempt's outcome stays unknown.
     #[must_use]
     pub fn with_class(mut self, class: Class) -> HttpFailure {
         self.0.class = class;
@@ -281,13 +281,22 @@ impl HttpFailure {
         self
     }
 
+    /// Returns whether the request is in doubt, and has got no response or that of a proxy.
+    pub(crate) fn is_unanswered(&self) -> bool {
+        // Cloudflare reports its origin's failures with 520 and above.
+        let is_from_proxy = |status| {
+            matches!(status, 404 | 408 | 410 | 499 | 502 | 504 | 520..=527)
+                || self.0.body.to_lowercase().contains("<html")
+        };
+        self.0.class == Class::Unknown && self.0.status.is_none_or(is_from_proxy)
+    }
+
     /// Returns whether a step can read from this failure that the service has declined its effect.
     pub(crate) fn may_be_a_decline(&self) -> bool {
         match (self.0.class, self.0.status) {
             (_, None) | (Class::Transient, _) => false,
             (Class::Refused, _) => true,
-            // These come from a proxy.
-            (_, Some(404 | 408 | 410 | 499 | 502 | 504)) => false,
+            _ if self.is_unanswered() => false,
             // SOAP services decline with 500, but a server error says nothing about another request.
             (_, Some(status)) => status < 500 || self.0.is_only_doubt,
         }

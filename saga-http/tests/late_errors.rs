@@ -171,15 +171,37 @@ async fn blame_the_card(cx: &StepCx<Remote>, statuses: Vec<u16>) -> Result<(), P
 async fn a_refusal_needs_a_response_that_can_be_a_decline() {
     const HANG: u16 = 0;
     let bank = Router::new().fallback(async |uri: http::Uri| match uri.path()[1..].parse::<StatusCode>() {
-        Ok(status) => (status, "<html>"),
+        Ok(status) => (status, if matches!(status.as_u16(), 404 | 503) { "<html>" } else { "" }),
         Err(_) => std::future::pending().await,
     });
     let test = TestCx::new(Remote::builder("https://bank.test").service(bank).build().unwrap());
-    let unproven: &[&[u16]] = &[&[HANG], &[504], &[404], &[200, HANG], &[200, 429], &[200, 500]];
+    let unproven: &[&[u16]] = &[&[HANG], &[504], &[404], &[503], &[524], &[200, HANG], &[200, 429], &[200, 500]];
     let declined: &[&[u16]] = &[&[402], &[409], &[429], &[500], &[200, 402]];
     for statuses in [unproven, declined].concat() {
         let call = test.call(|cx| blame_the_card(cx, statuses.to_vec()));
         call.run().await.unwrap_err();
         assert_eq!(call.has_possible_effect(), unproven.contains(&statuses), "{statuses:?}");
+    }
+}
+
+#[step(irreversible, not_idempotent, unknown = review)]
+async fn give_up(cx: &StepCx<Remote>, path: &str) -> Result<(), HttpFailure> {
+    let _ = tokio::time::timeout(saga_core::time::seconds(1), cx.env().post(path).send(cx)).await;
+    cx.env().get("/payments").send(cx).await?;
+    Err(HttpFailure::refused("the payment is not listed"))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lookup_does_not_answer_an_earlier_write() {
+    let bank = Router::new().fallback(async |uri: http::Uri| match uri.path() {
+        "/slow" => std::future::pending().await,
+        "/lost" => StatusCode::GATEWAY_TIMEOUT,
+        _ => StatusCode::OK,
+    });
+    let test = TestCx::new(Remote::builder("https://bank.test").service(bank).build().unwrap());
+    for (path, expected) in [("/slow", true), ("/lost", true), ("/answered", false)] {
+        let call = test.call(|cx| give_up(cx, path));
+        call.run().await.unwrap_err();
+        assert_eq!(call.has_possible_effect(), expected, "{path}");
     }
 }

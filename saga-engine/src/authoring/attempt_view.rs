@@ -42,6 +42,8 @@ pub struct RequestLog {
     pub has_several_writes: bool,
     /// Whether the service has answered a write with its own "not found".
     pub has_missed: bool,
+    /// The number of writes that may have taken effect, and that the service itself has not answered.
+    pub unanswered_writes: u32,
     /// Whether the latest request has failed in a way that cannot be the service's decline.
     pub is_unanswered: bool,
     /// Whether the client has sent any request.
@@ -82,7 +84,7 @@ impl Requests {
         if let Some(mut log) = self.log.get().map(SharedLog::lock) {
             // The decline of one item says nothing about the others.
             is_explicit &= !(log.has_several_writes && forms.used().items);
-            is_explicit &= !log.is_unanswered;
+            is_explicit &= !log.is_unanswered && log.unanswered_writes == 0;
             let (has_failed, value) = match outcome {
                 Outcome::Failed(_, value) | Outcome::Deferred(_, value, _) => (true, value.clone()),
                 _ => (false, None),
