@@ -33,7 +33,8 @@ pub(crate) struct AttemptForms {
     effect: Option<FormSet>,
     /// The forms of the step's key that the service has seen in earlier attempts.
     sent: FormSet,
-    is_in_doubt: bool,
+    /// Whether the step is in doubt for another reason than a conflict.
+    has_unanswered: bool,
     pub(crate) repeats_early_undo: bool,
     choices: Mutex<Choices>,
     register: Option<(Arc<WorkerForms>, &'static str, Phase)>,
@@ -59,12 +60,15 @@ impl AttemptForms {
         // Once the step is known to have no effect, it may start afresh with whatever the code now sends.
         let is_afresh = phase == Phase::Forward && !is_in_doubt;
         let earlier = run.key_forms(call, phase);
+        let is_unrelated = earlier.conflict == Some(Conflict::Unrelated);
+        // This is recorded only if the attempt's outcome is unknown, and not another conflict.
+        let conflict = (is_unrelated && phase == Phase::Forward).then_some(Conflict::Outdated);
         AttemptForms {
             earlier: if is_afresh { earlier.answered() } else { earlier },
             effect: (phase != Phase::Forward).then(|| run.effect_key_forms(call)),
             sent: if is_afresh { FormSet::default() } else { run.key_forms(call, Phase::Forward).sent },
-            is_in_doubt,
-            choices: Mutex::default(),
+            has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
+            choices: Mutex::new(Choices { used: UsedForms { conflict, ..UsedForms::default() }, ..Choices::default() }),
             register: worker.map(|worker| (worker, contract.name, phase)),
             repeats_early_undo: repeats_early_undo(run, call, contract, now),
         }
@@ -123,7 +127,7 @@ impl AttemptForms {
     }
 
     pub(crate) fn note_conflict(&self) {
-        let conflict = if self.is_in_doubt { Conflict::InProgress } else { Conflict::Unrelated };
+        let conflict = if self.has_unanswered { Conflict::InProgress } else { Conflict::Unrelated };
         self.choices.lock().used.conflict = self.effect.is_none().then_some(conflict);
     }
 

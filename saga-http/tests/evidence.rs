@@ -53,8 +53,7 @@ fn remote(respond: impl Fn(Method) -> (u16, &'static str) + Clone + Send + Sync 
 
 async fn opens_a_review<S: RunsOn<Remote>>(remote: RemoteBuilder, start: Start<S>) -> bool {
     let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
-    let engine =
-        Engine::builder(store, remote.build().unwrap()).saga::<booking>().saga::<payment>().start().await.unwrap();
+    let engine = Engine::builder(store, remote.build().unwrap()).saga::<S>().start().await.unwrap();
     matches!(engine.start(start).await.unwrap().outcome_or_review().await.unwrap(), OutcomeOrReview::Review(_))
 }
 
@@ -100,6 +99,8 @@ async fn an_empty_lookup_does_not_overrule_a_service_that_reports_a_request_in_p
     const PAYPAL: &str = r#"{"details":[{"issue":"PREVIOUS_REQUEST_IN_PROGRESS"}]}"#;
     for (statuses, body, expected) in [
         ([504, 409, 409], "", true),
+        ([423, 504, 409], "", true),
+        ([409, 429, 409], "", false),
         ([504, 423, 504], "", true),
         ([504, 422, 422], r#"{"errorCode":"704"}"#, true),
         ([504, 400, 400], r#"{"__type":"TransactionInProgressException"}"#, true),
@@ -119,6 +120,24 @@ async fn an_empty_lookup_does_not_overrule_a_service_that_reports_a_request_in_p
         let provider = if body == PAYPAL { provider.preset(Preset::PayPal) } else { provider };
         assert_eq!(opens_a_review(provider, payment()).await, expected, "{statuses:?} {body}");
     }
+}
+
+#[step(irreversible, verifiable(check = exists), idempotent(key))]
+async fn pay_by_sdk(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    cx.env().get("/settings").send_optional(cx).await?;
+    let status = if cx.attempt() == 1 { StatusCode::GATEWAY_TIMEOUT } else { StatusCode::CONFLICT };
+    HttpFailure::from_response(status, &Default::default(), b"").map_or(Ok(()), Err)
+}
+
+#[saga(version = 1, owner = "support")]
+async fn sdk_payment(cx: &mut Saga) -> Result<(), PlainFailure> {
+    pay_by_sdk(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn another_client_can_report_a_request_in_progress() {
+    assert!(opens_a_review(remote(|_| (404, "{}")), sdk_payment()).await);
 }
 
 #[test]

@@ -78,7 +78,9 @@ impl Requests {
     /// Corrects an outcome that claims more than the attempt's requests prove.
     pub(crate) fn correct(&self, outcome: &mut Outcome, mut is_explicit: bool, forms: &AttemptForms) {
         // The conflict of another client shows only in the code that `HttpFailure::from_response` gives it.
-        if matches!(outcome.error_type(), Some("http_409" | "http_423")) && self.log.get().is_none() {
+        if let Outcome::Failed(FailureReport { class: Class::Unknown, code: Some(code), .. }, _) = outcome
+            && matches!(code.as_str(), "http_409" | "http_423")
+        {
             forms.note_conflict();
         }
         if let Some(mut log) = self.log.get().map(SharedLog::lock) {

@@ -52,12 +52,14 @@ impl FormSet {
     }
 }
 
-/// The meaning of a step's first conflict, such as a 409 response.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+/// The meaning of a step's conflicts, such as 409 responses. A later variant overrides an earlier one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Conflict {
     /// No request was unanswered, so the conflict has another cause, such as a taken seat.
     Unrelated,
+    /// A request has gone unanswered since, so the next conflict may be about that request.
+    Outdated,
     /// The service was still working on an unanswered request.
     InProgress,
 }
@@ -78,7 +80,7 @@ pub struct UsedForms {
     /// Whether keys for single items were derived from it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub items: bool,
-    /// The first conflict with which the service has answered a write.
+    /// The conflicts with which the service has answered its writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub conflict: Option<Conflict>,
     /// The first write of the latest attempt that may have taken effect.
@@ -95,7 +97,7 @@ impl UsedForms {
             header: self.header.union(other.header),
             sent: self.sent.union(other.sent),
             items: self.items || other.items,
-            conflict: self.conflict.or(other.conflict),
+            conflict: self.conflict.max(other.conflict),
             first_write: other.first_write.or(self.first_write),
         }
     }
