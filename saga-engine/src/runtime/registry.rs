@@ -304,6 +304,7 @@ impl Registry {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             is_coded: false,
+            is_exclusive: Some(saga.alone.is_some()),
             success_edges: (0..)
                 .zip(saga.definition.edges)
                 .filter(|(_, edge)| edge.on == On::Done)

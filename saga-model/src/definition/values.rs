@@ -30,6 +30,9 @@ pub struct Values {
     /// The settle windows of the steps that have an effect, by name.
     #[serde(default)]
     pub settle_windows: BTreeMap<String, SettleWindow>,
+    /// Whether the saga has an `alone` key; `None` if an older version of this library wrote the metadata.
+    #[serde(default)]
+    pub is_exclusive: Option<bool>,
     /// The template of a run's first entry, used to start a run from SQL.
     #[serde(default)]
     pub started: serde_json::Value,

@@ -19,6 +19,7 @@ use crate::runtime::shared::Shared;
 use crate::storage::codec;
 use crate::storage::family;
 use saga_model::decide::{State, child_effects, last_arrival};
+use saga_model::definition::Values;
 use saga_model::journal::{Entry, Reason};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Due, InboxPost, LeaseAction, RelatedWrite, RunRow, StoreError};
@@ -62,12 +63,11 @@ impl RunDriver {
             && !self.attempts.has_transaction()
     }
 
-    /// Finds out whether an ancestor may hold a key. It may if this worker does not know its saga, or cannot read it.
+    /// Finds out whether an ancestor may hold a key. It may if the store cannot tell.
     pub(super) async fn read_ancestors(&mut self, shared: &Shared) {
         let is_inherited = async {
             for ancestor in scan::ancestors(shared, &self.run).await? {
-                let saga = shared.store.run(ancestor).await?.and_then(|row| shared.registry.get(&row.definition));
-                if saga.is_none_or(|saga| saga.alone.is_some()) {
+                if has_key(shared, ancestor).await? != Some(false) {
                     return Ok(true);
                 }
             }
@@ -229,6 +229,15 @@ impl RunDriver {
         }
         Ok(())
     }
+}
+
+/// Returns whether the run's saga declares `alone`, if that is known.
+async fn has_key(shared: &Shared, run: RunId) -> Result<Option<bool>, StoreError> {
+    let Some(row) = shared.store.run(run).await? else { return Ok(None) };
+    Ok(match shared.registry.get(&row.definition) {
+        Some(saga) => Some(saga.alone.is_some()),
+        None => shared.store.described(&row.definition).await?.and_then(|text| Values::read(&text)?.is_exclusive),
+    })
 }
 
 /// Returns whether the holder is a turn of an endless saga that is not about to end. If this worker has not registered

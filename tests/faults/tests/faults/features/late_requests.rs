@@ -104,6 +104,12 @@ pub async fn exclusive_waiter(cx: &mut Saga, account: String) -> Result<String, 
     Ok(account)
 }
 
+#[saga(version = 1, owner = "support")]
+pub async fn waiter(cx: &mut Saga) -> Result<(), StepError<Failed>> {
+    child(cx, writing_later()).await?;
+    Ok(())
+}
+
 fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     let builder = builder.saga::<holding>().saga::<insisting>().saga::<transferring>().saga::<flagging>();
     builder.saga::<exclusive>().saga::<writing>().saga::<exclusive_parent>()
@@ -199,21 +205,34 @@ fn the_steps_of_an_exclusive_branch_stay_in_order_while_another_branch_waits() {
     });
 }
 
+/// Returns the child's status while it waits for a lost request on a worker that lacks its parent, if it does wait.
+async fn wait_of_a_lone_child<S: SagaType>(store: TestStore, remote: FakeRemote, start: Start<S>) -> Option<String> {
+    remote.script("overwrite", &[Act::LoseRequest]);
+    let first = store
+        .worker(&remote, |builder| builder.saga::<exclusive_waiter>().saga::<waiter>().saga::<writing_later>())
+        .await;
+    let client = store.client();
+    let parent = client.start(start).await.unwrap().run();
+    let child = until("the child", async || client.inspect(parent).await.unwrap().steps().next()?.1.child).await.run;
+    first.engine().stop(seconds(1)).await;
+    let _second = store.worker(&remote, |builder| builder.saga::<writing_later>()).await;
+    until("the child's wait or result", async || {
+        let why = row(&client, child).await.why.filter(|why| why.contains("may still arrive"));
+        (why.is_some() || client.inspect(child).await.unwrap().ended().is_some()).then_some(why)
+    })
+    .await
+}
+
 #[test]
 fn a_child_waits_although_its_worker_does_not_know_the_exclusive_parent() {
     with_one_worker(|store, remote| async move {
-        remote.counts_every_send("overwrite");
-        remote.script("overwrite", &[LATE]);
-        let (first, client) = (
-            store.worker(&remote, |builder| builder.saga::<exclusive_waiter>().saga::<writing_later>()).await,
-            store.client(),
-        );
-        let parent = client.start(exclusive_waiter(item())).await.unwrap().run();
-        let child =
-            until("the child", async || client.inspect(parent).await.unwrap().steps().next()?.1.child).await.run;
-        first.engine().stop(seconds(1)).await;
-        let _second = store.worker(&remote, |builder| builder.saga::<writing_later>()).await;
-        until("the child's result", async || client.inspect(child).await.unwrap().held).await;
-        assert_eq!(remote.made("overwrite"), 2);
+        assert!(wait_of_a_lone_child(store, remote, exclusive_waiter(item())).await.is_some());
+    });
+}
+
+#[test]
+fn a_child_does_not_wait_for_an_unknown_parent_without_a_key() {
+    with_one_worker(|store, remote| async move {
+        assert_eq!(wait_of_a_lone_child(store, remote, waiter()).await, None);
     });
 }
