@@ -189,8 +189,12 @@ impl Endpoint {
         }
         let is_conflict = status::is_in_progress(response.status(), response.headers(), response.bytes())
             || self.preset.is_some_and(|preset| preset.is_conflict(&json));
-        if has_effect && is_conflict && failure.class() == Class::Unknown {
+        let is_in_doubt = has_effect && failure.class() == Class::Unknown;
+        if is_in_doubt && is_conflict {
             attempt.note_conflict();
+        }
+        if is_in_doubt && self.preset.is_some_and(|preset| preset.is_pending(&json)) {
+            attempt.log().lock().unanswered_writes += 1;
         }
         Err(failure)
     }

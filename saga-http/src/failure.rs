@@ -285,8 +285,7 @@ impl HttpFailure {
     pub(crate) fn is_unanswered(&self) -> bool {
         // Cloudflare reports its origin's failures with 520 and above.
         let is_from_proxy = |status| {
-            matches!(status, 404 | 408 | 410 | 499 | 502 | 504 | 520..=527)
-                || self.0.body.to_lowercase().contains("<html")
+            matches!(status, 404 | 408 | 410 | 499 | 502 | 504 | 520..=527) || status::is_html(self.0.body.as_bytes())
         };
         self.0.class == Class::Unknown && self.0.status.is_none_or(is_from_proxy)
     }

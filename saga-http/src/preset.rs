@@ -61,6 +61,16 @@ impl Preset {
         self == Preset::PayPal && items(&body["details"]).any(|detail| is_in(&detail["issue"], &PAYPAL_CONFLICTS))
     }
 
+    /// Whether a payment can still succeed without any further request.
+    pub(crate) fn is_pending(self, body: &Value) -> bool {
+        match self {
+            Preset::Stripe => is_in(&body["status"], &["processing", "pending"]),
+            Preset::Adyen => is_in(&body["resultCode"], &["Pending", "Received"]),
+            Preset::PayPal => paypal_payments(body).chain([body]).any(|payment| payment["status"] == "PENDING"),
+            Preset::GraphQl => false,
+        }
+    }
+
     /// Whether a lookup has found only payments that are not finished.
     pub(crate) fn is_unfinished(self, body: &Value) -> bool {
         match self {
@@ -117,17 +127,23 @@ fn paypal(action: &str, body: &Value) -> Option<Class> {
     if action == "void" {
         return by_state(&body["status"], &["VOIDED"], &[]);
     }
-    let Some(units) = body.get("purchase_units") else { return of_payment(body) };
+    if body.get("purchase_units").is_none() {
+        return of_payment(body);
+    }
     if action == "orders" && body["status"] == "CREATED" {
         return None;
     }
     // The status of an order does not tell whether its payments have succeeded.
-    let lists = items(units).flat_map(|unit| ["captures", "authorizations"].map(|kind| &unit["payments"][kind]));
-    let mut classes = lists.flat_map(items).map(of_payment);
+    let mut classes = paypal_payments(body).map(of_payment);
     match classes.next() {
         Some(first) if body["status"] == "COMPLETED" && classes.all(|class| class == first) => first,
         _ => Some(Class::Unknown),
     }
+}
+
+fn paypal_payments(order: &Value) -> impl Iterator<Item = &Value> {
+    let units = items(&order["purchase_units"]);
+    units.flat_map(|unit| ["captures", "authorizations"].map(|kind| &unit["payments"][kind])).flat_map(items)
 }
 
 fn graphql(body: &Value, has_effect: bool) -> Option<Class> {

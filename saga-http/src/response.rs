@@ -20,15 +20,18 @@ pub struct Response {
     inner: http::Response<Bytes>,
     /// The entry in the attempt's unread errors, if the body is an error.
     unread: Option<(SharedLog, usize)>,
+    /// The attempt's log, if the body is a web page. Where JSON is expected, that page is a proxy's.
+    page: Option<SharedLog>,
 }
 
 impl Response {
     pub(crate) fn new(request: String, inner: http::Response<Bytes>) -> Response {
-        Response { request, inner, unread: None }
+        Response { request, inner, unread: None, page: None }
     }
 
     /// Fails the attempt if the body is an error that nobody reads. Code that reads it may know that it is harmless.
     pub(crate) fn watched(mut self, attempt: &AttemptView<'_>, secrets: &[String]) -> Response {
+        self.page = status::is_html(self.bytes()).then(|| attempt.log().clone());
         if status::is_rpc_error(self.bytes()) {
             let failure = self.to_failure(Overrides { class: Some(Class::Unknown), is_own: None });
             let errors = &mut attempt.log().lock().unread_errors;
@@ -71,6 +74,7 @@ impl Response {
     /// # Errors
     /// Fails as unknown if the body is not a `T`, because the request has probably taken effect.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, HttpFailure> {
+        self.page.iter().for_each(|log| log.lock().is_unanswered = true);
         encoding::json(self.bytes()).map_err(|error| self.unreadable(without_value(error.to_string())))
     }
 

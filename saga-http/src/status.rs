@@ -67,6 +67,11 @@ fn is_inconclusive(headers: &HeaderMap, body: &[u8]) -> bool {
     RETRY_HINTS.iter().any(|name| text(headers, name) == Some("true")) || json["error"]["type"] == "idempotency_error"
 }
 
+/// Whether a body starts like a web page.
+pub(crate) fn is_html(body: &[u8]) -> bool {
+    body.trim_ascii_start().starts_with(b"<") && body.windows(5).take(512).any(|tag| tag.eq_ignore_ascii_case(b"<html"))
+}
+
 /// Whether a body is an error of GraphQL or JSON-RPC, both of which send it with `200 OK`.
 pub(crate) fn is_rpc_error(body: &[u8]) -> bool {
     // Most responses need not be parsed.

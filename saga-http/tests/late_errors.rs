@@ -1,7 +1,7 @@
 //! An error after a successful request does not prove that the step had no effect.
 
 use axum::Router;
-use saga_core::http::{Class, HeaderMap, HttpFailure, Remote, StatusCode};
+use saga_core::http::{Class, HeaderMap, HttpFailure, Preset, Remote, StatusCode};
 use saga_core::simulate::explore;
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::testing::TestCx;
@@ -203,5 +203,29 @@ async fn a_lookup_does_not_answer_an_earlier_write() {
         let call = test.call(|cx| give_up(cx, path));
         call.run().await.unwrap_err();
         assert_eq!(call.has_possible_effect(), expected, "{path}");
+    }
+}
+
+#[step(irreversible, not_idempotent, unknown = review)]
+async fn expect_an_id(cx: &StepCx<Remote>) -> Result<u32, HttpFailure> {
+    let id = cx.env().post("/payments").send(cx).await.and_then(|response| response.json());
+    id.map_err(|_| HttpFailure::refused("declined"))
+}
+
+#[tokio::test]
+async fn neither_a_web_page_nor_a_pending_payment_is_a_decline() {
+    for (preset, body, expected) in [
+        (None, "<!DOCTYPE html><HTML>maintenance", true),
+        (None, "DECLINED", false),
+        (Some(Preset::Stripe), r#"{"object":"payment_intent","status":"processing"}"#, true),
+        (Some(Preset::Stripe), r#"{"object":"payment_intent","status":"requires_payment_method"}"#, false),
+        (Some(Preset::Adyen), r#"{"resultCode":"Received"}"#, true),
+        (Some(Preset::PayPal), r#"{"purchase_units":[{"payments":{"captures":[{"status":"PENDING"}]}}]}"#, true),
+    ] {
+        let remote = Remote::builder("https://bank.test").service(Router::new().fallback(async move || body));
+        let remote = preset.into_iter().fold(remote, |remote, preset| remote.preset(preset));
+        let call = TestCx::new(remote.build().unwrap()).call(expect_an_id);
+        call.run().await.unwrap_err();
+        assert_eq!(call.has_possible_effect(), expected, "{body}");
     }
 }

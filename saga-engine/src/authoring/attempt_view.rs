@@ -42,7 +42,7 @@ pub struct RequestLog {
     pub has_several_writes: bool,
     /// Whether the service has answered a write with its own "not found".
     pub has_missed: bool,
-    /// The number of writes that may have taken effect, and that the service itself has not answered.
+    /// The number of writes that may have taken effect, and that lack the service's own, final answer.
     pub unanswered_writes: u32,
     /// Whether the latest request has failed in a way that cannot be the service's decline.
     pub is_unanswered: bool,
