@@ -1,8 +1,9 @@
 //! Steps and undos that look something up before they write keep one key for each operation.
 
 use crate::replaying::Fault::{Late, Lost, Rejected};
-use crate::replaying::play;
+use crate::replaying::{URL, play, router};
 use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
+use saga_core::simulate::explore;
 use saga_core::{Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use serde::{Deserialize, Serialize};
 
@@ -102,4 +103,11 @@ async fn a_new_value_is_the_same_operation_only_in_a_step() {
 async fn a_stored_404_does_not_complete_a_repeated_undo() {
     assert_eq!(play(in_undo(Work::Release), Late("/hold")).await, "/hold /release");
     assert_eq!(play(in_undo(Work::Release), Rejected("/hold", StatusCode::BAD_GATEWAY)).await, "");
+}
+
+#[test]
+fn the_simulator_finds_a_retry_that_starts_with_another_post() {
+    let setup = explore(|| in_undo(Work::Quote)).environment(|_| Remote::new(URL).unwrap());
+    let found = setup.mock(URL, |world| router(world.state())).replay("6=reply-lost").unwrap_err();
+    assert!(found.fault.contains("sends POST /pay with a body that changes between attempts"), "{found}");
 }

@@ -10,6 +10,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use tokio::time::Instant;
 
+pub(crate) const URL: &str = "https://bank.test";
+
 /// Replaces the next response to a write with this path.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Fault {
@@ -21,7 +23,7 @@ pub(crate) enum Fault {
 }
 
 #[derive(Default)]
-struct Service {
+pub(crate) struct Service {
     effects: Vec<(String, Instant)>,
     responses: BTreeMap<Vec<u8>, StatusCode>,
     fault: Option<Fault>,
@@ -57,15 +59,17 @@ impl Service {
     }
 }
 
+pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
+    Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap| {
+        let (status, number) = service.lock().unwrap().respond(&method, uri.path(), &headers);
+        (status, number.to_string())
+    })
+}
+
 /// Returns the paths of a run's effects, followed by the code of its review if it has not ended.
 pub(crate) async fn play<S: RunsOn<Remote>>(start: Start<S>, fault: Fault) -> String {
     let service = Arc::new(Mutex::new(Service { fault: Some(fault), ..Service::default() }));
-    let shared = service.clone();
-    let router = Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap| {
-        let (status, number) = shared.lock().unwrap().respond(&method, uri.path(), &headers);
-        (status, number.to_string())
-    });
-    let remote = Remote::builder("https://bank.test").service(router).build().unwrap();
+    let remote = Remote::builder(URL).service(router(service.clone())).build().unwrap();
     let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
     let engine = Engine::builder(store, remote).saga::<S>().start().await.unwrap();
     let run = engine.start(start).await.unwrap().run();

@@ -53,3 +53,19 @@ impl Run {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_longest_stored_value_is_read_whole() {
+        let forms = r#"{"long":true,"short":true,"uuid":true}"#;
+        let content = r#"{"key":4294967295,"target":65535,"request":65535,"is_item":false,"is_shared":false}"#;
+        let write = format!(r#"{{"service":4294967295,"header":4294967295,"content":{content}}}"#);
+        let rest = format!(r#""items":true,"conflict":"in_progress","first_write":{write}"#);
+        let stored = format!(r#"{{"read":{forms},"header":{forms},"sent":{forms},{rest}}}"#);
+        assert_eq!(serde_json::to_string(&serde_json::from_str::<UsedForms>(&stored).unwrap()).unwrap(), stored);
+        assert!(stored.len() < MAX_LENGTH);
+    }
+}
