@@ -53,8 +53,5 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
             None => is_later || may_skip && is_delete && attempt.is_undo(),
         }
     };
-    needs_item.then(|| {
-        let digest = Sha256::new().chain_update(request.uri().to_string()).chain_update(request.body()).finalize();
-        digest.iter().take(8).map(|byte| format!("{byte:02x}")).collect()
-    })
+    needs_item.then(|| format!("{:016x}", digest(request)))
 }

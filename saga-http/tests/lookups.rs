@@ -6,9 +6,12 @@ use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
 use saga_core::simulate::explore;
 use saga_core::{Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use serde::{Deserialize, Serialize};
+use std::collections::HashMap;
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Work {
+    Map,
+    Lock,
     Put,
     Login,
     Quote,
@@ -20,6 +23,15 @@ enum Work {
 
 async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(), HttpFailure> {
     let last = match work {
+        Work::Map => {
+            remote.post("/pay").send(cx).await?;
+            remote.put("/plan").json(&(0..20).zip(0..).collect::<HashMap<u32, u32>>())
+        }
+        Work::Lock => {
+            remote.post("/pay").send(cx).await?;
+            remote.put("/lock").send(cx).await?;
+            remote.delete("/lock")
+        }
         Work::Put => remote.put("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Login => remote.post("/pay").json(remote.post("/fresh").read_only().send(cx).await?.text()?),
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
@@ -86,6 +98,8 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::PostThenPut, Rejected("/plan", StatusCode::SERVICE_UNAVAILABLE), "/account /plan"),
         (Work::PostThenPut, Rejected("/plan", StatusCode::CONFLICT), "/account /plan"),
         (Work::PostThenPut, Lost("/plan"), "/account /plan"),
+        (Work::Lock, Lost("/lock"), "/pay /lock /lock"),
+        (Work::Map, Lost("/plan"), "/pay /plan"),
         (Work::DeleteThenPost, Lost("/lock"), "/lock key_reused"),
     ] {
         assert_eq!(play(in_step(work), fault).await, expected, "{work:?} {fault:?}");
