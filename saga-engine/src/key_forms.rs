@@ -109,7 +109,7 @@ impl AttemptForms {
         // A later write may be one that no earlier attempt has reached.
         let is_allowed = is_known || used.sent != FormSet::default();
         if is_allowed {
-            *used = used.union(UsedForms { sent, ..UsedForms::default() });
+            *used = used.union(&UsedForms { sent, ..UsedForms::default() });
         }
         is_allowed
     }
@@ -118,12 +118,12 @@ impl AttemptForms {
         self.choices.lock().used.items = true;
     }
 
-    pub(crate) fn earlier_write(&self) -> Option<FirstWrite> {
-        self.earlier.first_write
+    pub(crate) fn earlier_write(&self, service: u32) -> Option<FirstWrite> {
+        self.earlier.first_write(service)
     }
 
-    pub(crate) fn note_first_write(&self, write: Option<FirstWrite>) {
-        self.choices.lock().used.first_write = write;
+    pub(crate) fn set_first_writes(&self, writes: Vec<FirstWrite>) {
+        self.choices.lock().used.first_writes = writes;
     }
 
     pub(crate) fn note_conflict(&self) {
@@ -132,14 +132,14 @@ impl AttemptForms {
     }
 
     pub(crate) fn used(&self) -> UsedForms {
-        self.choices.lock().used
+        self.choices.lock().used.clone()
     }
 
     /// Makes the forms that were used so far durable.
     pub(crate) async fn store(&self) -> Result<(), StoreError> {
         let used = self.used();
         match &self.register {
-            Some((worker, step, phase)) if self.earlier.union(used) != self.earlier => {
+            Some((worker, step, phase)) if self.earlier.union(&used) != self.earlier => {
                 worker.add(step, *phase, used.of_any_call()).await
             }
             _ => Ok(()),
@@ -175,14 +175,14 @@ impl WorkerForms {
     }
 
     /// Returns all of this worker's forms for the step, unless they are stored already.
-    fn missing(&self, step: &'static str, phase: Phase, used: UsedForms) -> Option<UsedForms> {
-        let stored = self.stored.lock().get(&(step, phase)).copied().unwrap_or_default();
-        // The stored write takes precedence, so that a step with several services does not keep rewriting its register.
-        Some(used.union(stored)).filter(|all| *all != stored)
+    fn missing(&self, step: &'static str, phase: Phase, used: &UsedForms) -> Option<UsedForms> {
+        let stored = self.stored.lock().get(&(step, phase)).cloned().unwrap_or_default();
+        // The stored writes take precedence, so that a step that alternates headers does not keep rewriting its register.
+        Some(stored.union(used).union(&stored)).filter(|all| *all != stored)
     }
 
     async fn add(self: &Arc<Self>, step: &'static str, phase: Phase, used: UsedForms) -> Result<(), StoreError> {
-        if self.missing(step, phase, used).is_none() {
+        if self.missing(step, phase, &used).is_none() {
             return Ok(());
         }
         // The write needs its own task, because a driver does not poll its attempts while it commits.
@@ -192,12 +192,12 @@ impl WorkerForms {
 
     async fn write(self: Arc<Self>, step: &'static str, phase: Phase, used: UsedForms) -> Result<(), StoreError> {
         let _writing = self.writing.lock().await;
-        let Some(all) = self.missing(step, phase, used) else { return Ok(()) };
+        let Some(all) = self.missing(step, phase, &used) else { return Ok(()) };
         let name = register_name(step, phase);
         while let Some(registers) = self.store.registers() {
             let (text, mut workers) = read(registers, &name).await?;
             workers.retain(|(worker, _)| *worker != self.worker.0);
-            workers.insert(0, (self.worker.0.clone(), all));
+            workers.insert(0, (self.worker.0.clone(), all.clone()));
             workers.truncate(MAX_WORKERS);
             if registers.swap_register(&name, text, Some(serde_json::json!(workers).to_string())).await? {
                 break;

@@ -8,8 +8,10 @@ pub(crate) fn service(request: &http::Request<Bytes>) -> String {
     request.uri().authority().map(ToString::to_string).unwrap_or_default()
 }
 
+/// The query is part of the resource that a `PUT` replaces. That of a `POST` may hold a token or a signature.
 pub(crate) fn target(request: &http::Request<Bytes>) -> u16 {
-    hash(&[request.method().as_str().as_bytes(), request.uri().path().as_bytes()]) as u16
+    let query = request.uri().query().filter(|_| request.method() == http::Method::PUT).unwrap_or_default();
+    hash(&[request.method().as_str(), request.uri().path(), query].map(str::as_bytes)) as u16
 }
 
 /// Ignores the order of JSON fields, and the `id` that only pairs a JSON-RPC request with its response.

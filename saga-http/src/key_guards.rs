@@ -65,7 +65,7 @@ impl Claim {
             return Ok(None);
         }
         drop(log);
-        retries::note_shared_key(attempt);
+        retries::note_shared_key(attempt, request);
         Err(HttpFailure::key_reused(description))
     }
 

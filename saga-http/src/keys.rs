@@ -6,6 +6,7 @@ use bytes::Bytes;
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use saga_engine::authoring::AttemptView;
+use saga_model::contract::Idempotency;
 use saga_model::key::KeyForm;
 use sha2::{Digest, Sha256};
 use std::fmt;
@@ -50,7 +51,12 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
         match earlier_write(attempt, request).and_then(|earlier| earlier.content) {
             Some(first) if first.request == digest(request) as u16 => false,
             Some(first) => is_later || may_skip && (is_delete || first.target != target(request)),
-            None => is_later || may_skip && is_delete && attempt.is_undo(),
+            None => {
+                is_later
+                    || may_skip
+                        && is_delete
+                        && (attempt.is_undo() || attempt.idempotency() == Some(Idempotency::Idempotent))
+            }
         }
     };
     needs_item.then(|| format!("{:016x}", digest(request)))

@@ -9,9 +9,9 @@ use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
 use saga_model::key::{FirstWrite, WriteContent};
 
-/// Returns the first write of an earlier attempt, if it went to the service of this request.
+/// Returns the first write of an earlier attempt to the service of this request.
 pub(crate) fn earlier_write(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<FirstWrite> {
-    attempt.earlier_write().filter(|earlier| earlier.service == service_digest(request))
+    attempt.earlier_write(service_digest(request))
 }
 
 fn service_digest(request: &http::Request<Bytes>) -> u32 {
@@ -26,7 +26,7 @@ pub(crate) fn check(
     description: &str,
 ) -> Result<(), HttpFailure> {
     let relies_on_key = attempt.idempotency() == Some(Idempotency::ByKey) && style.origin != KeyOrigin::Derived;
-    if !relies_on_key || attempt.log().lock().first_write.is_some() {
+    if !relies_on_key || attempt.first_write(service_digest(request)).is_some() {
         return Ok(());
     }
     let earlier = earlier_write(attempt, request);
@@ -67,8 +67,8 @@ fn may_be_another(attempt: &AttemptView<'_>, sent: WriteContent, own: WriteConte
 }
 
 /// Records that the attempt has several writes for one key. A retry may skip the first, and start with the next.
-pub(crate) fn note_shared_key(attempt: &AttemptView<'_>) {
-    let Some(mut first) = attempt.log().lock().first_write else { return };
+pub(crate) fn note_shared_key(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) {
+    let Some(mut first) = attempt.first_write(service_digest(request)) else { return };
     first.content.iter_mut().for_each(|content| content.is_shared = true);
     attempt.note_first_write(first);
 }

@@ -10,6 +10,8 @@ use std::collections::HashMap;
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Work {
+    CreditThenRelease,
+    ListedPuts,
     Map,
     Lock,
     Put,
@@ -23,6 +25,21 @@ enum Work {
 
 async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(), HttpFailure> {
     let last = match work {
+        Work::CreditThenRelease => {
+            if number(cx, remote, "/credit").await? == 0 {
+                remote.post("/credit").send(cx).await?;
+            }
+            remote.put("/release")
+        }
+        Work::ListedPuts => {
+            // This host has its own keys.
+            let other = Remote::builder("https://mail.test").service(router(Default::default())).build().unwrap();
+            other.post("/notes").send(cx).await?;
+            for seat in number(cx, remote, "/seats").await?..2 {
+                remote.put("/seats").query(&[("seat", seat)]).send(cx).await?;
+            }
+            return Ok(());
+        }
         Work::Map => {
             remote.post("/pay").send(cx).await?;
             remote.put("/plan").json(&(0..20).zip(0..).collect::<HashMap<u32, u32>>())
@@ -100,6 +117,7 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::PostThenPut, Lost("/plan"), "/account /plan"),
         (Work::Lock, Lost("/lock"), "/pay /lock /lock"),
         (Work::Map, Lost("/plan"), "/pay /plan"),
+        (Work::ListedPuts, Lost("/seats"), "/seats /seats"),
         (Work::DeleteThenPost, Lost("/lock"), "/lock key_reused"),
     ] {
         assert_eq!(play(in_step(work), fault).await, expected, "{work:?} {fault:?}");
@@ -116,6 +134,7 @@ async fn a_new_value_is_the_same_operation_only_in_a_step() {
 #[tokio::test(start_paused = true)]
 async fn a_stored_404_does_not_complete_a_repeated_undo() {
     assert_eq!(play(in_undo(Work::Release), Late("/hold")).await, "/hold /release");
+    assert_eq!(play(in_undo(Work::CreditThenRelease), Late("/hold")).await, "/hold /credit /release");
     assert_eq!(play(in_undo(Work::Release), Rejected("/hold", StatusCode::BAD_GATEWAY)).await, "");
 }
 
@@ -124,4 +143,23 @@ fn the_simulator_finds_a_retry_that_starts_with_another_post() {
     let setup = explore(|| in_undo(Work::Quote)).environment(|_| Remote::new(URL).unwrap());
     let found = setup.mock(URL, |world| router(world.state())).replay("6=reply-lost").unwrap_err();
     assert!(found.fault.contains("sends POST /pay with a body that changes between attempts"), "{found}");
+}
+
+#[step(irreversible, idempotent)]
+async fn clear(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    for seat in number(cx, cx.env(), "/seats").await?..2 {
+        cx.env().delete("/seats").json(&seat).send(cx).await?;
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "support")]
+async fn clearing(cx: &mut Saga) -> Result<(), PlainFailure> {
+    clear(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_that_needs_no_key_deletes_each_listed_item() {
+    assert_eq!(play(clearing(), Lost("/seats")).await, "/seats /seats");
 }

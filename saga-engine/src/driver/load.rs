@@ -102,7 +102,7 @@ impl RunDriver {
                 && self.run.key_forms(call, phase).header == FormSet::default()
             {
                 let used = registers.of(sender, &step.step, phase).await?;
-                self.run.note_key_forms(call, phase, used.union(self.run.key_forms(call, phase)));
+                self.run.note_key_forms(call, phase, &used.union(&self.run.key_forms(call, phase)));
             }
         }
         Ok(())

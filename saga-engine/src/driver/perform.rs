@@ -272,7 +272,7 @@ impl RunDriver {
         let AttemptInfo { call, phase, contract, started_at, .. } = *ended;
         let contract = &shared.registry.retries.apply(contract);
         ended.spans.record(&result);
-        self.run.note_key_forms(call, phase, result.needed_later(contract, ended.forms.used()));
+        self.run.note_key_forms(call, phase, &result.needed_later(contract, ended.forms.used()));
         for entry in outcome(&self.run, contract, call, phase, result, started_at, shared.random.jitter()) {
             self.write(shared, entry)?;
         }

@@ -13,6 +13,9 @@ use std::time::Duration;
 /// The cap on a delay from `Failure::retry_after`. An absurd value would otherwise stall a run unnoticed.
 const MAX_REQUESTED_DELAY: Duration = Duration::from_secs(24 * 3_600);
 
+/// The code of an undo that has found nothing too early.
+const NOT_SETTLED: &str = "not_settled";
+
 /// The result of an attempt.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
@@ -42,7 +45,7 @@ impl Outcome {
             Some(settled) if is_in_doubt && started < settled => {
                 let message = "the undo found nothing, but the step's request may still be in progress";
                 Outcome::Deferred(
-                    FailureReport::internal(Class::Transient, "not_settled", message),
+                    FailureReport::internal(Class::Transient, NOT_SETTLED, message),
                     None,
                     settled.since(started),
                 )
@@ -71,8 +74,8 @@ impl Outcome {
         match self {
             Outcome::Done(_) if contract.is_compensable() => used.answered(),
             Outcome::Failed(report, _) | Outcome::Deferred(report, ..) if report.class == Class::Unknown => used,
-            // The first write of such an undo was sent.
-            Outcome::Failed(report, _) if report.code.as_deref() == Some(KEY_REUSED) => used,
+            // Such an undo may have done a part of its work.
+            _ if matches!(self.error_type(), Some(KEY_REUSED | NOT_SETTLED)) => used,
             Outcome::Interrupted => used,
             _ => UsedForms::default(),
         }

@@ -25,7 +25,7 @@ impl Run {
     #[doc(hidden)]
     pub fn key_forms(&self, call: CallNumber, phase: Phase) -> UsedForms {
         let found = self.key_forms.binary_search_by_key(&(call, phase == Phase::Undo), |(key, _)| *key);
-        found.map(|index| self.key_forms[index].1).unwrap_or_default()
+        found.map(|index| self.key_forms[index].1.clone()).unwrap_or_default()
     }
 
     /// Returns the forms by which the remote service may know the step's effect. It is empty if they are not known.
@@ -44,11 +44,11 @@ impl Run {
 
     /// Adds the forms that an attempt has used. They are stored with the entry that ends the attempt.
     #[doc(hidden)]
-    pub fn note_key_forms(&mut self, call: CallNumber, phase: Phase, used: UsedForms) {
+    pub fn note_key_forms(&mut self, call: CallNumber, phase: Phase, used: &UsedForms) {
         let key = (call, phase == Phase::Undo);
         match self.key_forms.binary_search_by_key(&key, |(key, _)| *key) {
             Ok(index) => self.key_forms[index].1 = self.key_forms[index].1.union(used),
-            Err(index) if !used.is_empty() => self.key_forms.insert(index, (key, used)),
+            Err(index) if !used.is_empty() => self.key_forms.insert(index, (key, UsedForms::default().union(used))),
             Err(_) => {}
         }
     }
@@ -56,7 +56,7 @@ impl Run {
     /// Takes over the key forms of `other`, an in-memory state of this run whose entries may not all be stored.
     #[doc(hidden)]
     pub fn keep_key_forms(&mut self, other: &Run) {
-        for &((call, is_undo), used) in &other.key_forms {
+        for &((call, is_undo), ref used) in &other.key_forms {
             self.note_key_forms(call, if is_undo { Phase::Undo } else { Phase::Forward }, used);
         }
     }

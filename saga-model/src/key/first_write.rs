@@ -19,7 +19,7 @@ pub struct FirstWrite {
 pub struct WriteContent {
     /// The value of the key's header.
     pub key: u32,
-    /// The method and path. No codec encrypts this digest or the next, so both are too short to reveal a secret.
+    /// The method and resource. No codec encrypts this digest or the next, so both are too short to reveal a secret.
     pub target: u16,
     /// The method, URL and body.
     pub request: u16,

@@ -3,6 +3,9 @@
 use super::{FirstWrite, KeyForm};
 use serde::{Deserialize, Serialize};
 
+/// The number of services whose first writes are kept. It bounds the size of a journal entry.
+const MAX_SERVICES: usize = 4;
+
 /// A set of forms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -65,7 +68,7 @@ pub enum Conflict {
 }
 
 /// How a step or an undo has used its key. Its JSON is a stored format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UsedForms {
     /// The forms that the function read from its context.
@@ -83,46 +86,53 @@ pub struct UsedForms {
     /// The conflicts with which the service has answered its writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub conflict: Option<Conflict>,
-    /// The first write of the latest attempt that may have taken effect.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub first_write: Option<FirstWrite>,
+    /// For each service, the first write of the latest attempt that may have taken effect there.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub first_writes: Vec<FirstWrite>,
 }
 
 impl UsedForms {
     /// Returns the uses of both. `other` is the later one.
     #[must_use]
-    pub fn union(self, other: UsedForms) -> UsedForms {
+    pub fn union(&self, other: &UsedForms) -> UsedForms {
+        let known = self.first_writes.iter().map(|write| other.first_write(write.service).unwrap_or(*write));
+        let new = other.first_writes.iter().copied().filter(|write| self.first_write(write.service).is_none());
         UsedForms {
             read: self.read.union(other.read),
             header: self.header.union(other.header),
             sent: self.sent.union(other.sent),
             items: self.items || other.items,
             conflict: self.conflict.max(other.conflict),
-            first_write: other.first_write.or(self.first_write),
+            first_writes: known.chain(new).take(MAX_SERVICES).collect(),
         }
+    }
+
+    /// Returns the first write to the service with this digest.
+    pub fn first_write(&self, service: u32) -> Option<FirstWrite> {
+        self.first_writes.iter().copied().find(|write| write.service == service)
     }
 
     /// Drops the parts that matter only while a request under the key is unanswered.
     #[must_use]
-    pub fn answered(self) -> UsedForms {
-        UsedForms { conflict: None, first_write: None, ..self }
+    pub fn answered(&self) -> UsedForms {
+        UsedForms { conflict: None, first_writes: Vec::new(), ..*self }
     }
 
     /// Returns the parts that all calls of a step have in common.
     #[must_use]
-    pub fn of_any_call(self) -> UsedForms {
+    pub fn of_any_call(&self) -> UsedForms {
         UsedForms {
-            first_write: self.first_write.map(|write| FirstWrite { content: None, ..write }),
+            first_writes: self.first_writes.iter().map(|write| FirstWrite { content: None, ..*write }).collect(),
             ..self.answered()
         }
     }
 
     /// Returns whether the key was not used at all.
-    pub fn is_empty(self) -> bool {
-        self == UsedForms::default()
+    pub fn is_empty(&self) -> bool {
+        *self == UsedForms::default()
     }
 
-    pub(crate) fn all(self) -> FormSet {
+    pub(crate) fn all(&self) -> FormSet {
         self.read.union(self.header)
     }
 }

@@ -14,7 +14,7 @@ const FIELD: &[u8] = br#","key_forms":"#;
 const END: &[u8] = b"}}";
 
 /// Longer than any value of the field.
-const MAX_LENGTH: usize = 384;
+const MAX_LENGTH: usize = 1_024;
 
 fn ended_attempt(entry: &Entry) -> Option<(CallNumber, Phase)> {
     match *entry {
@@ -49,7 +49,7 @@ impl Run {
             && let Some(length) = fields.windows(FIELD.len()).rev().take(MAX_LENGTH).position(|bytes| bytes == FIELD)
             && let Ok(used) = serde_json::from_slice::<UsedForms>(&fields[fields.len() - length..])
         {
-            self.note_key_forms(call, phase, used);
+            self.note_key_forms(call, phase, &used);
         }
     }
 }
@@ -62,10 +62,15 @@ mod tests {
     fn the_longest_stored_value_is_read_whole() {
         let forms = r#"{"long":true,"short":true,"uuid":true}"#;
         let content = r#"{"key":4294967295,"target":65535,"request":65535,"is_item":false,"is_shared":false}"#;
-        let write = format!(r#"{{"service":4294967295,"header":4294967295,"content":{content}}}"#);
-        let rest = format!(r#""items":true,"conflict":"in_progress","first_write":{write}"#);
-        let stored = format!(r#"{{"read":{forms},"header":{forms},"sent":{forms},{rest}}}"#);
-        assert_eq!(serde_json::to_string(&serde_json::from_str::<UsedForms>(&stored).unwrap()).unwrap(), stored);
-        assert!(stored.len() < MAX_LENGTH);
+        let write =
+            |service: u32| format!(r#"{{"service":429496729{service},"header":4294967295,"content":{content}}}"#);
+        let stored = |services| {
+            let writes = Vec::from_iter((0..services).map(write)).join(",");
+            let rest = format!(r#""items":true,"conflict":"in_progress","first_writes":[{writes}]"#);
+            format!(r#"{{"read":{forms},"header":{forms},"sent":{forms},{rest}}}"#)
+        };
+        let kept = UsedForms::default().union(&serde_json::from_str(&stored(5)).unwrap());
+        assert_eq!(serde_json::to_string(&kept).unwrap(), stored(4));
+        assert!(stored(4).len() < MAX_LENGTH);
     }
 }
