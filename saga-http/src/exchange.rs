@@ -174,6 +174,9 @@ impl Endpoint {
         let json: Value = self.preset.and_then(|_| response.json().ok()).unwrap_or_default();
         let class = self.classifier.as_ref().and_then(|classify| classify(&response));
         let class = class.or_else(|| self.preset?.classify(&response, &json, has_effect));
+        if let Some(is_pending) = self.preset.and_then(|preset| preset.is_pending(&json)) {
+            attempt.log().lock().is_pending = is_pending;
+        }
         let says_not_found = not_found::has_status(response.status());
         let is_own = self.not_found.as_ref().filter(|_| says_not_found).map(|is_own| is_own(&response));
         let Some(failure) = response.to_failure(Overrides { class, is_own }) else {
@@ -189,12 +192,8 @@ impl Endpoint {
         }
         let is_conflict = status::is_in_progress(response.status(), response.headers(), response.bytes())
             || self.preset.is_some_and(|preset| preset.is_conflict(&json));
-        let is_in_doubt = has_effect && failure.class() == Class::Unknown;
-        if is_in_doubt && is_conflict {
+        if has_effect && is_conflict && failure.class() == Class::Unknown {
             attempt.note_conflict();
-        }
-        if is_in_doubt && self.preset.is_some_and(|preset| preset.is_pending(&json)) {
-            attempt.log().lock().unanswered_writes += 1;
         }
         Err(failure)
     }

@@ -61,13 +61,15 @@ impl Preset {
         self == Preset::PayPal && items(&body["details"]).any(|detail| is_in(&detail["issue"], &PAYPAL_CONFLICTS))
     }
 
-    /// Whether a payment can still succeed without any further request.
-    pub(crate) fn is_pending(self, body: &Value) -> bool {
+    /// Whether a payment can still succeed without any further request. Returns `None` if the body has no state.
+    pub(crate) fn is_pending(self, body: &Value) -> Option<bool> {
         match self {
-            Preset::Stripe => is_in(&body["status"], &["processing", "pending"]),
-            Preset::Adyen => is_in(&body["resultCode"], &["Pending", "Received"]),
-            Preset::PayPal => paypal_payments(body).chain([body]).any(|payment| payment["status"] == "PENDING"),
-            Preset::GraphQl => false,
+            Preset::Stripe => Some(matches!(body["status"].as_str()?, "processing" | "pending")),
+            Preset::Adyen => Some(matches!(body["resultCode"].as_str()?, "Pending" | "Received")),
+            Preset::PayPal => {
+                paypal_payments(body).chain([body]).filter_map(|part| Some(part["status"].as_str()? == "PENDING")).max()
+            }
+            Preset::GraphQl => None,
         }
     }
 

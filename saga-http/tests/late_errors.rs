@@ -229,3 +229,15 @@ async fn neither_a_web_page_nor_a_pending_payment_is_a_decline() {
         assert_eq!(call.has_possible_effect(), expected, "{body}");
     }
 }
+
+#[tokio::test]
+async fn the_latest_state_of_a_payment_counts() {
+    for (created, found, expected) in [("pending", "failed", false), ("unlisted", "pending", true)] {
+        let charge = |status| move || std::future::ready(format!(r#"{{"object":"charge","status":"{status}"}}"#));
+        let stripe = Router::new().route("/payments", axum::routing::post(charge(created)).get(charge(found)));
+        let remote = Remote::builder("https://bank.test").preset(Preset::Stripe).service(stripe).build().unwrap();
+        let call = TestCx::new(remote).call(|cx| give_up(cx, "/payments"));
+        call.run().await.unwrap_err();
+        assert_eq!(call.has_possible_effect(), expected, "{created}, then {found}");
+    }
+}

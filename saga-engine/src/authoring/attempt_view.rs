@@ -42,10 +42,12 @@ pub struct RequestLog {
     pub has_several_writes: bool,
     /// Whether the service has answered a write with its own "not found".
     pub has_missed: bool,
-    /// The number of writes that may have taken effect, and that lack the service's own, final answer.
+    /// The number of writes that may have taken effect, and that the service itself has not answered.
     pub unanswered_writes: u32,
     /// Whether the latest request has failed in a way that cannot be the service's decline.
     pub is_unanswered: bool,
+    /// Whether the latest state of a payment shows that it can still succeed by itself.
+    pub is_pending: bool,
     /// Whether the client has sent any request.
     pub has_requests: bool,
     /// Whether the latest response shows an unfinished payment. A check cannot take that for its effect.
@@ -86,7 +88,7 @@ impl Requests {
         if let Some(mut log) = self.log.get().map(SharedLog::lock) {
             // The decline of one item says nothing about the others.
             is_explicit &= !(log.has_several_writes && forms.used().items);
-            is_explicit &= !log.is_unanswered && log.unanswered_writes == 0;
+            is_explicit &= !log.is_unanswered && !log.is_pending && log.unanswered_writes == 0;
             let (has_failed, value) = match outcome {
                 Outcome::Failed(_, value) | Outcome::Deferred(_, value, _) => (true, value.clone()),
                 _ => (false, None),
