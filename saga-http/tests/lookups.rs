@@ -4,12 +4,13 @@ use crate::replaying::Fault::{Late, Lost, Rejected};
 use crate::replaying::{URL, play, router};
 use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
 use saga_core::simulate::explore;
-use saga_core::{Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Work {
+    ListedDeletes,
     CreditThenRelease,
     ListedPuts,
     Map,
@@ -25,6 +26,12 @@ enum Work {
 
 async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(), HttpFailure> {
     let last = match work {
+        Work::ListedDeletes => {
+            for seat in number(cx, remote, "/seats").await?..2 {
+                remote.delete("/seats").json(&seat).send(cx).await?;
+            }
+            return Ok(());
+        }
         Work::CreditThenRelease => {
             if number(cx, remote, "/credit").await? == 0 {
                 remote.post("/credit").send(cx).await?;
@@ -147,10 +154,7 @@ fn the_simulator_finds_a_retry_that_starts_with_another_post() {
 
 #[step(irreversible, idempotent)]
 async fn clear(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
-    for seat in number(cx, cx.env(), "/seats").await?..2 {
-        cx.env().delete("/seats").json(&seat).send(cx).await?;
-    }
-    Ok(())
+    perform(cx, cx.env(), Work::ListedDeletes).await
 }
 
 #[saga(version = 1, owner = "support")]
@@ -162,4 +166,17 @@ async fn clearing(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[tokio::test(start_paused = true)]
 async fn a_step_that_needs_no_key_deletes_each_listed_item() {
     assert_eq!(play(clearing(), Lost("/seats")).await, "/seats /seats");
+}
+
+#[test]
+fn the_simulator_accepts_the_keys_that_the_client_derives() {
+    let remote = || Remote::builder(URL).key_form(KeyForm::Uuid).build().unwrap();
+    let step = explore(|| in_step(Work::PostThenPut)).environment(move |_| remote());
+    let undo = explore(|| in_undo(Work::ListedDeletes)).environment(move |_| remote());
+    for replayed in [
+        step.mock(URL, |world| router(world.state())).replay("1=reply-lost"),
+        undo.mock(URL, |world| router(world.state())).replay("6=reply-lost"),
+    ] {
+        replayed.unwrap_or_else(|found| panic!("{found}"));
+    }
 }

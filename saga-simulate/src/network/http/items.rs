@@ -15,7 +15,7 @@ pub(super) fn has_item_key(link: &Link, exchange: &Exchange) -> bool {
     let Some(sent) = exchange.key().and_then(|key| key.to_str().ok()).map(|key| key.trim_matches('"')) else {
         return false;
     };
-    if sent.starts_with(&item_key(&*link.cx.key, "")) {
+    if exchange.outgoing.has_derived_key || sent.starts_with(&item_key(&*link.cx.key, "")) {
         return true;
     }
     let request = [exchange.request().uri().to_string().as_bytes(), exchange.request().body()].join(&b'&');
@@ -28,5 +28,5 @@ pub(super) fn has_item_key(link: &Link, exchange: &Exchange) -> bool {
 
 /// Whether two writes are separate parts of one effect, so that neither repeats the other.
 pub(super) fn are_separate(link: &Link, first: &Exchange, second: &Exchange) -> bool {
-    !first.has_same_key(second) && (has_item_key(link, first) || has_item_key(link, second))
+    first.key() != second.key() && (has_item_key(link, first) || has_item_key(link, second))
 }

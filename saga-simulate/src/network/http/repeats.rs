@@ -65,7 +65,9 @@ pub(super) fn check_retry(link: &Link, history: &[Exchange], new: &Exchange) -> 
             )
         });
     }
-    if earlier.has_same_key(new) {
+    // An undo may name its next item in the body of a `DELETE`.
+    let is_next_item = !is_forward && new.request().method() == http::Method::DELETE && earlier.key() != new.key();
+    if earlier.has_same_key(new) && !is_next_item {
         return Some(format!(
             "{subject} sends {request} with a body that changes between attempts, from `{}` to `{}`. {SAME_REQUEST}",
             excerpt(earlier.request().body()),
