@@ -8,6 +8,10 @@ pub(crate) fn service(request: &http::Request<Bytes>) -> String {
     request.uri().authority().map(ToString::to_string).unwrap_or_default()
 }
 
+pub(crate) fn service_digest(request: &http::Request<Bytes>) -> u32 {
+    hash(&[service(request).as_bytes()]) as u32
+}
+
 /// The query is part of the resource that a `PUT` replaces. That of a `POST` may hold a token or a signature.
 pub(crate) fn target(request: &http::Request<Bytes>) -> u16 {
     let query = request.uri().query().filter(|_| request.method() == http::Method::PUT).unwrap_or_default();

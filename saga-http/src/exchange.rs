@@ -1,21 +1,17 @@
-//! Sends one request for an attempt, and classifies the result.
+//! Sends one request for an attempt.
 
 use crate::context::{self, KeyStyle};
-use crate::failure::{HttpFailure, Overrides};
+use crate::endpoint::Endpoint;
+use crate::failure::HttpFailure;
 use crate::intercept::{self, Outgoing};
 use crate::keys::KeyOrigin;
-use crate::preset::Preset;
 use crate::response::Response;
-use crate::transport::{Transport, TransportError};
-use crate::{key_guards, not_found, status};
+use crate::transport::TransportError;
+use crate::{evidence, key_guards};
 use bytes::Bytes;
 use http::Method;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use saga_engine::authoring::AttemptView;
-use saga_model::contract::Class;
-use saga_model::exchange::{Failure, FailureReport};
-use serde_json::Value;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -24,21 +20,6 @@ const CREDENTIALS: [&str; 5] = ["auth", "cookie", "key", "secret", "token"];
 
 /// A shorter text is too likely to occur in a message by chance.
 const MIN_SECRET: usize = 8;
-
-pub(crate) type Classifier = Arc<dyn Fn(&Response) -> Option<Class> + Send + Sync>;
-
-type Predicate = Arc<dyn Fn(&Response) -> bool + Send + Sync>;
-
-/// How requests reach one remote service, and how its responses are classified.
-#[derive(Clone)]
-pub(crate) struct Endpoint {
-    pub(crate) transport: Transport,
-    pub(crate) key: KeyStyle,
-    pub(crate) classifier: Option<Classifier>,
-    /// Recognizes the service's own 404 and 410 responses.
-    pub(crate) not_found: Option<Predicate>,
-    pub(crate) preset: Option<Preset>,
-}
 
 /// The options of one request.
 #[derive(Debug, Clone, Default)]
@@ -49,10 +30,6 @@ pub(crate) struct Options {
 }
 
 impl Endpoint {
-    pub(crate) fn new(transport: Transport) -> Endpoint {
-        Endpoint { transport, key: KeyStyle::default(), classifier: None, not_found: None, preset: None }
-    }
-
     pub(crate) async fn send(
         &self,
         attempt: AttemptView<'_>,
@@ -63,36 +40,14 @@ impl Endpoint {
             && request
                 .as_ref()
                 .is_ok_and(|request| context::has_effect(&attempt, request.method()) && !is_token_request(request));
-        // The request counts as an effect until it has failed without one. This also covers concurrent requests, and
-        // requests whose future is dropped.
         if has_effect {
-            attempt.log().lock().has_several_writes |= attempt.possible_effects() > 0;
-            attempt.log().lock().unanswered_writes += 1;
-            attempt.add_possible_effect();
-            if options.item.is_some() {
-                attempt.note_item();
-            }
+            evidence::begin_write(&attempt, options.item.is_some());
         }
         let result = match request {
             Ok(request) => self.deliver(&attempt, request, has_effect, options).await,
             Err(invalid) => Err(invalid),
         };
-        if has_effect && !result.as_ref().is_err_and(HttpFailure::is_unanswered) {
-            attempt.log().lock().unanswered_writes -= 1;
-        }
-        attempt.log().lock().is_unanswered = false;
-        result.map_err(|failure| {
-            let is_in_doubt = has_effect && failure.class() == Class::Unknown;
-            if has_effect && !is_in_doubt {
-                attempt.remove_possible_effect();
-            }
-            let is_only_doubt = is_in_doubt && attempt.possible_effects() == 1;
-            let failure = if is_only_doubt { failure.into_only_doubt() } else { failure };
-            let mut log = attempt.log().lock();
-            log.has_missed |= has_effect && failure.is_not_found();
-            log.is_unanswered = !failure.may_be_a_decline();
-            if is_only_doubt || attempt.possible_effects() == 0 { failure } else { failure.after_an_effect() }
-        })
+        evidence::finish(&attempt, has_effect, result)
     }
 
     /// A service may replay the "not found" with which it answered an undo that came too early. That answer shows that
@@ -161,41 +116,6 @@ impl Endpoint {
         }
         attempt.log().lock().has_requests = true;
         result
-    }
-
-    /// Also records what the engine needs to know in case the attempt's function reads too much into the response.
-    fn classify(
-        &self,
-        attempt: &AttemptView<'_>,
-        response: Response,
-        has_effect: bool,
-        secrets: &[String],
-    ) -> Result<Response, HttpFailure> {
-        let json: Value = self.preset.and_then(|_| response.json().ok()).unwrap_or_default();
-        let class = self.classifier.as_ref().and_then(|classify| classify(&response));
-        let class = class.or_else(|| self.preset?.classify(&response, &json, has_effect));
-        if let Some(is_pending) = self.preset.and_then(|preset| preset.is_pending(&json)) {
-            attempt.log().lock().is_pending = is_pending;
-        }
-        let says_not_found = not_found::has_status(response.status());
-        let is_own = self.not_found.as_ref().filter(|_| says_not_found).map(|is_own| is_own(&response));
-        let Some(failure) = response.to_failure(Overrides { class, is_own }) else {
-            attempt.log().lock().is_unfinished = self.preset.is_some_and(|preset| preset.is_unfinished(&json));
-            return Ok(response.watched(attempt, secrets));
-        };
-        let failure = failure.redacted(secrets);
-        if says_not_found && failure.class() != Class::Refused {
-            attempt.log().lock().foreign_not_found = Some(FailureReport::of(&failure));
-        }
-        if says_not_found && is_own.is_none() && failure.is_not_found() && intercept::current().is_none() {
-            not_found::warn_of_guess(response.host());
-        }
-        let is_conflict = status::is_in_progress(response.status(), response.headers(), response.bytes())
-            || self.preset.is_some_and(|preset| preset.is_conflict(&json));
-        if has_effect && is_conflict && failure.class() == Class::Unknown {
-            attempt.note_conflict();
-        }
-        Err(failure)
     }
 
     /// Returns the query string and the credentials of a request, which a service may quote in its error message.

@@ -1,7 +1,6 @@
 //! Keys for the items of one attempt.
 
-use crate::digest::{digest, service, target};
-use crate::retries::earlier_write;
+use crate::digest::{digest, service, service_digest, target};
 use bytes::Bytes;
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -48,15 +47,11 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
         // After a lookup, a retry may start with another write. Only a `DELETE` is safe to repeat under a new key, so a
         // `PUT` keeps its key unless it is known to be another one.
         let (may_skip, is_delete) = (attempt.is_retry() && log.has_requests, request.method() == Method::DELETE);
-        match earlier_write(attempt, request).and_then(|earlier| earlier.content) {
+        let is_known_by_key = !attempt.is_undo() && attempt.idempotency() != Some(Idempotency::Idempotent);
+        match attempt.earlier_write(service_digest(request)).and_then(|earlier| earlier.content) {
             Some(first) if first.request == digest(request) as u16 => false,
             Some(first) => is_later || may_skip && (is_delete || first.target != target(request)),
-            None => {
-                is_later
-                    || may_skip
-                        && is_delete
-                        && (attempt.is_undo() || attempt.idempotency() == Some(Idempotency::Idempotent))
-            }
+            None => is_later || may_skip && is_delete && !is_known_by_key,
         }
     };
     needs_item.then(|| format!("{:016x}", digest(request)))

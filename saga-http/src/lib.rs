@@ -9,6 +9,8 @@
 mod context;
 mod digest;
 mod encoding;
+mod endpoint;
+mod evidence;
 mod exchange;
 mod failure;
 mod grpc;

@@ -1,6 +1,6 @@
 //! [`Remote`], the client for one remote service, and its builder.
 
-use crate::exchange::Endpoint;
+use crate::endpoint::Endpoint;
 use crate::preset::Preset;
 use crate::request::{self, Request};
 use crate::response::Response;

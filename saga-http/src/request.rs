@@ -2,7 +2,8 @@
 
 use crate::context::HttpContext;
 use crate::encoding;
-use crate::exchange::{Endpoint, Options};
+use crate::endpoint::Endpoint;
+use crate::exchange::Options;
 use crate::failure::HttpFailure;
 use crate::response::Response;
 use bytes::Bytes;

@@ -1,7 +1,8 @@
 //! Sends a request that was built with reqwest.
 
 use crate::context::HttpContext;
-use crate::exchange::{Endpoint, Options};
+use crate::endpoint::Endpoint;
+use crate::exchange::Options;
 use crate::failure::HttpFailure;
 use crate::request::segment_problem;
 use crate::response::Response;

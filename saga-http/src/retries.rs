@@ -1,22 +1,13 @@
 //! Compares the first write of a retry with that of an earlier attempt, which may have taken effect.
 
 use crate::context::KeyStyle;
-use crate::digest::{digest, hash, service, target};
+use crate::digest::{digest, hash, service_digest, target};
 use crate::failure::HttpFailure;
 use crate::keys::KeyOrigin;
 use bytes::Bytes;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
 use saga_model::key::{FirstWrite, WriteContent};
-
-/// Returns the first write of an earlier attempt to the service of this request.
-pub(crate) fn earlier_write(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<FirstWrite> {
-    attempt.earlier_write(service_digest(request))
-}
-
-fn service_digest(request: &http::Request<Bytes>) -> u32 {
-    hash(&[service(request).as_bytes()]) as u32
-}
 
 /// Records the attempt's first write. Fails if the service would execute it again, or take it for another write.
 pub(crate) fn check(
@@ -29,7 +20,7 @@ pub(crate) fn check(
     if !relies_on_key || attempt.first_write(service_digest(request)).is_some() {
         return Ok(());
     }
-    let earlier = earlier_write(attempt, request);
+    let earlier = attempt.earlier_write(service_digest(request));
     let sent = earlier.and_then(|earlier| earlier.content);
     let Some((name, key)) = style.header.as_ref().and_then(|name| Some((name, request.headers().get(name)?))) else {
         // Dropping the header is the advised fix for a shared key that the service ignores.
