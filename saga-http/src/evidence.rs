@@ -72,9 +72,11 @@ impl Endpoint {
         if says_not_found && is_own.is_none() && failure.is_not_found() && intercept::current().is_none() {
             not_found::warn_of_guess(response.host());
         }
-        let is_conflict = status::is_in_progress(response.status(), response.headers(), response.bytes())
-            || self.preset.is_some_and(|preset| preset.is_conflict(&json));
-        if has_effect && is_conflict && failure.class() == Class::Unknown {
+        let is_conflict = || {
+            status::is_in_progress(response.status(), response.headers(), response.bytes())
+                || self.preset.is_some_and(|preset| preset.is_conflict(&json))
+        };
+        if has_effect && failure.class() == Class::Unknown && is_conflict() {
             attempt.note_conflict();
         }
         Err(failure)

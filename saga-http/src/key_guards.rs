@@ -9,6 +9,7 @@ use percent_encoding::percent_decode;
 use saga_engine::authoring::{AttemptView, KeyedWrite};
 use saga_model::contract::{Class, Idempotency};
 use saga_model::exchange::{Failure, FailureReport};
+use std::cell::LazyCell;
 
 /// Applies all guards. A mistake fails the attempt, even if its function ignores the error.
 pub(crate) fn check(
@@ -18,10 +19,12 @@ pub(crate) fn check(
     has_effect: bool,
     description: &str,
 ) -> Result<Option<Claim>, HttpFailure> {
+    // A write without a key needs no digest.
+    let digest = LazyCell::new(|| digest(request));
     let checked = match attempt.note_request(|| text(request), has_effect) {
         false => Err(HttpFailure::key_mismatch(description)),
-        true if has_effect => retries::check(attempt, request, style, description)
-            .and_then(|()| Claim::new(attempt, request, style, description)),
+        true if has_effect => retries::check(attempt, request, || *digest, style, description)
+            .and_then(|()| Claim::new(attempt, request, || *digest, style, description)),
         true => Ok(None),
     };
     checked.inspect_err(|failure| {
@@ -47,6 +50,7 @@ impl Claim {
     fn new(
         attempt: &AttemptView<'_>,
         request: &http::Request<Bytes>,
+        digest: impl FnOnce() -> u64,
         style: &KeyStyle,
         description: &str,
     ) -> Result<Option<Claim>, HttpFailure> {
@@ -54,7 +58,7 @@ impl Claim {
         let Some(header) = style.header.as_ref().filter(|_| may_deduplicate) else { return Ok(None) };
         let Some(key) = request.headers().get(header) else { return Ok(None) };
         let slot = (service(request), key.as_bytes().to_vec());
-        let write = KeyedWrite { digest: digest(request), is_idempotent: request.method().is_idempotent() };
+        let write = KeyedWrite { digest: digest(), is_idempotent: request.method().is_idempotent() };
         let mut log = attempt.log().lock();
         let Some(first) = log.writes.get(&slot) else {
             log.writes.insert(slot.clone(), write);

@@ -1,7 +1,7 @@
 //! Compares the first write of a retry with that of an earlier attempt, which may have taken effect.
 
 use crate::context::KeyStyle;
-use crate::digest::{digest, hash, service_digest, target};
+use crate::digest::{hash, service_digest, target};
 use crate::failure::HttpFailure;
 use crate::keys::KeyOrigin;
 use bytes::Bytes;
@@ -13,14 +13,16 @@ use saga_model::key::{FirstWrite, WriteContent};
 pub(crate) fn check(
     attempt: &AttemptView<'_>,
     request: &http::Request<Bytes>,
+    digest: impl FnOnce() -> u64,
     style: &KeyStyle,
     description: &str,
 ) -> Result<(), HttpFailure> {
     let relies_on_key = attempt.idempotency() == Some(Idempotency::ByKey) && style.origin != KeyOrigin::Derived;
-    if !relies_on_key || attempt.first_write(service_digest(request)).is_some() {
+    let service = service_digest(request);
+    if !relies_on_key || attempt.first_write(service).is_some() {
         return Ok(());
     }
-    let earlier = attempt.earlier_write(service_digest(request));
+    let earlier = attempt.earlier_write(service);
     let sent = earlier.and_then(|earlier| earlier.content);
     let Some((name, key)) = style.header.as_ref().and_then(|name| Some((name, request.headers().get(name)?))) else {
         // Dropping the header is the advised fix for a shared key that the service ignores.
@@ -31,7 +33,7 @@ pub(crate) fn check(
     let own = WriteContent {
         key: hash(&[key.as_bytes()]) as u32,
         target: target(request),
-        request: digest(request) as u16,
+        request: digest() as u16,
         is_item: style.origin == KeyOrigin::Chosen,
         is_shared: sent.is_some_and(|sent| sent.is_shared),
     };
@@ -46,7 +48,7 @@ pub(crate) fn check(
     {
         return Err(HttpFailure::request_changed(description));
     }
-    attempt.note_first_write(FirstWrite { service: service_digest(request), header, content: Some(own) });
+    attempt.note_first_write(FirstWrite { service, header, content: Some(own) });
     Ok(())
 }
 
