@@ -19,8 +19,8 @@ impl Operator {
         let now = self.client.now().await?;
         Ok(until.filter(|until| *until > now).map(|until| {
             format!(
-                "An unanswered request may still take effect until {until}. Wait until then before you conclude that it \
-                 has failed, or do its work by hand."
+                "An unanswered request may still take effect until {until}. Until then, do not conclude that it has \
+                 failed, and do not do its work by hand."
             )
         }))
     }
