@@ -74,6 +74,11 @@ impl AttemptForms {
         }
     }
 
+    /// Returns the state at the start of the attempt. The copy stores nothing.
+    pub(crate) fn detached(&self) -> AttemptForms {
+        AttemptForms { earlier: self.earlier.clone(), choices: Mutex::default(), register: None, ..*self }
+    }
+
     /// Returns the form to use for the step's key, or for the undo's key if `is_undo` is set.
     pub(crate) fn choose(&self, is_undo: bool, key_use: KeyUse, requested: KeyForm) -> KeyForm {
         if let Some(effect) = self.effect.filter(|_| !is_undo) {
@@ -122,8 +127,13 @@ impl AttemptForms {
         self.earlier.first_write(service)
     }
 
-    pub(crate) fn set_first_writes(&self, writes: Vec<FirstWrite>) {
-        self.choices.lock().used.first_writes = writes;
+    pub(crate) fn note_first_write(&self, write: FirstWrite) {
+        let used = &mut self.choices.lock().used;
+        *used = used.union(&UsedForms { first_writes: vec![write], ..UsedForms::default() });
+    }
+
+    pub(crate) fn retain_first_writes(&self, keep: impl Fn(&FirstWrite) -> bool) {
+        self.choices.lock().used.first_writes.retain(keep);
     }
 
     pub(crate) fn note_conflict(&self) {

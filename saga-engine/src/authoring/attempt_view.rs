@@ -30,8 +30,6 @@ pub(crate) struct Requests {
 pub struct RequestLog {
     /// The first write under each key, by the service's address and the key.
     pub writes: BTreeMap<(String, Vec<u8>), KeyedWrite>,
-    /// The first write with a key to each service.
-    pub first_writes: Vec<FirstWrite>,
     /// Whether the client has sent a `GET` or `HEAD` request, which can tell a retry what is left to do.
     pub has_looked_up: bool,
     /// A mistake in the use of the client. The attempt fails with it, whatever its function returns.
@@ -169,15 +167,12 @@ impl AttemptView<'_> {
 
     /// Returns this attempt's first write to a service.
     pub fn first_write(&self, service: u32) -> Option<FirstWrite> {
-        self.log().lock().first_writes.iter().copied().find(|write| write.service == service)
+        self.forms.used().first_write(service)
     }
 
     /// Sets that write, for comparison with the one of a retry.
     pub fn note_first_write(&self, write: FirstWrite) {
-        let writes = &mut self.log().lock().first_writes;
-        writes.retain(|known| known.service != write.service);
-        writes.push(write);
-        self.forms.set_first_writes(writes.clone());
+        self.forms.note_first_write(write);
     }
 
     /// Records that the service has answered a write as it does while another request with its key is in progress.
@@ -185,7 +180,7 @@ impl AttemptView<'_> {
         self.forms.note_conflict();
         // The service has not executed this write, so a retry may correct it, as under an optimistic lock.
         if self.possible_effects() == 1 {
-            self.forms.set_first_writes(Vec::new());
+            self.forms.retain_first_writes(|_| false);
         }
     }
 

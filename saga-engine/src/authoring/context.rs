@@ -167,6 +167,12 @@ impl AttemptCx {
         AttemptCx { deadline: Instant::now() + timeout, ..self }
     }
 
+    /// Returns a context in which the simulator can run the function again, without changing what the attempt records.
+    #[must_use]
+    pub fn detached(&self) -> AttemptCx {
+        AttemptCx { forms: Arc::new(self.forms.detached()), ..self.clone() }
+    }
+
     /// Records that the simulator rejects the attempt because an earlier request is in progress.
     pub fn note_conflict(&self) {
         self.forms.note_conflict();

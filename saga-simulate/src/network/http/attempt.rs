@@ -234,7 +234,7 @@ impl HttpAttempt {
     async fn record_unseen(&self, exchange: &Exchange) {
         let is_context = |other: &&Exchange| other.response.is_some() && !other.has_same_target(exchange);
         let recorded = self.exchanges().iter().filter(is_context).chain([exchange]).cloned().collect();
-        let attempt = self.step.attempt(Phase::Forward, self.link.cx.clone(), self.input.clone());
+        let attempt = self.step.attempt(Phase::Forward, self.link.cx.detached(), self.input.clone());
         // A step that sleeps does so again, and the engine may time the attempt out before the playback ends.
         let playbacks = |change: fn(u32) -> u32| {
             self.traffic.with_history(&self.link.cx.key, |history| history.playbacks = change(history.playbacks));
