@@ -76,13 +76,6 @@ impl KeyStyle {
         }
     }
 
-    /// Returns the style for repeating a request whose "not found" may be a replay, if the client controls its key.
-    pub(crate) fn renewed(&self, request: &http::Request<Bytes>) -> Option<KeyStyle> {
-        self.header.as_ref().filter(|name| !request.headers().contains_key(*name))?;
-        let item = format!("{} settled", self.item.as_deref().unwrap_or_default());
-        Some(KeyStyle { item: Some(item), origin: KeyOrigin::Derived, ..self.clone() })
-    }
-
     /// Rejects a key that its header cannot carry unchanged. A check or an undo would look for the original, and miss
     /// the effect.
     pub(crate) fn problem(&self, attempt: &AttemptView<'_>, headers: &HeaderMap) -> Option<String> {

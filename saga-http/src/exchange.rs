@@ -4,10 +4,9 @@ use crate::context::{self, KeyStyle};
 use crate::endpoint::Endpoint;
 use crate::failure::HttpFailure;
 use crate::intercept::{self, Outgoing};
-use crate::keys::KeyOrigin;
 use crate::response::Response;
 use crate::transport::TransportError;
-use crate::{evidence, key_guards};
+use crate::{evidence, key_guards, second_key};
 use bytes::Bytes;
 use http::Method;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
@@ -50,8 +49,7 @@ impl Endpoint {
         evidence::finish(&attempt, has_effect, result)
     }
 
-    /// A service may replay the "not found" with which it answered an undo that came too early. That answer shows that
-    /// the key has had no effect, so the write is sent once more under a second key.
+    /// Sends a request, and repeats it under a [second key](second_key) if its "not found" may be a replay.
     async fn deliver(
         &self,
         attempt: &AttemptView<'_>,
@@ -61,8 +59,8 @@ impl Endpoint {
     ) -> Result<Response, HttpFailure> {
         let (started, key) = (Instant::now(), self.key.of(attempt, &request, options.item));
         let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
-        let renewed = (has_effect && attempt.repeats_early_undo()).then(|| key.renewed(&request)).flatten();
-        let second = renewed.map(|key| Box::new((request.clone(), key)));
+        let may_be_replayed = has_effect && attempt.repeats_early_undo();
+        let second = may_be_replayed.then(|| second_key::renew(attempt, &request, &key).map(Box::new)).flatten();
         match (self.exchange(attempt, request, has_effect, key, timeout).await, second) {
             (Err(failure), Some(second)) if failure.is_not_found() => {
                 let ((request, key), timeout) = (*second, timeout.saturating_sub(started.elapsed()));
@@ -89,8 +87,8 @@ impl Endpoint {
         }
         let secrets = self.secrets(&request);
         let simulator = intercept::current();
-        let has_derived_key = key.origin == KeyOrigin::Derived;
-        let outgoing = |request| Outgoing { request, has_effect, key_header: self.key.header.clone(), has_derived_key };
+        let outgoing =
+            |request| Outgoing { request, has_effect, key_header: self.key.header.clone(), key_origin: key.origin };
         context::add_headers(request.headers_mut(), attempt, has_effect.then_some(&key), timeout);
         // The query string is left out, because it may contain secrets.
         let uri = request.uri();

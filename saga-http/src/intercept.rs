@@ -1,6 +1,7 @@
 //! The hook through which the simulator receives a step's requests in place of the network.
 
 use crate::failure::HttpFailure;
+pub use crate::keys::KeyOrigin;
 use crate::transport::ReplyFuture;
 use bytes::Bytes;
 use http::HeaderName;
@@ -19,8 +20,8 @@ pub struct Outgoing {
     pub has_effect: bool,
     /// The header from which the remote service reads the idempotency key.
     pub key_header: Option<HeaderName>,
-    /// Whether the client has derived the key from the request itself, as it does for a second `DELETE`.
-    pub has_derived_key: bool,
+    /// The source of that key.
+    pub key_origin: KeyOrigin,
 }
 
 /// A replacement for all transports.

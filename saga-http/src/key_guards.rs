@@ -3,6 +3,7 @@
 use crate::context::KeyStyle;
 use crate::digest::{digest, service};
 use crate::failure::HttpFailure;
+use crate::keys::KeyOrigin;
 use crate::retries;
 use bytes::Bytes;
 use percent_encoding::percent_decode;
@@ -19,6 +20,10 @@ pub(crate) fn check(
     has_effect: bool,
     description: &str,
 ) -> Result<Option<Claim>, HttpFailure> {
+    if style.origin == KeyOrigin::Second {
+        // The request has just passed under its first key.
+        return Ok(None);
+    }
     // A write without a key needs no digest.
     let digest = LazyCell::new(|| digest(request));
     let checked = match attempt.note_request(|| text(request), has_effect) {

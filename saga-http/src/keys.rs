@@ -12,13 +12,16 @@ use std::fmt;
 
 /// The source of a request's key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum KeyOrigin {
+#[non_exhaustive]
+pub enum KeyOrigin {
     /// It is the key of the step or of its undo.
     Call,
     /// The code has named an item, or has set the header.
     Chosen,
     /// The client has derived it from the request.
     Derived,
+    /// The client repeats the previous request under a second key.
+    Second,
 }
 
 /// Derives the key that [`Request::item`](crate::Request::item) sends. A check or an undo identifies the item by
@@ -30,12 +33,19 @@ pub(crate) enum KeyOrigin {
 pub fn item_key(key: impl AsRef<str>, item: impl fmt::Display) -> String {
     // Other systems store these keys, so the encoding must never change.
     let long = format!("{}:item:{}", key.as_ref(), utf8_percent_encode(&item.to_string(), NON_ALPHANUMERIC));
-    let hash = || Sha256::digest(&long).iter().take(16).fold(0, |number, byte| (number << 8) | u128::from(*byte));
     match KeyForm::of(key.as_ref()) {
-        Some(KeyForm::Short) => format!("{:032X}", hash()),
-        Some(KeyForm::Uuid) => uuid::Builder::from_random_bytes(hash().to_be_bytes()).into_uuid().to_string(),
+        Some(KeyForm::Short) => format!("{:032X}", wide_hash(long.as_bytes())),
+        Some(KeyForm::Uuid) => uuid_of(long.as_bytes()),
         _ => long,
     }
+}
+
+pub(crate) fn uuid_of(text: &[u8]) -> String {
+    uuid::Builder::from_random_bytes(wide_hash(text).to_be_bytes()).into_uuid().to_string()
+}
+
+fn wide_hash(text: &[u8]) -> u128 {
+    Sha256::digest(text).iter().take(16).fold(0, |number, byte| (number << 8) | u128::from(*byte))
 }
 
 /// Returns an item for a `PUT` or `DELETE` whose key another write may have used. Most services ignore the key of these

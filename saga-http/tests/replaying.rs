@@ -36,7 +36,7 @@ impl Service {
     }
 
     /// `/fresh` returns a new number, and a `GET` the number of writes to its path. `/release` needs a `/hold`.
-    fn respond(&mut self, method: &Method, path: &str, headers: &HeaderMap) -> (StatusCode, usize) {
+    fn respond(&mut self, method: &Method, path: &str, key: &[u8]) -> (StatusCode, usize) {
         self.serial += 1;
         if path == "/fresh" || method.is_safe() {
             return (StatusCode::OK, if path == "/fresh" { self.serial } else { self.count(path) });
@@ -48,7 +48,7 @@ impl Service {
             _ => 0,
         };
         let is_missing = path == "/release" && self.count("/hold") == 0;
-        let status = *self.responses.entry(headers["idempotency-key"].as_bytes().to_vec()).or_insert_with(|| {
+        let status = *self.responses.entry(key.to_vec()).or_insert_with(|| {
             if is_missing {
                 return StatusCode::NOT_FOUND;
             }
@@ -60,8 +60,10 @@ impl Service {
 }
 
 pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
-    Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap| {
-        let (status, number) = service.lock().unwrap().respond(&method, uri.path(), &headers);
+    Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap, body: String| {
+        let own_key = [&*body, uri.query().unwrap_or_default()].into_iter().find(|text| text.contains("key"));
+        let key = own_key.map(str::as_bytes).or(headers.get("idempotency-key").map(|key| key.as_bytes()));
+        let (status, number) = service.lock().unwrap().respond(&method, uri.path(), key.unwrap_or_default());
         (status, number.to_string())
     })
 }

@@ -141,6 +141,11 @@ impl AttemptView<'_> {
         self.target.key_in(self.key, self.forms.choose(self.target.is_undo, KeyUse::Header, form))
     }
 
+    /// Returns the key of this attempt in exactly this form, without recording a use.
+    pub fn exact_key_in(&self, form: KeyForm) -> String {
+        self.target.key_in(self.key, form)
+    }
+
     /// Records the forms in which the text of a request names the step's effect. Returns `false` if the service knows
     /// that effect only by other forms.
     pub fn note_request(&self, text: impl FnOnce() -> String, has_effect: bool) -> bool {

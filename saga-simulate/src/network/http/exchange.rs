@@ -4,7 +4,7 @@ use crate::world::World;
 use bytes::Bytes;
 use http::{HeaderValue, Method, StatusCode};
 use percent_encoding::percent_decode;
-use saga_http::intercept::Outgoing;
+use saga_http::intercept::{KeyOrigin, Outgoing};
 use saga_model::key::{KeyForm, KeyTarget};
 use serde_json::Value;
 
@@ -33,7 +33,7 @@ impl Exchange {
 
     /// Ignores a difference that the client has made, not the user's code.
     pub(super) fn has_same_key(&self, other: &Exchange) -> bool {
-        self.key() == other.key() || self.outgoing.has_derived_key || other.outgoing.has_derived_key
+        self.key() == other.key() || [self, other].iter().any(|write| write.outgoing.key_origin == KeyOrigin::Derived)
     }
 
     /// Whether HTTP itself defines that repeating the request changes nothing.

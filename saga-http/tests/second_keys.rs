@@ -1,0 +1,88 @@
+//! A repeated undo gets past its stored "not found", wherever its key is.
+
+use crate::replaying::Fault::{Late, Rejected};
+use crate::replaying::{URL, play, router};
+use saga_core::http::{HttpFailure, Remote, StatusCode, item_key};
+use saga_core::simulate::explore;
+use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+enum Place {
+    Header,
+    OrderInHeader,
+    Json,
+    ItemInJson,
+    UuidInJson,
+    Form,
+    Query,
+    OrderInJson,
+}
+
+const PLACES: [Place; 7] =
+    [Place::Header, Place::OrderInHeader, Place::Json, Place::ItemInJson, Place::UuidInJson, Place::Form, Place::Query];
+
+#[step(compensable(undo = release), idempotent(key), retry(times = 1))]
+async fn hold(cx: &StepCx<Remote>, _place: Place) -> Result<(), HttpFailure> {
+    cx.env().post("/hold").send(cx).await.map(drop)
+}
+
+async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+    let request = cx.env().post("/release");
+    let request = match place {
+        Place::Header => request.header("idempotency-key", cx.undo_key()),
+        Place::OrderInHeader => request.header("idempotency-key", "order-7"),
+        Place::Json => request.json(&json!({ "key": cx.undo_key(), "hold": cx.effect_key() })),
+        Place::ItemInJson => request.json(&json!({ "key": item_key(cx.undo_key(), 1), "hold": cx.effect_key() })),
+        Place::UuidInJson => request.json(&json!({ "key": cx.undo_key_in(KeyForm::Uuid), "hold": cx.effect_key() })),
+        Place::OrderInJson => request.json(&json!({ "key": "order-7" })),
+        Place::Form => request.form(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
+        Place::Query => request.query(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
+    };
+    request.send_optional(cx).await.map(drop)
+}
+
+#[saga(version = 1, owner = "support")]
+async fn booking(cx: &mut Saga, place: Place) -> Result<(), PlainFailure> {
+    hold(cx, place).await?;
+    Err(PlainFailure::refused("cancelled"))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_late_hold_is_released() {
+    for place in PLACES {
+        assert_eq!(play(booking(place), Late("/hold")).await, "/hold /release", "{place:?}");
+        assert_eq!(play(booking(place), Rejected("/hold", StatusCode::BAD_GATEWAY)).await, "", "{place:?}");
+    }
+}
+
+#[test]
+fn the_simulator_plays_the_second_key() {
+    for place in PLACES {
+        let setup = explore(move || booking(place)).environment(|_| Remote::new(URL).unwrap());
+        let replayed = setup.mock(URL, |world| router(world.state())).replay("v2 2=in-progress");
+        replayed.unwrap_or_else(|found| panic!("{place:?}: {found}"));
+    }
+}
+
+#[step(compensable(undo = release), verifiable(check = find), idempotent(key), retry(times = 1))]
+async fn checked_hold(cx: &StepCx<Remote>, _place: Place) -> Result<(), HttpFailure> {
+    cx.env().post("/hold").send(cx).await.map(drop)
+}
+
+async fn find(cx: &StepCx<Remote>, _place: Place) -> Result<Found<()>, HttpFailure> {
+    let holds: u32 = cx.env().get("/hold").send(cx).await?.json()?;
+    Ok(if holds == 0 { Found::NotApplied } else { Found::Applied(()) })
+}
+
+#[saga(version = 1, owner = "support")]
+async fn checked_booking(cx: &mut Saga) -> Result<(), PlainFailure> {
+    checked_hold(cx, Place::OrderInJson).await?;
+    Err(PlainFailure::refused("cancelled"))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_check_delays_an_undo_whose_key_the_client_cannot_find() {
+    assert_eq!(play(checked_booking(), Late("/hold")).await, "/hold /release");
+}
