@@ -7,7 +7,7 @@ use crate::sync::Mutex;
 use saga_model::contract::StepContract;
 use saga_model::decide::repeats_early_undo;
 use saga_model::journal::{Phase, Run};
-use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
+use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms, WriteSlot};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::{RegisterStore, Store, StoreError, WorkerId};
 use std::collections::HashMap;
@@ -123,8 +123,8 @@ impl AttemptForms {
         self.choices.lock().used.items = true;
     }
 
-    pub(crate) fn earlier_write(&self, service: u32) -> Option<FirstWrite> {
-        self.earlier.first_write(service)
+    pub(crate) fn earlier_write(&self, slot: WriteSlot) -> Option<FirstWrite> {
+        self.earlier.first_write(slot)
     }
 
     pub(crate) fn note_first_write(&self, write: FirstWrite) {

@@ -6,7 +6,7 @@ use crate::failure::HttpFailure;
 use crate::intercept::{self, Outgoing};
 use crate::response::Response;
 use crate::transport::TransportError;
-use crate::{evidence, key_guards, second_key};
+use crate::{evidence, key_guards, retries, second_key};
 use bytes::Bytes;
 use http::Method;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
@@ -96,7 +96,7 @@ impl Endpoint {
         let claim = key_guards::check(attempt, &request, &key, has_effect, &description).inspect_err(|failure| {
             simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
         })?;
-        attempt.log().lock().has_looked_up |= request.method().is_safe();
+        let is_lookup = request.method().is_safe();
         if has_effect && let Err(error) = attempt.store_key_forms().await {
             let cause = format!("the form of its key could not be stored: {error}");
             return Err(HttpFailure::of_transport(&description, TransportError::NotSent(cause)));
@@ -106,7 +106,12 @@ impl Endpoint {
             None => self.transport.send(request),
         };
         let result = match tokio::time::timeout(timeout, reply).await.unwrap_or(Err(TransportError::TimedOut)) {
-            Ok(response) => self.classify(attempt, Response::new(description, response), has_effect, &secrets),
+            Ok(response) => {
+                if is_lookup {
+                    retries::note_lookup(attempt, &description, &response);
+                }
+                self.classify(attempt, Response::new(description, response), has_effect, &secrets)
+            }
             Err(error) => Err(HttpFailure::of_transport(&description, error).redacted(&secrets)),
         };
         if let (Some(claim), Err(failure)) = (claim, &result) {

@@ -14,6 +14,13 @@ enum Work {
     CreditThenRelease,
     ListedPuts,
     Map,
+    ListedPosts,
+    PutsToOneUrl,
+    LaterPutsToOneUrl,
+    Stamped,
+    StampedPut,
+    Versioned,
+    QuoteAsItem,
     Lock,
     Put,
     Login,
@@ -47,6 +54,27 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             }
             return Ok(());
         }
+        Work::ListedPosts | Work::PutsToOneUrl | Work::LaterPutsToOneUrl => {
+            if matches!(work, Work::LaterPutsToOneUrl) {
+                remote.post("/pay").send(cx).await?;
+            }
+            for seat in number(cx, remote, "/seats").await?..2 {
+                let request =
+                    if matches!(work, Work::ListedPosts) { remote.post("/seats") } else { remote.put("/seats") };
+                request.json(&seat).send(cx).await?;
+            }
+            return Ok(());
+        }
+        Work::Stamped => remote.post("/pay").json(&(number(cx, remote, "/account").await?, timestamp())),
+        Work::StampedPut => {
+            remote.post("/pay").send(cx).await?;
+            remote.put("/plan").json(&timestamp())
+        }
+        Work::Versioned => {
+            remote.post("/pay").send(cx).await?;
+            remote.put("/plan").json(&number(cx, remote, "/fresh").await?)
+        }
+        Work::QuoteAsItem => remote.post("/pay").json(&number(cx, remote, "/fresh").await?).item("payment"),
         Work::Map => {
             remote.post("/pay").send(cx).await?;
             remote.put("/plan").json(&(0..20).zip(0..).collect::<HashMap<u32, u32>>())
@@ -56,7 +84,7 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             remote.put("/lock").send(cx).await?;
             remote.delete("/lock")
         }
-        Work::Put => remote.put("/pay").json(&number(cx, remote, "/fresh").await?),
+        Work::Put => remote.put("/pay").bearer(&number(cx, remote, "/fresh").await?.to_string()),
         Work::Login => remote.post("/pay").json(remote.post("/fresh").read_only().send(cx).await?.text()?),
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
@@ -80,6 +108,10 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         }
     };
     last.send_optional(cx).await.map(drop)
+}
+
+fn timestamp() -> String {
+    format!("{:?}", tokio::time::Instant::now())
 }
 
 async fn number(cx: &impl HttpContext, remote: &Remote, path: &str) -> Result<u32, HttpFailure> {
@@ -126,16 +158,19 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::Map, Lost("/plan"), "/pay /plan"),
         (Work::ListedPuts, Lost("/seats"), "/seats /seats"),
         (Work::DeleteThenPost, Lost("/lock"), "/lock key_reused"),
+        (Work::Stamped, Lost("/pay"), "/pay"),
+        (Work::StampedPut, Lost("/plan"), "/pay /plan"),
+        (Work::Versioned, Rejected("/plan", StatusCode::CONFLICT), "/pay /plan"),
+        (Work::Quote, Lost("/pay"), "/pay key_reused"),
+        (Work::QuoteAsItem, Lost("/pay"), "/pay"),
+        (Work::ListedPosts, Lost("/seats"), "/seats key_reused"),
+        (Work::PutsToOneUrl, Rejected("/seats", StatusCode::SERVICE_UNAVAILABLE), "/seats /seats"),
+        (Work::PutsToOneUrl, Lost("/seats"), "/seats key_reused"),
+        (Work::LaterPutsToOneUrl, Lost("/seats"), "/pay /seats key_reused"),
     ] {
         assert_eq!(play(in_step(work), fault).await, expected, "{work:?} {fault:?}");
         assert_eq!(play(in_undo(work), fault).await, format!("/hold {expected}"), "{work:?} {fault:?}");
     }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_new_value_is_the_same_operation_only_in_a_step() {
-    assert_eq!(play(in_step(Work::Quote), Lost("/pay")).await, "/pay");
-    assert_eq!(play(in_undo(Work::Quote), Lost("/pay")).await, "/hold /pay key_reused");
 }
 
 #[tokio::test(start_paused = true)]
@@ -153,19 +188,21 @@ fn the_simulator_finds_a_retry_that_starts_with_another_post() {
 }
 
 #[step(irreversible, idempotent)]
-async fn clear(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
-    perform(cx, cx.env(), Work::ListedDeletes).await
+async fn clear(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
+    perform(cx, cx.env(), work).await
 }
 
 #[saga(version = 1, owner = "support")]
-async fn clearing(cx: &mut Saga) -> Result<(), PlainFailure> {
-    clear(cx).await?;
+async fn clearing(cx: &mut Saga, work: Work) -> Result<(), PlainFailure> {
+    clear(cx, work).await?;
     Ok(())
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_step_that_needs_no_key_deletes_each_listed_item() {
-    assert_eq!(play(clearing(), Lost("/seats")).await, "/seats /seats");
+async fn a_step_that_needs_no_key_writes_each_listed_item() {
+    for work in [Work::ListedDeletes, Work::ListedPuts, Work::PutsToOneUrl] {
+        assert_eq!(play(clearing(work), Lost("/seats")).await, "/seats /seats", "{work:?}");
+    }
 }
 
 #[test]
