@@ -4,7 +4,7 @@ use axum::Router;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use saga_core::http::{HttpFailure, Remote};
 use saga_core::simulate::{End, Explore, explore};
-use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
+use saga_core::{Found, KeyForm, Made, PlainFailure, RunsOn, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -119,7 +119,7 @@ fn simulation(case: Case) -> Explore<season, Remote> {
 
 /// Replays `choices` at all places at which they can follow each other, and returns the distinct ends of the child.
 #[track_caller]
-fn ends(setup: &impl Fn() -> Explore<season, Remote>, choices: &[&str]) -> Vec<String> {
+pub(crate) fn ends<S: RunsOn<Remote>>(setup: &impl Fn() -> Explore<S, Remote>, choices: &[&str]) -> Vec<String> {
     let (mut prefixes, mut ends) = (vec![("v2".to_owned(), 0)], BTreeSet::new());
     for choice in choices {
         ends.clear();

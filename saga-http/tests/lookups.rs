@@ -1,12 +1,14 @@
 //! Steps and undos that look something up before they write keep one key for each operation.
 
-use crate::replaying::Fault::{Late, Lost, Rejected};
-use crate::replaying::{URL, play, router};
+use crate::later_turns::ends;
+use crate::replaying::Fault::{Killed, Late, Lost, Rejected};
+use crate::replaying::{Service, URL, play, router};
 use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
 use saga_core::simulate::explore;
-use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
+use std::sync::Mutex;
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Work {
@@ -168,8 +170,11 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::PutsToOneUrl, Lost("/seats"), "/seats key_reused"),
         (Work::LaterPutsToOneUrl, Lost("/seats"), "/pay /seats key_reused"),
     ] {
-        assert_eq!(play(in_step(work), fault).await, expected, "{work:?} {fault:?}");
-        assert_eq!(play(in_undo(work), fault).await, format!("/hold {expected}"), "{work:?} {fault:?}");
+        let killed = if let Lost(path) = fault { Some(Killed(path)) } else { None };
+        for fault in killed.into_iter().chain([fault]) {
+            assert_eq!(play(in_step(work), fault).await, expected, "{work:?} {fault:?}");
+            assert_eq!(play(in_undo(work), fault).await, format!("/hold {expected}"), "{work:?} {fault:?}");
+        }
     }
 }
 
@@ -216,4 +221,30 @@ fn the_simulator_accepts_the_keys_that_the_client_derives() {
     ] {
         replayed.unwrap_or_else(|found| panic!("{found}"));
     }
+}
+
+#[saga(version = 1, owner = "support")]
+async fn visit(cx: &mut Saga) -> Result<(), PlainFailure> {
+    hold(cx, Work::PostThenPut).await?;
+    Err(PlainFailure::refused("cancelled"))
+}
+
+#[saga(version = 1, owner = "support")]
+async fn season(cx: &mut Saga, is_first: bool) -> Result<(), PlainFailure> {
+    if is_first {
+        return again(cx, season(false)).await;
+    }
+    child(cx, visit()).await?;
+    Ok(())
+}
+
+#[test]
+fn a_simulated_crash_changes_no_key_in_the_child_of_a_later_turn() {
+    let setup = || {
+        let setup = explore(|| season(true)).environment(|_| Remote::new(URL).unwrap()).child::<visit>();
+        setup
+            .mock(URL, |world| router(world.state()))
+            .check("no key is reused", |end| end.world.state::<Mutex<Service>>().lock().unwrap().has_one_path_per_key())
+    };
+    assert_eq!(ends(&setup, &["die-after"]), ["refused, there: nothing"]);
 }

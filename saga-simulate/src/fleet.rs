@@ -117,7 +117,8 @@ impl<'a> Fleet<'a> {
             (context.sagas.build_worker)(worker, generation, store, &context.world, &injector).settings(settings);
         let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
         let builder = builder.default_retry(self.setup.retries.of(saga_model::journal::Phase::Forward));
-        let engine = builder.simulating_events(context.has_events).start().await;
+        let engine =
+            builder.simulating_events(context.has_events).with_plain_store(context.store.clone()).start().await;
         let engine = Arc::new(engine.map_err(|error| describe_build_error(&error))?);
         if context.has_events {
             let described = self.setup.described[generation as usize].get_or_init(|| engine.described());

@@ -169,7 +169,7 @@ impl Store for Blocking {
     }
 
     fn registers(&self) -> Option<&dyn RegisterStore> {
-        Some(self)
+        self.store.as_ref()?.registers().and(Some(self))
     }
 }
 

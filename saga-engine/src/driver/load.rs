@@ -11,6 +11,7 @@ use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use crate::telemetry::run_log::log_committed;
+use saga_model::decide::AttemptStart;
 use saga_model::decide::directive::Directive;
 use saga_model::journal::{Broken, Entry, Phase, Run};
 use saga_model::key::FormSet;
@@ -93,17 +94,20 @@ impl RunDriver {
         Ok(())
     }
 
-    /// Finds out in which forms the unfinished attempts may have sent their keys.
+    /// Finds out how the unfinished attempts may have used their keys.
     pub(crate) async fn note_lost_key_forms(&mut self, shared: &Shared) -> Result<(), LoadError> {
-        let Some(registers) = &shared.key_forms else { return Ok(()) };
-        for (call, phase) in Vec::from_iter(self.run.running()) {
-            if let Some((sender, step)) = self.run.worker.as_deref().zip(self.run.step(call))
-                && phase != Phase::Check
-                && self.run.key_forms(call, phase).header == FormSet::default()
+        for (call, phase) in Vec::from_iter(self.run.running().filter(|(_, phase)| *phase != Phase::Check)) {
+            let Some(step) = self.run.step(call) else { continue };
+            let attempt = AttemptStart { call, phase, attempt: step.attempts(phase).started };
+            let written = shared.write_ahead.register(self.id(), attempt).read().await?;
+            let mut used = self.run.key_forms(call, phase);
+            if let Some((registers, sender)) = shared.key_forms.as_ref().zip(self.run.worker.as_deref())
+                && used.header == FormSet::default()
             {
-                let used = registers.of(sender, &step.step, phase).await?;
-                self.run.note_key_forms(call, phase, &used.union(&self.run.key_forms(call, phase)));
+                used = registers.of(sender, &step.step, phase).await?.union(&used);
             }
+            // The attempt's own writes come first, because the number of services is limited.
+            self.run.note_key_forms(call, phase, &written.union(&used).union(&written));
         }
         Ok(())
     }

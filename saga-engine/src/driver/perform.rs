@@ -113,7 +113,8 @@ impl RunDriver {
         // A transactional attempt may hold the store's only write lock.
         let registers = shared.key_forms.clone().filter(|_| !contract.is_transactional());
         let started_at = shared.clock.now();
-        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, started_at, registers));
+        let ahead = (!contract.is_transactional()).then(|| shared.write_ahead.register(self.id(), start));
+        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, started_at, registers, ahead));
         let cx = AttemptCx {
             run: self.id(),
             // The default is shared, so that runs without a tenant do not allocate.
@@ -273,6 +274,7 @@ impl RunDriver {
         let contract = &shared.registry.retries.apply(contract);
         ended.spans.record(&result);
         self.run.note_key_forms(call, phase, &result.needed_later(contract, ended.forms.used()));
+        self.journal.superseded.extend(ended.forms.written_register());
         for entry in outcome(&self.run, contract, call, phase, result, started_at, shared.random.jitter()) {
             self.write(shared, entry)?;
         }

@@ -4,7 +4,7 @@ use super::{Engine, UntypedEngine};
 use crate::authoring::RunsOn;
 use crate::authoring::step_table::AnyStep;
 use crate::client::Client;
-use crate::key_forms::WorkerForms;
+use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limit_queue::Queue;
@@ -123,6 +123,8 @@ pub struct EngineBuilder<P> {
     random: Random,
     /// Whether a simulation includes competing runs, and so enforces limits.
     simulates_events: bool,
+    /// The store of a simulation, without its faults and delays.
+    plain_store: Option<Arc<dyn Store>>,
 }
 
 impl<P> fmt::Debug for EngineBuilder<P> {
@@ -207,6 +209,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             encoding: self.encoding,
             random: self.random,
             simulates_events: self.simulates_events,
+            plain_store: self.plain_store,
         }
     }
 
@@ -214,6 +217,12 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     #[doc(hidden)]
     pub fn simulating_events(self, simulates_events: bool) -> Self {
         EngineBuilder { simulates_events, ..self }
+    }
+
+    #[cfg(feature = "simulate")]
+    #[doc(hidden)]
+    pub fn with_plain_store(self, store: Arc<dyn Store>) -> Self {
+        EngineBuilder { plain_store: Some(store), ..self }
     }
 
     /// Checks the registered sagas against the store, and starts the worker. Call it within a tokio runtime.
@@ -296,6 +305,10 @@ impl EngineBuilder<()> {
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
             key_forms: (!self.random.is_simulated()).then(|| WorkerForms::new(self.store.clone(), worker.clone())),
+            write_ahead: WriteAhead {
+                store: self.plain_store.unwrap_or_else(|| self.store.clone()),
+                is_simulated: self.random.is_simulated(),
+            },
             store: self.store,
             registry: self.registry,
             worker,
@@ -397,6 +410,7 @@ impl Engine<()> {
             encoding: Encoding::default(),
             random: Random::default(),
             simulates_events: false,
+            plain_store: None,
         }
     }
 }

@@ -4,8 +4,10 @@
 //! registers hold what its retry must know.
 
 mod worker;
+mod write_ahead;
 
 pub(crate) use self::worker::WorkerForms;
+pub(crate) use self::write_ahead::{AttemptRegister, WriteAhead};
 
 use crate::sync::Mutex;
 use saga_model::contract::StepContract;
@@ -13,7 +15,8 @@ use saga_model::decide::repeats_early_undo;
 use saga_model::journal::{Phase, Run};
 use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms, WriteSlot};
 use saga_model::run::{CallNumber, Timestamp};
-use saga_store::StoreError;
+use saga_store::{RegisterStore, StoreError};
+use serde::de::DeserializeOwned;
 use std::sync::Arc;
 
 /// The way in which a key leaves its context.
@@ -37,6 +40,7 @@ pub(crate) struct AttemptForms {
     pub(crate) repeats_early_undo: bool,
     choices: Mutex<Choices>,
     register: Option<(Arc<WorkerForms>, &'static str, Phase)>,
+    write_ahead: Option<AttemptRegister>,
 }
 
 #[derive(Debug, Default)]
@@ -44,6 +48,8 @@ struct Choices {
     used: UsedForms,
     /// The requested forms that were replaced, each with its replacement.
     replaced: Vec<((KeyUse, KeyForm), KeyForm)>,
+    /// The first writes that the attempt's register holds.
+    written_ahead: Vec<FirstWrite>,
 }
 
 impl AttemptForms {
@@ -54,6 +60,7 @@ impl AttemptForms {
         contract: &StepContract,
         now: Timestamp,
         worker: Option<Arc<WorkerForms>>,
+        write_ahead: Option<AttemptRegister>,
     ) -> Self {
         let is_in_doubt = run.step(call).is_some_and(|step| step.doubt.is_some());
         // Once the step is known to have no effect, it may start afresh with whatever the code now sends.
@@ -69,13 +76,20 @@ impl AttemptForms {
             has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
             choices: Mutex::new(Choices { used: UsedForms { conflict, ..UsedForms::default() }, ..Choices::default() }),
             register: worker.map(|worker| (worker, contract.name, phase)),
+            write_ahead,
             repeats_early_undo: repeats_early_undo(run, call, contract, now),
         }
     }
 
     /// Returns the state at the start of the attempt. The copy stores nothing.
     pub(crate) fn detached(&self) -> AttemptForms {
-        AttemptForms { earlier: self.earlier.clone(), choices: Mutex::default(), register: None, ..*self }
+        AttemptForms {
+            earlier: self.earlier.clone(),
+            choices: Mutex::default(),
+            register: None,
+            write_ahead: None,
+            ..*self
+        }
     }
 
     /// Returns the form to use for the step's key, or for the undo's key if `is_undo` is set.
@@ -83,7 +97,7 @@ impl AttemptForms {
         if let Some(effect) = self.effect.filter(|_| !is_undo) {
             return effect.choose(requested, FormSet::default());
         }
-        let Choices { used, replaced } = &mut *self.choices.lock();
+        let Choices { used, replaced, .. } = &mut *self.choices.lock();
         if let Some((_, form)) = replaced.iter().find(|(known, _)| *known == (key_use, requested)) {
             return *form;
         }
@@ -147,11 +161,39 @@ impl AttemptForms {
     /// Makes the forms that were used so far durable.
     pub(crate) async fn store(&self) -> Result<(), StoreError> {
         let used = self.used();
-        match &self.register {
-            Some((worker, step, phase)) if self.earlier.union(&used) != self.earlier => {
-                worker.add(step, *phase, used.of_any_call()).await
-            }
-            _ => Ok(()),
+        if self.earlier.union(&used) == self.earlier {
+            return Ok(());
         }
+        if let Some((worker, step, phase)) = &self.register {
+            worker.add(step, *phase, used.of_any_call()).await?;
+        }
+        let follows_lookup =
+            used.first_writes.iter().filter_map(|write| write.content).any(|sent| sent.lookups.is_some());
+        let is_missing = follows_lookup && self.choices.lock().written_ahead != used.first_writes;
+        if let Some(register) = self.write_ahead.as_ref().filter(|_| is_missing) {
+            Box::pin(register.add(UsedForms { conflict: None, ..used.clone() })).await?;
+            self.choices.lock().written_ahead = used.first_writes;
+        }
+        Ok(())
     }
+
+    /// Returns the attempt's register, if it has been written.
+    pub(crate) fn written_register(&self) -> Option<AttemptRegister> {
+        self.write_ahead.as_ref().filter(|_| !self.choices.lock().written_ahead.is_empty()).cloned()
+    }
+}
+
+/// An attempt's write to the store needs its own task, because a driver does not poll its attempts while it commits.
+async fn in_own_task(write: impl Future<Output = Result<(), StoreError>> + Send + 'static) -> Result<(), StoreError> {
+    tokio::spawn(write).await.unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string())))
+}
+
+/// Returns the text of a register, and its value.
+async fn read_register<T: DeserializeOwned + Default>(
+    registers: &dyn RegisterStore,
+    name: &str,
+) -> Result<(Option<String>, T), StoreError> {
+    let text = registers.registers_from(name, 1).await?.pop().filter(|(found, _)| found == name).map(|(_, text)| text);
+    let value = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+    Ok((text, value))
 }

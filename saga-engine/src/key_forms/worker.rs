@@ -1,15 +1,19 @@
 //! The forms that each worker uses for a step. It stores them before the step's first HTTP write.
 
+use super::{in_own_task, read_register};
 use crate::sync::Mutex;
 use saga_model::journal::Phase;
 use saga_model::key::UsedForms;
-use saga_store::{RegisterStore, Store, StoreError, WorkerId};
+use saga_store::{Store, StoreError, WorkerId};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;
 
 /// The number of workers that a step's register lists. The oldest entry is dropped first.
 const MAX_WORKERS: usize = 256;
+
+/// The value of a step's register.
+type Workers = Vec<(String, UsedForms)>;
 
 /// The forms that one worker has stored in the registers.
 pub(crate) struct WorkerForms {
@@ -34,7 +38,7 @@ impl WorkerForms {
     /// Returns the forms that `worker` has sent for any call of this step or undo.
     pub(crate) async fn of(&self, worker: &str, step: &str, phase: Phase) -> Result<UsedForms, StoreError> {
         let Some(registers) = self.store.registers() else { return Ok(UsedForms::default()) };
-        let (_, workers) = read(registers, &register_name(step, phase)).await?;
+        let (_, workers) = read_register::<Workers>(registers, &register_name(step, phase)).await?;
         Ok(workers.into_iter().find(|(name, _)| name == worker).map(|(_, used)| used).unwrap_or_default())
     }
 
@@ -54,9 +58,7 @@ impl WorkerForms {
         if self.missing(step, phase, &used).is_none() {
             return Ok(());
         }
-        // The write needs its own task, because a driver does not poll its attempts while it commits.
-        let written = tokio::spawn(self.clone().write(step, phase, used)).await;
-        written.unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string())))
+        in_own_task(self.clone().write(step, phase, used)).await
     }
 
     async fn write(self: Arc<Self>, step: &'static str, phase: Phase, used: UsedForms) -> Result<(), StoreError> {
@@ -64,7 +66,7 @@ impl WorkerForms {
         let Some(all) = self.missing(step, phase, &used) else { return Ok(()) };
         let name = register_name(step, phase);
         while let Some(registers) = self.store.registers() {
-            let (text, mut workers) = read(registers, &name).await?;
+            let (text, mut workers) = read_register::<Workers>(registers, &name).await?;
             workers.retain(|(worker, _)| *worker != self.worker.0);
             workers.insert(0, (self.worker.0.clone(), all.clone()));
             workers.truncate(MAX_WORKERS);
@@ -79,14 +81,4 @@ impl WorkerForms {
 
 fn register_name(step: &str, phase: Phase) -> String {
     format!("key-forms {} {step}", phase.name())
-}
-
-/// Returns the text of a register, and the workers that it lists.
-async fn read(
-    registers: &dyn RegisterStore,
-    name: &str,
-) -> Result<(Option<String>, Vec<(String, UsedForms)>), StoreError> {
-    let text = registers.registers_from(name, 1).await?.pop().filter(|(found, _)| found == name).map(|(_, text)| text);
-    let workers = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
-    Ok((text, workers))
 }

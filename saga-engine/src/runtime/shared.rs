@@ -12,7 +12,7 @@ use super::settings::Settings;
 use super::slots::Slots;
 use super::unsent::Unsent;
 use super::vitals::Vitals;
-use crate::key_forms::WorkerForms;
+use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::storage::encoding::Encoding;
 use crate::storage::writer::Writer;
 use crate::sync::Mutex;
@@ -66,6 +66,7 @@ pub(crate) struct Shared {
     pub(crate) key_scans: KeyScans,
     /// `None` in a simulation, which then reports mismatched forms as a mistake.
     pub(crate) key_forms: Option<Arc<WorkerForms>>,
+    pub(crate) write_ahead: WriteAhead,
     pub(crate) vitals: Vitals,
 }
 

@@ -14,7 +14,7 @@ const MAX_SWEEP_INTERVAL: Duration = Duration::from_secs(30);
 /// Opens a review for each run whose saga no worker has registered. The store opens it once, whichever worker sweeps.
 pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     let grace = shared.settings.missing_after;
-    let mut next_key = None;
+    let (mut next_key, mut next_attempt) = (None, None);
     loop {
         let pause = (grace / 2).min(MAX_SWEEP_INTERVAL.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.random.jitter());
         tokio::select! {
@@ -25,6 +25,10 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
         match shared.store.sweep(grace, limits::LONGEST_BATCH).await {
             Ok(missing) => missing.into_iter().for_each(|run| shared.report_quarantine(run, Reason::DefinitionMissing)),
             Err(error) => warn!(%error, "could not look for runs without a worker"),
+        }
+        match shared.write_ahead.sweep(next_attempt.as_deref()).await {
+            Ok(next) => next_attempt = next,
+            Err(error) => warn!(%error, "could not remove the registers of lost attempts"),
         }
         if shared.registry.has_alone() {
             match sweep_keys(&shared, next_key.as_deref()).await {

@@ -31,9 +31,13 @@ impl Exchange {
         self.request().headers().get(self.outgoing.key_header.as_ref()?)
     }
 
-    /// Ignores a difference that the client has made, not the user's code.
+    pub(super) fn has_derived_key(&self) -> bool {
+        !matches!(self.outgoing.key_origin, KeyOrigin::Call | KeyOrigin::Chosen)
+    }
+
+    /// Ignores a difference that the client has made, which is no mistake in the user's code. The mock still sees it.
     pub(super) fn has_same_key(&self, other: &Exchange) -> bool {
-        self.key() == other.key() || [self, other].iter().any(|write| write.outgoing.key_origin == KeyOrigin::Derived)
+        self.key() == other.key() || self.has_derived_key() || other.has_derived_key()
     }
 
     /// Whether HTTP itself defines that repeating the request changes nothing.

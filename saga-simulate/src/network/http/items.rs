@@ -3,7 +3,6 @@
 use super::exchange::Exchange;
 use crate::network::link::Link;
 use percent_encoding::percent_decode;
-use saga_http::intercept::KeyOrigin;
 use saga_http::item_key;
 use saga_model::key::KeyForm;
 
@@ -16,9 +15,7 @@ pub(super) fn has_item_key(link: &Link, exchange: &Exchange) -> bool {
     let Some(sent) = exchange.key().and_then(|key| key.to_str().ok()).map(|key| key.trim_matches('"')) else {
         return false;
     };
-    if !matches!(exchange.outgoing.key_origin, KeyOrigin::Call | KeyOrigin::Chosen)
-        || sent.starts_with(&item_key(&*link.cx.key, ""))
-    {
+    if exchange.has_derived_key() || sent.starts_with(&item_key(&*link.cx.key, "")) {
         return true;
     }
     let request = [exchange.request().uri().to_string().as_bytes(), exchange.request().body()].join(&b'&');

@@ -1,0 +1,96 @@
+//! Stores an attempt's first writes before they are sent, if they depend on a lookup.
+//!
+//! The retry of such an attempt may skip what is done, and start with another write. It must know which write has used
+//! the key. Each attempt has its own register, which is removed once the journal has the attempt's end.
+
+use super::read_register;
+use saga_model::decide::AttemptStart;
+use saga_model::key::UsedForms;
+use saga_model::run::RunId;
+use saga_store::{Store, StoreError, limits};
+use std::fmt;
+use std::sync::Arc;
+
+const PREFIX: &str = "first-writes ";
+
+/// The store of these registers.
+#[derive(Clone)]
+pub(crate) struct WriteAhead {
+    pub(crate) store: Arc<dyn Store>,
+    /// A simulated write gets no task, which would change the order of concurrent attempts in saved schedules.
+    pub(crate) is_simulated: bool,
+}
+
+impl WriteAhead {
+    pub(crate) fn register(&self, run: RunId, attempt: AttemptStart) -> AttemptRegister {
+        AttemptRegister { owner: self.clone(), run, attempt }
+    }
+
+    /// Removes one page of the registers that lost workers have left for runs that have since ended. Returns the name
+    /// at which the next page starts.
+    pub(crate) async fn sweep(&self, from: Option<&str>) -> Result<Option<String>, StoreError> {
+        let Some(registers) = self.store.registers() else { return Ok(None) };
+        let from = from.unwrap_or(PREFIX);
+        // There usually is none, and the registers that sort after these can be large.
+        if !registers.registers_from(from, 1).await?.iter().any(|(name, _)| name.starts_with(PREFIX)) {
+            return Ok(None);
+        }
+        let page = registers.registers_from(from, limits::LONGEST_BATCH).await?;
+        let run_of = |name: &str| name.strip_prefix(PREFIX)?.split(' ').next()?.parse::<RunId>().ok();
+        let runs: Vec<RunId> = page.iter().filter_map(|(name, _)| run_of(name)).collect();
+        let is_full = runs.len() == limits::LONGEST_BATCH as usize;
+        let ended = if runs.is_empty() { runs } else { self.store.ended(runs).await? };
+        for (name, value) in page.iter().filter(|(name, _)| run_of(name).is_some_and(|run| ended.contains(&run))) {
+            registers.swap_register(name, Some(value.clone()), None).await?;
+        }
+        Ok(page.last().filter(|_| is_full).map(|(name, _)| name.clone()))
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct AttemptRegister {
+    owner: WriteAhead,
+    run: RunId,
+    attempt: AttemptStart,
+}
+
+impl fmt::Debug for AttemptRegister {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name())
+    }
+}
+
+impl AttemptRegister {
+    fn name(&self) -> String {
+        let AttemptStart { call, phase, attempt } = self.attempt;
+        format!("{PREFIX}{} {} {} {attempt}", self.run, call.0, phase.name())
+    }
+
+    pub(crate) async fn read(&self) -> Result<UsedForms, StoreError> {
+        let Some(registers) = self.owner.store.registers() else { return Ok(UsedForms::default()) };
+        Ok(read_register(registers, &self.name()).await?.1)
+    }
+
+    pub(super) async fn add(&self, used: UsedForms) -> Result<(), StoreError> {
+        let write = self.clone().write(used);
+        if self.owner.is_simulated { write.await } else { super::in_own_task(write).await }
+    }
+
+    async fn write(self, used: UsedForms) -> Result<(), StoreError> {
+        let Some(registers) = self.owner.store.registers() else { return Ok(()) };
+        let (name, mut text, mut stored) = (self.name(), None, UsedForms::default());
+        while !registers.swap_register(&name, text, Some(serde_json::json!(stored.union(&used)).to_string())).await? {
+            (text, stored) = read_register(registers, &name).await?;
+        }
+        Ok(())
+    }
+
+    /// Removes the register in the background. If that fails, [`WriteAhead::sweep`] does it.
+    pub(crate) fn remove(self) {
+        tokio::spawn(async move {
+            let (registers, name) = (self.owner.store.registers()?, self.name());
+            let text = read_register::<UsedForms>(registers, &name).await.ok()?.0?;
+            registers.swap_register(&name, Some(text), None).await.ok()
+        });
+    }
+}
