@@ -11,6 +11,7 @@ use saga_model::journal::{
     Attempts, CallState, Cause, End, Entry, Phase, ReviewKind, Run, RunPhase, StepState, StepStatus, ValueKind,
     WaitKind,
 };
+use saga_model::key::UsedForms;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{InboxItem, NewEntry};
@@ -235,6 +236,7 @@ impl StateHasher<'_> {
                 self.attempts(&step.check);
                 let used = run.key_forms(call, Phase::Forward);
                 self.add((step.doubt.is_some(), step.first_unknown.is_some(), used.items, used.conflict));
+                self.first_writes(&used);
                 if contract.and_then(|contract| contract.verification).is_some_and(|known| known.declares_settle()) {
                     self.since(step.doubt);
                 }
@@ -247,7 +249,17 @@ impl StateHasher<'_> {
         // The undo attempts of a settled or failed step do not affect the future.
         if !is_settled && !matches!(step.status, StepStatus::Failed { .. }) {
             self.attempts(&step.undo);
+            self.first_writes(&run.key_forms(call, Phase::Undo));
             self.add(self.context.chooser.has_disturbed((run.id, call, Phase::Undo)));
+        }
+    }
+
+    /// Omits the digests, which depend on run IDs. The world has the requests that were delivered.
+    fn first_writes(&mut self, used: &UsedForms) {
+        let contents = used.first_writes.iter().filter_map(|write| write.content);
+        // Only these can make a retry open a review.
+        for write in contents.filter(|write| write.is_shared || write.lookups.is_some()) {
+            self.add((write.is_shared, write.lookups.is_some()));
         }
     }
 
