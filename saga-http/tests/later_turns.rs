@@ -16,6 +16,7 @@ enum Case {
     Conflict,
     Seats(u32),
     Print,
+    Hasty,
 }
 
 #[step(irreversible, verifiable(check = find), idempotent(key), retry(times = 2))]
@@ -43,6 +44,12 @@ async fn release(cx: &UndoCx<Remote>, seats: u32, _made: Made<'_, ()>) -> Result
     Ok(())
 }
 
+/// Takes every failure for a decline.
+#[step(compensable(undo = release), idempotent(key), retry(times = 1))]
+async fn hold_or_refuse(cx: &StepCx<Remote>, _seats: u32) -> Result<(), HttpFailure> {
+    cx.env().post("/0").send(cx).await.map(drop).map_err(|_| HttpFailure::refused("sold out"))
+}
+
 /// Reads a form of its key that it does not send.
 #[step(compensable(undo = shred), idempotent(key))]
 async fn print(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
@@ -62,6 +69,9 @@ async fn visit(cx: &mut Saga, case: Case) -> Result<(), PlainFailure> {
         Case::Conflict => {
             pay(cx).await?;
             return Ok(());
+        }
+        Case::Hasty => {
+            hold_or_refuse(cx, 1).await?;
         }
         Case::Print => {
             print(cx).await?;
@@ -172,4 +182,11 @@ fn a_reported_failure_does_not_hide_an_earlier_item() {
 fn a_request_that_the_client_withholds_is_a_mistake() {
     let found = simulation(Case::Print).faults(0).run().unwrap_err();
     assert!(found.fault.contains("sends DELETE /ticket with a key that the step has not sent"), "{found}");
+}
+
+#[test]
+fn a_refusal_after_a_gateway_timeout_is_undone_and_reported() {
+    let found = simulation(Case::Hasty).replay("v2 5=gateway-timeout").unwrap_err();
+    assert!(found.fault.contains("POST /0 may have taken effect"), "{found}");
+    assert!(found.to_string().contains("commits undone of hold_or_refuse"), "{found}");
 }
