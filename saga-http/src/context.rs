@@ -72,7 +72,7 @@ impl KeyStyle {
         }
         match implicit_item(attempt, request) {
             None => self.clone(),
-            Some((item, origin)) => KeyStyle { item: Some(item), origin, ..self.clone() },
+            item => KeyStyle { item, origin: KeyOrigin::Derived, ..self.clone() },
         }
     }
 

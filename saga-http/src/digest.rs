@@ -1,7 +1,6 @@
 //! Digests of requests. Journals store them and keys contain them, so they must never change.
 
 use bytes::Bytes;
-use saga_model::key::WriteSlot;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
@@ -9,9 +8,8 @@ pub(crate) fn service(request: &http::Request<Bytes>) -> String {
     request.uri().authority().map(ToString::to_string).unwrap_or_default()
 }
 
-/// Returns the slot of the first write to the request's service.
-pub(crate) fn service_slot(request: &http::Request<Bytes>) -> WriteSlot {
-    WriteSlot { service: hash(&[service(request).as_bytes()]) as u32, resource: None }
+pub(crate) fn service_digest(request: &http::Request<Bytes>) -> u32 {
+    hash(&[service(request).as_bytes()]) as u32
 }
 
 /// The query is part of the resource that a `PUT` replaces. That of a `POST` may hold a token or a signature.

@@ -1,7 +1,7 @@
 //! Stops a request whose key would make the service repeat, skip or miss an effect.
 
 use crate::context::KeyStyle;
-use crate::digest::{digest, service, service_slot};
+use crate::digest::{digest, service};
 use crate::failure::HttpFailure;
 use crate::keys::KeyOrigin;
 use crate::retries;
@@ -10,7 +10,6 @@ use percent_encoding::percent_decode;
 use saga_engine::authoring::{AttemptView, KeyedWrite};
 use saga_model::contract::{Class, Idempotency};
 use saga_model::exchange::{Failure, FailureReport};
-use saga_model::key::WriteSlot;
 use std::cell::LazyCell;
 
 /// Applies all guards. A mistake fails the attempt, even if its function ignores the error.
@@ -30,7 +29,7 @@ pub(crate) fn check(
     let checked = match attempt.note_request(|| text(request), has_effect) {
         false => Err(HttpFailure::key_mismatch(description)),
         true if has_effect => retries::check(attempt, request, || *digest, style, description)
-            .and_then(|slot| Claim::new(attempt, request, || *digest, style, slot, description)),
+            .and_then(|()| Claim::new(attempt, request, || *digest, style, description)),
         true => Ok(None),
     };
     checked.inspect_err(|failure| {
@@ -49,11 +48,7 @@ fn text(request: &http::Request<Bytes>) -> String {
 }
 
 /// The first use of a key at one service.
-pub(crate) struct Claim {
-    key: (String, Vec<u8>),
-    /// The slot in which the write is recorded for a retry.
-    slot: Option<WriteSlot>,
-}
+pub(crate) struct Claim((String, Vec<u8>));
 
 impl Claim {
     /// Records a write. Fails if a different write of the attempt has used its key.
@@ -62,42 +57,36 @@ impl Claim {
         request: &http::Request<Bytes>,
         digest: impl FnOnce() -> u64,
         style: &KeyStyle,
-        slot: Option<WriteSlot>,
         description: &str,
     ) -> Result<Option<Claim>, HttpFailure> {
         let may_deduplicate = attempt.idempotency().is_some_and(|declared| declared != Idempotency::NotIdempotent);
         let Some(header) = style.header.as_ref().filter(|_| may_deduplicate) else { return Ok(None) };
         let Some(key) = request.headers().get(header) else { return Ok(None) };
-        let key = (service(request), key.as_bytes().to_vec());
+        let slot = (service(request), key.as_bytes().to_vec());
         let write = KeyedWrite { digest: digest(), is_idempotent: request.method().is_idempotent() };
         let mut log = attempt.log().lock();
-        let Some(first) = log.writes.get(&key) else {
-            log.writes.insert(key.clone(), write);
-            return Ok(Some(Claim { key, slot }));
+        let Some(first) = log.writes.get(&slot) else {
+            log.writes.insert(slot.clone(), write);
+            return Ok(Some(Claim(slot)));
         };
         // Services ignore the keys of `PUT` and `DELETE` requests.
         if *first == write || first.is_idempotent && write.is_idempotent {
             return Ok(None);
         }
         drop(log);
-        retries::note_shared(attempt, |slot, _| slot == service_slot(request));
+        retries::note_shared_key(attempt, request);
         Err(HttpFailure::key_reused(description))
     }
 
     /// Frees the key unless a replay of this failure could hide that a later write was skipped.
     pub(crate) fn fail(self, attempt: &AttemptView<'_>, failure: &HttpFailure) {
-        let is_client_error = failure.status().is_some_and(|status| status.is_client_error());
         // A step that needs no key may try something else after a rejection, such as an update after a failed insert.
-        let may_fall_back = attempt.idempotency() != Some(Idempotency::ByKey) && is_client_error;
+        let may_fall_back = attempt.idempotency() != Some(Idempotency::ByKey)
+            && failure.status().is_some_and(|status| status.is_client_error());
         // If the service replays a refusal, the next write fails too. Only "not found" could pass for a success.
         let is_refused = failure.class() == Class::Refused && !failure.is_not_found();
         if may_fall_back || is_refused || failure.class() == Class::Transient {
-            attempt.log().lock().writes.remove(&self.key);
-        }
-        // A retry may correct a later `PUT` that the service has not executed, as under an optimistic lock.
-        let is_rejected = failure.class() == Class::Transient || is_client_error && !failure.is_unanswered();
-        if let Some(slot) = self.slot.filter(|slot| slot.resource.is_some() && is_rejected) {
-            attempt.forget_first_write(slot);
+            attempt.log().lock().writes.remove(&self.0);
         }
     }
 }

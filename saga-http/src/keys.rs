@@ -1,6 +1,6 @@
 //! Keys for the items of one attempt.
 
-use crate::digest::{digest, hash, service, service_slot, target};
+use crate::digest::{digest, service, service_digest, target};
 use bytes::Bytes;
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -18,12 +18,7 @@ pub enum KeyOrigin {
     Call,
     /// The code has named an item, or has set the header.
     Chosen,
-    /// The client has derived it from the URL of a `PUT`.
-    Resource {
-        /// Whether the attempt has sent no other `PUT` to that URL.
-        is_first: bool,
-    },
-    /// The client has derived it from a request that is safe to repeat under any key.
+    /// The client has derived it from the request.
     Derived,
     /// The client repeats the previous request under a second key.
     Second,
@@ -53,44 +48,24 @@ fn wide_hash(text: &[u8]) -> u128 {
     Sha256::digest(text).iter().take(16).fold(0, |number, byte| (number << 8) | u128::from(*byte))
 }
 
-/// Returns an item for a `PUT` or `DELETE`, unless the call's key belongs to it. Most services ignore the key of these
-/// methods, so sharing it is no mistake to report. The others would replay the first response.
-pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<(String, KeyOrigin)> {
-    match *request.method() {
-        // A retry needs the same key even if its body has a new timestamp.
-        Method::PUT if attempt.idempotency() == Some(Idempotency::ByKey) => {
-            let (url, digest) = (hash(&[request.uri().to_string().as_bytes()]), digest(request));
-            let index = index_of(attempt.log().lock().puts.entry(url).or_default(), digest);
-            let origin = KeyOrigin::Resource { is_first: index == 0 };
-            (index > 0 || is_key_taken(attempt, request, digest, false)).then(|| (format!("{url:016x}{index}"), origin))
-        }
-        Method::PUT | Method::DELETE => {
-            let digest = digest(request);
-            is_key_taken(attempt, request, digest, true).then(|| (format!("{digest:016x}"), KeyOrigin::Derived))
-        }
-        _ => None,
+/// Returns an item for a `PUT` or `DELETE`, unless it is the call's first write to its service. Most services ignore the
+/// key of these methods, so sharing it is no mistake to report. The others would replay the first response.
+pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<String> {
+    if !matches!(*request.method(), Method::PUT | Method::DELETE) {
+        return None;
     }
-}
-
-fn index_of(known: &mut Vec<u64>, digest: u64) -> usize {
-    known.iter().position(|known| *known == digest).unwrap_or_else(|| {
-        known.push(digest);
-        known.len() - 1
-    })
-}
-
-/// The call's key belongs to its first write to a service. `is_repeatable` is whether a new key cannot double this write.
-fn is_key_taken(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, digest: u64, is_repeatable: bool) -> bool {
-    let (log, slot, service) = (attempt.log().lock(), service_slot(request), service(request));
+    let (digest, target, is_delete) = (digest(request), target(request), request.method() == Method::DELETE);
+    let (log, service) = (attempt.log().lock(), service(request));
     let is_later = log.writes.keys().any(|(known, _)| *known == service);
     let may_have_skipped = attempt.is_retry() && log.has_requests;
-    let first = attempt.first_write(slot).filter(|_| !is_repeatable).or(attempt.earlier_write(slot));
-    match first.and_then(|first| first.content) {
-        Some(first) if (first.target, first.request) == (target(request), digest as u16) => false,
-        Some(first) => is_later || may_have_skipped && (is_repeatable || first.target != target(request)),
+    let is_key_taken = match attempt.earlier_write(service_digest(request)).and_then(|earlier| earlier.content) {
+        Some(first) if (first.target, first.request) == (target, digest as u16) => false,
+        // The URL names what a `PUT` replaces, whereas a `DELETE` may name its object in the body.
+        Some(first) => is_later || may_have_skipped && (is_delete || first.target != target),
         None => {
             let is_known_by_key = !attempt.is_undo() && attempt.idempotency() != Some(Idempotency::Idempotent);
-            is_later || may_have_skipped && is_repeatable && !is_known_by_key
+            is_later || may_have_skipped && is_delete && !is_known_by_key
         }
-    }
+    };
+    is_key_taken.then(|| format!("{digest:016x}"))
 }

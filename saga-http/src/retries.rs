@@ -1,92 +1,85 @@
-//! Compares the writes of a retry with those of an earlier attempt, which may have taken effect.
+//! Compares the first write of a retry with that of an earlier attempt, which may have taken effect.
 
 use crate::context::KeyStyle;
-use crate::digest::{hash, service_slot, target};
+use crate::digest::{hash, service_digest, target};
 use crate::failure::HttpFailure;
 use crate::keys::KeyOrigin;
 use bytes::Bytes;
-use http::Method;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
-use saga_model::key::{FirstWrite, WriteContent, WriteSlot};
+use saga_model::key::{FirstWrite, WriteContent};
 
-/// Records a write if it is the first in its slot, and then returns that slot. Fails if the service would execute the
-/// write again, or take it for another one.
+/// Records the attempt's first write. Fails if the service would execute it again, or take it for another write.
 pub(crate) fn check(
     attempt: &AttemptView<'_>,
     request: &http::Request<Bytes>,
     digest: impl FnOnce() -> u64,
     style: &KeyStyle,
     description: &str,
-) -> Result<Option<WriteSlot>, HttpFailure> {
-    if attempt.idempotency() != Some(Idempotency::ByKey) || style.origin == KeyOrigin::Derived {
-        return Ok(None);
+) -> Result<(), HttpFailure> {
+    let service = service_digest(request);
+    if !is_recorded(attempt) || style.origin == KeyOrigin::Derived || attempt.first_write(service).is_some() {
+        return Ok(());
     }
-    let item = style.item.as_ref().filter(|_| style.origin != KeyOrigin::Chosen);
-    let slot = WriteSlot { resource: item.map(|item| hash(&[item.as_bytes()]) as u16), ..service_slot(request) };
-    if attempt.first_write(slot).is_some() {
-        return Ok(None);
-    }
-    let (earlier, target) = (attempt.earlier_write(slot), target(request));
+    // For a step that needs no key, the record only tells `implicit_item` which write has the step's key.
+    let earlier = attempt.earlier_write(service).filter(|_| attempt.idempotency() == Some(Idempotency::ByKey));
     let sent = earlier.and_then(|earlier| earlier.content);
     let Some((name, key)) = style.header.as_ref().and_then(|name| Some((name, request.headers().get(name)?))) else {
         // Dropping the header is the advised fix for a shared key that the service ignores.
-        let has_lost_key = sent.is_some_and(|sent| sent.target == target && !sent.is_shared);
-        return if has_lost_key { Err(HttpFailure::key_changed(description)) } else { Ok(None) };
+        let has_lost_key = sent.is_some_and(|sent| sent.target == target(request) && !sent.is_shared);
+        return if has_lost_key { Err(HttpFailure::key_changed(description)) } else { Ok(()) };
     };
     let header = hash(&[name.as_ref(), &[style.is_quoted.into()]]) as u32;
-    let shares_url = style.origin == KeyOrigin::Resource { is_first: false };
     let own = WriteContent {
         key: hash(&[key.as_bytes()]) as u32,
-        target,
+        target: target(request),
         request: digest() as u16,
         lookups: attempt.log().lock().lookups,
         is_item: style.origin == KeyOrigin::Chosen,
-        is_shared: shares_url || sent.is_some_and(|sent| sent.is_shared),
+        is_shared: sent.is_some_and(|sent| sent.is_shared),
     };
     // Two items may have equal requests.
-    let has_new_key = |sent: WriteContent| {
-        (sent.target, sent.request) == (own.target, own.request)
-            && sent.key != own.key
-            && !(sent.is_item && own.is_item)
-    };
+    let has_new_key =
+        |sent: WriteContent| sent.request == own.request && sent.key != own.key && !(sent.is_item && own.is_item);
     if earlier.is_some_and(|earlier| earlier.header != header) || sent.is_some_and(has_new_key) {
         return Err(HttpFailure::key_changed(description));
     }
-    // An item names its operation, and so does a key that the code sets on an idempotent method.
-    let is_named = own.is_item && (style.item.is_some() || request.method().is_idempotent());
-    let is_another =
-        !is_named && request.method() != Method::DELETE && sent.is_some_and(|sent| may_be_another(sent, own));
-    if is_another || shares_url && note_shared(attempt, |_, first| first.target == target) {
-        return Err(HttpFailure::request_changed(description));
+    // An item names its operation, whatever the request.
+    if let Some(sent) = sent.filter(|sent| sent.key == own.key && sent.request != own.request && style.item.is_none()) {
+        if !request.method().is_idempotent() && may_be_another(sent, own) {
+            return Err(HttpFailure::request_changed(description));
+        }
+        tracing::warn!(
+            target: "saga_core::http",
+            request = description,
+            "a retry differs from the request that has used its key, so the service may replay the earlier response \
+             instead of executing it: check that both are the same operation"
+        );
     }
-    attempt.note_first_write(FirstWrite { slot, header, content: Some(own) });
-    Ok(Some(slot))
+    attempt.note_first_write(FirstWrite { service, header, content: Some(own) });
+    Ok(())
 }
 
-/// Returns whether the code may have moved on to another operation under the same key: it has several, or its lookups
-/// show something new. Otherwise a different request is the same operation with a new timestamp, or from corrected code.
+fn is_recorded(attempt: &AttemptView<'_>) -> bool {
+    !attempt.is_lookup() && attempt.idempotency().is_some_and(|declared| declared != Idempotency::NotIdempotent)
+}
+
+/// Returns whether the code may have moved on to another operation: it has several, or its lookups show something new.
+/// Otherwise a different request is the same operation with a new timestamp, or from corrected code.
 fn may_be_another(sent: WriteContent, own: WriteContent) -> bool {
-    let has_news = own.lookups.is_some() && own.lookups != sent.lookups;
-    sent.key == own.key && sent.request != own.request && (own.is_shared || has_news)
+    sent.is_shared || own.lookups.is_some() && own.lookups != sent.lookups
 }
 
-/// Records that the selected writes are each one of several, so that a retry may start with the next instead. Returns
-/// whether this attempt may have done that.
-pub(crate) fn note_shared(attempt: &AttemptView<'_>, select: impl Fn(WriteSlot, WriteContent) -> bool) -> bool {
-    let mut has_moved_on = false;
-    for first in attempt.first_writes() {
-        let Some(own) = first.content.filter(|own| select(first.slot, *own)) else { continue };
-        let (own, earlier) = (WriteContent { is_shared: true, ..own }, attempt.earlier_write(first.slot));
-        has_moved_on |= earlier.and_then(|earlier| earlier.content).is_some_and(|sent| may_be_another(sent, own));
-        attempt.note_first_write(FirstWrite { content: Some(own), ..first });
-    }
-    has_moved_on
+/// Records that the attempt has several writes for one key. A retry may skip the first, and start with the next.
+pub(crate) fn note_shared_key(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) {
+    let Some(mut first) = attempt.first_write(service_digest(request)) else { return };
+    first.content.iter_mut().for_each(|content| content.is_shared = true);
+    attempt.note_first_write(first);
 }
 
 /// Records the response to a `GET` or `HEAD` request. The order of concurrent lookups does not matter.
 pub(crate) fn note_lookup(attempt: &AttemptView<'_>, description: &str, response: &http::Response<Bytes>) {
-    if attempt.idempotency() == Some(Idempotency::ByKey) && !attempt.is_lookup() {
+    if is_recorded(attempt) {
         let digest = hash(&[description.as_bytes(), response.status().as_str().as_bytes(), response.body()]) as u16;
         let lookups = &mut attempt.log().lock().lookups;
         *lookups = Some(digest.wrapping_add(lookups.unwrap_or_default()));

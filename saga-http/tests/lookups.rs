@@ -8,7 +8,7 @@ use saga_core::simulate::explore;
 use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Work {
@@ -17,7 +17,6 @@ enum Work {
     ListedPuts,
     Map,
     ListedPosts,
-    PutsToOneUrl,
     LaterPutsToOneUrl,
     Stamped,
     StampedPut,
@@ -56,21 +55,23 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             }
             return Ok(());
         }
-        Work::ListedPosts | Work::PutsToOneUrl | Work::LaterPutsToOneUrl => {
-            if matches!(work, Work::LaterPutsToOneUrl) {
-                remote.post("/pay").send(cx).await?;
-            }
+        Work::ListedPosts => {
             for seat in number(cx, remote, "/seats").await?..2 {
-                let request =
-                    if matches!(work, Work::ListedPosts) { remote.post("/seats") } else { remote.put("/seats") };
-                request.json(&seat).send(cx).await?;
+                remote.post("/seats").json(&seat).send(cx).await?;
+            }
+            return Ok(());
+        }
+        Work::LaterPutsToOneUrl => {
+            remote.post("/pay").send(cx).await?;
+            for seat in number(cx, remote, "/seats").await?..2 {
+                remote.put("/seats").json(&seat).send(cx).await?;
             }
             return Ok(());
         }
         Work::Stamped => remote.post("/pay").json(&(number(cx, remote, "/account").await?, timestamp())),
         Work::StampedPut => {
             remote.post("/pay").send(cx).await?;
-            remote.put("/plan").json(&timestamp())
+            remote.put("/plan").json(&timestamp()).item("plan")
         }
         Work::Versioned => {
             remote.post("/pay").send(cx).await?;
@@ -86,7 +87,7 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             remote.put("/lock").send(cx).await?;
             remote.delete("/lock")
         }
-        Work::Put => remote.put("/pay").bearer(&number(cx, remote, "/fresh").await?.to_string()),
+        Work::Put => remote.put("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Login => remote.post("/pay").json(remote.post("/fresh").read_only().send(cx).await?.text()?),
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
@@ -165,16 +166,29 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::Versioned, Rejected("/plan", StatusCode::CONFLICT), "/pay /plan"),
         (Work::Quote, Lost("/pay"), "/pay key_reused"),
         (Work::QuoteAsItem, Lost("/pay"), "/pay"),
+        (Work::LaterPutsToOneUrl, Lost("/seats"), "/pay /seats /seats"),
         (Work::ListedPosts, Lost("/seats"), "/seats key_reused"),
-        (Work::PutsToOneUrl, Rejected("/seats", StatusCode::SERVICE_UNAVAILABLE), "/seats /seats"),
-        (Work::PutsToOneUrl, Lost("/seats"), "/seats key_reused"),
-        (Work::LaterPutsToOneUrl, Lost("/seats"), "/pay /seats key_reused"),
     ] {
         let killed = if let Lost(path) = fault { Some(Killed(path)) } else { None };
         for fault in killed.into_iter().chain([fault]) {
             assert_eq!(play(in_step(work), fault).await, expected, "{work:?} {fault:?}");
             assert_eq!(play(in_undo(work), fault).await, format!("/hold {expected}"), "{work:?} {fault:?}");
         }
+    }
+    assert_eq!(play(quoted(), Lost("/pay")).await, "/pay");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_changed_retry_that_is_sent_logs_a_warning() {
+    for (work, expected) in [(Work::Put, true), (Work::Stamped, true), (Work::QuoteAsItem, false), (Work::Map, false)] {
+        let (reader, writer) = std::io::pipe().unwrap();
+        let logging =
+            tracing::subscriber::set_default(tracing_subscriber::fmt().with_writer(Arc::new(writer)).finish());
+        play(in_step(work), Lost("/pay")).await;
+        // The engine's tasks hold the pipe open until they have ended.
+        tokio::time::sleep(saga_core::time::seconds(1)).await;
+        drop(logging);
+        assert_eq!(std::io::read_to_string(reader).unwrap().contains("a retry differs"), expected, "{work:?}");
     }
 }
 
@@ -192,6 +206,23 @@ fn the_simulator_finds_a_retry_that_starts_with_another_post() {
     assert!(found.fault.contains("sends POST /pay with a body that changes between attempts"), "{found}");
 }
 
+#[step(read_only, idempotent)]
+async fn quote(cx: &StepCx<Remote>) -> Result<u32, HttpFailure> {
+    number(cx, cx.env(), "/fresh").await
+}
+
+#[step(irreversible, idempotent(key))]
+async fn pay(cx: &StepCx<Remote>, price: u32) -> Result<(), HttpFailure> {
+    cx.env().post("/pay").json(&price).send(cx).await.map(drop)
+}
+
+#[saga(version = 1, owner = "support")]
+async fn quoted(cx: &mut Saga) -> Result<(), PlainFailure> {
+    let price = quote(cx).await?.into_inner();
+    pay(cx, price).await?;
+    Ok(())
+}
+
 #[step(irreversible, idempotent)]
 async fn clear(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
     perform(cx, cx.env(), work).await
@@ -205,9 +236,12 @@ async fn clearing(cx: &mut Saga, work: Work) -> Result<(), PlainFailure> {
 
 #[tokio::test(start_paused = true)]
 async fn a_step_that_needs_no_key_writes_each_listed_item() {
-    for work in [Work::ListedDeletes, Work::ListedPuts, Work::PutsToOneUrl] {
-        assert_eq!(play(clearing(work), Lost("/seats")).await, "/seats /seats", "{work:?}");
+    for work in [Work::ListedDeletes, Work::ListedPuts] {
+        for fault in [Lost("/seats"), Killed("/seats")] {
+            assert_eq!(play(clearing(work), fault).await, "/seats /seats", "{work:?} {fault:?}");
+        }
     }
+    assert_eq!(play(clearing(Work::Put), Lost("/pay")).await, "/pay");
 }
 
 #[test]

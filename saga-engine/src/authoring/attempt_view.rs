@@ -5,7 +5,7 @@ use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
 use saga_model::exchange::{FailureReport, Found, cut};
-use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget, WriteSlot};
+use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget};
 use saga_store::StoreError;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -30,8 +30,6 @@ pub(crate) struct Requests {
 pub struct RequestLog {
     /// The first write under each key, by the service's address and the key.
     pub writes: BTreeMap<(String, Vec<u8>), KeyedWrite>,
-    /// The digests of the distinct `PUT` requests, by a digest of their URL.
-    pub puts: BTreeMap<u64, Vec<u64>>,
     /// A digest of the responses to `GET` and `HEAD` requests, which can tell a retry what is left to do.
     pub lookups: Option<u16>,
     /// A mistake in the use of the client. The attempt fails with it, whatever its function returns.
@@ -167,29 +165,19 @@ impl AttemptView<'_> {
         self.forms.note_item();
     }
 
-    /// Returns an earlier attempt's first write in a slot, if it may have taken effect.
-    pub fn earlier_write(&self, slot: WriteSlot) -> Option<FirstWrite> {
-        self.forms.earlier_write(slot)
+    /// Returns an earlier attempt's first write to a service, if it may have taken effect.
+    pub fn earlier_write(&self, service: u32) -> Option<FirstWrite> {
+        self.forms.earlier_write(service)
     }
 
-    /// Returns this attempt's first write in a slot.
-    pub fn first_write(&self, slot: WriteSlot) -> Option<FirstWrite> {
-        self.forms.used().first_write(slot)
+    /// Returns this attempt's first write to a service.
+    pub fn first_write(&self, service: u32) -> Option<FirstWrite> {
+        self.forms.used().first_write(service)
     }
 
-    /// Returns this attempt's first writes in all slots.
-    pub fn first_writes(&self) -> Vec<FirstWrite> {
-        self.forms.used().first_writes
-    }
-
-    /// Sets such a write, for comparison with the one of a retry.
+    /// Sets that write, for comparison with the one of a retry.
     pub fn note_first_write(&self, write: FirstWrite) {
         self.forms.note_first_write(write);
-    }
-
-    /// Forgets such a write, because the service has not executed it.
-    pub fn forget_first_write(&self, slot: WriteSlot) {
-        self.forms.retain_first_writes(|write| write.slot != slot);
     }
 
     /// Records that the service has answered a write as it does while another request with its key is in progress.
@@ -197,7 +185,7 @@ impl AttemptView<'_> {
         self.forms.note_conflict();
         // The service has not executed this write, so a retry may correct it, as under an optimistic lock.
         if self.possible_effects() == 1 {
-            self.forms.retain_first_writes(|_| false);
+            self.forms.forget_first_writes();
         }
     }
 

@@ -13,7 +13,7 @@ use crate::sync::Mutex;
 use saga_model::contract::StepContract;
 use saga_model::decide::repeats_early_undo;
 use saga_model::journal::{Phase, Run};
-use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms, WriteSlot};
+use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::{RegisterStore, StoreError};
 use serde::de::DeserializeOwned;
@@ -136,8 +136,8 @@ impl AttemptForms {
         self.choices.lock().used.items = true;
     }
 
-    pub(crate) fn earlier_write(&self, slot: WriteSlot) -> Option<FirstWrite> {
-        self.earlier.first_write(slot)
+    pub(crate) fn earlier_write(&self, service: u32) -> Option<FirstWrite> {
+        self.earlier.first_write(service)
     }
 
     pub(crate) fn note_first_write(&self, write: FirstWrite) {
@@ -145,8 +145,8 @@ impl AttemptForms {
         *used = used.union(&UsedForms { first_writes: vec![write], ..UsedForms::default() });
     }
 
-    pub(crate) fn retain_first_writes(&self, keep: impl Fn(&FirstWrite) -> bool) {
-        self.choices.lock().used.first_writes.retain(keep);
+    pub(crate) fn forget_first_writes(&self) {
+        self.choices.lock().used.first_writes.clear();
     }
 
     pub(crate) fn note_conflict(&self) {

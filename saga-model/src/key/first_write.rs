@@ -2,22 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A place at which each attempt of a call should send the same write. Its JSON is a stored format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WriteSlot {
-    /// A digest of the host and port.
-    pub service: u32,
-    /// A digest of the key that the client has derived for a `PUT`. `None` for the first write to the service.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub resource: Option<u16>,
-}
-
-/// Digests of an attempt's first write with a key in one slot. Its JSON is a stored format.
+/// Digests of the first write of an attempt that has a key. Its JSON is a stored format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FirstWrite {
-    /// The place of the write.
-    #[serde(flatten)]
-    pub slot: WriteSlot,
+    /// The host and port.
+    pub service: u32,
     /// The name of the key's header, and whether its value is quoted.
     pub header: u32,
     /// `None` if the attempt was lost with its worker.
@@ -39,6 +28,6 @@ pub struct WriteContent {
     pub lookups: Option<u16>,
     /// Whether the step's code has chosen the key for this request.
     pub is_item: bool,
-    /// Whether the code went on to another write under the same key, or to another `PUT` to the same URL.
+    /// Whether the code went on to another write under the same key.
     pub is_shared: bool,
 }

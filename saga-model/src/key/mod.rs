@@ -9,7 +9,7 @@ mod short;
 mod tests;
 mod used;
 
-pub use first_write::{FirstWrite, WriteContent, WriteSlot};
+pub use first_write::{FirstWrite, WriteContent};
 pub use pattern::RunIdPattern;
 pub use used::{Conflict, FormSet, UsedForms};
 

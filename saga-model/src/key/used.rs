@@ -1,10 +1,10 @@
 //! The forms in which a key was used. A call keeps them, because a service treats another form as another key.
 
-use super::{FirstWrite, KeyForm, WriteSlot};
+use super::{FirstWrite, KeyForm};
 use serde::{Deserialize, Serialize};
 
-/// The number of services, and of further resources, whose first writes are kept. It bounds the size of a journal entry.
-const MAX_SLOTS: usize = 4;
+/// The number of services whose first writes are kept. It bounds the size of a journal entry.
+const MAX_SERVICES: usize = 4;
 
 /// A set of forms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -86,7 +86,7 @@ pub struct UsedForms {
     /// The conflicts with which the service has answered its writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub conflict: Option<Conflict>,
-    /// For each slot, the first write of the latest attempt that may have taken effect there.
+    /// For each service, the first write of the latest attempt that may have taken effect there.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub first_writes: Vec<FirstWrite>,
 }
@@ -95,25 +95,21 @@ impl UsedForms {
     /// Returns the uses of both. `other` is the later one.
     #[must_use]
     pub fn union(&self, other: &UsedForms) -> UsedForms {
-        let known = self.first_writes.iter().map(|write| other.first_write(write.slot).unwrap_or(*write));
-        let new = other.first_writes.iter().copied().filter(|write| self.first_write(write.slot).is_none());
-        let writes = known.chain(new);
-        let first = |is_resource| {
-            writes.clone().filter(move |write| write.slot.resource.is_some() == is_resource).take(MAX_SLOTS)
-        };
+        let known = self.first_writes.iter().map(|write| other.first_write(write.service).unwrap_or(*write));
+        let new = other.first_writes.iter().copied().filter(|write| self.first_write(write.service).is_none());
         UsedForms {
             read: self.read.union(other.read),
             header: self.header.union(other.header),
             sent: self.sent.union(other.sent),
             items: self.items || other.items,
             conflict: self.conflict.max(other.conflict),
-            first_writes: first(false).chain(first(true)).collect(),
+            first_writes: known.chain(new).take(MAX_SERVICES).collect(),
         }
     }
 
-    /// Returns the first write in this slot.
-    pub fn first_write(&self, slot: WriteSlot) -> Option<FirstWrite> {
-        self.first_writes.iter().copied().find(|write| write.slot == slot)
+    /// Returns the first write to the service with this digest.
+    pub fn first_write(&self, service: u32) -> Option<FirstWrite> {
+        self.first_writes.iter().copied().find(|write| write.service == service)
     }
 
     /// Drops the parts that matter only while a request under the key is unanswered.
@@ -125,9 +121,8 @@ impl UsedForms {
     /// Returns the parts that all calls of a step have in common.
     #[must_use]
     pub fn of_any_call(&self) -> UsedForms {
-        let common = self.first_writes.iter().filter(|write| write.slot.resource.is_none());
         UsedForms {
-            first_writes: common.map(|write| FirstWrite { content: None, ..*write }).collect(),
+            first_writes: self.first_writes.iter().map(|write| FirstWrite { content: None, ..*write }).collect(),
             ..self.answered()
         }
     }

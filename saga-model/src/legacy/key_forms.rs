@@ -14,7 +14,7 @@ const FIELD: &[u8] = br#","key_forms":"#;
 const END: &[u8] = b"}}";
 
 /// Longer than any value of the field.
-const MAX_LENGTH: usize = 1_600;
+const MAX_LENGTH: usize = 1_024;
 
 fn ended_attempt(entry: &Entry) -> Option<(CallNumber, Phase)> {
     match *entry {
@@ -63,12 +63,10 @@ mod tests {
         let forms = r#"{"long":true,"short":true,"uuid":true}"#;
         let content =
             r#"{"key":4294967295,"target":65535,"request":65535,"lookups":65535,"is_item":false,"is_shared":false}"#;
-        let write = |service: u32, resource: &str| {
-            format!(r#"{{"service":429496729{service},{resource}"header":4294967295,"content":{content}}}"#)
-        };
+        let write =
+            |service: u32| format!(r#"{{"service":429496729{service},"header":4294967295,"content":{content}}}"#);
         let stored = |services| {
-            let slots = |resource| (0..services).map(move |service| write(service, resource));
-            let writes = Vec::from_iter(slots("").chain(slots(r#""resource":65535,"#))).join(",");
+            let writes = Vec::from_iter((0..services).map(write)).join(",");
             let rest = format!(r#""items":true,"conflict":"in_progress","first_writes":[{writes}]"#);
             format!(r#"{{"read":{forms},"header":{forms},"sent":{forms},{rest}}}"#)
         };
