@@ -25,6 +25,7 @@ enum Work {
     Lock,
     Put,
     Login,
+    Token,
     Quote,
     OwnKeys,
     PostThenPut,
@@ -89,6 +90,7 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         }
         Work::Put => remote.put("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Login => remote.post("/pay").json(remote.post("/fresh").read_only().send(cx).await?.text()?),
+        Work::Token => remote.post("/pay").query(&[("access_token", number(cx, remote, "/fresh").await?)]),
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
         Work::OwnKeys => {
@@ -161,6 +163,7 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::Map, Lost("/plan"), "/pay /plan"),
         (Work::ListedPuts, Lost("/seats"), "/seats /seats"),
         (Work::DeleteThenPost, Lost("/lock"), "/lock key_reused"),
+        (Work::Token, Lost("/pay"), "/pay"),
         (Work::Stamped, Lost("/pay"), "/pay"),
         (Work::StampedPut, Lost("/plan"), "/pay /plan"),
         (Work::Versioned, Rejected("/plan", StatusCode::CONFLICT), "/pay /plan"),
