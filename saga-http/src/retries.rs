@@ -5,6 +5,7 @@ use crate::digest::{hash, service_digest, target};
 use crate::failure::HttpFailure;
 use crate::keys::KeyOrigin;
 use bytes::Bytes;
+use http::header::DATE;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
 use saga_model::key::{FirstWrite, WriteContent};
@@ -80,7 +81,12 @@ pub(crate) fn note_shared_key(attempt: &AttemptView<'_>, request: &http::Request
 /// Records the response to a `GET` or `HEAD` request. The order of concurrent lookups does not matter.
 pub(crate) fn note_lookup(attempt: &AttemptView<'_>, description: &str, response: &http::Response<Bytes>) {
     if is_recorded(attempt) {
-        let digest = hash(&[description.as_bytes(), response.status().as_str().as_bytes(), response.body()]) as u16;
+        let status = response.status();
+        let mut parts = vec![description.as_bytes(), status.as_str().as_bytes(), response.body()];
+        // Headers often vary, so they count only if they are the whole answer.
+        let headers = response.headers().iter().filter(|(name, _)| response.body().is_empty() && **name != DATE);
+        parts.extend(headers.map(|(_, value)| value.as_bytes()));
+        let digest = hash(&parts) as u16;
         let lookups = &mut attempt.log().lock().lookups;
         *lookups = Some(digest.wrapping_add(lookups.unwrap_or_default()));
     }

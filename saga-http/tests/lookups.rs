@@ -17,6 +17,7 @@ enum Work {
     ListedPuts,
     Map,
     ListedPosts,
+    CountInHeader,
     LaterPutsToOneUrl,
     Stamped,
     StampedPut,
@@ -68,6 +69,10 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
                 remote.put("/seats").json(&seat).send(cx).await?;
             }
             return Ok(());
+        }
+        Work::CountInHeader => {
+            let counted = remote.get("/seats?brief").send(cx).await?;
+            remote.post("/seats").json(counted.headers()["x-count"].as_bytes())
         }
         Work::Stamped => remote.post("/pay").json(&(number(cx, remote, "/account").await?, timestamp())),
         Work::StampedPut => {
@@ -170,6 +175,7 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::Quote, Lost("/pay"), "/pay key_reused"),
         (Work::QuoteAsItem, Lost("/pay"), "/pay"),
         (Work::LaterPutsToOneUrl, Lost("/seats"), "/pay /seats /seats"),
+        (Work::CountInHeader, Lost("/seats"), "/seats key_reused"),
         (Work::ListedPosts, Lost("/seats"), "/seats key_reused"),
     ] {
         let killed = if let Lost(path) = fault { Some(Killed(path)) } else { None };

@@ -80,7 +80,7 @@ pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
         let key = own_key.map(str::as_bytes).or(headers.get("idempotency-key").map(|key| key.as_bytes()));
         let response = service.lock().unwrap().respond(&method, uri.path(), key.unwrap_or_default());
         let Some((status, number)) = response else { return std::future::pending().await };
-        (status, number.to_string())
+        (status, [("x-count", number)], if uri.query() == Some("brief") { String::new() } else { number.to_string() })
     })
 }
 
