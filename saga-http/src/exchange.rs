@@ -60,14 +60,20 @@ impl Endpoint {
         let (started, key) = (Instant::now(), self.key.of(attempt, &request, options.item));
         let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
         let may_be_replayed = has_effect && attempt.repeats_early_undo();
-        let second = may_be_replayed.then(|| second_key::renew(attempt, &request, &key).map(Box::new)).flatten();
-        match (self.exchange(attempt, request, has_effect, key, timeout).await, second) {
-            (Err(failure), Some(second)) if failure.is_not_found() => {
-                let ((request, key), timeout) = (*second, timeout.saturating_sub(started.elapsed()));
-                self.exchange(attempt, request, has_effect, key, timeout).await
+        let copies = if may_be_replayed { second_key::copies(attempt, &request, &key) } else { Vec::new() };
+        let mut result = self.exchange(attempt, request, has_effect, key, timeout).await;
+        for (index, (copy, key)) in copies.into_iter().enumerate() {
+            if !result.as_ref().is_err_and(HttpFailure::is_not_found) {
+                break;
             }
-            (result, _) => result,
+            let repeated =
+                self.exchange(attempt, copy, has_effect, key, timeout.saturating_sub(started.elapsed())).await;
+            // The answer to a new header stands if the rest of the request cannot be changed.
+            if index == 0 || !repeated.as_ref().is_err_and(second_key::is_rejected) {
+                result = repeated;
+            }
         }
+        result
     }
 
     async fn exchange(

@@ -4,39 +4,65 @@
 //! key has had no effect, so the write is sent once more under a second key.
 
 use crate::context::KeyStyle;
+use crate::failure::HttpFailure;
 use crate::keys::{KeyOrigin, item_key, uuid_of};
 use bytes::Bytes;
 use http::{HeaderValue, Uri};
 use saga_engine::authoring::AttemptView;
+use saga_model::contract::Class;
+use saga_model::exchange::Failure;
 use saga_model::key::KeyForm;
 
 const ITEM: &str = "settled";
 
-/// Returns a copy of the request with a second key, or `None` if it has no key.
-pub(crate) fn renew(
+/// Returns the copies to send, in order, for as long as the service finds nothing.
+///
+/// The first changes only the key's header, because the key elsewhere may be a mere reference.
+pub(crate) fn copies(
     attempt: &AttemptView<'_>,
     request: &http::Request<Bytes>,
     style: &KeyStyle,
-) -> Option<(http::Request<Bytes>, KeyStyle)> {
-    let (mut second, keys) = (request.clone(), replacements(attempt));
-    *second.body_mut() = replace(request.body(), &keys).into();
-    *second.uri_mut() = Uri::try_from(replace(request.uri().to_string().as_bytes(), &keys)).ok()?;
-    for (name, value) in second.headers_mut().iter_mut() {
-        let mut text = replace(value.as_bytes(), &keys);
-        if Some(name) == style.header.as_ref() && text == value.as_bytes() {
-            // The code has made up this key. A UUID is the form that most services accept.
+) -> Vec<(http::Request<Bytes>, KeyStyle)> {
+    let keys = replacements(attempt);
+    let first = style.header.is_some().then(|| renew_header(request.clone(), style, &keys));
+    let (request, style) = first.as_ref().map_or((request, style), |(request, style)| (request, style));
+    let second = renew_content(request, &keys).map(|request| renew_header(request, style, &keys));
+    first.into_iter().chain(second).collect()
+}
+
+/// Returns whether the service has rejected a copy for its changed content, as it does if that is signed.
+pub(crate) fn is_rejected(failure: &HttpFailure) -> bool {
+    failure.class() != Class::Unknown
+        && failure.status().is_some_and(|status| matches!(status.as_u16(), 400 | 401 | 403))
+}
+
+fn renew_header(
+    mut request: http::Request<Bytes>,
+    style: &KeyStyle,
+    keys: &[(String, String)],
+) -> (http::Request<Bytes>, KeyStyle) {
+    if let Some(value) = style.header.as_ref().and_then(|name| request.headers_mut().get_mut(name)) {
+        let mut text = replace(value.as_bytes(), keys);
+        if text == value.as_bytes() {
+            // The form of this key is not known. Most services accept a UUID.
             let quote = if text.starts_with(b"\"") { "\"" } else { "" };
             text = format!("{quote}{}{quote}", uuid_of(&text)).into();
         }
-        if text != value.as_bytes() {
-            *value = HeaderValue::try_from(text).ok()?;
-        }
+        *value = HeaderValue::try_from(text).unwrap_or(value.clone());
     }
-    let has_changed =
-        second.body() != request.body() || second.uri() != request.uri() || second.headers() != request.headers();
     let item = Some(format!("{} {ITEM}", style.item.as_deref().unwrap_or_default()));
-    (has_changed || style.header.is_some())
-        .then(|| (second, KeyStyle { item, origin: KeyOrigin::Second, ..style.clone() }))
+    (request, KeyStyle { item, origin: KeyOrigin::Second, ..style.clone() })
+}
+
+/// Returns `None` if the request does not contain the undo's key.
+fn renew_content(request: &http::Request<Bytes>, keys: &[(String, String)]) -> Option<http::Request<Bytes>> {
+    let mut copy = request.clone().map(|body| Bytes::from(replace(&body, keys)));
+    *copy.uri_mut() = Uri::try_from(replace(request.uri().to_string().as_bytes(), keys)).ok()?;
+    for value in copy.headers_mut().values_mut().filter(|value| !value.is_sensitive()) {
+        *value = HeaderValue::try_from(replace(value.as_bytes(), keys)).ok()?;
+    }
+    (copy.body() != request.body() || copy.uri() != request.uri() || copy.headers() != request.headers())
+        .then_some(copy)
 }
 
 /// Returns each spelling of the undo's key with its replacement. Their lengths are equal, so any encoding stays valid.

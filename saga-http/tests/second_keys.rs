@@ -17,11 +17,20 @@ enum Place {
     UuidInJson,
     Form,
     Query,
+    SignedReference,
     OrderInJson,
 }
 
-const PLACES: [Place; 7] =
-    [Place::Header, Place::OrderInHeader, Place::Json, Place::ItemInJson, Place::UuidInJson, Place::Form, Place::Query];
+const PLACES: [Place; 8] = [
+    Place::Header,
+    Place::OrderInHeader,
+    Place::Json,
+    Place::ItemInJson,
+    Place::UuidInJson,
+    Place::Form,
+    Place::Query,
+    Place::SignedReference,
+];
 
 #[step(compensable(undo = release), idempotent(key), retry(times = 1))]
 async fn hold(cx: &StepCx<Remote>, _place: Place) -> Result<(), HttpFailure> {
@@ -37,6 +46,10 @@ async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Resu
         Place::ItemInJson => request.json(&json!({ "key": item_key(cx.undo_key(), 1), "hold": cx.effect_key() })),
         Place::UuidInJson => request.json(&json!({ "key": cx.undo_key_in(KeyForm::Uuid), "hold": cx.effect_key() })),
         Place::OrderInJson => request.json(&json!({ "key": "order-7" })),
+        Place::SignedReference => {
+            let body = json!([cx.undo_key(), cx.effect_key()]);
+            request.header("x-signature", body.to_string().to_uppercase()).json(&body)
+        }
         Place::Form => request.form(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
         Place::Query => request.query(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
     };
