@@ -4,6 +4,7 @@ mod children;
 mod find_or_create;
 mod labels;
 mod late_requests;
+mod listed_writes;
 mod races;
 mod requests;
 mod review_actions;
