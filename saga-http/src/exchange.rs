@@ -60,18 +60,15 @@ impl Endpoint {
         let (started, key) = (Instant::now(), self.key.of(attempt, &request, options.item));
         let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
         let may_be_replayed = has_effect && attempt.repeats_early_undo();
-        let copies = if may_be_replayed { second_key::copies(attempt, &request, &key) } else { Vec::new() };
+        let copies = if may_be_replayed { second_key::copies(attempt, &request, &key) } else { Default::default() };
         let mut result = self.exchange(attempt, request, has_effect, key, timeout).await;
-        for (index, (copy, key)) in copies.into_iter().enumerate() {
-            if !result.as_ref().is_err_and(HttpFailure::is_not_found) {
-                break;
+        for (copy, key) in copies.requests {
+            if result.as_ref().is_err_and(HttpFailure::is_not_found) {
+                result = self.exchange(attempt, copy, has_effect, key, timeout.saturating_sub(started.elapsed())).await;
             }
-            let repeated =
-                self.exchange(attempt, copy, has_effect, key, timeout.saturating_sub(started.elapsed())).await;
-            // The answer to a new header stands if the rest of the request cannot be changed.
-            if index == 0 || !repeated.as_ref().is_err_and(second_key::is_rejected) {
-                result = repeated;
-            }
+        }
+        if let Some(failure) = result.as_ref().err().filter(|failure| copies.may_miss_key && failure.is_not_found()) {
+            second_key::warn_of_replay(failure);
         }
         result
     }

@@ -7,33 +7,53 @@ use crate::context::KeyStyle;
 use crate::failure::HttpFailure;
 use crate::keys::{KeyOrigin, item_key, uuid_of};
 use bytes::Bytes;
+use http::header::AUTHORIZATION;
 use http::{HeaderValue, Uri};
 use saga_engine::authoring::AttemptView;
-use saga_model::contract::Class;
-use saga_model::exchange::Failure;
 use saga_model::key::KeyForm;
 
 const ITEM: &str = "settled";
 
-/// Returns the copies to send, in order, for as long as the service finds nothing.
-///
-/// The first changes only the key's header, because the key elsewhere may be a mere reference.
-pub(crate) fn copies(
-    attempt: &AttemptView<'_>,
-    request: &http::Request<Bytes>,
-    style: &KeyStyle,
-) -> Vec<(http::Request<Bytes>, KeyStyle)> {
-    let keys = replacements(attempt);
-    let first = style.header.is_some().then(|| renew_header(request.clone(), style, &keys));
-    let (request, style) = first.as_ref().map_or((request, style), |(request, style)| (request, style));
-    let second = renew_content(request, &keys).map(|request| renew_header(request, style, &keys));
-    first.into_iter().chain(second).collect()
+/// The words that mark a signature, in a header's name or in the scheme of `Authorization`.
+const SIGNATURES: [&str; 3] = ["digest", "hmac", "sign"];
+
+#[derive(Default)]
+pub(crate) struct Copies {
+    /// The requests to send, in order, for as long as the service finds nothing.
+    pub(crate) requests: Vec<(http::Request<Bytes>, KeyStyle)>,
+    /// Whether the request may have a key that none of them changes.
+    pub(crate) may_miss_key: bool,
 }
 
-/// Returns whether the service has rejected a copy for its changed content, as it does if that is signed.
-pub(crate) fn is_rejected(failure: &HttpFailure) -> bool {
-    failure.class() != Class::Unknown
-        && failure.status().is_some_and(|status| matches!(status.as_u16(), 400 | 401 | 403))
+/// The first copy changes only the key's header, because the key elsewhere may be a mere reference. No copy changes
+/// what the code has signed.
+pub(crate) fn copies(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, style: &KeyStyle) -> Copies {
+    let (keys, is_signed) = (replacements(attempt), is_signed(request));
+    let is_header_set = style.header.as_ref().is_some_and(|name| request.headers().contains_key(name));
+    let can_renew_header = style.header.is_some() && !(is_header_set && is_signed);
+    let first = can_renew_header.then(|| renew_header(request.clone(), style, &keys));
+    let (request, style) = first.as_ref().map_or((request, style), |(request, style)| (request, style));
+    let second =
+        renew_content(request, &keys).filter(|_| !is_signed).map(|request| renew_header(request, style, &keys));
+    let may_miss_key = second.is_none() && (first.is_none() || !is_header_set && attempt.has_read_key());
+    Copies { requests: first.into_iter().chain(second).collect(), may_miss_key }
+}
+
+pub(crate) fn warn_of_replay(failure: &HttpFailure) {
+    tracing::warn!(
+        target: "saga_core::http",
+        %failure,
+        "a repeated undo has found nothing, but the client could not renew its key, so the service may have replayed \
+         an earlier response: look for the effect at the service, and give the step a check"
+    );
+}
+
+fn is_signed(request: &http::Request<Bytes>) -> bool {
+    let credentials = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
+    // A token can contain any word by chance.
+    let scheme = credentials.and_then(|value| value.split(' ').next()).unwrap_or_default().to_lowercase();
+    let mut names = request.headers().keys().map(|name| name.as_str()).chain([&*scheme]);
+    names.any(|name| name.split('-').any(|part| SIGNATURES.iter().any(|word| part.starts_with(word))))
 }
 
 fn renew_header(
@@ -58,8 +78,10 @@ fn renew_header(
 fn renew_content(request: &http::Request<Bytes>, keys: &[(String, String)]) -> Option<http::Request<Bytes>> {
     let mut copy = request.clone().map(|body| Bytes::from(replace(&body, keys)));
     *copy.uri_mut() = Uri::try_from(replace(request.uri().to_string().as_bytes(), keys)).ok()?;
-    for value in copy.headers_mut().values_mut().filter(|value| !value.is_sensitive()) {
+    for value in copy.headers_mut().values_mut() {
+        let is_sensitive = value.is_sensitive();
         *value = HeaderValue::try_from(replace(value.as_bytes(), keys)).ok()?;
+        value.set_sensitive(is_sensitive);
     }
     (copy.body() != request.body() || copy.uri() != request.uri() || copy.headers() != request.headers())
         .then_some(copy)

@@ -2,13 +2,13 @@
 
 use crate::later_turns::ends;
 use crate::replaying::Fault::{Killed, Late, Lost, Rejected};
-use crate::replaying::{Service, URL, play, router};
+use crate::replaying::{Service, URL, log_of, play, router};
 use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
 use saga_core::simulate::explore;
 use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Work {
@@ -190,14 +190,7 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
 #[tokio::test(start_paused = true)]
 async fn a_changed_retry_that_is_sent_logs_a_warning() {
     for (work, expected) in [(Work::Put, true), (Work::Stamped, true), (Work::QuoteAsItem, false), (Work::Map, false)] {
-        let (reader, writer) = std::io::pipe().unwrap();
-        let logging =
-            tracing::subscriber::set_default(tracing_subscriber::fmt().with_writer(Arc::new(writer)).finish());
-        play(in_step(work), Lost("/pay")).await;
-        // The engine's tasks hold the pipe open until they have ended.
-        tokio::time::sleep(saga_core::time::seconds(1)).await;
-        drop(logging);
-        assert_eq!(std::io::read_to_string(reader).unwrap().contains("a retry differs"), expected, "{work:?}");
+        assert_eq!(log_of(in_step(work), Lost("/pay")).await.contains("a retry differs"), expected, "{work:?}");
     }
 }
 

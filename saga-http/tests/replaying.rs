@@ -80,7 +80,9 @@ pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
             return (StatusCode::UNAUTHORIZED, [("x-count", 0)], String::new());
         }
         let own_key = [&*body, uri.query().unwrap_or_default()].into_iter().find(|text| text.contains("key"));
-        let key = own_key.map(str::as_bytes).or(headers.get("idempotency-key").map(|key| key.as_bytes()));
+        let key = own_key
+            .map(str::as_bytes)
+            .or(headers.get("x-dedup").or(headers.get("idempotency-key")).map(|key| key.as_bytes()));
         let response = service.lock().unwrap().respond(&method, uri.path(), key.unwrap_or_default());
         let Some((status, number)) = response else { return std::future::pending().await };
         (status, [("x-count", number)], if uri.query() == Some("brief") { String::new() } else { number.to_string() })
@@ -112,4 +114,15 @@ pub(crate) async fn play<S: RunsOn<Remote>>(start: Start<S>, fault: Fault) -> St
 async fn attempt_registers(store: &dyn Store) -> usize {
     let registers = store.registers().unwrap().registers_from("", 99).await.unwrap();
     registers.iter().filter(|(name, _)| name.starts_with("first-writes ")).count()
+}
+
+/// Returns the log of a run.
+pub(crate) async fn log_of<S: RunsOn<Remote>>(start: Start<S>, fault: Fault) -> String {
+    let (reader, writer) = std::io::pipe().unwrap();
+    let logging = tracing::subscriber::set_default(tracing_subscriber::fmt().with_writer(Arc::new(writer)).finish());
+    play(start, fault).await;
+    // The engine's tasks hold the pipe open until they have ended.
+    tokio::time::sleep(seconds(1)).await;
+    drop(logging);
+    std::io::read_to_string(reader).unwrap()
 }

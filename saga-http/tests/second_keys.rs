@@ -1,7 +1,7 @@
 //! A repeated undo gets past its stored "not found", wherever its key is.
 
 use crate::replaying::Fault::{Late, Rejected};
-use crate::replaying::{URL, play, router};
+use crate::replaying::{URL, log_of, play, router};
 use saga_core::http::{HttpFailure, Remote, StatusCode, item_key};
 use saga_core::simulate::explore;
 use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
@@ -11,6 +11,8 @@ use serde_json::json;
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Place {
     Header,
+    OtherHeader,
+    HashedInJson,
     OrderInHeader,
     Json,
     ItemInJson,
@@ -21,8 +23,9 @@ enum Place {
     OrderInJson,
 }
 
-const PLACES: [Place; 8] = [
+const PLACES: [Place; 9] = [
     Place::Header,
+    Place::OtherHeader,
     Place::OrderInHeader,
     Place::Json,
     Place::ItemInJson,
@@ -50,6 +53,8 @@ async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Resu
             let body = json!([cx.undo_key(), cx.effect_key()]);
             request.header("x-signature", body.to_string().to_uppercase()).json(&body)
         }
+        Place::OtherHeader => request.header("x-dedup", cx.undo_key()).json(cx.effect_key()),
+        Place::HashedInJson => request.json(&json!({ "key": item_key(cx.undo_key_in(KeyForm::Uuid), 1) })),
         Place::Form => request.form(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
         Place::Query => request.query(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
     };
@@ -98,4 +103,13 @@ async fn checked_booking(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[tokio::test(start_paused = true)]
 async fn a_check_delays_an_undo_whose_key_the_client_cannot_find() {
     assert_eq!(play(checked_booking(), Late("/hold")).await, "/hold /release");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_that_cannot_be_renewed_logs_a_warning() {
+    use Place::{HashedInJson, Header, Json, SignedReference};
+    for (place, expected) in [(HashedInJson, true), (SignedReference, true), (Header, false), (Json, false)] {
+        let log = log_of(booking(place), Rejected("/hold", StatusCode::BAD_GATEWAY)).await;
+        assert_eq!(log.contains("could not renew its key"), expected, "{place:?}");
+    }
 }

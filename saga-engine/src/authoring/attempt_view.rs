@@ -146,6 +146,11 @@ impl AttemptView<'_> {
         self.target.key_in(self.key, form)
     }
 
+    /// Returns whether the function has read the key of this attempt.
+    pub fn has_read_key(&self) -> bool {
+        self.forms.used().read != FormSet::default()
+    }
+
     /// Records the forms in which the text of a request names the step's effect. Returns `false` if the service knows
     /// that effect only by other forms.
     pub fn note_request(&self, text: impl FnOnce() -> String, has_effect: bool) -> bool {
