@@ -14,8 +14,8 @@ pub(crate) fn service_digest(request: &http::Request<Bytes>) -> u32 {
 
 /// The query is part of the resource that a `PUT` replaces. That of a `POST` may hold a token or a signature.
 pub(crate) fn target(request: &http::Request<Bytes>) -> u16 {
-    let query = query(request).filter(|_| request.method() == http::Method::PUT).unwrap_or_default();
-    hash(&[request.method().as_str(), request.uri().path(), &query].map(str::as_bytes)) as u16
+    let query = request.uri().query().filter(|_| request.method() == http::Method::PUT).unwrap_or_default();
+    hash(&[request.method().as_str(), request.uri().path(), query].map(str::as_bytes)) as u16
 }
 
 /// Ignores the order of JSON fields, and the `id` that only pairs a JSON-RPC request with its response.
@@ -26,17 +26,7 @@ pub(crate) fn digest(request: &http::Request<Bytes>) -> u64 {
     }
     json.iter_mut().for_each(Value::sort_all_objects);
     let body = json.map_or_else(|| request.body().clone(), |json| json.to_string().into());
-    let mut url = request.uri().to_string();
-    if let Some((mark, query)) = url.find('?').zip(query(request)) {
-        url.replace_range(mark + 1.., &query);
-    }
-    hash(&[request.method().as_str().as_bytes(), url.as_bytes(), &body])
-}
-
-/// Returns the query without an OAuth token, which is as little a part of the operation as one in a header.
-fn query(request: &http::Request<Bytes>) -> Option<String> {
-    let fields = request.uri().query()?.split('&').filter(|field| !field.starts_with("access_token="));
-    Some(Vec::from_iter(fields).join("&"))
+    hash(&[request.method().as_str().as_bytes(), request.uri().to_string().as_bytes(), &body])
 }
 
 pub(crate) fn hash(parts: &[&[u8]]) -> u64 {

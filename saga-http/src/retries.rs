@@ -47,7 +47,7 @@ pub(crate) fn check(
     }
     // An item names its operation, whatever the request.
     if let Some(sent) = sent.filter(|sent| sent.key == own.key && sent.request != own.request && style.item.is_none()) {
-        if !request.method().is_idempotent() && may_be_another(sent, own) {
+        if !request.method().is_idempotent() && may_be_another(attempt, sent, own) {
             return Err(HttpFailure::request_changed(description));
         }
         tracing::warn!(
@@ -67,8 +67,10 @@ fn is_recorded(attempt: &AttemptView<'_>) -> bool {
 
 /// Returns whether the code may have moved on to another operation: it has several, or its lookups show something new.
 /// Otherwise a different request is the same operation with a new timestamp, or from corrected code.
-fn may_be_another(sent: WriteContent, own: WriteContent) -> bool {
-    sent.is_shared || own.lookups.is_some() && own.lookups != sent.lookups
+fn may_be_another(attempt: &AttemptView<'_>, sent: WriteContent, own: WriteContent) -> bool {
+    let has_news = own.lookups.is_some() && own.lookups != sent.lookups;
+    // `idempotent(key)` declares one operation, which may fetch a new price or token.
+    sent.is_shared || has_news && (attempt.is_undo() || sent.target != own.target)
 }
 
 /// Records that the attempt has several writes for one key. A retry may skip the first, and start with the next.

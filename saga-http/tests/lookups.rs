@@ -26,7 +26,6 @@ enum Work {
     Lock,
     Put,
     Login,
-    Token,
     Quote,
     OwnKeys,
     PostThenPut,
@@ -95,7 +94,6 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         }
         Work::Put => remote.put("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Login => remote.post("/pay").json(remote.post("/fresh").read_only().send(cx).await?.text()?),
-        Work::Token => remote.post("/pay").query(&[("access_token", number(cx, remote, "/fresh").await?)]),
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
         Work::OwnKeys => {
@@ -168,15 +166,11 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::Map, Lost("/plan"), "/pay /plan"),
         (Work::ListedPuts, Lost("/seats"), "/seats /seats"),
         (Work::DeleteThenPost, Lost("/lock"), "/lock key_reused"),
-        (Work::Token, Lost("/pay"), "/pay"),
         (Work::Stamped, Lost("/pay"), "/pay"),
         (Work::StampedPut, Lost("/plan"), "/pay /plan"),
         (Work::Versioned, Rejected("/plan", StatusCode::CONFLICT), "/pay /plan"),
-        (Work::Quote, Lost("/pay"), "/pay key_reused"),
         (Work::QuoteAsItem, Lost("/pay"), "/pay"),
         (Work::LaterPutsToOneUrl, Lost("/seats"), "/pay /seats /seats"),
-        (Work::CountInHeader, Lost("/seats"), "/seats key_reused"),
-        (Work::ListedPosts, Lost("/seats"), "/seats key_reused"),
     ] {
         let killed = if let Lost(path) = fault { Some(Killed(path)) } else { None };
         for fault in killed.into_iter().chain([fault]) {
@@ -184,13 +178,22 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
             assert_eq!(play(in_undo(work), fault).await, format!("/hold {expected}"), "{work:?} {fault:?}");
         }
     }
-    assert_eq!(play(quoted(), Lost("/pay")).await, "/pay");
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_changed_retry_that_is_sent_logs_a_warning() {
-    for (work, expected) in [(Work::Put, true), (Work::Stamped, true), (Work::QuoteAsItem, false), (Work::Map, false)] {
+    for (work, expected) in [(Work::Put, true), (Work::Quote, true), (Work::QuoteAsItem, false), (Work::Map, false)] {
         assert_eq!(log_of(in_step(work), Lost("/pay")).await.contains("a retry differs"), expected, "{work:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_value_is_the_same_operation_only_in_a_step() {
+    for fault in [Lost, Killed] {
+        assert_eq!(play(in_step(Work::Quote), fault("/pay")).await, "/pay");
+        for work in [Work::ListedPosts, Work::CountInHeader] {
+            assert_eq!(play(in_undo(work), fault("/seats")).await, "/hold /seats key_reused", "{work:?}");
+        }
     }
 }
 
@@ -206,23 +209,6 @@ fn the_simulator_finds_a_retry_that_starts_with_another_post() {
     let setup = explore(|| in_undo(Work::Quote)).environment(|_| Remote::new(URL).unwrap());
     let found = setup.mock(URL, |world| router(world.state())).replay("6=reply-lost").unwrap_err();
     assert!(found.fault.contains("sends POST /pay with a body that changes between attempts"), "{found}");
-}
-
-#[step(read_only, idempotent)]
-async fn quote(cx: &StepCx<Remote>) -> Result<u32, HttpFailure> {
-    number(cx, cx.env(), "/fresh").await
-}
-
-#[step(irreversible, idempotent(key))]
-async fn pay(cx: &StepCx<Remote>, price: u32) -> Result<(), HttpFailure> {
-    cx.env().post("/pay").json(&price).send(cx).await.map(drop)
-}
-
-#[saga(version = 1, owner = "support")]
-async fn quoted(cx: &mut Saga) -> Result<(), PlainFailure> {
-    let price = quote(cx).await?.into_inner();
-    pay(cx, price).await?;
-    Ok(())
 }
 
 #[step(irreversible, idempotent)]
