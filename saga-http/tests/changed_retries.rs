@@ -23,6 +23,10 @@ enum Release {
     OtherPath,
     /// Knows the remaining seats without a request.
     OwnList,
+    /// First creates a customer who may exist.
+    Customer {
+        has_item: bool,
+    },
 }
 
 struct App(Remote, Release, Arc<Mutex<Books>>);
@@ -30,8 +34,12 @@ struct App(Remote, Release, Arc<Mutex<Books>>);
 #[step(irreversible, idempotent(key), retriable, timeout = "2m", retry(times = 3, base = "1m", cap = "1m"))]
 async fn pay(cx: &StepCx<App>) -> Result<(), HttpFailure> {
     let App(remote, release, _) = cx.env();
+    if let Release::Customer { .. } = release {
+        let _ = remote.post("/customers").send(cx).await;
+    }
+    let has_item = matches!(release, Release::Items | Release::Customer { has_item: true });
     let request = remote.post(if *release == Release::OtherPath { "/v2/payouts" } else { "/payouts" });
-    if *release == Release::Items { request.item(1) } else { request }.send(cx).await.map(drop)
+    if has_item { request.item(1) } else { request }.send(cx).await.map(drop)
 }
 
 #[step(irreversible, idempotent)]
@@ -172,4 +180,14 @@ async fn a_retry_that_starts_with_the_next_item_needs_its_own_key() {
         assert_eq!(service.resume(run, Release::Items, Some(Decision::Retry)).await, "ended 2");
         assert!(service.1.lock().unwrap().seats.is_empty());
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_item_fixes_a_write_that_follows_an_ignored_conflict() {
+    let (service, [old, new]) = (Service::new(409), [false, true].map(|has_item| Release::Customer { has_item }));
+    let engine = service.deploy(old).await;
+    let run = engine.start(payout()).await.unwrap().run();
+    assert_eq!(service.resume(run, old, None).await, "key_reused 1");
+    drop(engine);
+    assert_eq!(service.resume(run, new, Some(Decision::Retry)).await, "ended 2");
 }

@@ -177,7 +177,7 @@ impl AttemptView<'_> {
 
     /// Returns this attempt's first write to a service.
     pub fn first_write(&self, service: u32) -> Option<FirstWrite> {
-        self.forms.used().first_write(service)
+        self.forms.first_write(service)
     }
 
     /// Sets that write, for comparison with the one of a retry.
@@ -190,7 +190,7 @@ impl AttemptView<'_> {
         self.forms.note_conflict();
         // The service has not executed this write, so a retry may correct it, as under an optimistic lock.
         if self.possible_effects() == 1 {
-            self.forms.forget_first_writes();
+            self.forms.note_rejected_writes();
         }
     }
 

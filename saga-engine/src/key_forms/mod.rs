@@ -50,6 +50,8 @@ struct Choices {
     replaced: Vec<((KeyUse, KeyForm), KeyForm)>,
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
+    /// Whether the service has executed none of the first writes, so that a retry need not know them.
+    are_writes_rejected: bool,
 }
 
 impl AttemptForms {
@@ -140,13 +142,18 @@ impl AttemptForms {
         self.earlier.first_write(service)
     }
 
+    pub(crate) fn first_write(&self, service: u32) -> Option<FirstWrite> {
+        self.choices.lock().used.first_write(service)
+    }
+
     pub(crate) fn note_first_write(&self, write: FirstWrite) {
-        let used = &mut self.choices.lock().used;
+        let Choices { used, are_writes_rejected, .. } = &mut *self.choices.lock();
+        *are_writes_rejected = false;
         *used = used.union(&UsedForms { first_writes: vec![write], ..UsedForms::default() });
     }
 
-    pub(crate) fn forget_first_writes(&self) {
-        self.choices.lock().used.first_writes.clear();
+    pub(crate) fn note_rejected_writes(&self) {
+        self.choices.lock().are_writes_rejected = true;
     }
 
     pub(crate) fn note_conflict(&self) {
@@ -155,7 +162,8 @@ impl AttemptForms {
     }
 
     pub(crate) fn used(&self) -> UsedForms {
-        self.choices.lock().used.clone()
+        let Choices { used, are_writes_rejected, .. } = &*self.choices.lock();
+        if *are_writes_rejected { UsedForms { first_writes: Vec::new(), ..*used } } else { used.clone() }
     }
 
     /// Makes the forms that were used so far durable.
