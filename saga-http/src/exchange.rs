@@ -101,8 +101,7 @@ impl Endpoint {
         })?;
         let is_lookup = request.method().is_safe();
         if has_effect && let Err(error) = attempt.store_key_forms().await {
-            let cause = format!("the form of its key could not be stored: {error}");
-            return Err(HttpFailure::of_transport(&description, TransportError::NotSent(cause)));
+            return Err(HttpFailure::not_recorded(&description, error));
         }
         let reply = match simulator {
             Some(simulator) => simulator.send(outgoing(request)),

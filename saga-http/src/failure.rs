@@ -233,6 +233,14 @@ impl HttpFailure {
         HttpFailure::new(Class::Refused, Some(INVALID_REQUEST), format!("the request is invalid: {problem}"))
     }
 
+    /// The store has failed, not the step, so the attempt does not count against the retry policy.
+    pub(crate) fn not_recorded(request: &str, error: impl fmt::Display) -> HttpFailure {
+        let cause = format!("the use of its key could not be stored: {error}");
+        let mut failure = HttpFailure::of_transport(request, TransportError::NotSent(cause));
+        failure.0.retry_after = Some(Duration::from_secs(1));
+        failure
+    }
+
     pub(crate) fn key_reused(request: &str) -> HttpFailure {
         let message = format!(
             "{request} was not sent, because a different request of this attempt has used its idempotency key, and may \

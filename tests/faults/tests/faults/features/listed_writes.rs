@@ -5,7 +5,11 @@ use crate::steps::*;
 use axum::Router;
 use axum::routing::{get, put};
 use saga_core::http::{HeaderMap, HttpFailure, Remote};
+use saga_core::store::{RegisterStore, StoreFuture};
 use saga_core::{PlainFailure, RunOutcome, Saga, StepCx, saga, step};
+use saga_faults::intercept::{Interceptor, unavailable};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Deduplicates by key alone.
 fn venue(remote: &FakeRemote) -> Remote {
@@ -20,7 +24,7 @@ fn venue(remote: &FakeRemote) -> Remote {
     Remote::builder("https://venue.test").service(router.route("/seats/{seat}", put(free))).build().unwrap()
 }
 
-#[step(irreversible, idempotent(key))]
+#[step(irreversible, idempotent(key), retry(times = 1))]
 pub async fn free_seats(cx: &StepCx<FakeRemote>) -> Result<(), HttpFailure> {
     let venue = venue(cx.env());
     for seat in venue.get("/freed").send(cx).await?.json::<u32>()?..2 {
@@ -53,5 +57,37 @@ fn the_next_listed_write_gets_its_own_key_after_a_kill() {
             registers.iter().all(|(name, _)| !name.starts_with("first-writes ")).then_some(())
         })
         .await;
+    });
+}
+
+#[derive(Default)]
+struct FailsOnce(AtomicBool);
+
+impl Interceptor for FailsOnce {
+    fn swap<'a>(
+        &'a self,
+        registers: &'a dyn RegisterStore,
+        name: &str,
+        expected: Option<String>,
+        value: Option<String>,
+    ) -> StoreFuture<'a, bool> {
+        if name.starts_with("first-writes ") && !self.0.swap(true, Ordering::Relaxed) {
+            return Box::pin(async { unavailable() });
+        }
+        registers.swap_register(name, expected, value)
+    }
+}
+
+#[test]
+fn a_failing_register_uses_up_no_attempt() {
+    with_one_worker(async |store, remote| {
+        let store = store.intercepted_by(&Arc::new(FailsOnce::default()));
+        let _worker = store.worker(&remote, |engine| engine.saga::<freeing>()).await;
+        let client = store.client();
+        let run = client.start(freeing()).await.unwrap().run();
+        until_sent(&remote, "free", 1).await;
+        let state = client.inspect(run).await.unwrap();
+        let attempts = &state.steps().next().unwrap().1.forward;
+        assert_eq!((attempts.started, attempts.failed), (2, 0));
     });
 }
