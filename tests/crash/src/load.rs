@@ -9,7 +9,7 @@ use saga_faults::kills::WorkerProcess;
 use saga_postgres::PgStore;
 use serde::{Deserialize, Serialize};
 use std::error::Error;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -28,6 +28,11 @@ const SLOW: &str = "--concurrency 32 --slow *=80 --slow after:*=80 --slow undo:*
 
 /// The timeout for the workers to start, and for the last runs to end.
 const TIMEOUT: Duration = Duration::from_secs(150);
+
+/// Returns the file that a worker creates, next to its log of acknowledged entries, once its engine has started.
+pub fn ready_file(log: &Path, process: u32) -> PathBuf {
+    log.with_extension(format!("ready-{process}"))
+}
 
 /// A running load.
 #[derive(Debug)]
@@ -79,7 +84,8 @@ impl Load {
         let workers: Vec<WorkerProcess> = (0..3).map(start).collect::<Result<_, _>>()?;
         let client = Client::new(Recorder::wrap(Arc::new(store.clone()), &file("client"))?);
         let deadline = Instant::now() + TIMEOUT;
-        while client.store().workers().await?.len() < workers.len() {
+        // A worker is enrolled before its start has finished, and a fault at that point would end its process.
+        while !workers.iter().all(|worker| ready_file(&file("workers"), worker.0.id()).exists()) {
             if Instant::now() > deadline {
                 return Err("the workers did not start".into());
             }

@@ -108,6 +108,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
     settings.concurrency = options.concurrency;
     let engine = register(Engine::builder(store, client)).settings(settings).start().await?;
+    if let Some(log) = &options.acknowledged {
+        std::fs::write(saga_crash::load::ready_file(log, std::process::id()), "")?;
+    }
     terminate.recv().await;
     if engine.stop(options.grace).await {
         Ok(())
