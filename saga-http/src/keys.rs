@@ -8,6 +8,7 @@ use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
 use saga_model::key::KeyForm;
 use sha2::{Digest, Sha256};
+use std::cell::LazyCell;
 use std::fmt;
 
 /// The source of a request's key.
@@ -54,12 +55,14 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
     if !matches!(*request.method(), Method::PUT | Method::DELETE) {
         return None;
     }
-    let (digest, target, is_delete) = (digest(request), target(request), request.method() == Method::DELETE);
+    // The first write of a first attempt needs no digest here, and its body may be large.
+    let digest = LazyCell::new(|| digest(request));
+    let (target, is_delete) = (target(request), request.method() == Method::DELETE);
     let (log, service) = (attempt.log().lock(), service(request));
     let is_later = log.writes.keys().any(|(known, _)| *known == service);
     let may_have_skipped = attempt.is_retry() && log.has_requests;
     let is_key_taken = match attempt.earlier_write(service_digest(request)).and_then(|earlier| earlier.content) {
-        Some(first) if (first.target, first.request) == (target, digest as u16) => false,
+        Some(first) if (first.target, first.request) == (target, *digest as u16) => false,
         // The URL names what a `PUT` replaces, whereas a `DELETE` may name its object in the body.
         Some(first) => is_later || may_have_skipped && (is_delete || first.target != target),
         None => {
@@ -67,5 +70,5 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
             is_later || may_have_skipped && is_delete && !is_known_by_key
         }
     };
-    is_key_taken.then(|| format!("{digest:016x}"))
+    is_key_taken.then(|| format!("{:016x}", *digest))
 }
