@@ -191,6 +191,7 @@ async fn a_changed_retry_that_is_sent_logs_a_warning() {
 async fn a_new_value_is_the_same_operation_only_in_a_step() {
     for fault in [Lost, Killed] {
         assert_eq!(play(in_step(Work::Quote), fault("/pay")).await, "/pay");
+        assert_eq!(play(in_undo(Work::Quote), fault("/pay")).await, "/hold /pay key_reused");
         for work in [Work::ListedPosts, Work::CountInHeader] {
             assert_eq!(play(in_undo(work), fault("/seats")).await, "/hold /seats key_reused", "{work:?}");
         }
