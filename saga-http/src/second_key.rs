@@ -50,7 +50,7 @@ pub(crate) fn warn_of_replay(failure: &HttpFailure) {
 
 fn is_signed(request: &http::Request<Bytes>) -> bool {
     let credentials = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-    // A token can contain any word by chance.
+    // Only the scheme counts, because a random token can contain any word.
     let scheme = credentials.and_then(|value| value.split(' ').next()).unwrap_or_default().to_lowercase();
     let mut names = request.headers().keys().map(|name| name.as_str()).chain([&*scheme]);
     names.any(|name| name.split('-').any(|part| SIGNATURES.iter().any(|word| part.starts_with(word))))
