@@ -25,6 +25,7 @@ pub mod client;
 mod driver;
 mod engine;
 mod key_forms;
+mod registers;
 pub mod replay;
 pub mod runtime;
 pub mod storage;

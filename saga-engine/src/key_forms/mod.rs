@@ -15,8 +15,7 @@ use saga_model::decide::repeats_early_undo;
 use saga_model::journal::{Phase, Run};
 use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
 use saga_model::run::{CallNumber, Timestamp};
-use saga_store::{RegisterStore, StoreError};
-use serde::de::DeserializeOwned;
+use saga_store::StoreError;
 use std::sync::Arc;
 
 /// The way in which a key leaves its context.
@@ -194,14 +193,4 @@ impl AttemptForms {
 /// An attempt's write to the store needs its own task, because a driver does not poll its attempts while it commits.
 async fn in_own_task(write: impl Future<Output = Result<(), StoreError>> + Send + 'static) -> Result<(), StoreError> {
     tokio::spawn(write).await.unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string())))
-}
-
-/// Returns the text of a register, and its value.
-async fn read_register<T: DeserializeOwned + Default>(
-    registers: &dyn RegisterStore,
-    name: &str,
-) -> Result<(Option<String>, T), StoreError> {
-    let text = registers.registers_from(name, 1).await?.pop().filter(|(found, _)| found == name).map(|(_, text)| text);
-    let value = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
-    Ok((text, value))
 }

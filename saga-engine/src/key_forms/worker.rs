@@ -1,6 +1,7 @@
 //! The forms that each worker uses for a step. It stores them before the step's first HTTP write.
 
-use super::{in_own_task, read_register};
+use super::in_own_task;
+use crate::registers;
 use crate::sync::Mutex;
 use saga_model::journal::Phase;
 use saga_model::key::UsedForms;
@@ -38,7 +39,7 @@ impl WorkerForms {
     /// Returns the forms that `worker` has sent for any call of this step or undo.
     pub(crate) async fn of(&self, worker: &str, step: &str, phase: Phase) -> Result<UsedForms, StoreError> {
         let Some(registers) = self.store.registers() else { return Ok(UsedForms::default()) };
-        let (_, workers) = read_register::<Workers>(registers, &register_name(step, phase)).await?;
+        let (_, workers) = registers::read_json::<Workers>(registers, &register_name(step, phase)).await?;
         Ok(workers.into_iter().find(|(name, _)| name == worker).map(|(_, used)| used).unwrap_or_default())
     }
 
@@ -66,7 +67,7 @@ impl WorkerForms {
         let Some(all) = self.missing(step, phase, &used) else { return Ok(()) };
         let name = register_name(step, phase);
         while let Some(registers) = self.store.registers() {
-            let (text, mut workers) = read_register::<Workers>(registers, &name).await?;
+            let (text, mut workers) = registers::read_json::<Workers>(registers, &name).await?;
             workers.retain(|(worker, _)| *worker != self.worker.0);
             workers.insert(0, (self.worker.0.clone(), all.clone()));
             workers.truncate(MAX_WORKERS);

@@ -3,11 +3,11 @@
 //! The retry of such an attempt may skip what is done, and start with another write. It must know which write has used
 //! the key. Each attempt has its own register, which is removed once the journal has the attempt's end.
 
-use super::read_register;
+use crate::registers::{self, RegisterPage};
 use saga_model::decide::AttemptStart;
 use saga_model::key::UsedForms;
 use saga_model::run::RunId;
-use saga_store::{Store, StoreError, limits};
+use saga_store::{Store, StoreError};
 use std::fmt;
 use std::sync::Arc;
 
@@ -30,20 +30,16 @@ impl WriteAhead {
     /// at which the next page starts.
     pub(crate) async fn sweep(&self, from: Option<&str>) -> Result<Option<String>, StoreError> {
         let Some(registers) = self.store.registers() else { return Ok(None) };
-        let from = from.unwrap_or(PREFIX);
         // There usually is none, and the registers that sort after these can be large.
-        if !registers.registers_from(from, 1).await?.iter().any(|(name, _)| name.starts_with(PREFIX)) {
+        if !registers::any_with_prefix(registers, PREFIX).await? {
             return Ok(None);
         }
-        let page = registers.registers_from(from, limits::LONGEST_BATCH).await?;
-        let run_of = |name: &str| name.strip_prefix(PREFIX)?.split(' ').next()?.parse::<RunId>().ok();
-        let runs: Vec<RunId> = page.iter().filter_map(|(name, _)| run_of(name)).collect();
-        let is_full = runs.len() == limits::LONGEST_BATCH as usize;
-        let ended = if runs.is_empty() { runs } else { self.store.ended(runs).await? };
-        for (name, value) in page.iter().filter(|(name, _)| run_of(name).is_some_and(|run| ended.contains(&run))) {
-            registers.swap_register(name, Some(value.clone()), None).await?;
+        let mut page = RegisterPage::read(registers, PREFIX, from).await?;
+        page.retain_ended(&*self.store, |name, _| name.strip_prefix(PREFIX)?.split(' ').next()?.parse().ok()).await?;
+        for (name, value) in page.entries {
+            registers.swap_register(&name, Some(value), None).await?;
         }
-        Ok(page.last().filter(|_| is_full).map(|(name, _)| name.clone()))
+        Ok(page.next)
     }
 }
 
@@ -68,7 +64,7 @@ impl AttemptRegister {
 
     pub(crate) async fn read(&self) -> Result<UsedForms, StoreError> {
         let Some(registers) = self.owner.store.registers() else { return Ok(UsedForms::default()) };
-        Ok(read_register(registers, &self.name()).await?.1)
+        Ok(registers::read_json(registers, &self.name()).await?.1)
     }
 
     pub(super) async fn add(&self, used: UsedForms) -> Result<(), StoreError> {
@@ -80,7 +76,7 @@ impl AttemptRegister {
         let Some(registers) = self.owner.store.registers() else { return Ok(()) };
         let (name, mut text, mut stored) = (self.name(), None, UsedForms::default());
         while !registers.swap_register(&name, text, Some(serde_json::json!(stored.union(&used)).to_string())).await? {
-            (text, stored) = read_register(registers, &name).await?;
+            (text, stored) = registers::read_json(registers, &name).await?;
         }
         Ok(())
     }
@@ -89,7 +85,7 @@ impl AttemptRegister {
     pub(crate) fn remove(self) {
         tokio::spawn(async move {
             let (registers, name) = (self.owner.store.registers()?, self.name());
-            let text = read_register::<UsedForms>(registers, &name).await.ok()?.0?;
+            let text = registers::read_json::<UsedForms>(registers, &name).await.ok()?.0?;
             registers.swap_register(&name, Some(text), None).await.ok()
         });
     }

@@ -5,9 +5,10 @@
 //! The register is written before and after each trigger, and removed only if it has not changed since the resolution
 //! started. The last call about an alert is therefore always a resolution.
 
+use crate::registers::{self, RegisterPage};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Notice, RegisterStore, Store, StoreError, limits, rules};
+use saga_store::{Notice, RegisterStore, Store, StoreError, rules};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -84,9 +85,8 @@ pub(crate) async fn record(store: &dyn Store, notice: &Notice, hold: Duration) -
     let repeat_at = not_before.plus(TRIGGER_DELAY);
     let mut state = State { run, review, opened, owner, reminder, not_before, repeat_at, attempts: 0, revision: 0 };
     for _ in 0..8 {
-        let found = registers.registers_from(&name, 1).await?.pop();
-        let text = found.filter(|(found, _)| *found == name).map(|(_, text)| text);
-        if let Some(earlier) = text.as_deref().and_then(|text| serde_json::from_str::<State>(text).ok()) {
+        let (text, earlier) = registers::read_json::<Option<State>>(registers, &name).await?;
+        if let Some(earlier) = earlier {
             (state.repeat_at, state.revision) = (repeat_at.max(earlier.repeat_at), earlier.revision.wrapping_add(1));
         }
         if registers.swap_register(&name, text, Some(serde_json::to_string(&state).map_err(failed)?)).await? {
@@ -101,15 +101,13 @@ pub(crate) async fn record(store: &dyn Store, notice: &Notice, hold: Duration) -
 /// Also returns whether a later call may find more alerts even if no review ends meanwhile.
 pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Result<(Vec<Alert>, bool), StoreError> {
     let mut has_more = cursor.is_some();
-    let from = cursor.as_deref().unwrap_or(PREFIX);
-    let mut page = registers(store)?.registers_from(from, limits::LONGEST_BATCH).await?;
-    page.retain(|(name, _)| name.starts_with(PREFIX));
-    *cursor = page.last().filter(|_| page.len() == limits::LONGEST_BATCH as usize).map(|(name, _)| format!("{name} "));
-    if page.is_empty() {
+    let page = RegisterPage::read(registers(store)?, PREFIX, cursor.as_deref()).await?;
+    *cursor = page.next;
+    if page.entries.is_empty() {
         return Ok((Vec::new(), has_more));
     }
     let (now, mut alerts) = (store.now().await?, Vec::new());
-    for (name, text) in page {
+    for (name, text) in page.entries {
         match serde_json::from_str::<State>(&text) {
             Ok(state) if state.not_before <= now => alerts.push(Alert { name, text, state }),
             Ok(_) => has_more = true,

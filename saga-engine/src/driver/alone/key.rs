@@ -10,6 +10,7 @@
 //! so the registers need no expiry, and any worker may remove those of a run that has ended.
 
 use super::holders::{Hold, Holders, Member};
+use crate::registers;
 use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
 use saga_model::decide::directive::Directive;
@@ -151,7 +152,7 @@ impl Key<'_> {
     /// Removes the registers of a run that has ended, and wakes the run that is next.
     pub(super) async fn release(&self, ended: &Applicant) -> Result<(), StoreError> {
         // The key's registers share a prefix. If there is none, the key is free and no run waits for it.
-        if !self.registers.registers_from(self.name, 1).await?.iter().any(|(name, _)| name.starts_with(self.name)) {
+        if !registers::any_with_prefix(self.registers, self.name).await? {
             return Ok(());
         }
         let run = ended.member.run;
@@ -173,8 +174,7 @@ impl Key<'_> {
     }
 
     pub(super) async fn read(&self) -> Result<(Option<String>, Holders), StoreError> {
-        let found = self.registers.registers_from(self.name, 1).await?.pop();
-        let text = found.filter(|(name, _)| name == self.name).map(|(_, text)| text);
+        let text = registers::read(self.registers, self.name).await?;
         let holders = text.as_deref().map(Holders::parse).transpose().map_err(unreadable)?;
         Ok((text, holders.unwrap_or_default()))
     }

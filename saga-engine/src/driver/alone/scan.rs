@@ -9,6 +9,7 @@
 use super::holders::{Hold, Holders, Member};
 use super::key::{Applicant, Key, PREFIX, waiting_member};
 use crate::authoring::{Alone, InputReader};
+use crate::registers::RegisterPage;
 use crate::runtime::key_scans::KeyScan;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
@@ -230,22 +231,20 @@ where
 /// abandoned in quarantine.
 pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
     let Some(registers) = shared.store.registers() else { return Ok(None) };
-    let mut page = registers.registers_from(from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;
-    page.retain(|(name, _)| name.starts_with(PREFIX));
+    let mut page = RegisterPage::read(registers, PREFIX, from).await?;
     let is_queue_register = |name: &str| name[PREFIX.len()..].contains(' ');
     // Checking only the first holder is enough: a register is left over only if all of its holders have ended.
-    let run_of = |(name, value): &(String, String)| match is_queue_register(name) {
+    let run_of = |name: &str, value: &str| match is_queue_register(name) {
         true => waiting_member(value).map(|member| member.run),
         false => Holders::parse(value).ok()?.iter().next().map(|holder| holder.member.run),
     };
-    let runs: Vec<RunId> = page.iter().filter_map(run_of).collect();
-    let ended = if runs.is_empty() { runs } else { shared.store.ended(runs).await? };
-    for (name, value) in page.iter().filter(|register| run_of(register).is_some_and(|run| ended.contains(&run))) {
+    page.retain_ended(&*shared.store, run_of).await?;
+    for (name, value) in &page.entries {
         if is_queue_register(name) {
             registers.swap_register(name, Some(value.clone()), None).await?;
         } else {
             Key { shared, registers, name }.update(None, |_| ()).await?;
         }
     }
-    Ok(page.last().filter(|_| page.len() == limits::LONGEST_BATCH as usize).map(|(name, _)| format!("{name} ")))
+    Ok(page.next)
 }

@@ -6,6 +6,7 @@
 mod ledger;
 
 use self::ledger::{Ledger, REPEAT};
+use crate::registers;
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
@@ -114,10 +115,8 @@ async fn exchange(
     checks_liveness: bool,
 ) -> Result<Option<Reply>, StoreError> {
     let (name, me) = (format!("limit {}", queue.limit.name), &shared.worker.0);
-    let text =
-        registers.registers_from(&name, 1).await?.pop().filter(|(found, _)| *found == name).map(|(_, text)| text);
     // Reset an unreadable ledger. Each worker records its share again with its next change.
-    let before: Ledger = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+    let (text, before) = registers::read_json::<Ledger>(registers, &name).await?;
     let mut ledger = before.clone();
     if checks_liveness && ledger.has_silent_workers(me, shared.clock.now()) {
         let workers = shared.store.workers().await?;

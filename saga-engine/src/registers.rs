@@ -1,0 +1,57 @@
+//! Reads the store's registers, by name or by prefix.
+
+use saga_model::run::RunId;
+use saga_store::{RegisterStore, Store, StoreError, limits};
+use serde::de::DeserializeOwned;
+
+pub(crate) async fn read(registers: &dyn RegisterStore, name: &str) -> Result<Option<String>, StoreError> {
+    Ok(registers.registers_from(name, 1).await?.pop().filter(|(found, _)| found == name).map(|(_, text)| text))
+}
+
+/// Returns the text of a register, and its value. An absent or unreadable register has the default value.
+pub(crate) async fn read_json<T: DeserializeOwned + Default>(
+    registers: &dyn RegisterStore,
+    name: &str,
+) -> Result<(Option<String>, T), StoreError> {
+    let text = read(registers, name).await?;
+    let value = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+    Ok((text, value))
+}
+
+pub(crate) async fn any_with_prefix(registers: &dyn RegisterStore, prefix: &str) -> Result<bool, StoreError> {
+    Ok(registers.registers_from(prefix, 1).await?.iter().any(|(name, _)| name.starts_with(prefix)))
+}
+
+/// One page of the registers whose names share a prefix.
+pub(crate) struct RegisterPage {
+    /// The names and values.
+    pub(crate) entries: Vec<(String, String)>,
+    /// The name at which the next page starts.
+    pub(crate) next: Option<String>,
+}
+
+impl RegisterPage {
+    pub(crate) async fn read(
+        registers: &dyn RegisterStore,
+        prefix: &str,
+        from: Option<&str>,
+    ) -> Result<Self, StoreError> {
+        let mut entries = registers.registers_from(from.unwrap_or(prefix), limits::LONGEST_BATCH).await?;
+        entries.retain(|(name, _)| name.starts_with(prefix));
+        let is_full = entries.len() == limits::LONGEST_BATCH as usize;
+        let next = entries.last().filter(|_| is_full).map(|(name, _)| format!("{name} "));
+        Ok(RegisterPage { entries, next })
+    }
+
+    /// Keeps the registers whose runs have ended. `run_of` receives a name and a value.
+    pub(crate) async fn retain_ended(
+        &mut self,
+        store: &dyn Store,
+        run_of: impl Fn(&str, &str) -> Option<RunId>,
+    ) -> Result<(), StoreError> {
+        let runs: Vec<RunId> = self.entries.iter().filter_map(|(name, value)| run_of(name, value)).collect();
+        let ended = if runs.is_empty() { runs } else { store.ended(runs).await? };
+        self.entries.retain(|(name, value)| run_of(name, value).is_some_and(|run| ended.contains(&run)));
+        Ok(())
+    }
+}
