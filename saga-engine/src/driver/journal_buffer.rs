@@ -1,6 +1,6 @@
 //! The buffer of a run's uncommitted journal entries.
 
-use crate::key_forms::AttemptRegister;
+use crate::key_forms::WrittenRegister;
 use crate::storage::encoding::Encoding;
 use crate::storage::{codec, reviews};
 use saga_model::decide::{RunSummary, State};
@@ -23,7 +23,7 @@ pub(super) struct JournalBuffer {
     /// A reason for waiting that the journal does not record, such as a limit or an exclusive key.
     pub(super) wait_reason: Option<String>,
     /// The registers of the attempts whose ends are in the buffer.
-    pub(super) superseded: Vec<AttemptRegister>,
+    pub(super) superseded: Vec<WrittenRegister>,
     /// How often late inbox items have made the store refuse these entries.
     pub(super) refusals: u32,
     /// The number of leading entries that are facts: events that have already happened, such as outcomes. If the commit

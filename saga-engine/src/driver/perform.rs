@@ -274,7 +274,7 @@ impl RunDriver {
         let contract = &shared.registry.retries.apply(contract);
         ended.spans.record(&result);
         self.run.note_key_forms(call, phase, &result.needed_later(contract, ended.forms.used()));
-        self.journal.superseded.extend(ended.forms.written_register());
+        self.journal.superseded.extend(ended.forms.take_written_register());
         for entry in outcome(&self.run, contract, call, phase, result, started_at, shared.random.jitter()) {
             self.write(shared, entry)?;
         }

@@ -2,7 +2,7 @@
 
 use super::journal_buffer::{notifies_owner, starts_run};
 use super::{CreateResult, PendingCreate, RunDriver, Stop};
-use crate::key_forms::AttemptRegister;
+use crate::key_forms::WrittenRegister;
 use crate::runtime::shared::Shared;
 use crate::storage::writer::Committed;
 use crate::telemetry::metrics::count_store_error;
@@ -110,7 +110,7 @@ impl RunDriver {
                     shared.review_opened.notify_one();
                 }
                 log_committed(&self.run, self.registered.definition, entries);
-                self.journal.superseded.drain(..).for_each(AttemptRegister::remove);
+                self.journal.superseded.drain(..).for_each(WrittenRegister::remove);
                 self.journal.mark_stored(&mut self.run, Some(at));
                 Ok(())
             }

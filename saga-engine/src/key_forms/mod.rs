@@ -7,7 +7,7 @@ mod worker;
 mod write_ahead;
 
 pub(crate) use self::worker::WorkerForms;
-pub(crate) use self::write_ahead::{AttemptRegister, WriteAhead};
+pub(crate) use self::write_ahead::{AttemptRegister, WriteAhead, WrittenRegister};
 
 use crate::sync::Mutex;
 use saga_model::contract::StepContract;
@@ -49,6 +49,7 @@ struct Choices {
     replaced: Vec<((KeyUse, KeyForm), KeyForm)>,
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
+    register: Option<WrittenRegister>,
     /// Whether the service has executed none of the first writes, so that a retry need not know them.
     are_writes_rejected: bool,
 }
@@ -178,19 +179,21 @@ impl AttemptForms {
             used.first_writes.iter().filter_map(|write| write.content).any(|sent| sent.lookups.is_some());
         let is_missing = follows_lookup && self.choices.lock().written_ahead != used.first_writes;
         if let Some(register) = self.write_ahead.as_ref().filter(|_| is_missing) {
-            Box::pin(register.add(UsedForms { conflict: None, ..used.clone() })).await?;
-            self.choices.lock().written_ahead = used.first_writes;
+            let written = Box::pin(register.add(UsedForms { conflict: None, ..used.clone() })).await?;
+            let mut choices = self.choices.lock();
+            (choices.written_ahead, choices.register) = (used.first_writes, written);
         }
         Ok(())
     }
 
-    /// Returns the attempt's register, if it has been written.
-    pub(crate) fn written_register(&self) -> Option<AttemptRegister> {
-        self.write_ahead.as_ref().filter(|_| !self.choices.lock().written_ahead.is_empty()).cloned()
+    pub(crate) fn take_written_register(&self) -> Option<WrittenRegister> {
+        self.choices.lock().register.take()
     }
 }
 
 /// An attempt's write to the store needs its own task, because a driver does not poll its attempts while it commits.
-async fn in_own_task(write: impl Future<Output = Result<(), StoreError>> + Send + 'static) -> Result<(), StoreError> {
+async fn in_own_task<T: Send + 'static>(
+    write: impl Future<Output = Result<T, StoreError>> + Send + 'static,
+) -> Result<T, StoreError> {
     tokio::spawn(write).await.unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string())))
 }

@@ -67,26 +67,38 @@ impl AttemptRegister {
         Ok(registers::read_json(registers, &self.name()).await?.1)
     }
 
-    pub(super) async fn add(&self, used: UsedForms) -> Result<(), StoreError> {
+    /// Returns `None` if the store has no registers.
+    pub(super) async fn add(&self, used: UsedForms) -> Result<Option<WrittenRegister>, StoreError> {
         let write = self.clone().write(used);
         if self.owner.is_simulated { write.await } else { super::in_own_task(write).await }
     }
 
-    async fn write(self, used: UsedForms) -> Result<(), StoreError> {
-        let Some(registers) = self.owner.store.registers() else { return Ok(()) };
-        let (name, mut text, mut stored) = (self.name(), None, UsedForms::default());
-        while !registers.swap_register(&name, text, Some(serde_json::json!(stored.union(&used)).to_string())).await? {
-            (text, stored) = registers::read_json(registers, &name).await?;
+    async fn write(self, used: UsedForms) -> Result<Option<WrittenRegister>, StoreError> {
+        let Some(registers) = self.owner.store.registers() else { return Ok(None) };
+        let (name, mut expected, mut stored) = (self.name(), None, UsedForms::default());
+        loop {
+            let text = serde_json::json!(stored.union(&used)).to_string();
+            if registers.swap_register(&name, expected, Some(text.clone())).await? {
+                return Ok(Some(WrittenRegister { register: self, text }));
+            }
+            (expected, stored) = registers::read_json(registers, &name).await?;
         }
-        Ok(())
     }
+}
 
-    /// Removes the register in the background. If that fails, [`WriteAhead::sweep`] does it.
+#[derive(Debug, Clone)]
+pub(crate) struct WrittenRegister {
+    register: AttemptRegister,
+    text: String,
+}
+
+impl WrittenRegister {
+    /// Removes the register in the background. If that fails, or a concurrent request has changed its text,
+    /// [`WriteAhead::sweep`] does it.
     pub(crate) fn remove(self) {
+        let WrittenRegister { register, text } = self;
         tokio::spawn(async move {
-            let (registers, name) = (self.owner.store.registers()?, self.name());
-            let text = registers::read_json::<UsedForms>(registers, &name).await.ok()?.0?;
-            registers.swap_register(&name, Some(text), None).await.ok()
+            register.owner.store.registers()?.swap_register(&register.name(), Some(text), None).await.ok()
         });
     }
 }
