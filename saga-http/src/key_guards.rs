@@ -3,7 +3,7 @@
 use crate::context::KeyStyle;
 use crate::digest::{digest, service};
 use crate::failure::HttpFailure;
-use crate::keys::KeyOrigin;
+use crate::keys::{KeyOrigin, may_deduplicate};
 use crate::retries;
 use bytes::Bytes;
 use percent_encoding::percent_decode;
@@ -59,8 +59,7 @@ impl Claim {
         style: &KeyStyle,
         description: &str,
     ) -> Result<Option<Claim>, HttpFailure> {
-        let may_deduplicate = attempt.idempotency().is_some_and(|declared| declared != Idempotency::NotIdempotent);
-        let Some(header) = style.header.as_ref().filter(|_| may_deduplicate) else { return Ok(None) };
+        let Some(header) = style.header.as_ref().filter(|_| may_deduplicate(attempt)) else { return Ok(None) };
         let Some(key) = request.headers().get(header) else { return Ok(None) };
         let slot = (service(request), key.as_bytes().to_vec());
         let write = KeyedWrite { digest: digest(), is_idempotent: request.method().is_idempotent() };

@@ -49,6 +49,11 @@ fn wide_hash(text: &[u8]) -> u128 {
     Sha256::digest(text).iter().take(16).fold(0, |number, byte| (number << 8) | u128::from(*byte))
 }
 
+/// Returns whether the service may replay a response to this attempt's key.
+pub(crate) fn may_deduplicate(attempt: &AttemptView<'_>) -> bool {
+    !attempt.is_lookup() && attempt.idempotency().is_some_and(|declared| declared != Idempotency::NotIdempotent)
+}
+
 /// Returns an item for a `PUT` or `DELETE`, unless it is the call's first write to its service. Most services ignore the
 /// key of these methods, so sharing it is no mistake to report. The others would replay the first response.
 pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<String> {

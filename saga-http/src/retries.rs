@@ -3,7 +3,7 @@
 use crate::context::KeyStyle;
 use crate::digest::{hash, service_digest, target};
 use crate::failure::HttpFailure;
-use crate::keys::KeyOrigin;
+use crate::keys::{KeyOrigin, may_deduplicate};
 use bytes::Bytes;
 use http::header::DATE;
 use saga_engine::authoring::AttemptView;
@@ -19,7 +19,7 @@ pub(crate) fn check(
     description: &str,
 ) -> Result<(), HttpFailure> {
     let service = service_digest(request);
-    if !is_recorded(attempt) || style.origin == KeyOrigin::Derived || attempt.first_write(service).is_some() {
+    if !may_deduplicate(attempt) || style.origin == KeyOrigin::Derived || attempt.first_write(service).is_some() {
         return Ok(());
     }
     // For a step that needs no key, the record only tells `implicit_item` which write has the step's key.
@@ -61,10 +61,6 @@ pub(crate) fn check(
     Ok(())
 }
 
-fn is_recorded(attempt: &AttemptView<'_>) -> bool {
-    !attempt.is_lookup() && attempt.idempotency().is_some_and(|declared| declared != Idempotency::NotIdempotent)
-}
-
 /// Returns whether the code may have moved on to another operation: it has several, or its lookups show something new.
 /// Otherwise a different request is the same operation with a new timestamp, or from corrected code.
 fn may_be_another(attempt: &AttemptView<'_>, sent: WriteContent, own: WriteContent) -> bool {
@@ -82,7 +78,7 @@ pub(crate) fn note_shared_key(attempt: &AttemptView<'_>, request: &http::Request
 
 /// Records the response to a `GET` or `HEAD` request. The order of concurrent lookups does not matter.
 pub(crate) fn note_lookup(attempt: &AttemptView<'_>, description: &str, response: &http::Response<Bytes>) {
-    if is_recorded(attempt) {
+    if may_deduplicate(attempt) {
         let status = response.status();
         let mut parts = vec![description.as_bytes(), status.as_str().as_bytes(), response.body()];
         // Headers often vary, so they count only if they are the whole answer.
