@@ -59,9 +59,14 @@ impl Endpoint {
     ) -> Result<Response, HttpFailure> {
         let (started, key) = (Instant::now(), self.key.of(attempt, &request, options.item));
         let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
-        let may_be_replayed = has_effect && attempt.repeats_early_undo();
-        let copies = if may_be_replayed { second_key::copies(attempt, &request, &key) } else { Default::default() };
-        let mut result = self.exchange(attempt, request, has_effect, key, timeout).await;
+        if !(has_effect && attempt.repeats_early_undo()) {
+            return self.exchange(attempt, request, has_effect, key, timeout).await;
+        }
+        let mut result = self.exchange(attempt, request.clone(), has_effect, key.clone(), timeout).await;
+        if !result.as_ref().is_err_and(HttpFailure::is_not_found) {
+            return result;
+        }
+        let copies = second_key::copies(attempt, &request, &key);
         for (copy, key) in copies.requests {
             if result.as_ref().is_err_and(HttpFailure::is_not_found) {
                 result = self.exchange(attempt, copy, has_effect, key, timeout.saturating_sub(started.elapsed())).await;

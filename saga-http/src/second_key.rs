@@ -17,7 +17,6 @@ const ITEM: &str = "settled";
 /// The words that mark a signature, in a header's name or in the scheme of `Authorization`.
 const SIGNATURES: [&str; 3] = ["digest", "hmac", "sign"];
 
-#[derive(Default)]
 pub(crate) struct Copies {
     /// The requests to send, in order, for as long as the service finds nothing.
     pub(crate) requests: Vec<(http::Request<Bytes>, KeyStyle)>,
