@@ -104,7 +104,7 @@ impl Endpoint {
         let claim = key_guards::check(attempt, &request, &key, has_effect, &description).inspect_err(|failure| {
             simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
         })?;
-        let is_lookup = request.method().is_safe();
+        let (is_lookup, is_safe) = (!has_effect && !is_token_request(&request), request.method().is_safe());
         if has_effect && let Err(error) = attempt.store_key_forms().await {
             return Err(HttpFailure::not_recorded(&description, error));
         }
@@ -115,7 +115,7 @@ impl Endpoint {
         let result = match tokio::time::timeout(timeout, reply).await.unwrap_or(Err(TransportError::TimedOut)) {
             Ok(response) => {
                 if is_lookup {
-                    retries::note_lookup(attempt, &description, &response);
+                    retries::note_lookup(attempt, is_safe, &description, &response);
                 }
                 self.classify(attempt, Response::new(description, response), has_effect, &secrets)
             }

@@ -35,7 +35,7 @@ pub(crate) fn check(
         key: hash(&[key.as_bytes()]) as u32,
         target: target(request),
         request: digest() as u16,
-        lookups: attempt.log().lock().lookups,
+        lookups: lookups(attempt),
         is_item: style.origin == KeyOrigin::Chosen,
         is_shared: sent.is_some_and(|sent| sent.is_shared),
     };
@@ -76,16 +76,29 @@ pub(crate) fn note_shared_key(attempt: &AttemptView<'_>, request: &http::Request
     attempt.note_first_write(first);
 }
 
-/// Records the response to a `GET` or `HEAD` request. The order of concurrent lookups does not matter.
-pub(crate) fn note_lookup(attempt: &AttemptView<'_>, description: &str, response: &http::Response<Bytes>) {
-    if may_deduplicate(attempt) {
-        let status = response.status();
-        let mut parts = vec![description.as_bytes(), status.as_str().as_bytes(), response.body()];
-        // Headers often vary, so they count only if they are the whole answer.
-        let headers = response.headers().iter().filter(|(name, _)| response.body().is_empty() && **name != DATE);
-        parts.extend(headers.map(|(_, value)| value.as_bytes()));
-        let digest = hash(&parts) as u16;
-        let lookups = &mut attempt.log().lock().lookups;
-        *lookups = Some(digest.wrapping_add(lookups.unwrap_or_default()));
+/// Records the response to a request without an effect. The order of concurrent lookups does not matter.
+pub(crate) fn note_lookup(
+    attempt: &AttemptView<'_>,
+    is_safe: bool,
+    description: &str,
+    response: &http::Response<Bytes>,
+) {
+    if !may_deduplicate(attempt) || !(is_safe || attempt.is_undo()) {
+        return;
     }
+    let status = response.status();
+    let mut parts = vec![description.as_bytes(), status.as_str().as_bytes(), response.body()];
+    // Headers often vary, so they count only if they are the whole answer.
+    let headers = response.headers().iter().filter(|(name, _)| response.body().is_empty() && **name != DATE);
+    parts.extend(headers.map(|(_, value)| value.as_bytes()));
+    let digest = hash(&parts) as u16;
+    let mut log = attempt.log().lock();
+    let sum = if is_safe { log.lookups.get_or_insert(0) } else { &mut log.queries };
+    *sum = sum.wrapping_add(digest);
+}
+
+/// Other read-only requests count only beside a `GET` or `HEAD`. On its own, such a request is often a login.
+fn lookups(attempt: &AttemptView<'_>) -> Option<u16> {
+    let log = attempt.log().lock();
+    log.lookups.map(|digest| digest.wrapping_add(log.queries))
 }

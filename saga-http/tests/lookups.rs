@@ -17,6 +17,7 @@ enum Work {
     ListedPuts,
     Map,
     ListedPosts,
+    SearchedPosts,
     CountInHeader,
     LaterPutsToOneUrl,
     Stamped,
@@ -68,6 +69,10 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
                 remote.put("/seats").json(&seat).send(cx).await?;
             }
             return Ok(());
+        }
+        Work::SearchedPosts => {
+            number(cx, remote, "/account").await?;
+            remote.post("/seats").json(remote.post("/fresh").read_only().send(cx).await?.text()?)
         }
         Work::CountInHeader => {
             let counted = remote.get("/seats?brief").send(cx).await?;
@@ -192,7 +197,7 @@ async fn a_new_value_is_the_same_operation_only_in_a_step() {
     for fault in [Lost, Killed] {
         assert_eq!(play(in_step(Work::Quote), fault("/pay")).await, "/pay");
         assert_eq!(play(in_undo(Work::Quote), fault("/pay")).await, "/hold /pay key_reused");
-        for work in [Work::ListedPosts, Work::CountInHeader] {
+        for work in [Work::ListedPosts, Work::SearchedPosts, Work::CountInHeader] {
             assert_eq!(play(in_undo(work), fault("/seats")).await, "/hold /seats key_reused", "{work:?}");
         }
     }

@@ -23,7 +23,7 @@ pub struct WriteContent {
     pub target: u16,
     /// The method, URL and body.
     pub request: u16,
-    /// The responses to the attempt's `GET` and `HEAD` requests before this write, if it has sent any.
+    /// The responses to the attempt's lookups before this write, if they include a `GET` or `HEAD` request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lookups: Option<u16>,
     /// Whether the step's code has chosen the key for this request.
