@@ -137,10 +137,12 @@ impl RemoteBuilder {
         self.header(AUTHORIZATION, format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}"))))
     }
 
-    /// Sends the idempotency key in this header instead of `Idempotency-Key`.
+    /// Declares the header from which the service reads the idempotency key. The default is `Idempotency-Key`.
     pub fn key_header(self, name: impl AsRef<str>) -> Self {
         match request::header(name.as_ref(), "") {
-            Ok((name, _)) => self.change(|endpoint| endpoint.key.header = Some(name)),
+            Ok((name, _)) => {
+                self.change(|endpoint| (endpoint.key.header, endpoint.key.is_declared) = (Some(name), true))
+            }
             Err(problem) => RemoteBuilder(self.0.and(Err(problem))),
         }
     }
@@ -176,9 +178,10 @@ impl RemoteBuilder {
                 self.key_form(KeyForm::Uuid).key_header("paypal-request-id").header("prefer", "return=representation")
             }
         };
-        builder
-            .not_found(move |response| preset.is_not_found(response))
-            .change(|endpoint| endpoint.preset = Some(preset))
+        builder.not_found(move |response| preset.is_not_found(response)).change(|endpoint| {
+            endpoint.preset = Some(preset);
+            endpoint.key.is_declared |= preset != Preset::GraphQl;
+        })
     }
 
     /// Overrides the classification of responses. Return a class to fail the request with it, even for a 2xx status, or

@@ -34,7 +34,8 @@ pub(crate) fn copies(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, 
     let (request, style) = first.as_ref().map_or((request, style), |(request, style)| (request, style));
     let second =
         renew_content(request, &keys).filter(|_| !is_signed).map(|request| renew_header(request, style, &keys));
-    let may_miss_key = second.is_none() && (first.is_none() || !is_header_set && attempt.has_read_key());
+    let may_be_elsewhere = !is_header_set && (attempt.has_read_key() || !style.is_declared);
+    let may_miss_key = second.is_none() && (first.is_none() || may_be_elsewhere);
     Copies { requests: first.into_iter().chain(second).collect(), may_miss_key }
 }
 
@@ -42,8 +43,9 @@ pub(crate) fn warn_of_replay(failure: &HttpFailure) {
     tracing::warn!(
         target: "saga_core::http",
         %failure,
-        "a repeated undo has found nothing, but the client could not renew its key, so the service may have replayed \
-         an earlier response: look for the effect at the service, and give the step a check"
+        "a repeated undo has found nothing, but the client may not have renewed its key, so the response may be a \
+         replay: look for the effect at the service. Give the step a check, or declare `key_header` if the service reads \
+         its key from a header"
     );
 }
 

@@ -188,7 +188,7 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
 #[tokio::test(start_paused = true)]
 async fn a_changed_retry_that_is_sent_logs_a_warning() {
     for (work, expected) in [(Work::Put, true), (Work::Quote, true), (Work::QuoteAsItem, false), (Work::Map, false)] {
-        assert_eq!(log_of(in_step(work), Lost("/pay")).await.contains("a retry differs"), expected, "{work:?}");
+        assert_eq!(log_of(play(in_step(work), Lost("/pay"))).await.contains("a retry differs"), expected, "{work:?}");
     }
 }
 

@@ -2,7 +2,7 @@
 
 use axum::Router;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
-use saga_core::http::Remote;
+use saga_core::http::{Remote, RemoteBuilder};
 use saga_core::store::{MemoryStore, Store, VirtualClock};
 use saga_core::time::{hours, seconds};
 use saga_core::{Engine, RunsOn, Start};
@@ -91,8 +91,12 @@ pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
 
 /// Returns the paths of a run's effects, followed by the code of its review if it has not ended.
 pub(crate) async fn play<S: RunsOn<Remote>>(start: Start<S>, fault: Fault) -> String {
+    play_with(Remote::builder(URL), start, fault).await
+}
+
+pub(crate) async fn play_with<S: RunsOn<Remote>>(remote: RemoteBuilder, start: Start<S>, fault: Fault) -> String {
     let service = Arc::new(Mutex::new(Service { fault: Some(fault), ..Service::default() }));
-    let remote = Remote::builder(URL).service(router(service.clone())).build().unwrap();
+    let remote = remote.service(router(service.clone())).build().unwrap();
     let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
     let worker = || Engine::builder(store.clone(), remote.clone()).saga::<S>().start();
     let mut engine = worker().await.unwrap();
@@ -117,10 +121,10 @@ async fn attempt_registers(store: &dyn Store) -> usize {
 }
 
 /// Returns the log of a run.
-pub(crate) async fn log_of<S: RunsOn<Remote>>(start: Start<S>, fault: Fault) -> String {
+pub(crate) async fn log_of(run: impl Future) -> String {
     let (reader, writer) = std::io::pipe().unwrap();
     let logging = tracing::subscriber::set_default(tracing_subscriber::fmt().with_writer(Arc::new(writer)).finish());
-    play(start, fault).await;
+    run.await;
     // The engine's tasks hold the pipe open until they have ended.
     tokio::time::sleep(seconds(1)).await;
     drop(logging);

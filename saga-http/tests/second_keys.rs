@@ -1,8 +1,8 @@
 //! A repeated undo gets past its stored "not found", wherever its key is.
 
 use crate::replaying::Fault::{Late, Rejected};
-use crate::replaying::{URL, log_of, play, router};
-use saga_core::http::{HttpFailure, Remote, StatusCode, item_key};
+use crate::replaying::{URL, log_of, play, play_with, router};
+use saga_core::http::{HttpFailure, Preset, Remote, StatusCode, item_key};
 use saga_core::simulate::explore;
 use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use serde::{Deserialize, Serialize};
@@ -107,9 +107,22 @@ async fn a_check_delays_an_undo_whose_key_the_client_cannot_find() {
 
 #[tokio::test(start_paused = true)]
 async fn a_key_that_cannot_be_renewed_logs_a_warning() {
-    use Place::{HashedInJson, Header, Json, SignedReference};
-    for (place, expected) in [(HashedInJson, true), (SignedReference, true), (Header, false), (Json, false)] {
-        let log = log_of(booking(place), Rejected("/hold", StatusCode::BAD_GATEWAY)).await;
-        assert_eq!(log.contains("could not renew its key"), expected, "{place:?}");
+    use Place::{HashedInJson, Header, Json, OrderInJson, SignedReference};
+    for (place, expected) in
+        [(HashedInJson, true), (SignedReference, true), (OrderInJson, true), (Header, false), (Json, false)]
+    {
+        let log = log_of(play(booking(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
+        assert_eq!(log.contains("may not have renewed its key"), expected, "{place:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_declared_header_is_trusted_unless_the_undo_reads_its_key() {
+    for (place, expected) in [(Place::OrderInJson, false), (Place::HashedInJson, true)] {
+        let remote = || Remote::builder(URL);
+        for remote in [remote().key_header("idempotency-key"), remote().preset(Preset::Stripe).not_found(|_| true)] {
+            let log = log_of(play_with(remote, booking(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
+            assert_eq!(log.contains("may not have renewed its key"), expected, "{place:?}");
+        }
     }
 }
