@@ -4,7 +4,7 @@ use crate::context::KeyStyle;
 use crate::digest::{digest, service};
 use crate::failure::HttpFailure;
 use crate::keys::{KeyOrigin, may_deduplicate};
-use crate::retries;
+use crate::{retries, retry_warnings};
 use bytes::Bytes;
 use percent_encoding::percent_decode;
 use saga_engine::authoring::{AttemptView, KeyedWrite};
@@ -32,6 +32,9 @@ pub(crate) fn check(
             .and_then(|()| Claim::new(attempt, request, || *digest, style, description)),
         true => Ok(None),
     };
+    if has_effect && checked.is_ok() && request.method() == http::Method::PUT {
+        retry_warnings::check_put(attempt, || *digest, style, description);
+    }
     checked.inspect_err(|failure| {
         // No retry can help. A refused undo opens a review, but a refused step would claim that it had no effect.
         let class = if attempt.is_undo() || attempt.is_lookup() { Class::Refused } else { Class::Unknown };

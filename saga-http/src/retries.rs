@@ -4,6 +4,7 @@ use crate::context::KeyStyle;
 use crate::digest::{hash, service_digest, target};
 use crate::failure::HttpFailure;
 use crate::keys::{KeyOrigin, may_deduplicate};
+use crate::retry_warnings;
 use bytes::Bytes;
 use http::header::DATE;
 use saga_engine::authoring::AttemptView;
@@ -22,8 +23,9 @@ pub(crate) fn check(
     if !may_deduplicate(attempt) || style.origin == KeyOrigin::Derived || attempt.first_write(service).is_some() {
         return Ok(());
     }
-    // For a step that needs no key, the record only tells `implicit_item` which write has the step's key.
-    let earlier = attempt.earlier_write(service).filter(|_| attempt.idempotency() == Some(Idempotency::ByKey));
+    let recorded = attempt.earlier_write(service);
+    // A step that needs no key is never stopped.
+    let earlier = recorded.filter(|_| attempt.idempotency() == Some(Idempotency::ByKey));
     let sent = earlier.and_then(|earlier| earlier.content);
     let Some((name, key)) = style.header.as_ref().and_then(|name| Some((name, request.headers().get(name)?))) else {
         // Dropping the header is the advised fix for a shared key that the service ignores.
@@ -46,16 +48,13 @@ pub(crate) fn check(
         return Err(HttpFailure::key_changed(description));
     }
     // An item names its operation, whatever the request.
-    if let Some(sent) = sent.filter(|sent| sent.key == own.key && sent.request != own.request && style.item.is_none()) {
-        if !request.method().is_idempotent() && may_be_another(attempt, sent, own) {
+    if style.item.is_none() {
+        let is_another = |sent: WriteContent| own.reuses_key_of(sent) && may_be_another(attempt, sent, own);
+        if !request.method().is_idempotent() && sent.is_some_and(is_another) {
             return Err(HttpFailure::request_changed(description));
         }
-        tracing::warn!(
-            target: "saga_core::http",
-            request = description,
-            "a retry differs from the request that has used its key, so the service may replay the earlier response \
-             instead of executing it: check that both are the same operation"
-        );
+        let sent = recorded.and_then(|earlier| earlier.content);
+        retry_warnings::check_first_write(attempt, request.method(), sent, own, description);
     }
     attempt.note_first_write(FirstWrite { service, header, content: Some(own) });
     Ok(())

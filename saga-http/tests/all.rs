@@ -19,6 +19,7 @@ mod presets;
 mod protocols;
 mod provider;
 mod replaying;
+mod retry_warnings;
 mod second_keys;
 mod server;
 mod simulation;

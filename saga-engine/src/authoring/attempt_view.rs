@@ -48,6 +48,8 @@ pub struct RequestLog {
     pub is_unanswered: bool,
     /// Whether the latest state of a payment shows that it can still succeed by itself.
     pub is_pending: bool,
+    /// Whether the client has warned of a `PUT` with a new key.
+    pub has_warned_of_put: bool,
     /// Whether the client has sent any request.
     pub has_requests: bool,
     /// Whether the latest response shows an unfinished payment. A check cannot take that for its effect.
@@ -185,6 +187,16 @@ impl AttemptView<'_> {
     /// Sets that write, for comparison with the one of a retry.
     pub fn note_first_write(&self, write: FirstWrite) {
         self.forms.note_first_write(write);
+    }
+
+    /// Returns whether earlier attempts may have sent writes that are not recorded.
+    pub fn has_unrecorded_writes(&self) -> bool {
+        self.forms.has_gaps()
+    }
+
+    /// Records the digest of a `PUT`. Returns whether it may be a changed version of one that an earlier attempt has sent.
+    pub fn note_put(&self, digest: u16) -> bool {
+        self.forms.note_put(digest)
     }
 
     /// Records that the service has answered a write as it does while another request with its key is in progress.

@@ -152,6 +152,17 @@ impl AttemptForms {
         *used = used.union(&UsedForms { first_writes: vec![write], ..UsedForms::default() });
     }
 
+    pub(crate) fn has_gaps(&self) -> bool {
+        self.earlier.has_gaps
+    }
+
+    pub(crate) fn note_put(&self, digest: u16) -> bool {
+        let used = &mut self.choices.lock().used;
+        let has_repeated_all = !self.has_gaps() && self.earlier.puts.iter().all(|sent| used.puts.contains(sent));
+        *used = used.union(&UsedForms { puts: vec![digest], ..UsedForms::default() });
+        !has_repeated_all && !self.earlier.puts.contains(&digest)
+    }
+
     pub(crate) fn note_rejected_writes(&self) {
         self.choices.lock().are_writes_rejected = true;
     }
@@ -163,7 +174,7 @@ impl AttemptForms {
 
     pub(crate) fn used(&self) -> UsedForms {
         let Choices { used, are_writes_rejected, .. } = &*self.choices.lock();
-        if *are_writes_rejected { UsedForms { first_writes: Vec::new(), ..*used } } else { used.clone() }
+        if *are_writes_rejected { UsedForms { first_writes: Vec::new(), ..used.clone() } } else { used.clone() }
     }
 
     /// Makes the forms that were used so far durable.

@@ -31,3 +31,10 @@ pub struct WriteContent {
     /// Whether the code went on to another write under the same key.
     pub is_shared: bool,
 }
+
+impl WriteContent {
+    /// Returns whether this is another request under the same key.
+    pub fn reuses_key_of(self, earlier: WriteContent) -> bool {
+        self.key == earlier.key && self.request != earlier.request
+    }
+}

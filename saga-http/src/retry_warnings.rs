@@ -1,0 +1,52 @@
+//! Warnings about retries that the client sends although it cannot tell that their keys are right.
+
+use crate::context::KeyStyle;
+use crate::keys::KeyOrigin;
+use http::Method;
+use saga_engine::authoring::AttemptView;
+use saga_model::contract::Idempotency;
+use saga_model::key::WriteContent;
+
+/// Warns if the service may skip an attempt's first write. `sent` is that of an earlier attempt.
+pub(crate) fn check_first_write(
+    attempt: &AttemptView<'_>,
+    method: &Method,
+    sent: Option<WriteContent>,
+    own: WriteContent,
+    description: &str,
+) {
+    // Only a `PUT` or `DELETE` can follow another write without an item. A lookup may have listed the remaining work.
+    let may_be_later = || !own.is_item && (method.is_idempotent() || attempt.log().lock().has_requests);
+    match sent {
+        Some(sent) if own.reuses_key_of(sent) => tracing::warn!(
+            target: "saga_core::http",
+            request = description,
+            "a retry differs from the request that has used its key, so the service may replay the earlier response \
+             instead of executing it: check that both are the same operation"
+        ),
+        None if attempt.has_unrecorded_writes() && may_be_later() => tracing::warn!(
+            target: "saga_core::http",
+            request = description,
+            "a lost attempt may have used this key for another request, whose response the service would replay: if \
+             the code skips writes that are done, check that this one has taken effect"
+        ),
+        _ => {}
+    }
+}
+
+/// Records a `PUT`, and warns once per attempt if the service may execute it again, because its key depends on its body.
+pub(crate) fn check_put(attempt: &AttemptView<'_>, digest: impl FnOnce() -> u64, style: &KeyStyle, description: &str) {
+    if attempt.idempotency() != Some(Idempotency::ByKey) || style.header.is_none() || style.origin == KeyOrigin::Chosen
+    {
+        return;
+    }
+    let may_have_new_key = attempt.note_put(digest() as u16) && style.origin == KeyOrigin::Derived;
+    if may_have_new_key && !std::mem::replace(&mut attempt.log().lock().has_warned_of_put, true) {
+        tracing::warn!(
+            target: "saga_core::http",
+            request = description,
+            "a retry sends a PUT whose key may be new: if this or a later PUT adds something and changes between \
+             attempts, check that the service has not executed it twice"
+        );
+    }
+}

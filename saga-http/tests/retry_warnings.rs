@@ -1,0 +1,109 @@
+//! A retry logs a warning if the key that the client has chosen may skip or repeat a write.
+
+use crate::replaying::Fault::{self, Killed, Lost};
+use crate::replaying::{URL, log_of, play, play_with};
+use saga_core::http::{HttpFailure, Remote};
+use saga_core::{PlainFailure, Saga, StepCx, saga, step};
+use serde::{Deserialize, Serialize};
+
+const DIFFERS: &str = "a retry differs";
+const NEW_KEY: &str = "a retry sends a PUT whose key may be new";
+const UNRECORDED: &str = "a lost attempt may have used this key";
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+enum Work {
+    Post,
+    /// Takes the next seat from a list that the client cannot see.
+    NextPut,
+    NextPostAfterSearch,
+    /// Sends this number of constant `PUT`s before a `PUT` that changes.
+    ChangingPut(u32),
+    ChangingItem,
+    ConstantPuts,
+}
+
+async fn perform(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
+    let (remote, attempt) = (cx.env(), cx.attempt());
+    let requests = match work {
+        Work::Post => vec![remote.post("/pay")],
+        Work::NextPut => vec![remote.put("/seats").json(&attempt)],
+        Work::NextPostAfterSearch => vec![remote.post("/fresh").read_only(), remote.post("/seats").json(&attempt)],
+        Work::ChangingPut(seats) => {
+            let seats = (0..seats).map(|seat| remote.put("/seats").json(&seat));
+            seats.chain([remote.put("/plan").json(&attempt), remote.put("/lock")]).collect()
+        }
+        Work::ChangingItem => vec![remote.post("/pay"), remote.put("/plan").json(&attempt).item("plan")],
+        Work::ConstantPuts => vec![remote.post("/pay"), remote.put("/plan"), remote.put("/lock")],
+    };
+    for request in requests {
+        request.send(cx).await?;
+    }
+    Ok(())
+}
+
+#[step(irreversible, idempotent(key))]
+async fn keyed(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
+    perform(cx, work).await
+}
+
+#[step(irreversible, idempotent)]
+async fn repeatable(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
+    perform(cx, work).await
+}
+
+#[saga(version = 1, owner = "support")]
+async fn booking(cx: &mut Saga, work: Work, needs_key: bool) -> Result<(), PlainFailure> {
+    if needs_key {
+        keyed(cx, work).await?;
+    } else {
+        repeatable(cx, work).await?;
+    }
+    Ok(())
+}
+
+fn warnings_in(log: &str) -> Vec<&'static str> {
+    [DIFFERS, NEW_KEY, UNRECORDED].into_iter().filter(|warning| log.contains(warning)).collect()
+}
+
+async fn warnings(work: Work, needs_key: bool, fault: Fault) -> Vec<&'static str> {
+    warnings_in(&log_of(play(booking(work, needs_key), fault)).await)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_write_that_may_be_skipped_is_reported() {
+    for work in [Work::NextPut, Work::NextPostAfterSearch] {
+        for needs_key in [true, false] {
+            assert_eq!(warnings(work, needs_key, Lost("/seats")).await, [DIFFERS], "{work:?}");
+            assert_eq!(warnings(work, needs_key, Killed("/seats")).await, [UNRECORDED], "{work:?}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_put_that_may_be_repeated_is_reported() {
+    // The journal has no room for the digests of 16 earlier requests and the one that changes.
+    for seats in [1, 15, 16, 20] {
+        for fault in [Lost("/plan"), Lost("/lock"), Killed("/plan")] {
+            assert!(warnings(Work::ChangingPut(seats), true, fault).await.contains(&NEW_KEY), "{seats} {fault:?}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_safe_retry_logs_no_warning() {
+    for (work, needs_key, fault) in [
+        (Work::Post, true, Killed("/pay")),
+        (Work::ChangingItem, true, Lost("/plan")),
+        (Work::ChangingItem, true, Killed("/plan")),
+        (Work::ChangingPut(1), false, Lost("/plan")),
+        (Work::ChangingPut(20), true, Lost("/seats")),
+        (Work::ConstantPuts, true, Lost("/pay")),
+        (Work::ConstantPuts, true, Lost("/plan")),
+        (Work::ConstantPuts, true, Lost("/lock")),
+    ] {
+        assert_eq!(warnings(work, needs_key, fault).await, [""; 0], "{work:?} {fault:?}");
+    }
+    let remote = Remote::builder(URL).no_key_header();
+    let log = log_of(play_with(remote, booking(Work::ChangingPut(1), true), Killed("/plan"))).await;
+    assert_eq!(warnings_in(&log), [""; 0]);
+}
