@@ -267,12 +267,15 @@ async fn season(cx: &mut Saga, is_first: bool) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_simulated_crash_changes_no_key_in_the_child_of_a_later_turn() {
+fn a_simulated_fault_changes_no_key_in_the_child_of_a_later_turn() {
     let setup = || {
         let setup = explore(|| season(true)).environment(|_| Remote::new(URL).unwrap()).child::<visit>();
         setup
             .mock(URL, |world| router(world.state()))
             .check("no key is reused", |end| end.world.state::<Mutex<Service>>().lock().unwrap().has_one_path_per_key())
     };
-    assert_eq!(ends(&setup, &["die-after"]), ["refused, there: nothing"]);
+    // A write whose key cannot be recorded ends like a throttled one: without an effect, and deferred by a second.
+    for choice in ["die-after", "throttled"] {
+        assert_eq!(ends(&setup, &[choice]), ["refused, there: nothing"], "{choice}");
+    }
 }

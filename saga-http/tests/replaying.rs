@@ -39,7 +39,7 @@ impl Service {
         self.writes.len() == self.responses.len()
     }
 
-    fn count(&self, path: &str) -> usize {
+    pub(crate) fn count(&self, path: &str) -> usize {
         self.effects.iter().filter(|(known, at)| known == path && *at <= Instant::now()).count()
     }
 

@@ -1,12 +1,14 @@
 //! A repeated undo gets past its stored "not found", wherever its key is.
 
+use crate::later_turns::ends;
 use crate::replaying::Fault::{Late, Rejected};
-use crate::replaying::{URL, log_of, play, play_with, router};
+use crate::replaying::{Service, URL, log_of, play, play_with, router};
 use saga_core::http::{HttpFailure, Preset, Remote, StatusCode, item_key};
 use saga_core::simulate::explore;
-use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use std::sync::Mutex;
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Place {
@@ -62,7 +64,7 @@ async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Resu
 }
 
 #[saga(version = 1, owner = "support")]
-async fn booking(cx: &mut Saga, place: Place) -> Result<(), PlainFailure> {
+async fn visit(cx: &mut Saga, place: Place) -> Result<(), PlainFailure> {
     hold(cx, place).await?;
     Err(PlainFailure::refused("cancelled"))
 }
@@ -70,17 +72,30 @@ async fn booking(cx: &mut Saga, place: Place) -> Result<(), PlainFailure> {
 #[tokio::test(start_paused = true)]
 async fn a_late_hold_is_released() {
     for place in PLACES {
-        assert_eq!(play(booking(place), Late("/hold")).await, "/hold /release", "{place:?}");
-        assert_eq!(play(booking(place), Rejected("/hold", StatusCode::BAD_GATEWAY)).await, "", "{place:?}");
+        assert_eq!(play(visit(place), Late("/hold")).await, "/hold /release", "{place:?}");
+        assert_eq!(play(visit(place), Rejected("/hold", StatusCode::BAD_GATEWAY)).await, "", "{place:?}");
     }
 }
 
+#[saga(version = 1, owner = "support")]
+async fn season(cx: &mut Saga, place: Place, is_first: bool) -> Result<(), PlainFailure> {
+    if is_first {
+        return again(cx, season(place, false)).await;
+    }
+    child(cx, visit(place)).await?;
+    Ok(())
+}
+
 #[test]
-fn the_simulator_plays_the_second_key() {
+fn the_simulator_plays_the_second_key_in_the_child_of_a_later_turn() {
     for place in PLACES {
-        let setup = explore(move || booking(place)).environment(|_| Remote::new(URL).unwrap());
-        let replayed = setup.mock(URL, |world| router(world.state())).replay("v2 2=in-progress");
-        replayed.unwrap_or_else(|found| panic!("{place:?}: {found}"));
+        let setup = || {
+            let setup = explore(move || season(place, true)).environment(|_| Remote::new(URL).unwrap());
+            setup.child::<visit>().mock(URL, |world| router(world.state())).check("the hold is released once", |end| {
+                end.world.state::<Mutex<Service>>().lock().unwrap().count("/release") == 1
+            })
+        };
+        assert_eq!(ends(&setup, &["in-progress"]), ["refused, there: nothing"], "{place:?}");
     }
 }
 
@@ -95,14 +110,14 @@ async fn find(cx: &StepCx<Remote>, _place: Place) -> Result<Found<()>, HttpFailu
 }
 
 #[saga(version = 1, owner = "support")]
-async fn checked_booking(cx: &mut Saga) -> Result<(), PlainFailure> {
+async fn checked_visit(cx: &mut Saga) -> Result<(), PlainFailure> {
     checked_hold(cx, Place::OrderInJson).await?;
     Err(PlainFailure::refused("cancelled"))
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_check_delays_an_undo_whose_key_the_client_cannot_find() {
-    assert_eq!(play(checked_booking(), Late("/hold")).await, "/hold /release");
+    assert_eq!(play(checked_visit(), Late("/hold")).await, "/hold /release");
 }
 
 #[tokio::test(start_paused = true)]
@@ -111,7 +126,7 @@ async fn a_key_that_cannot_be_renewed_logs_a_warning() {
     for (place, expected) in
         [(HashedInJson, true), (SignedReference, true), (OrderInJson, true), (Header, false), (Json, false)]
     {
-        let log = log_of(play(booking(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
+        let log = log_of(play(visit(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
         assert_eq!(log.contains("may not have renewed its key"), expected, "{place:?}");
     }
 }
@@ -121,7 +136,7 @@ async fn a_declared_header_is_trusted_unless_the_undo_reads_its_key() {
     for (place, expected) in [(Place::OrderInJson, false), (Place::HashedInJson, true)] {
         let remote = || Remote::builder(URL);
         for remote in [remote().key_header("idempotency-key"), remote().preset(Preset::Stripe).not_found(|_| true)] {
-            let log = log_of(play_with(remote, booking(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
+            let log = log_of(play_with(remote, visit(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
             assert_eq!(log.contains("may not have renewed its key"), expected, "{place:?}");
         }
     }
