@@ -30,6 +30,7 @@ enum Work {
     Quote,
     OwnKeys,
     PostThenPut,
+    ResentPostThenPut,
     DeleteThenPost,
     Release,
 }
@@ -113,6 +114,12 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             }
             remote.put("/plan")
         }
+        Work::ResentPostThenPut => {
+            if number(cx, remote, "/busy").await? == 0 && remote.post("/busy").send(cx).await.is_err() {
+                remote.post("/busy").send(cx).await?;
+            }
+            remote.put("/plan")
+        }
         Work::DeleteThenPost => {
             if number(cx, remote, "/lock").await? == 0 {
                 remote.delete("/lock").send(cx).await?;
@@ -167,6 +174,7 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::PostThenPut, Rejected("/plan", StatusCode::SERVICE_UNAVAILABLE), "/account /plan"),
         (Work::PostThenPut, Rejected("/plan", StatusCode::CONFLICT), "/account /plan"),
         (Work::PostThenPut, Lost("/plan"), "/account /plan"),
+        (Work::ResentPostThenPut, Lost("/busy"), "/busy /plan"),
         (Work::Lock, Lost("/lock"), "/pay /lock /lock"),
         (Work::Map, Lost("/plan"), "/pay /plan"),
         (Work::ListedPuts, Lost("/seats"), "/seats /seats"),

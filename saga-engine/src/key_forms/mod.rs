@@ -177,8 +177,10 @@ impl AttemptForms {
         if *are_writes_rejected { UsedForms { first_writes: Vec::new(), ..used.clone() } } else { used.clone() }
     }
 
-    /// Makes the forms that were used so far durable.
+    /// Makes the forms that were used so far durable, before a write is sent.
     pub(crate) async fn store(&self) -> Result<(), StoreError> {
+        // That write may repeat a rejected one, and succeed.
+        self.choices.lock().are_writes_rejected = false;
         let used = self.used();
         if self.earlier.union(&used) == self.earlier {
             return Ok(());
