@@ -11,6 +11,8 @@ use bytes::Bytes;
 use http::Method;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use saga_engine::authoring::AttemptView;
+use serde::de::IgnoredAny;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -19,6 +21,9 @@ const CREDENTIALS: [&str; 5] = ["auth", "cookie", "key", "secret", "token"];
 
 /// A shorter text is too likely to occur in a message by chance.
 const MIN_SECRET: usize = 8;
+
+/// A longer response is not parsed to look for a token.
+const MAX_TOKEN_RESPONSE: usize = 16 * 1024;
 
 /// The options of one request.
 #[derive(Debug, Clone, Default)]
@@ -104,7 +109,7 @@ impl Endpoint {
         let claim = key_guards::check(attempt, &request, &key, has_effect, &description).inspect_err(|failure| {
             simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
         })?;
-        let (is_lookup, is_safe) = (!has_effect && !is_token_request(&request), request.method().is_safe());
+        let is_safe = request.method().is_safe();
         if has_effect && let Err(error) = attempt.store_key_forms().await {
             return Err(HttpFailure::not_recorded(&description, error));
         }
@@ -112,9 +117,11 @@ impl Endpoint {
             Some(simulator) => simulator.send(outgoing(request)),
             None => self.transport.send(request),
         };
-        let result = match tokio::time::timeout(timeout, reply).await.unwrap_or(Err(TransportError::TimedOut)) {
+        let reply = tokio::time::timeout(timeout, reply).await.unwrap_or(Err(TransportError::TimedOut));
+        let is_login = !has_effect && reply.as_ref().is_ok_and(is_token_response);
+        let result = match reply {
             Ok(response) => {
-                if is_lookup {
+                if !has_effect && !is_login {
                     retries::note_lookup(attempt, is_safe, &description, &response);
                 }
                 self.classify(attempt, Response::new(description, response), has_effect, &secrets)
@@ -124,7 +131,9 @@ impl Endpoint {
         if let (Some(claim), Err(failure)) = (claim, &result) {
             claim.fail(attempt, failure);
         }
-        attempt.log().lock().has_requests = true;
+        let mut log = attempt.log().lock();
+        log.has_requests = true;
+        log.may_know_progress |= !is_login;
         result
     }
 
@@ -155,4 +164,10 @@ fn address(uri: &http::Uri) -> &str {
 fn is_token_request(request: &http::Request<Bytes>) -> bool {
     let is_form = request.headers().get(CONTENT_TYPE).is_some_and(|value| value == "application/x-www-form-urlencoded");
     is_form && request.body().split(|byte| *byte == b'&').any(|field| field == b"grant_type=client_credentials")
+}
+
+/// Returns whether the response grants an OAuth token, which differs each time and says nothing about the work.
+fn is_token_response(response: &http::Response<Bytes>) -> bool {
+    let fields = || serde_json::from_slice::<BTreeMap<&str, IgnoredAny>>(response.body());
+    response.body().len() <= MAX_TOKEN_RESPONSE && fields().is_ok_and(|fields| fields.contains_key("access_token"))
 }

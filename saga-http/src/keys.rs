@@ -65,7 +65,7 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
     let (target, is_delete) = (target(request), request.method() == Method::DELETE);
     let (log, service) = (attempt.log().lock(), service(request));
     let is_later = log.writes.keys().any(|(known, _)| *known == service);
-    let may_have_skipped = attempt.is_retry() && log.has_requests;
+    let may_have_skipped = attempt.is_retry() && log.may_know_progress;
     let is_key_taken = match attempt.earlier_write(service_digest(request)).and_then(|earlier| earlier.content) {
         Some(first) if (first.target, first.request) == (target, *digest as u16) => false,
         // The URL names what a `PUT` replaces, whereas a `DELETE` may name its object in the body.

@@ -27,6 +27,10 @@ enum Work {
     Lock,
     Put,
     Login,
+    TokenInPost,
+    TokenInPut,
+    TokenInDelete,
+    TokenAndLookup,
     Quote,
     OwnKeys,
     PostThenPut,
@@ -100,6 +104,13 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         }
         Work::Put => remote.put("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Login => remote.post("/pay").json(remote.post("/fresh").read_only().send(cx).await?.text()?),
+        Work::TokenInPost => remote.post("/pay").query(&token(cx, remote).await?),
+        Work::TokenInPut => remote.put("/pay").query(&token(cx, remote).await?),
+        Work::TokenInDelete => remote.delete("/pay").query(&token(cx, remote).await?),
+        Work::TokenAndLookup => {
+            remote.post("/fresh?oauth").read_only().send(cx).await?;
+            remote.post("/pay").json(&(number(cx, remote, "/account").await?, timestamp()))
+        }
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
         Work::OwnKeys => {
@@ -132,6 +143,10 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
 
 fn timestamp() -> String {
     format!("{:?}", tokio::time::Instant::now())
+}
+
+async fn token(cx: &impl HttpContext, remote: &Remote) -> Result<HashMap<String, String>, HttpFailure> {
+    remote.get("/fresh?oauth").send(cx).await?.json()
 }
 
 async fn number(cx: &impl HttpContext, remote: &Remote, path: &str) -> Result<u32, HttpFailure> {
@@ -169,6 +184,10 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
     for (work, fault, expected) in [
         (Work::Put, Lost("/pay"), "/pay"),
         (Work::Login, Late("/pay"), "/pay"),
+        (Work::TokenInPost, Lost("/pay"), "/pay"),
+        (Work::TokenInPut, Lost("/pay"), "/pay"),
+        (Work::TokenInDelete, Lost("/pay"), "/pay"),
+        (Work::TokenAndLookup, Lost("/pay"), "/pay"),
         (Work::Quote, Rejected("/pay", StatusCode::CONFLICT), "/pay"),
         (Work::OwnKeys, Lost("/pay"), "/pay /pay"),
         (Work::PostThenPut, Rejected("/plan", StatusCode::SERVICE_UNAVAILABLE), "/account /plan"),

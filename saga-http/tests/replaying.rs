@@ -90,7 +90,12 @@ pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
             .or(headers.get("x-dedup").or(headers.get("idempotency-key")).map(|key| key.as_bytes()));
         let response = service.lock().unwrap().respond(&method, uri.path(), key.unwrap_or_default());
         let Some((status, number)) = response else { return std::future::pending().await };
-        (status, [("x-count", number)], if uri.query() == Some("brief") { String::new() } else { number.to_string() })
+        let body = match uri.query() {
+            Some("brief") => String::new(),
+            Some("oauth") => serde_json::json!({ "access_token": number.to_string() }).to_string(),
+            _ => number.to_string(),
+        };
+        (status, [("x-count", number)], body)
     })
 }
 
