@@ -32,8 +32,8 @@ pub(crate) fn check(
             .and_then(|()| Claim::new(attempt, request, || *digest, style, description)),
         true => Ok(None),
     };
-    if has_effect && checked.is_ok() && request.method() == http::Method::PUT {
-        retry_warnings::check_put(attempt, || *digest, style, description);
+    if has_effect && checked.is_ok() && request.method().is_idempotent() {
+        retry_warnings::note_implicit_key(attempt, || *digest, style, description);
     }
     checked.inspect_err(|failure| {
         // No retry can help. A refused undo opens a review, but a refused step would claim that it had no effect.

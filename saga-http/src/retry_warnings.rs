@@ -24,7 +24,7 @@ pub(crate) fn check_first_write(
             "a retry differs from the request that has used its key, so the service may replay the earlier response \
              instead of executing it: check that both are the same operation"
         ),
-        None if attempt.has_unrecorded_writes() && may_be_later() => tracing::warn!(
+        None if attempt.has_gaps() && may_be_later() => tracing::warn!(
             target: "saga_core::http",
             request = description,
             "a lost attempt may have used this key for another request, whose response the service would replay: if \
@@ -34,19 +34,26 @@ pub(crate) fn check_first_write(
     }
 }
 
-/// Records a `PUT`, and warns once per attempt if the service may execute it again, because its key depends on its body.
-pub(crate) fn check_put(attempt: &AttemptView<'_>, digest: impl FnOnce() -> u64, style: &KeyStyle, description: &str) {
+/// Records a `PUT` or `DELETE`. Warns once per attempt if its key, which depends on the request, may have changed.
+pub(crate) fn note_implicit_key(
+    attempt: &AttemptView<'_>,
+    digest: impl FnOnce() -> u64,
+    style: &KeyStyle,
+    description: &str,
+) {
     if attempt.idempotency() != Some(Idempotency::ByKey) || style.header.is_none() || style.origin == KeyOrigin::Chosen
     {
         return;
     }
-    let may_have_new_key = attempt.note_put(digest() as u16) && style.origin == KeyOrigin::Derived;
-    if may_have_new_key && !std::mem::replace(&mut attempt.log().lock().has_warned_of_put, true) {
+    let digest = digest() as u16;
+    let may_have_new_key = style.origin == KeyOrigin::Derived && attempt.may_have_changed(digest);
+    attempt.note_implicit_key(digest);
+    if may_have_new_key && !std::mem::replace(&mut attempt.log().lock().has_warned_of_new_key, true) {
         tracing::warn!(
             target: "saga_core::http",
             request = description,
-            "a retry sends a PUT whose key may be new: if this or a later PUT adds something and changes between \
-             attempts, check that the service has not executed it twice"
+            "a retry sends a write whose key may be new: if this or a later PUT or DELETE is not safe to repeat, \
+             check that the service has not executed it twice"
         );
     }
 }

@@ -7,7 +7,7 @@ use saga_core::{PlainFailure, Saga, StepCx, saga, step};
 use serde::{Deserialize, Serialize};
 
 const DIFFERS: &str = "a retry differs";
-const NEW_KEY: &str = "a retry sends a PUT whose key may be new";
+const NEW_KEY: &str = "a retry sends a write whose key may be new";
 const UNRECORDED: &str = "a lost attempt may have used this key";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -18,6 +18,7 @@ enum Work {
     NextPostAfterSearch,
     /// Sends this number of constant `PUT`s before a `PUT` that changes.
     ChangingPut(u32),
+    ChangingDelete,
     ChangingItem,
     ConstantPuts,
 }
@@ -32,6 +33,7 @@ async fn perform(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
             let seats = (0..seats).map(|seat| remote.put("/seats").json(&seat));
             seats.chain([remote.put("/plan").json(&attempt), remote.put("/lock")]).collect()
         }
+        Work::ChangingDelete => vec![remote.post("/pay"), remote.delete("/plan").json(&attempt)],
         Work::ChangingItem => vec![remote.post("/pay"), remote.put("/plan").json(&attempt).item("plan")],
         Work::ConstantPuts => vec![remote.post("/pay"), remote.put("/plan"), remote.put("/lock")],
     };
@@ -80,7 +82,10 @@ async fn a_write_that_may_be_skipped_is_reported() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_put_that_may_be_repeated_is_reported() {
+async fn a_write_that_may_be_repeated_is_reported() {
+    for fault in [Lost("/plan"), Killed("/plan")] {
+        assert_eq!(warnings(Work::ChangingDelete, true, fault).await, [NEW_KEY], "{fault:?}");
+    }
     // The journal has no room for the digests of 16 earlier requests and the one that changes.
     for seats in [1, 15, 16, 20] {
         for fault in [Lost("/plan"), Lost("/lock"), Killed("/plan")] {

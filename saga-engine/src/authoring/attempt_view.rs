@@ -48,8 +48,8 @@ pub struct RequestLog {
     pub is_unanswered: bool,
     /// Whether the latest state of a payment shows that it can still succeed by itself.
     pub is_pending: bool,
-    /// Whether the client has warned of a `PUT` with a new key.
-    pub has_warned_of_put: bool,
+    /// Whether the client has warned of a write with a new key.
+    pub has_warned_of_new_key: bool,
     /// Whether the client has sent any request.
     pub has_requests: bool,
     /// Whether a response may have shown which writes are already done.
@@ -192,13 +192,18 @@ impl AttemptView<'_> {
     }
 
     /// Returns whether earlier attempts may have sent writes that are not recorded.
-    pub fn has_unrecorded_writes(&self) -> bool {
+    pub fn has_gaps(&self) -> bool {
         self.forms.has_gaps()
     }
 
-    /// Records the digest of a `PUT`. Returns whether it may be a changed version of one that an earlier attempt has sent.
-    pub fn note_put(&self, digest: u16) -> bool {
-        self.forms.note_put(digest)
+    /// Records the digest of a `PUT` or `DELETE` whose key the client has chosen.
+    pub fn note_implicit_key(&self, digest: u16) {
+        self.forms.note_implicit_key(digest);
+    }
+
+    /// Returns whether such a write may be a changed version of one that an earlier attempt has sent.
+    pub fn may_have_changed(&self, digest: u16) -> bool {
+        self.forms.may_have_changed(digest)
     }
 
     /// Records that the service has answered a write as it does while another request with its key is in progress.

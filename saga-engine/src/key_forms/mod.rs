@@ -156,11 +156,15 @@ impl AttemptForms {
         self.earlier.has_gaps
     }
 
-    pub(crate) fn note_put(&self, digest: u16) -> bool {
+    pub(crate) fn may_have_changed(&self, digest: u16) -> bool {
+        let (earlier, own) = (&self.earlier.implicit, &self.choices.lock().used.implicit);
+        let has_repeated_all = !self.has_gaps() && earlier.iter().all(|sent| own.contains(sent));
+        !has_repeated_all && !earlier.contains(&digest)
+    }
+
+    pub(crate) fn note_implicit_key(&self, digest: u16) {
         let used = &mut self.choices.lock().used;
-        let has_repeated_all = !self.has_gaps() && self.earlier.puts.iter().all(|sent| used.puts.contains(sent));
-        *used = used.union(&UsedForms { puts: vec![digest], ..UsedForms::default() });
-        !has_repeated_all && !self.earlier.puts.contains(&digest)
+        *used = used.union(&UsedForms { implicit: vec![digest], ..UsedForms::default() });
     }
 
     pub(crate) fn note_rejected_writes(&self) {

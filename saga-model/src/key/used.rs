@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 /// The number of services whose first writes are kept. It bounds the size of a journal entry.
 const MAX_SERVICES: usize = 4;
 
-/// The number of `PUT` requests whose digests are kept, for the same reason.
-const MAX_PUTS: usize = 16;
+/// The number of `PUT` and `DELETE` requests whose digests are kept, for the same reason.
+const MAX_IMPLICIT: usize = 16;
 
 /// A set of forms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -92,10 +92,10 @@ pub struct UsedForms {
     /// For each service, the first write of the latest attempt that may have taken effect there.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub first_writes: Vec<FirstWrite>,
-    /// Digests of the `PUT` requests whose keys the client has chosen.
+    /// Digests of the `PUT` and `DELETE` requests whose keys the client has chosen.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub puts: Vec<u16>,
-    /// Whether writes may be missing from these lists, because an attempt was lost or `puts` is full.
+    pub implicit: Vec<u16>,
+    /// Whether writes may be missing from these lists, because an attempt was lost or `implicit` is full.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_gaps: bool,
 }
@@ -106,7 +106,8 @@ impl UsedForms {
     pub fn union(&self, other: &UsedForms) -> UsedForms {
         let known = self.first_writes.iter().map(|write| other.first_write(write.service).unwrap_or(*write));
         let new = other.first_writes.iter().copied().filter(|write| self.first_write(write.service).is_none());
-        let mut puts = self.puts.iter().chain(other.puts.iter().filter(|digest| !self.puts.contains(digest)));
+        let mut implicit =
+            self.implicit.iter().chain(other.implicit.iter().filter(|digest| !self.implicit.contains(digest)));
         UsedForms {
             read: self.read.union(other.read),
             header: self.header.union(other.header),
@@ -114,8 +115,8 @@ impl UsedForms {
             items: self.items || other.items,
             conflict: self.conflict.max(other.conflict),
             first_writes: known.chain(new).take(MAX_SERVICES).collect(),
-            puts: puts.by_ref().take(MAX_PUTS).copied().collect(),
-            has_gaps: self.has_gaps || other.has_gaps || puts.next().is_some(),
+            implicit: implicit.by_ref().take(MAX_IMPLICIT).copied().collect(),
+            has_gaps: self.has_gaps || other.has_gaps || implicit.next().is_some(),
         }
     }
 
@@ -127,7 +128,7 @@ impl UsedForms {
     /// Drops the parts that matter only while a request under the key is unanswered.
     #[must_use]
     pub fn answered(&self) -> UsedForms {
-        UsedForms { conflict: None, first_writes: Vec::new(), puts: Vec::new(), has_gaps: false, ..*self }
+        UsedForms { conflict: None, first_writes: Vec::new(), implicit: Vec::new(), has_gaps: false, ..*self }
     }
 
     /// Returns the parts that all calls of a step have in common.
