@@ -77,8 +77,9 @@ impl Endpoint {
                 result = self.exchange(attempt, copy, has_effect, key, timeout.saturating_sub(started.elapsed())).await;
             }
         }
-        if let Some(failure) = result.as_ref().err().filter(|failure| copies.may_miss_key && failure.is_not_found()) {
-            second_key::warn_of_replay(failure);
+        if let Some(failure) = result.as_ref().err().filter(|failure| copies.may_keep_old_key && failure.is_not_found())
+        {
+            second_key::warn_of_replay(attempt, failure);
         }
         result
     }

@@ -21,7 +21,7 @@ pub(crate) struct Copies {
     /// The requests to send, in order, for as long as the service finds nothing.
     pub(crate) requests: Vec<(http::Request<Bytes>, KeyStyle)>,
     /// Whether the request may have a key that none of them changes.
-    pub(crate) may_miss_key: bool,
+    pub(crate) may_keep_old_key: bool,
 }
 
 /// The first copy changes only the key's header, because the key elsewhere may be a mere reference. No copy changes
@@ -34,18 +34,21 @@ pub(crate) fn copies(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, 
     let (request, style) = first.as_ref().map_or((request, style), |(request, style)| (request, style));
     let second =
         renew_content(request, &keys).filter(|_| !is_signed).map(|request| renew_header(request, style, &keys));
-    let may_be_elsewhere = !is_header_set && (attempt.has_read_key() || !style.is_declared);
-    let may_miss_key = second.is_none() && (first.is_none() || may_be_elsewhere);
-    Copies { requests: first.into_iter().chain(second).collect(), may_miss_key }
+    let is_out_of_reach = second.is_none() && (first.is_none() || !is_header_set && attempt.has_read_key());
+    let may_keep_old_key = is_out_of_reach || !style.is_declared;
+    Copies { requests: first.into_iter().chain(second).collect(), may_keep_old_key }
 }
 
-pub(crate) fn warn_of_replay(failure: &HttpFailure) {
+pub(crate) fn warn_of_replay(attempt: &AttemptView<'_>, failure: &HttpFailure) {
+    if std::mem::replace(&mut attempt.log().lock().has_warned_of_replay, true) {
+        return;
+    }
     tracing::warn!(
         target: "saga_core::http",
         %failure,
         "a repeated undo has found nothing, but the client may not have renewed its key, so the response may be a \
-         replay: look for the effect at the service. Give the step a check, or declare `key_header` if the service reads \
-         its key from a header"
+         replay: look for the effect at the service. Give the step a check, or declare where the service reads its key \
+         with `key_header` or `no_key_header`"
     );
 }
 

@@ -3,7 +3,7 @@
 use crate::later_turns::ends;
 use crate::replaying::Fault::{Late, Rejected};
 use crate::replaying::{Service, URL, log_of, play, play_with, router};
-use saga_core::http::{HttpFailure, Preset, Remote, StatusCode, item_key};
+use saga_core::http::{HttpFailure, Preset, Remote, RemoteBuilder, StatusCode, item_key};
 use saga_core::simulate::explore;
 use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,8 @@ use std::sync::Mutex;
 enum Place {
     Header,
     OtherHeader,
+    Traced,
+    Items,
     HashedInJson,
     OrderInHeader,
     Json,
@@ -51,6 +53,11 @@ async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Resu
         Place::ItemInJson => request.json(&json!({ "key": item_key(cx.undo_key(), 1), "hold": cx.effect_key() })),
         Place::UuidInJson => request.json(&json!({ "key": cx.undo_key_in(KeyForm::Uuid), "hold": cx.effect_key() })),
         Place::OrderInJson => request.json(&json!({ "key": "order-7" })),
+        Place::Traced => request.header("x-correlation-id", cx.undo_key()).json(&json!({ "key": "order-7" })),
+        Place::Items => {
+            cx.env().post("/release").item(1).send_optional(cx).await?;
+            request.item(2)
+        }
         Place::SignedReference => {
             let body = json!([cx.undo_key(), cx.effect_key()]);
             request.header("x-signature", body.to_string().to_uppercase()).json(&body)
@@ -120,24 +127,27 @@ async fn a_check_delays_an_undo_whose_key_the_client_cannot_find() {
     assert_eq!(play(checked_visit(), Late("/hold")).await, "/hold /release");
 }
 
+async fn warnings(remote: RemoteBuilder, place: Place) -> usize {
+    let log = log_of(play_with(remote, visit(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
+    log.matches("may not have renewed its key").count()
+}
+
 #[tokio::test(start_paused = true)]
-async fn a_key_that_cannot_be_renewed_logs_a_warning() {
-    use Place::{HashedInJson, Header, Json, OrderInJson, SignedReference};
-    for (place, expected) in
-        [(HashedInJson, true), (SignedReference, true), (OrderInJson, true), (Header, false), (Json, false)]
-    {
-        let log = log_of(play(visit(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
-        assert_eq!(log.contains("may not have renewed its key"), expected, "{place:?}");
+async fn an_undeclared_header_logs_one_warning() {
+    for place in [Place::OrderInJson, Place::Traced, Place::Header, Place::Items] {
+        assert_eq!(warnings(Remote::builder(URL), place).await, 1, "{place:?}");
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_declared_header_is_trusted_unless_the_undo_reads_its_key() {
-    for (place, expected) in [(Place::OrderInJson, false), (Place::HashedInJson, true)] {
-        let remote = || Remote::builder(URL);
-        for remote in [remote().key_header("idempotency-key"), remote().preset(Preset::Stripe).not_found(|_| true)] {
-            let log = log_of(play_with(remote, visit(place), Rejected("/hold", StatusCode::BAD_GATEWAY))).await;
-            assert_eq!(log.contains("may not have renewed its key"), expected, "{place:?}");
-        }
+async fn a_declared_key_logs_a_warning_only_if_it_cannot_be_renewed() {
+    use Place::{HashedInJson, Header, Items, Json, OrderInJson, SignedReference};
+    let remote = || Remote::builder(URL);
+    for (place, expected) in [(Header, 0), (Items, 0), (HashedInJson, 1), (SignedReference, 1)] {
+        assert_eq!(warnings(remote().key_header("idempotency-key"), place).await, expected, "{place:?}");
+        assert_eq!(warnings(remote().preset(Preset::Stripe).not_found(|_| true), place).await, expected, "{place:?}");
+    }
+    for (place, expected) in [(Json, 0), (OrderInJson, 1)] {
+        assert_eq!(warnings(remote().no_key_header(), place).await, expected, "{place:?}");
     }
 }

@@ -50,6 +50,8 @@ pub struct RequestLog {
     pub is_pending: bool,
     /// Whether the client has warned of a write with a new key.
     pub has_warned_of_new_key: bool,
+    /// Whether the client has warned that a "not found" may be a replay.
+    pub has_warned_of_replay: bool,
     /// Whether the client has sent any request.
     pub has_requests: bool,
     /// Whether a response may have shown which writes are already done.
