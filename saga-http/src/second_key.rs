@@ -15,7 +15,7 @@ use saga_model::key::KeyForm;
 const ITEM: &str = "settled";
 
 /// The words that mark a signature, in a header's name or in the scheme of `Authorization`.
-const SIGNATURES: [&str; 3] = ["digest", "hmac", "sign"];
+const SIGNATURES: [&str; 3] = ["digest", "hmac", "signature"];
 
 pub(crate) struct Copies {
     /// The requests to send, in order, for as long as the service finds nothing.
@@ -57,7 +57,9 @@ fn is_signed(request: &http::Request<Bytes>) -> bool {
     // Only the scheme counts, because a random token can contain any word.
     let scheme = credentials.and_then(|value| value.split(' ').next()).unwrap_or_default().to_lowercase();
     let mut names = request.headers().keys().map(|name| name.as_str()).chain([&*scheme]);
-    names.any(|name| name.split('-').any(|part| SIGNATURES.iter().any(|word| part.starts_with(word))))
+    let is_marker =
+        |part: &str| matches!(part, "sign" | "signed") || SIGNATURES.iter().any(|word| part.starts_with(word));
+    names.any(|name| name.split(['-', '_']).any(is_marker))
 }
 
 fn renew_header(

@@ -65,7 +65,7 @@ async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Resu
         Place::OtherHeader => request.header("x-dedup", cx.undo_key()).json(cx.effect_key()),
         Place::HashedInJson => request.json(&json!({ "key": item_key(cx.undo_key_in(KeyForm::Uuid), 1) })),
         Place::Form => request.form(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
-        Place::Query => request.query(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
+        Place::Query => request.header("x-signup-id", "7").query(&[("key", cx.undo_key()), ("hold", cx.effect_key())]),
     };
     request.send_optional(cx).await.map(drop)
 }
