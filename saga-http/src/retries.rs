@@ -24,7 +24,7 @@ pub(crate) fn check(
         return Ok(());
     }
     let recorded = attempt.earlier_write(service);
-    // A step that needs no key is never stopped.
+    // A step that needs no key gets only a warning.
     let earlier = recorded.filter(|_| attempt.idempotency() == Some(Idempotency::ByKey));
     let sent = earlier.and_then(|earlier| earlier.content);
     let Some((name, key)) = style.header.as_ref().and_then(|name| Some((name, request.headers().get(name)?))) else {
@@ -63,9 +63,9 @@ pub(crate) fn check(
 /// Returns whether the code may have moved on to another operation: it has several, or its lookups show something new.
 /// Otherwise a different request is the same operation with a new timestamp, or from corrected code.
 fn may_be_another(attempt: &AttemptView<'_>, sent: WriteContent, own: WriteContent) -> bool {
-    let has_news = own.lookups.is_some() && own.lookups != sent.lookups;
+    let have_lookups_changed = own.lookups.is_some() && own.lookups != sent.lookups;
     // `idempotent(key)` declares one operation, which may fetch a new price or token.
-    sent.is_shared || has_news && (attempt.is_undo() || sent.target != own.target)
+    sent.is_shared || have_lookups_changed && (attempt.is_undo() || sent.target != own.target)
 }
 
 /// Records that the attempt has several writes for one key. A retry may skip the first, and start with the next.
@@ -92,12 +92,12 @@ pub(crate) fn note_lookup(
     parts.extend(headers.map(|(_, value)| value.as_bytes()));
     let digest = hash(&parts) as u16;
     let mut log = attempt.log().lock();
-    let sum = if is_safe { log.lookups.get_or_insert(0) } else { &mut log.queries };
+    let sum = if is_safe { log.lookups.get_or_insert(0) } else { &mut log.read_only_digest };
     *sum = sum.wrapping_add(digest);
 }
 
 /// Other read-only requests count only beside a `GET` or `HEAD`. On its own, such a request is often a login.
 fn lookups(attempt: &AttemptView<'_>) -> Option<u16> {
     let log = attempt.log().lock();
-    log.lookups.map(|digest| digest.wrapping_add(log.queries))
+    log.lookups.map(|digest| digest.wrapping_add(log.read_only_digest))
 }

@@ -33,7 +33,7 @@ pub struct RequestLog {
     /// A digest of the responses to `GET` and `HEAD` requests, which can tell a retry what is left to do.
     pub lookups: Option<u16>,
     /// A digest of the responses to an undo's other read-only requests, which may be searches or mere logins.
-    pub queries: u16,
+    pub read_only_digest: u16,
     /// A mistake in the use of the client. The attempt fails with it, whatever its function returns.
     pub misuse: Option<FailureReport>,
     /// The errors inside successful responses. Reading a response clears its entry. One that remains fails the attempt.

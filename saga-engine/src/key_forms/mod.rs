@@ -49,7 +49,7 @@ struct Choices {
     replaced: Vec<((KeyUse, KeyForm), KeyForm)>,
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
-    register: Option<WrittenRegister>,
+    written_register: Option<WrittenRegister>,
     /// Whether the service has executed none of the first writes, so that a retry need not know them.
     are_writes_rejected: bool,
 }
@@ -198,13 +198,13 @@ impl AttemptForms {
         if let Some(register) = self.write_ahead.as_ref().filter(|_| is_missing) {
             let written = Box::pin(register.add(UsedForms { conflict: None, ..used.clone() })).await?;
             let mut choices = self.choices.lock();
-            (choices.written_ahead, choices.register) = (used.first_writes, written);
+            (choices.written_ahead, choices.written_register) = (used.first_writes, written);
         }
         Ok(())
     }
 
     pub(crate) fn take_written_register(&self) -> Option<WrittenRegister> {
-        self.choices.lock().register.take()
+        self.choices.lock().written_register.take()
     }
 }
 
