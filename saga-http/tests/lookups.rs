@@ -31,6 +31,7 @@ enum Work {
     TokenInPut,
     TokenInDelete,
     TokenAndLookup,
+    ResourceWithToken,
     Quote,
     OwnKeys,
     PostThenPut,
@@ -111,6 +112,12 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             remote.post("/fresh?oauth").read_only().send(cx).await?;
             remote.post("/pay").json(&(number(cx, remote, "/account").await?, timestamp()))
         }
+        Work::ResourceWithToken => {
+            if remote.get("/account?full").send(cx).await?.json::<HashMap<String, u32>>()?["count"] == 0 {
+                remote.post("/account").send(cx).await?;
+            }
+            remote.put("/plan")
+        }
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
         Work::OwnKeys => {
@@ -188,6 +195,7 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::TokenInPut, Lost("/pay"), "/pay"),
         (Work::TokenInDelete, Lost("/pay"), "/pay"),
         (Work::TokenAndLookup, Lost("/pay"), "/pay"),
+        (Work::ResourceWithToken, Lost("/account"), "/account /plan"),
         (Work::Quote, Rejected("/pay", StatusCode::CONFLICT), "/pay"),
         (Work::OwnKeys, Lost("/pay"), "/pay /pay"),
         (Work::PostThenPut, Rejected("/plan", StatusCode::SERVICE_UNAVAILABLE), "/account /plan"),
