@@ -33,6 +33,7 @@ enum Work {
     TokenAndLookup,
     ResourceWithToken,
     Quote,
+    ResentVersion,
     OwnKeys,
     PostThenPut,
     ResentPostThenPut,
@@ -120,6 +121,13 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         }
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
+        Work::ResentVersion => {
+            let version = number(cx, remote, "/fresh").await?;
+            if remote.post("/busy").json(&version).send(cx).await.is_ok() {
+                return Ok(());
+            }
+            remote.post("/busy").json(&version)
+        }
         Work::OwnKeys => {
             for part in number(cx, remote, "/pay").await?..2 {
                 remote.post("/pay").header("idempotency-key", format!("part {part}")).send(cx).await?;
@@ -312,5 +320,12 @@ fn a_simulated_fault_changes_no_key_in_the_child_of_a_later_turn() {
     // A write whose key cannot be recorded ends like a throttled one: without an effect, and deferred by a second.
     for choice in ["die-after", "throttled"] {
         assert_eq!(ends(&setup, &[choice]), ["refused, there: nothing"], "{choice}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_undo_corrects_a_write_that_was_rejected_twice() {
+    for status in [StatusCode::CONFLICT, StatusCode::TOO_MANY_REQUESTS] {
+        assert_eq!(play(in_undo(Work::ResentVersion), Rejected("/busy", status)).await, "/hold /busy");
     }
 }

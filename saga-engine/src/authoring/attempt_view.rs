@@ -19,6 +19,8 @@ pub(crate) struct Requests {
     pub(crate) is_lookup: bool,
     /// The number of requests that are in flight or may have taken effect.
     possible_effects: AtomicU32,
+    /// How many of those the service has answered with a conflict.
+    conflicts: AtomicU32,
     /// How the service handles a repeated write. `None` for a context that a test may use for many attempts.
     pub(crate) idempotency: Option<Idempotency>,
     /// Allocated on first use, because many attempts need none.
@@ -211,9 +213,15 @@ impl AttemptView<'_> {
     /// Records that the service has answered a write as it does while another request with its key is in progress.
     pub fn note_conflict(&self) {
         self.forms.note_conflict();
-        // The service has not executed this write, so a retry may correct it, as under an optimistic lock.
-        if self.possible_effects() == 1 {
-            self.forms.note_rejected_writes();
+        self.requests.conflicts.fetch_add(1, Ordering::Relaxed);
+        self.update_rejection();
+    }
+
+    /// If all writes have ended in a conflict, a retry may correct them, as under an optimistic lock.
+    fn update_rejection(&self) {
+        let conflicts = self.requests.conflicts.load(Ordering::Relaxed);
+        if conflicts > 0 {
+            self.forms.set_writes_rejected(conflicts == self.possible_effects());
         }
     }
 
@@ -260,11 +268,13 @@ impl AttemptView<'_> {
     /// Records a request that can have an effect, before it is sent.
     pub fn add_possible_effect(&self) {
         self.requests.possible_effects.fetch_add(1, Ordering::Relaxed);
+        self.update_rejection();
     }
 
     /// Records that such a request has failed without an effect.
     pub fn remove_possible_effect(&self) {
         self.requests.possible_effects.fetch_sub(1, Ordering::Relaxed);
+        self.update_rejection();
     }
 
     /// Returns the number of requests that are in flight or may have taken effect.

@@ -147,8 +147,7 @@ impl AttemptForms {
     }
 
     pub(crate) fn note_first_write(&self, write: FirstWrite) {
-        let Choices { used, are_writes_rejected, .. } = &mut *self.choices.lock();
-        *are_writes_rejected = false;
+        let used = &mut self.choices.lock().used;
         *used = used.union(&UsedForms { first_writes: vec![write], ..UsedForms::default() });
     }
 
@@ -167,8 +166,8 @@ impl AttemptForms {
         *used = used.union(&UsedForms { implicit: vec![digest], ..UsedForms::default() });
     }
 
-    pub(crate) fn note_rejected_writes(&self) {
-        self.choices.lock().are_writes_rejected = true;
+    pub(crate) fn set_writes_rejected(&self, are_rejected: bool) {
+        self.choices.lock().are_writes_rejected = are_rejected;
     }
 
     pub(crate) fn note_conflict(&self) {
@@ -178,13 +177,16 @@ impl AttemptForms {
 
     pub(crate) fn used(&self) -> UsedForms {
         let Choices { used, are_writes_rejected, .. } = &*self.choices.lock();
-        if *are_writes_rejected { UsedForms { first_writes: Vec::new(), ..used.clone() } } else { used.clone() }
+        let is_shared = used.first_writes.iter().filter_map(|write| write.content).any(|sent| sent.is_shared);
+        if *are_writes_rejected && !is_shared {
+            UsedForms { first_writes: Vec::new(), ..used.clone() }
+        } else {
+            used.clone()
+        }
     }
 
     /// Makes the forms that were used so far durable, before a write is sent.
     pub(crate) async fn store(&self) -> Result<(), StoreError> {
-        // That write may repeat a rejected one, and succeed.
-        self.choices.lock().are_writes_rejected = false;
         let used = self.used();
         if self.earlier.union(&used) == self.earlier {
             return Ok(());
