@@ -27,7 +27,7 @@ pub(crate) fn check_first_write(
         None if attempt.has_gaps() && may_be_later() => tracing::warn!(
             target: "saga_core::http",
             request = description,
-            "a lost attempt may have used this key for another request, whose response the service would replay: if \
+            "an earlier attempt may have used this key for another request, whose response the service would replay: if \
              the code skips writes that are done, check that this one has taken effect"
         ),
         _ => {}

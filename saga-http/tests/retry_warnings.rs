@@ -1,14 +1,14 @@
 //! A retry logs a warning if the key that the client has chosen may skip or repeat a write.
 
-use crate::replaying::Fault::{self, Killed, Lost};
+use crate::replaying::Fault::{self, Killed, Lost, Rejected};
 use crate::replaying::{URL, log_of, play, play_with};
-use saga_core::http::{HttpFailure, Remote};
+use saga_core::http::{HttpFailure, Remote, StatusCode};
 use saga_core::{PlainFailure, Saga, StepCx, saga, step};
 use serde::{Deserialize, Serialize};
 
 const DIFFERS: &str = "a retry differs";
 const NEW_KEY: &str = "a retry sends a write whose key may be new";
-const UNRECORDED: &str = "a lost attempt may have used this key";
+const UNRECORDED: &str = "an earlier attempt may have used this key";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Work {
@@ -76,7 +76,9 @@ async fn a_write_that_may_be_skipped_is_reported() {
     for work in [Work::NextPut, Work::NextPostAfterSearch] {
         for needs_key in [true, false] {
             assert_eq!(warnings(work, needs_key, Lost("/seats")).await, [DIFFERS], "{work:?}");
-            assert_eq!(warnings(work, needs_key, Killed("/seats")).await, [UNRECORDED], "{work:?}");
+            for fault in [Killed("/seats"), Rejected("/seats", StatusCode::CONFLICT)] {
+                assert_eq!(warnings(work, needs_key, fault).await, [UNRECORDED], "{work:?} {fault:?}");
+            }
         }
     }
 }

@@ -50,7 +50,7 @@ struct Choices {
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
     written_register: Option<WrittenRegister>,
-    /// Whether the service has executed none of the first writes, so that a retry need not know them.
+    /// Whether all writes have ended in a conflict, so that a retry is not held to them.
     are_writes_rejected: bool,
 }
 
@@ -179,7 +179,8 @@ impl AttemptForms {
         let Choices { used, are_writes_rejected, .. } = &*self.choices.lock();
         let is_shared = used.first_writes.iter().filter_map(|write| write.content).any(|sent| sent.is_shared);
         if *are_writes_rejected && !is_shared {
-            UsedForms { first_writes: Vec::new(), ..used.clone() }
+            // A proxy may have sent the write twice, so the conflict does not prove that the key is unused.
+            UsedForms { first_writes: Vec::new(), has_gaps: true, ..used.clone() }
         } else {
             used.clone()
         }

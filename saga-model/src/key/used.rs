@@ -95,7 +95,7 @@ pub struct UsedForms {
     /// Digests of the `PUT` and `DELETE` requests whose keys the client has chosen.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub implicit: Vec<u16>,
-    /// Whether writes may be missing from these lists, because an attempt was lost or `implicit` is full.
+    /// Whether writes may be missing from these lists: after a lost attempt or a conflict, or if `implicit` is full.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_gaps: bool,
 }
