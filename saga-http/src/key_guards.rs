@@ -87,8 +87,11 @@ impl Claim {
             && failure.status().is_some_and(|status| status.is_client_error());
         // If the service replays a refusal, the next write fails too. Only "not found" could pass for a success.
         let is_refused = failure.class() == Class::Refused && !failure.is_not_found();
-        if may_fall_back || is_refused || failure.class() == Class::Transient {
-            attempt.log().lock().writes.remove(&self.0);
+        let is_transient = failure.class() == Class::Transient;
+        if may_fall_back || is_refused || is_transient {
+            let mut log = attempt.log().lock();
+            log.writes.remove(&self.0);
+            log.has_postponed_write |= is_transient;
         }
     }
 }

@@ -64,7 +64,9 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
     let digest = LazyCell::new(|| digest(request));
     let (target, is_delete) = (target(request), request.method() == Method::DELETE);
     let (log, service) = (attempt.log().lock(), service(request));
-    let is_later = log.writes.keys().any(|(known, _)| *known == service);
+    let own_first = attempt.first_write(service_digest(request)).and_then(|first| first.content);
+    let follows_postponed = log.has_postponed_write && own_first.is_some_and(|first| first.target != target);
+    let is_later = follows_postponed || log.writes.keys().any(|(known, _)| *known == service);
     let may_have_skipped = attempt.is_retry() && log.may_know_progress;
     let is_key_taken = match attempt.earlier_write(service_digest(request)).and_then(|earlier| earlier.content) {
         Some(first) if (first.target, first.request) == (target, *digest as u16) => false,

@@ -1,6 +1,7 @@
 //! Warnings about retries that the client sends although it cannot tell that their keys are right.
 
 use crate::context::KeyStyle;
+use crate::digest::hash;
 use crate::keys::KeyOrigin;
 use http::Method;
 use saga_engine::authoring::AttemptView;
@@ -45,8 +46,10 @@ pub(crate) fn note_implicit_key(
     {
         return;
     }
-    let digest = digest() as u16;
-    let may_have_new_key = style.origin == KeyOrigin::Derived && attempt.may_have_changed(digest);
+    let is_derived = style.origin == KeyOrigin::Derived;
+    // The same request has another key if only one of the attempts has derived it.
+    let digest = hash(&[&digest().to_be_bytes(), &[is_derived.into()]]) as u16;
+    let may_have_new_key = is_derived && attempt.may_have_changed(digest);
     attempt.note_implicit_key(digest);
     if may_have_new_key && !std::mem::replace(&mut attempt.log().lock().has_warned_of_new_key, true) {
         tracing::warn!(

@@ -34,6 +34,8 @@ enum Work {
     ResourceWithToken,
     Quote,
     ResentVersion,
+    AfterThrottled,
+    AfterRefused,
     OwnKeys,
     PostThenPut,
     ResentPostThenPut,
@@ -127,6 +129,14 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
                 return Ok(());
             }
             remote.post("/busy").json(&version)
+        }
+        Work::AfterThrottled => {
+            let _optional = remote.post("/throttled").send(cx).await;
+            remote.delete("/pay")
+        }
+        Work::AfterRefused => {
+            let _optional = remote.post("/refusing").send(cx).await;
+            remote.delete("/pay")
         }
         Work::OwnKeys => {
             for part in number(cx, remote, "/pay").await?..2 {
@@ -328,4 +338,16 @@ async fn an_undo_corrects_a_write_that_was_rejected_twice() {
     for status in [StatusCode::CONFLICT, StatusCode::TOO_MANY_REQUESTS] {
         assert_eq!(play(in_undo(Work::ResentVersion), Rejected("/busy", status)).await, "/hold /busy");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_throttled_write_does_not_pass_its_key_to_the_next() {
+    for fault in [Lost("/pay"), Killed("/pay")] {
+        assert_eq!(play(in_step(Work::AfterThrottled), fault).await, "/pay /throttled");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_that_changes_with_a_refusal_logs_a_warning() {
+    assert!(log_of(play(in_step(Work::AfterRefused), Lost("/pay"))).await.contains("whose key may be new"));
 }

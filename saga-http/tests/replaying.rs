@@ -30,7 +30,7 @@ pub(crate) struct Service {
     responses: BTreeMap<Vec<u8>, StatusCode>,
     fault: Option<Fault>,
     serial: usize,
-    has_conflicted: bool,
+    has_rejected: bool,
     /// The key and path of each write.
     writes: BTreeSet<(Vec<u8>, String)>,
 }
@@ -45,14 +45,20 @@ impl Service {
     }
 
     /// `/fresh` returns a new number, and a `GET` the number of writes to its path. `/release` needs a `/hold`.
-    /// The first write to `/busy` gets a 409.
+    /// The first write to `/busy`, `/throttled` or `/refusing` is rejected.
     fn respond(&mut self, method: &Method, path: &str, key: &[u8]) -> Option<(StatusCode, usize)> {
         self.serial += 1;
         if path == "/fresh" || method.is_safe() {
             return Some((StatusCode::OK, if path == "/fresh" { self.serial } else { self.count(path) }));
         }
-        if path == "/busy" && !std::mem::replace(&mut self.has_conflicted, true) {
-            return Some((StatusCode::CONFLICT, 0));
+        let rejection = match path {
+            "/busy" => Some(StatusCode::CONFLICT),
+            "/throttled" => Some(StatusCode::TOO_MANY_REQUESTS),
+            "/refusing" => Some(StatusCode::BAD_REQUEST),
+            _ => None,
+        };
+        if let Some(status) = rejection.filter(|_| !std::mem::replace(&mut self.has_rejected, true)) {
+            return Some((status, 0));
         }
         let fault = self
             .fault

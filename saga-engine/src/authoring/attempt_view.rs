@@ -54,6 +54,8 @@ pub struct RequestLog {
     pub has_warned_of_new_key: bool,
     /// Whether the client has warned that a "not found" may be a replay.
     pub has_warned_of_replay: bool,
+    /// Whether a write has freed its key by a transient failure. A retry will send it under that key again.
+    pub has_postponed_write: bool,
     /// Whether the client has sent any request.
     pub has_requests: bool,
     /// Whether a response may have shown which writes are already done.
