@@ -1,6 +1,7 @@
-//! Digests of requests. Journals store them and keys contain them, so they must never change.
+//! Digests of requests and responses. Journals store them and keys contain them, so they must never change.
 
 use bytes::Bytes;
+use http::header::DATE;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
@@ -27,6 +28,15 @@ pub(crate) fn digest(request: &http::Request<Bytes>) -> u64 {
     json.iter_mut().for_each(Value::sort_all_objects);
     let body = json.map_or_else(|| request.body().clone(), |json| json.to_string().into());
     hash(&[request.method().as_str().as_bytes(), request.uri().to_string().as_bytes(), &body])
+}
+
+pub(crate) fn response_digest(description: &str, response: &http::Response<Bytes>) -> u16 {
+    let status = response.status();
+    let mut parts = vec![description.as_bytes(), status.as_str().as_bytes(), response.body()];
+    // Headers often vary, so they count only if they are the whole answer.
+    let headers = response.headers().iter().filter(|(name, _)| response.body().is_empty() && **name != DATE);
+    parts.extend(headers.map(|(_, value)| value.as_bytes()));
+    hash(&parts) as u16
 }
 
 pub(crate) fn hash(parts: &[&[u8]]) -> u64 {

@@ -4,15 +4,14 @@ use crate::context::{self, KeyStyle};
 use crate::endpoint::Endpoint;
 use crate::failure::HttpFailure;
 use crate::intercept::{self, Outgoing};
+use crate::oauth::{is_token_request, is_token_response};
 use crate::response::Response;
 use crate::transport::TransportError;
 use crate::{evidence, key_guards, retries, second_key};
 use bytes::Bytes;
 use http::Method;
-use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
+use http::header::CONTENT_LENGTH;
 use saga_engine::authoring::AttemptView;
-use serde::de::IgnoredAny;
-use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -21,9 +20,6 @@ const CREDENTIALS: [&str; 5] = ["auth", "cookie", "key", "secret", "token"];
 
 /// A shorter text is too likely to occur in a message by chance.
 const MIN_SECRET: usize = 8;
-
-/// A longer response is not parsed to look for a token.
-const MAX_TOKEN_RESPONSE: usize = 16 * 1024;
 
 /// The options of one request.
 #[derive(Debug, Clone, Default)]
@@ -110,7 +106,7 @@ impl Endpoint {
         let claim = key_guards::check(attempt, &request, &key, has_effect, &description).inspect_err(|failure| {
             simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
         })?;
-        let is_safe = request.method().is_safe();
+        let (is_safe, asks_for_token) = (request.method().is_safe(), is_token_request(&request));
         if has_effect && let Err(error) = attempt.store_key_forms().await {
             return Err(HttpFailure::not_recorded(&description, error));
         }
@@ -119,11 +115,11 @@ impl Endpoint {
             None => self.transport.send(request),
         };
         let reply = tokio::time::timeout(timeout, reply).await.unwrap_or(Err(TransportError::TimedOut));
-        let is_login = !has_effect && reply.as_ref().is_ok_and(is_token_response);
+        let is_login = asks_for_token || !has_effect && reply.as_ref().is_ok_and(is_token_response);
         let result = match reply {
             Ok(response) => {
-                if !has_effect && !is_login {
-                    retries::note_lookup(attempt, is_safe, &description, &response);
+                if !has_effect {
+                    retries::note_lookup(attempt, is_safe, &description, (!is_login).then_some(&response));
                 }
                 self.classify(attempt, Response::new(description, response), has_effect, &secrets)
             }
@@ -134,7 +130,7 @@ impl Endpoint {
         }
         let mut log = attempt.log().lock();
         log.has_requests = true;
-        log.may_know_progress |= !is_login;
+        log.has_more_than_logins |= !is_login;
         result
     }
 
@@ -159,20 +155,4 @@ impl Endpoint {
 /// Returns the host and the port, without credentials.
 fn address(uri: &http::Uri) -> &str {
     uri.authority().and_then(|authority| authority.as_str().rsplit('@').next()).unwrap_or_default()
-}
-
-/// Returns whether the request asks for an OAuth token with the client's own credentials, which uses nothing up.
-fn is_token_request(request: &http::Request<Bytes>) -> bool {
-    let is_form = request.headers().get(CONTENT_TYPE).is_some_and(|value| value == "application/x-www-form-urlencoded");
-    is_form && request.body().split(|byte| *byte == b'&').any(|field| field == b"grant_type=client_credentials")
-}
-
-/// Returns whether the response grants an OAuth token, which differs each time and says nothing about the work.
-fn is_token_response(response: &http::Response<Bytes>) -> bool {
-    let body = Some(response.body()).filter(|body| body.len() <= MAX_TOKEN_RESPONSE);
-    let fields: BTreeMap<&str, IgnoredAny> =
-        body.and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
-    // A resource, such as an account, may have a token among its fields.
-    let is_grant = fields.len() == 1 || fields.contains_key("token_type") || fields.contains_key("expires_in");
-    is_grant && fields.contains_key("access_token")
 }

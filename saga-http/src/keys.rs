@@ -1,6 +1,7 @@
 //! Keys for the items of one attempt.
 
 use crate::digest::{digest, service, service_digest, target};
+use crate::oauth::has_token_in_url;
 use bytes::Bytes;
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -67,7 +68,9 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
     let own_first = attempt.first_write(service_digest(request)).and_then(|first| first.content);
     let follows_postponed = log.has_postponed_write && own_first.is_some_and(|first| first.target != target);
     let is_later = follows_postponed || log.writes.keys().any(|(known, _)| *known == service);
-    let may_have_skipped = attempt.is_retry() && log.may_know_progress;
+    // Even a login can show progress, but a new token in the URL explains a changed request by itself.
+    let has_looked = if has_token_in_url(request) { log.has_more_than_logins } else { log.has_requests };
+    let may_have_skipped = attempt.is_retry() && has_looked;
     let is_key_taken = match attempt.earlier_write(service_digest(request)).and_then(|earlier| earlier.content) {
         Some(first) if (first.target, first.request) == (target, *digest as u16) => false,
         // The URL names what a `PUT` replaces, whereas a `DELETE` may name its object in the body.

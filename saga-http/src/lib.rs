@@ -18,6 +18,7 @@ pub mod intercept;
 mod key_guards;
 mod keys;
 mod not_found;
+mod oauth;
 mod preset;
 mod redirect;
 mod remote;

@@ -1,12 +1,11 @@
 //! Compares the first write of a retry with that of an earlier attempt, which may have taken effect.
 
 use crate::context::KeyStyle;
-use crate::digest::{hash, service_digest, target};
+use crate::digest::{hash, response_digest, service_digest, target};
 use crate::failure::HttpFailure;
 use crate::keys::{KeyOrigin, may_deduplicate};
 use crate::retry_warnings;
 use bytes::Bytes;
-use http::header::DATE;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
 use saga_model::key::{FirstWrite, WriteContent};
@@ -76,21 +75,17 @@ pub(crate) fn note_shared_key(attempt: &AttemptView<'_>, request: &http::Request
 }
 
 /// Records the response to a request without an effect. The order of concurrent lookups does not matter.
+/// `response` is `None` for a token.
 pub(crate) fn note_lookup(
     attempt: &AttemptView<'_>,
     is_safe: bool,
     description: &str,
-    response: &http::Response<Bytes>,
+    response: Option<&http::Response<Bytes>>,
 ) {
     if !may_deduplicate(attempt) || !(is_safe || attempt.is_undo()) {
         return;
     }
-    let status = response.status();
-    let mut parts = vec![description.as_bytes(), status.as_str().as_bytes(), response.body()];
-    // Headers often vary, so they count only if they are the whole answer.
-    let headers = response.headers().iter().filter(|(name, _)| response.body().is_empty() && **name != DATE);
-    parts.extend(headers.map(|(_, value)| value.as_bytes()));
-    let digest = hash(&parts) as u16;
+    let digest = response.map_or(0, |response| response_digest(description, response));
     let mut log = attempt.log().lock();
     let sum = if is_safe { log.lookups.get_or_insert(0) } else { &mut log.read_only_digest };
     *sum = sum.wrapping_add(digest);

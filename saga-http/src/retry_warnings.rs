@@ -17,7 +17,7 @@ pub(crate) fn check_first_write(
     description: &str,
 ) {
     // Only a `PUT` or `DELETE` can follow another write without an item. A lookup may have listed the remaining work.
-    let may_be_later = || !own.is_item && (method.is_idempotent() || attempt.log().lock().may_know_progress);
+    let may_be_later = || !own.is_item && (method.is_idempotent() || attempt.log().lock().has_more_than_logins);
     match sent {
         Some(sent) if own.reuses_key_of(sent) => tracing::warn!(
             target: "saga_core::http",

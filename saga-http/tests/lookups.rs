@@ -36,6 +36,8 @@ enum Work {
     ResentVersion,
     AfterThrottled,
     AfterRefused,
+    ResourceLikeToken,
+    UnusualGrant,
     OwnKeys,
     PostThenPut,
     ResentPostThenPut,
@@ -138,6 +140,17 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             let _optional = remote.post("/refusing").send(cx).await;
             remote.delete("/pay")
         }
+        Work::ResourceLikeToken => {
+            let share: HashMap<String, u32> = remote.get("/seats?share").send(cx).await?.json()?;
+            for seat in share["count"]..2 {
+                remote.delete("/seats").json(&seat).send(cx).await?;
+            }
+            return Ok(());
+        }
+        Work::UnusualGrant => {
+            remote.post("/fresh").form(&[("grant_type", "client_credentials")]).send(cx).await?;
+            remote.post("/pay").json(&(number(cx, remote, "/account").await?, timestamp()))
+        }
         Work::OwnKeys => {
             for part in number(cx, remote, "/pay").await?..2 {
                 remote.post("/pay").header("idempotency-key", format!("part {part}")).send(cx).await?;
@@ -214,6 +227,7 @@ async fn a_retry_neither_repeats_nor_skips_a_write() {
         (Work::TokenInDelete, Lost("/pay"), "/pay"),
         (Work::TokenAndLookup, Lost("/pay"), "/pay"),
         (Work::ResourceWithToken, Lost("/account"), "/account /plan"),
+        (Work::ResourceLikeToken, Lost("/seats"), "/seats /seats"),
         (Work::Quote, Rejected("/pay", StatusCode::CONFLICT), "/pay"),
         (Work::OwnKeys, Lost("/pay"), "/pay /pay"),
         (Work::PostThenPut, Rejected("/plan", StatusCode::SERVICE_UNAVAILABLE), "/account /plan"),
@@ -350,4 +364,9 @@ async fn a_throttled_write_does_not_pass_its_key_to_the_next() {
 #[tokio::test(start_paused = true)]
 async fn a_key_that_changes_with_a_refusal_logs_a_warning() {
     assert!(log_of(play(in_step(Work::AfterRefused), Lost("/pay"))).await.contains("whose key may be new"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_grant_is_no_lookup_whatever_its_response() {
+    assert_eq!(play(in_undo(Work::UnusualGrant), Lost("/pay")).await, "/hold /pay");
 }

@@ -100,6 +100,7 @@ pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
             Some("brief") => String::new(),
             Some("oauth") => serde_json::json!({ "access_token": number.to_string() }).to_string(),
             Some("full") => serde_json::json!({ "access_token": 7, "count": number }).to_string(),
+            Some("share") => serde_json::json!({ "access_token": 7, "expires_in": 60, "count": number }).to_string(),
             _ => number.to_string(),
         };
         (status, [("x-count", number)], body)

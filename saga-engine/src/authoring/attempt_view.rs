@@ -58,8 +58,8 @@ pub struct RequestLog {
     pub has_postponed_write: bool,
     /// Whether the client has sent any request.
     pub has_requests: bool,
-    /// Whether a response may have shown which writes are already done.
-    pub may_know_progress: bool,
+    /// Whether any of them was not for an OAuth token.
+    pub has_more_than_logins: bool,
     /// Whether the latest response shows an unfinished payment. A check cannot take that for its effect.
     pub is_unfinished: bool,
     /// A 404 or 410 that is not the service's own. It completes no undo, and is no answer to a check.
