@@ -34,7 +34,11 @@ pub(crate) fn copies(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, 
     let (request, style) = first.as_ref().map_or((request, style), |(request, style)| (request, style));
     let second =
         renew_content(request, &keys).filter(|_| !is_signed).map(|request| renew_header(request, style, &keys));
-    let is_out_of_reach = second.is_none() && (first.is_none() || !is_header_set && attempt.has_read_key());
+    // A service without a key header takes the key from the URL or the body.
+    let is_renewed = second.as_ref().is_some_and(|(copy, _)| {
+        style.header.is_some() || copy.uri() != request.uri() || copy.body() != request.body()
+    });
+    let is_out_of_reach = !is_renewed && (first.is_none() || !is_header_set && attempt.has_read_key());
     let may_keep_old_key = is_out_of_reach || !style.is_declared;
     Copies { requests: first.into_iter().chain(second).collect(), may_keep_old_key }
 }

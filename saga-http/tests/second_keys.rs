@@ -141,13 +141,13 @@ async fn an_undeclared_header_logs_one_warning() {
 
 #[tokio::test(start_paused = true)]
 async fn a_declared_key_logs_a_warning_only_if_it_cannot_be_renewed() {
-    use Place::{HashedInJson, Header, Items, Json, OrderInJson, SignedReference};
+    use Place::{HashedInJson, Header, Items, Json, OrderInJson, SignedReference, Traced};
     let remote = || Remote::builder(URL);
     for (place, expected) in [(Header, 0), (Items, 0), (HashedInJson, 1), (SignedReference, 1)] {
         assert_eq!(warnings(remote().key_header("idempotency-key"), place).await, expected, "{place:?}");
         assert_eq!(warnings(remote().preset(Preset::Stripe).not_found(|_| true), place).await, expected, "{place:?}");
     }
-    for (place, expected) in [(Json, 0), (OrderInJson, 1)] {
+    for (place, expected) in [(Json, 0), (OrderInJson, 1), (Traced, 1)] {
         assert_eq!(warnings(remote().no_key_header(), place).await, expected, "{place:?}");
     }
 }
