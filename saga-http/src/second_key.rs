@@ -15,7 +15,10 @@ use saga_model::key::KeyForm;
 const ITEM: &str = "settled";
 
 /// The words that mark a signature, in a header's name or in the scheme of `Authorization`.
-const SIGNATURES: [&str; 3] = ["digest", "hmac", "signature"];
+const SIGNATURES: [&str; 3] = ["digest", "hmac", "sign"];
+
+/// The words that merely start like those.
+const NOT_SIGNATURES: [&str; 3] = ["signal", "signin", "signup"];
 
 pub(crate) struct Copies {
     /// The requests to send, in order, for as long as the service finds nothing.
@@ -62,7 +65,7 @@ fn is_signed(request: &http::Request<Bytes>) -> bool {
     let scheme = credentials.and_then(|value| value.split(' ').next()).unwrap_or_default().to_lowercase();
     let mut names = request.headers().keys().map(|name| name.as_str()).chain([&*scheme]);
     let is_marker =
-        |part: &str| matches!(part, "sign" | "signed") || SIGNATURES.iter().any(|word| part.starts_with(word));
+        |part: &str| !NOT_SIGNATURES.contains(&part) && SIGNATURES.iter().any(|word| part.starts_with(word));
     names.any(|name| name.split(['-', '_']).any(is_marker))
 }
 

@@ -60,7 +60,7 @@ async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Resu
         }
         Place::SignedReference => {
             let body = json!([cx.undo_key(), cx.effect_key()]);
-            request.header("x-signature", body.to_string().to_uppercase()).json(&body)
+            request.header("x-signing-hash", body.to_string().to_uppercase()).json(&body)
         }
         Place::OtherHeader => request.header("x-dedup", cx.undo_key()).json(cx.effect_key()),
         Place::HashedInJson => request.json(&json!({ "key": item_key(cx.undo_key_in(KeyForm::Uuid), 1) })),
