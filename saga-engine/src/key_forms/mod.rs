@@ -177,8 +177,7 @@ impl AttemptForms {
 
     pub(crate) fn used(&self) -> UsedForms {
         let Choices { used, are_writes_rejected, .. } = &*self.choices.lock();
-        let is_shared = used.first_writes.iter().filter_map(|write| write.content).any(|sent| sent.is_shared);
-        if *are_writes_rejected && !is_shared {
+        if *are_writes_rejected {
             // A proxy may have sent the write twice, so the conflict does not prove that the key is unused.
             UsedForms { first_writes: Vec::new(), has_gaps: true, ..used.clone() }
         } else {
