@@ -62,7 +62,7 @@ pub(crate) fn check(
 /// Returns whether the code may have moved on to another operation: it has several, or its lookups show something new.
 /// Otherwise a different request is the same operation with a new timestamp, or from corrected code.
 fn may_be_another(attempt: &AttemptView<'_>, sent: WriteContent, own: WriteContent) -> bool {
-    let have_lookups_changed = own.lookups.is_some() && own.lookups != sent.lookups;
+    let have_lookups_changed = own.lookups.is_some_and(|digest| digest != sent.lookups.unwrap_or(0));
     // `idempotent(key)` declares one operation, which may fetch a new price or token.
     sent.is_shared || have_lookups_changed && (attempt.is_undo() || sent.target != own.target)
 }

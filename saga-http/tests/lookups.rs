@@ -38,6 +38,7 @@ enum Work {
     AfterRefused,
     ResourceLikeToken,
     UnusualGrant,
+    ExpiredToken,
     OwnKeys,
     PostThenPut,
     ResentPostThenPut,
@@ -150,6 +151,12 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         Work::UnusualGrant => {
             remote.post("/fresh").form(&[("grant_type", "client_credentials")]).send(cx).await?;
             remote.post("/pay").json(&(number(cx, remote, "/account").await?, timestamp()))
+        }
+        Work::ExpiredToken => {
+            if cx.attempt_view().is_retry() {
+                token(cx, remote).await?;
+            }
+            remote.post("/pay").json(&timestamp())
         }
         Work::OwnKeys => {
             for part in number(cx, remote, "/pay").await?..2 {
@@ -367,6 +374,7 @@ async fn a_key_that_changes_with_a_refusal_logs_a_warning() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_grant_is_no_lookup_whatever_its_response() {
+async fn a_new_token_is_no_changed_lookup() {
+    assert_eq!(play(in_undo(Work::ExpiredToken), Lost("/pay")).await, "/hold /pay");
     assert_eq!(play(in_undo(Work::UnusualGrant), Lost("/pay")).await, "/hold /pay");
 }
