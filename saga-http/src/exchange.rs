@@ -106,7 +106,9 @@ impl Endpoint {
         let claim = key_guards::check(attempt, &request, &key, has_effect, &description).inspect_err(|failure| {
             simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
         })?;
-        let (is_safe, asks_for_token) = (request.method().is_safe(), is_token_request(&request));
+        // A login matters only to later writes, which a check or a `read_only` step does not have.
+        let may_be_login = !has_effect && !attempt.is_lookup();
+        let (is_safe, asks_for_token) = (request.method().is_safe(), may_be_login && is_token_request(&request));
         if has_effect && let Err(error) = attempt.store_key_forms().await {
             return Err(HttpFailure::not_recorded(&description, error));
         }
@@ -115,7 +117,7 @@ impl Endpoint {
             None => self.transport.send(request),
         };
         let reply = tokio::time::timeout(timeout, reply).await.unwrap_or(Err(TransportError::TimedOut));
-        let is_login = asks_for_token || !has_effect && reply.as_ref().is_ok_and(is_token_response);
+        let is_login = asks_for_token || may_be_login && reply.as_ref().is_ok_and(is_token_response);
         let result = match reply {
             Ok(response) => {
                 if !has_effect {

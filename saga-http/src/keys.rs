@@ -64,14 +64,14 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
     // The first write of a first attempt needs no digest here, and its body may be large.
     let digest = LazyCell::new(|| digest(request));
     let (target, is_delete) = (target(request), request.method() == Method::DELETE);
-    let (log, service) = (attempt.log().lock(), service(request));
-    let own_first = attempt.first_write(service_digest(request)).and_then(|first| first.content);
+    let (log, service, service_digest) = (attempt.log().lock(), service(request), service_digest(request));
+    let own_first = attempt.first_write(service_digest).and_then(|first| first.content);
     let follows_postponed = log.has_postponed_write && own_first.is_some_and(|first| first.target != target);
     let is_later = follows_postponed || log.writes.keys().any(|(known, _)| *known == service);
     // Even a login can show progress, but a new token in the URL explains a changed request by itself.
     let has_looked = if has_token_in_url(request) { log.has_more_than_logins } else { log.has_requests };
     let may_have_skipped = attempt.is_retry() && has_looked;
-    let is_key_taken = match attempt.earlier_write(service_digest(request)).and_then(|earlier| earlier.content) {
+    let is_key_taken = match attempt.earlier_write(service_digest).and_then(|earlier| earlier.content) {
         Some(first) if (first.target, first.request) == (target, *digest as u16) => false,
         // The URL names what a `PUT` replaces, whereas a `DELETE` may name its object in the body.
         Some(first) => is_later || may_have_skipped && (is_delete || first.target != target),
