@@ -87,7 +87,8 @@ impl Service {
 
 pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
     Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap, body: String| {
-        if headers.get("x-signing-hash").is_some_and(|signature| *signature != body.to_uppercase()) {
+        let signature = headers.get("x-signature").or(headers.get("x-signing-hash"));
+        if signature.is_some_and(|signature| *signature != body.to_uppercase()) {
             return (StatusCode::UNAUTHORIZED, [("x-count", 0)], String::new());
         }
         let own_key = [&*body, uri.query().unwrap_or_default()].into_iter().find(|text| text.contains("key"));

@@ -24,10 +24,11 @@ enum Place {
     Form,
     Query,
     SignedReference,
+    SigningHash,
     OrderInJson,
 }
 
-const PLACES: [Place; 9] = [
+const PLACES: [Place; 10] = [
     Place::Header,
     Place::OtherHeader,
     Place::OrderInHeader,
@@ -37,6 +38,7 @@ const PLACES: [Place; 9] = [
     Place::Form,
     Place::Query,
     Place::SignedReference,
+    Place::SigningHash,
 ];
 
 #[step(compensable(undo = release), idempotent(key), retry(times = 1))]
@@ -58,9 +60,10 @@ async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Resu
             cx.env().post("/release").item(1).send_optional(cx).await?;
             request.item(2)
         }
-        Place::SignedReference => {
+        Place::SignedReference | Place::SigningHash => {
+            let name = if matches!(place, Place::SigningHash) { "x-signing-hash" } else { "x-signature" };
             let body = json!([cx.undo_key(), cx.effect_key()]);
-            request.header("x-signing-hash", body.to_string().to_uppercase()).json(&body)
+            request.header(name, body.to_string().to_uppercase()).json(&body)
         }
         Place::OtherHeader => request.header("x-dedup", cx.undo_key()).json(cx.effect_key()),
         Place::HashedInJson => request.json(&json!({ "key": item_key(cx.undo_key_in(KeyForm::Uuid), 1) })),
@@ -81,6 +84,15 @@ async fn a_late_hold_is_released() {
     for place in PLACES {
         assert_eq!(play(visit(place), Late("/hold")).await, "/hold /release", "{place:?}");
         assert_eq!(play(visit(place), Rejected("/hold", StatusCode::BAD_GATEWAY)).await, "", "{place:?}");
+    }
+}
+
+#[test]
+fn the_simulator_plays_the_second_key() {
+    for place in PLACES {
+        let setup = explore(move || visit(place)).environment(|_| Remote::new(URL).unwrap());
+        let replayed = setup.mock(URL, |world| router(world.state())).replay("v2 2=in-progress");
+        replayed.unwrap_or_else(|found| panic!("{place:?}: {found}"));
     }
 }
 
@@ -141,9 +153,9 @@ async fn an_undeclared_header_logs_one_warning() {
 
 #[tokio::test(start_paused = true)]
 async fn a_declared_key_logs_a_warning_only_if_it_cannot_be_renewed() {
-    use Place::{HashedInJson, Header, Items, Json, OrderInJson, SignedReference, Traced};
+    use Place::{HashedInJson, Header, Items, Json, OrderInJson, SignedReference, SigningHash, Traced};
     let remote = || Remote::builder(URL);
-    for (place, expected) in [(Header, 0), (Items, 0), (HashedInJson, 1), (SignedReference, 1)] {
+    for (place, expected) in [(Header, 0), (Items, 0), (HashedInJson, 1), (SignedReference, 1), (SigningHash, 1)] {
         assert_eq!(warnings(remote().key_header("idempotency-key"), place).await, expected, "{place:?}");
         assert_eq!(warnings(remote().preset(Preset::Stripe).not_found(|_| true), place).await, expected, "{place:?}");
     }
