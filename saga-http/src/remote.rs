@@ -149,7 +149,7 @@ impl RemoteBuilder {
 
     /// Sends no idempotency key in a header, for a service that takes it in the body or the path.
     pub fn no_key_header(self) -> Self {
-        self.change(|endpoint| (endpoint.key.header, endpoint.key.is_declared) = (None, true))
+        self.change(|endpoint| endpoint.key.header = None)
     }
 
     /// Sends the idempotency key in another form. The default, [`KeyForm::Long`], can exceed Adyen's limit of 64

@@ -37,12 +37,9 @@ pub(crate) fn copies(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, 
     let (request, style) = first.as_ref().map_or((request, style), |(request, style)| (request, style));
     let second =
         renew_content(request, &keys).filter(|_| !is_signed).map(|request| renew_header(request, style, &keys));
-    // A service without a key header takes the key from the URL or the body.
-    let is_renewed = second.as_ref().is_some_and(|(copy, _)| {
-        style.header.is_some() || copy.uri() != request.uri() || copy.body() != request.body()
-    });
-    let is_out_of_reach = !is_renewed && (first.is_none() || !is_header_set && attempt.has_read_key());
-    let may_keep_old_key = is_out_of_reach || !style.is_declared;
+    let is_out_of_reach = second.is_none() && (first.is_none() || !is_header_set && attempt.has_read_key());
+    // Without a declared header, any part of the request may be the key.
+    let may_keep_old_key = is_out_of_reach || !(style.is_declared && style.header.is_some());
     Copies { requests: first.into_iter().chain(second).collect(), may_keep_old_key }
 }
 
@@ -54,8 +51,8 @@ pub(crate) fn warn_of_replay(attempt: &AttemptView<'_>, failure: &HttpFailure) {
         target: "saga_core::http",
         %failure,
         "a repeated undo has found nothing, but the client may not have renewed its key, so the response may be a \
-         replay: look for the effect at the service. Give the step a check, or declare where the service reads its key \
-         with `key_header` or `no_key_header`"
+         replay: look for the effect at the service. Give the step a check, or call `key_header` if the service reads \
+         its key from a header"
     );
 }
 

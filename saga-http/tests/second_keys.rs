@@ -26,6 +26,7 @@ enum Place {
     SignedReference,
     SigningHash,
     OrderInJson,
+    OrderWithReference,
 }
 
 const PLACES: [Place; 10] = [
@@ -55,6 +56,7 @@ async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Resu
         Place::ItemInJson => request.json(&json!({ "key": item_key(cx.undo_key(), 1), "hold": cx.effect_key() })),
         Place::UuidInJson => request.json(&json!({ "key": cx.undo_key_in(KeyForm::Uuid), "hold": cx.effect_key() })),
         Place::OrderInJson => request.json(&json!({ "key": "order-7" })),
+        Place::OrderWithReference => request.query(&[("reference", cx.undo_key())]).json(&json!({ "key": "order-7" })),
         Place::Traced => request.header("x-correlation-id", cx.undo_key()).json(&json!({ "key": "order-7" })),
         Place::Items => {
             cx.env().post("/release").item(1).send_optional(cx).await?;
@@ -153,13 +155,20 @@ async fn an_undeclared_header_logs_one_warning() {
 
 #[tokio::test(start_paused = true)]
 async fn a_declared_key_logs_a_warning_only_if_it_cannot_be_renewed() {
-    use Place::{HashedInJson, Header, Items, Json, OrderInJson, SignedReference, SigningHash, Traced};
+    use Place::{HashedInJson, Header, Items, SignedReference, SigningHash};
     let remote = || Remote::builder(URL);
     for (place, expected) in [(Header, 0), (Items, 0), (HashedInJson, 1), (SignedReference, 1), (SigningHash, 1)] {
         assert_eq!(warnings(remote().key_header("idempotency-key"), place).await, expected, "{place:?}");
         assert_eq!(warnings(remote().preset(Preset::Stripe).not_found(|_| true), place).await, expected, "{place:?}");
     }
-    for (place, expected) in [(Json, 0), (OrderInJson, 1), (Traced, 1)] {
-        assert_eq!(warnings(remote().no_key_header(), place).await, expected, "{place:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_outside_the_headers_logs_a_warning_unless_the_undo_finds_its_effect() {
+    let remote = || Remote::builder(URL).no_key_header();
+    for place in [Place::Json, Place::OrderInJson, Place::Traced, Place::OrderWithReference] {
+        assert_eq!(warnings(remote(), place).await, 1, "{place:?}");
+        let log = log_of(play_with(remote(), visit(place), Late("/hold"))).await;
+        assert_eq!(log.contains("may not have renewed its key"), !matches!(place, Place::Json), "{place:?}");
     }
 }
