@@ -53,7 +53,7 @@ pub(crate) fn check(
             return Err(HttpFailure::request_changed(description));
         }
         let sent = recorded.and_then(|earlier| earlier.content);
-        retry_warnings::check_first_write(attempt, request.method(), sent, own, description);
+        retry_warnings::check_first_write(attempt, sent, own, description);
     }
     attempt.note_first_write(FirstWrite { service, header, content: Some(own) });
     Ok(())

@@ -3,7 +3,6 @@
 use crate::context::KeyStyle;
 use crate::digest::hash;
 use crate::keys::KeyOrigin;
-use http::Method;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
 use saga_model::key::WriteContent;
@@ -11,13 +10,10 @@ use saga_model::key::WriteContent;
 /// Warns if the service may skip an attempt's first write. `sent` is that of an earlier attempt.
 pub(crate) fn check_first_write(
     attempt: &AttemptView<'_>,
-    method: &Method,
     sent: Option<WriteContent>,
     own: WriteContent,
     description: &str,
 ) {
-    // Only a `PUT` or `DELETE` can follow another write without an item. A lookup may have listed the remaining work.
-    let may_be_later = || !own.is_item && (method.is_idempotent() || attempt.log().lock().has_more_than_logins);
     match sent {
         Some(sent) if own.reuses_key_of(sent) => tracing::warn!(
             target: "saga_core::http",
@@ -25,7 +21,7 @@ pub(crate) fn check_first_write(
             "a retry differs from the request that has used its key, so the service may replay the earlier response \
              instead of executing it: check that both are the same operation"
         ),
-        None if attempt.has_gaps() && may_be_later() => tracing::warn!(
+        None if attempt.has_gaps() => tracing::warn!(
             target: "saga_core::http",
             request = description,
             "an earlier attempt may have used this key for another request, whose response the service would replay: if \

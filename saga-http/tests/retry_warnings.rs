@@ -15,6 +15,9 @@ enum Work {
     Post,
     /// Takes the next seat from a list that the client cannot see.
     NextPut,
+    NextPost,
+    NextPostWithOwnKey,
+    NextItem,
     NextPostAfterSearch,
     /// Sends this number of constant `PUT`s before a `PUT` that changes.
     ChangingPut(u32),
@@ -28,6 +31,9 @@ async fn perform(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
     let requests = match work {
         Work::Post => vec![remote.post("/pay")],
         Work::NextPut => vec![remote.put("/seats").json(&attempt)],
+        Work::NextPost => vec![remote.post("/seats").json(&attempt)],
+        Work::NextPostWithOwnKey => vec![remote.post("/seats").header("idempotency-key", "order-7").json(&attempt)],
+        Work::NextItem => vec![remote.post("/seats").json(&attempt).item(attempt)],
         Work::NextPostAfterSearch => vec![remote.post("/fresh").read_only(), remote.post("/seats").json(&attempt)],
         Work::ChangingPut(seats) => {
             let seats = (0..seats).map(|seat| remote.put("/seats").json(&seat));
@@ -73,7 +79,7 @@ async fn warnings(work: Work, needs_key: bool, fault: Fault) -> Vec<&'static str
 
 #[tokio::test(start_paused = true)]
 async fn a_write_that_may_be_skipped_is_reported() {
-    for work in [Work::NextPut, Work::NextPostAfterSearch] {
+    for work in [Work::NextPut, Work::NextPost, Work::NextPostWithOwnKey, Work::NextPostAfterSearch] {
         for needs_key in [true, false] {
             assert_eq!(warnings(work, needs_key, Lost("/seats")).await, [DIFFERS], "{work:?}");
             for fault in [Killed("/seats"), Rejected("/seats", StatusCode::CONFLICT)] {
@@ -85,9 +91,9 @@ async fn a_write_that_may_be_skipped_is_reported() {
 
 #[tokio::test(start_paused = true)]
 async fn a_write_that_may_be_repeated_is_reported() {
-    for fault in [Lost("/plan"), Killed("/plan")] {
-        assert_eq!(warnings(Work::ChangingDelete, true, fault).await, [NEW_KEY], "{fault:?}");
-    }
+    assert_eq!(warnings(Work::ChangingDelete, true, Lost("/plan")).await, [NEW_KEY]);
+    assert_eq!(warnings(Work::ChangingDelete, true, Killed("/plan")).await, [NEW_KEY, UNRECORDED]);
+    assert_eq!(warnings(Work::ChangingItem, true, Killed("/plan")).await, [UNRECORDED]);
     // The journal has no room for the digests of 16 earlier requests and the one that changes.
     for seats in [1, 15, 16, 20] {
         for fault in [Lost("/plan"), Lost("/lock"), Killed("/plan")] {
@@ -99,9 +105,9 @@ async fn a_write_that_may_be_repeated_is_reported() {
 #[tokio::test(start_paused = true)]
 async fn a_safe_retry_logs_no_warning() {
     for (work, needs_key, fault) in [
-        (Work::Post, true, Killed("/pay")),
+        (Work::Post, true, Lost("/pay")),
+        (Work::NextItem, true, Killed("/seats")),
         (Work::ChangingItem, true, Lost("/plan")),
-        (Work::ChangingItem, true, Killed("/plan")),
         (Work::ChangingPut(1), false, Lost("/plan")),
         (Work::ChangingPut(20), true, Lost("/seats")),
         (Work::ConstantPuts, true, Lost("/pay")),
