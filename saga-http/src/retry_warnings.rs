@@ -2,9 +2,8 @@
 
 use crate::context::KeyStyle;
 use crate::digest::hash;
-use crate::keys::KeyOrigin;
+use crate::keys::{KeyOrigin, may_deduplicate};
 use saga_engine::authoring::AttemptView;
-use saga_model::contract::Idempotency;
 use saga_model::key::WriteContent;
 
 /// Warns if the service may skip an attempt's first write. `sent` is that of an earlier attempt.
@@ -38,8 +37,7 @@ pub(crate) fn note_implicit_key(
     style: &KeyStyle,
     description: &str,
 ) {
-    if attempt.idempotency() != Some(Idempotency::ByKey) || style.header.is_none() || style.origin == KeyOrigin::Chosen
-    {
+    if !may_deduplicate(attempt) || style.header.is_none() || style.origin == KeyOrigin::Chosen {
         return;
     }
     let is_derived = style.origin == KeyOrigin::Derived;

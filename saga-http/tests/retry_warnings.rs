@@ -94,6 +94,7 @@ async fn a_write_that_may_be_repeated_is_reported() {
     assert_eq!(warnings(Work::ChangingDelete, true, Lost("/plan")).await, [NEW_KEY]);
     assert_eq!(warnings(Work::ChangingDelete, true, Killed("/plan")).await, [NEW_KEY, UNRECORDED]);
     assert_eq!(warnings(Work::ChangingItem, true, Killed("/plan")).await, [UNRECORDED]);
+    assert_eq!(warnings(Work::ChangingPut(1), false, Lost("/plan")).await, [NEW_KEY]);
     // The journal has no room for the digests of 16 earlier requests and the one that changes.
     for seats in [1, 15, 16, 20] {
         for fault in [Lost("/plan"), Lost("/lock"), Killed("/plan")] {
@@ -108,7 +109,7 @@ async fn a_safe_retry_logs_no_warning() {
         (Work::Post, true, Lost("/pay")),
         (Work::NextItem, true, Killed("/seats")),
         (Work::ChangingItem, true, Lost("/plan")),
-        (Work::ChangingPut(1), false, Lost("/plan")),
+        (Work::ConstantPuts, false, Lost("/plan")),
         (Work::ChangingPut(20), true, Lost("/seats")),
         (Work::ConstantPuts, true, Lost("/pay")),
         (Work::ConstantPuts, true, Lost("/plan")),
