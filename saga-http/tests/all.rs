@@ -23,6 +23,7 @@ mod retry_warnings;
 mod second_keys;
 mod server;
 mod simulation;
+mod slow_requests;
 mod styles;
 mod verdicts;
 mod wire;

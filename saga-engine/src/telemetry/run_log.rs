@@ -3,7 +3,7 @@
 //! Events are derived from journal entries when they are committed. Each is therefore logged once: not on a replay, and
 //! not when a refused commit is repeated. Text from users is logged only as a field, on one line.
 
-use saga_model::contract::Class;
+use saga_model::contract::{Class, SettleWindow};
 use saga_model::decide::recaller;
 use saga_model::definition::Definition;
 use saga_model::exchange::FailureReport;
@@ -170,6 +170,7 @@ impl Attempt<'_> {
     fn log_check(&self, found: &Look, again_in: Option<Duration>) {
         let (run, saga, step, call, attempt) = (self.run.id, &self.run.saga, self.step(), self.call.0, self.number());
         let (next, retry_in_ms) = self.next(again_in);
+        let is_trusted = *found == Look::NotApplied;
         let found = match found {
             Look::NotApplied => "not_applied",
             Look::NotYet => "not_yet",
@@ -177,6 +178,13 @@ impl Attempt<'_> {
             Look::CannotTell => "cannot_tell",
         };
         info!(%run, saga, step, call, attempt, found, next, retry_in_ms, "check did not find the effect");
+        if is_trusted && matches!(self.definition.step(step).map(SettleWindow::of), Some(SettleWindow::Timeout(_))) {
+            warn!(
+                %run, saga, step, call,
+                "check is trusted without `settle`: a request that outlasts the step's timeout can still take effect. \
+                 Look for it at the service, and declare with `settle` how long a request can take"
+            );
+        }
     }
 
     fn log_undo(&self, by: By) {
