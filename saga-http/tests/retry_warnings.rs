@@ -1,7 +1,7 @@
 //! A retry logs a warning if the key that the client has chosen may skip or repeat a write.
 
 use crate::replaying::Fault::{self, Killed, Lost, Rejected};
-use crate::replaying::{URL, log_of, play, play_with};
+use crate::replaying::{URL, log_of, play, play_with, router};
 use saga_core::http::{HttpFailure, Remote, StatusCode};
 use saga_core::{PlainFailure, Saga, StepCx, saga, step};
 use serde::{Deserialize, Serialize};
@@ -18,6 +18,7 @@ enum Work {
     NextPost,
     NextPostWithOwnKey,
     NextItem,
+    NextPostToFifthHost,
     NextPostAfterSearch,
     /// Sends this number of constant `PUT`s before a `PUT` that changes.
     ChangingPut(u32),
@@ -34,6 +35,13 @@ async fn perform(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
         Work::NextPost => vec![remote.post("/seats").json(&attempt)],
         Work::NextPostWithOwnKey => vec![remote.post("/seats").header("idempotency-key", "order-7").json(&attempt)],
         Work::NextItem => vec![remote.post("/seats").json(&attempt).item(attempt)],
+        Work::NextPostToFifthHost => {
+            for host in 0..4 {
+                let other = Remote::builder(format!("https://{host}.test")).service(router(Default::default()));
+                other.build().unwrap().post("/notes").send(cx).await?;
+            }
+            vec![remote.post("/seats").json(&attempt)]
+        }
         Work::NextPostAfterSearch => vec![remote.post("/fresh").read_only(), remote.post("/seats").json(&attempt)],
         Work::ChangingPut(seats) => {
             let seats = (0..seats).map(|seat| remote.put("/seats").json(&seat));
@@ -79,6 +87,7 @@ async fn warnings(work: Work, needs_key: bool, fault: Fault) -> Vec<&'static str
 
 #[tokio::test(start_paused = true)]
 async fn a_write_that_may_be_skipped_is_reported() {
+    assert_eq!(warnings(Work::NextPostToFifthHost, true, Lost("/seats")).await, [UNRECORDED]);
     for work in [Work::NextPut, Work::NextPost, Work::NextPostWithOwnKey, Work::NextPostAfterSearch] {
         for needs_key in [true, false] {
             assert_eq!(warnings(work, needs_key, Lost("/seats")).await, [DIFFERS], "{work:?}");

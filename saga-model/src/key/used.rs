@@ -95,7 +95,7 @@ pub struct UsedForms {
     /// Digests of the `PUT` and `DELETE` requests whose keys the client has chosen.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub implicit: Vec<u16>,
-    /// Whether writes may be missing from these lists: after a lost attempt or a conflict, or if `implicit` is full.
+    /// Whether writes may be missing from these lists: after a lost attempt or a conflict, or if a list is full.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_gaps: bool,
 }
@@ -106,6 +106,7 @@ impl UsedForms {
     pub fn union(&self, other: &UsedForms) -> UsedForms {
         let known = self.first_writes.iter().map(|write| other.first_write(write.service).unwrap_or(*write));
         let new = other.first_writes.iter().copied().filter(|write| self.first_write(write.service).is_none());
+        let mut first_writes = known.chain(new);
         let mut implicit =
             self.implicit.iter().chain(other.implicit.iter().filter(|digest| !self.implicit.contains(digest)));
         UsedForms {
@@ -114,9 +115,9 @@ impl UsedForms {
             sent: self.sent.union(other.sent),
             items: self.items || other.items,
             conflict: self.conflict.max(other.conflict),
-            first_writes: known.chain(new).take(MAX_SERVICES).collect(),
+            first_writes: first_writes.by_ref().take(MAX_SERVICES).collect(),
             implicit: implicit.by_ref().take(MAX_IMPLICIT).copied().collect(),
-            has_gaps: self.has_gaps || other.has_gaps || implicit.next().is_some(),
+            has_gaps: self.has_gaps || other.has_gaps || first_writes.next().is_some() || implicit.next().is_some(),
         }
     }
 
