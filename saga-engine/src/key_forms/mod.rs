@@ -50,8 +50,6 @@ struct Choices {
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
     written_register: Option<WrittenRegister>,
-    /// Whether all writes have ended in a conflict, so that a retry is not held to them.
-    are_writes_rejected: bool,
 }
 
 impl AttemptForms {
@@ -166,8 +164,11 @@ impl AttemptForms {
         *used = used.union(&UsedForms { implicit: vec![digest], ..UsedForms::default() });
     }
 
-    pub(crate) fn set_writes_rejected(&self, are_rejected: bool) {
-        self.choices.lock().are_writes_rejected = are_rejected;
+    /// Leaves a gap: a proxy may have sent a write twice, so its conflict does not prove that the key is unused.
+    pub(crate) fn forget_first_writes(&self) {
+        let used = &mut self.choices.lock().used;
+        used.first_writes.clear();
+        used.has_gaps = true;
     }
 
     pub(crate) fn note_conflict(&self) {
@@ -176,13 +177,7 @@ impl AttemptForms {
     }
 
     pub(crate) fn used(&self) -> UsedForms {
-        let Choices { used, are_writes_rejected, .. } = &*self.choices.lock();
-        if *are_writes_rejected {
-            // A proxy may have sent the write twice, so the conflict does not prove that the key is unused.
-            UsedForms { first_writes: Vec::new(), has_gaps: true, ..used.clone() }
-        } else {
-            used.clone()
-        }
+        self.choices.lock().used.clone()
     }
 
     /// Makes the forms that were used so far durable, before a write is sent.
