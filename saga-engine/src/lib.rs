@@ -25,7 +25,6 @@ pub mod client;
 mod driver;
 mod engine;
 mod key_forms;
-mod registers;
 pub mod replay;
 pub mod runtime;
 pub mod storage;

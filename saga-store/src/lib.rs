@@ -26,7 +26,7 @@ mod operator_state;
 mod operators;
 pub mod outbox;
 mod pagination;
-mod registers;
+pub mod registers;
 mod rows;
 pub mod rules;
 mod run_query;

@@ -1,9 +1,11 @@
 //! Registers: named strings that all workers share and update by compare-and-swap. They hold the state of limits,
 //! `alone` keys, alerts and operator actions, and the ownership records of blobs.
 
-use super::StoreFuture;
+use super::{Store, StoreError, StoreFuture, limits};
+use saga_model::run::RunId;
+use serde::de::DeserializeOwned;
 
-/// A store that keeps registers: see [`Store::registers`](super::Store::registers).
+/// A store that keeps registers: see [`Store::registers`].
 pub trait RegisterStore: Send + Sync {
     /// Returns the names and values of up to `limit` registers, in byte order of their names, starting at `from`.
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>>;
@@ -11,4 +13,57 @@ pub trait RegisterStore: Send + Sync {
     /// Sets a register to `value` if its current value is `expected`, and returns whether it did. `None` stands for an
     /// absent register. `expected` and `value` are never both `None`.
     fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool>;
+}
+
+/// Returns the text of a register.
+pub async fn read(registers: &dyn RegisterStore, name: &str) -> Result<Option<String>, StoreError> {
+    Ok(registers.registers_from(name, 1).await?.pop().filter(|(found, _)| found == name).map(|(_, text)| text))
+}
+
+/// Returns the text of a register, and its value. An absent or unreadable register has the default value.
+pub async fn read_json<T: DeserializeOwned + Default>(
+    registers: &dyn RegisterStore,
+    name: &str,
+) -> Result<(Option<String>, T), StoreError> {
+    let text = read(registers, name).await?;
+    let value = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+    Ok((text, value))
+}
+
+/// Returns whether the name of any register starts with `prefix`.
+pub async fn any_with_prefix(registers: &dyn RegisterStore, prefix: &str) -> Result<bool, StoreError> {
+    Ok(registers.registers_from(prefix, 1).await?.iter().any(|(name, _)| name.starts_with(prefix)))
+}
+
+/// One page of the registers whose names share a prefix.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct RegisterPage {
+    /// The names and values.
+    pub entries: Vec<(String, String)>,
+    /// The name at which the next page starts.
+    pub next: Option<String>,
+}
+
+impl RegisterPage {
+    /// Reads the page that starts at `from`, or the first one.
+    pub async fn read(registers: &dyn RegisterStore, prefix: &str, from: Option<&str>) -> Result<Self, StoreError> {
+        let mut entries = registers.registers_from(from.unwrap_or(prefix), limits::LONGEST_BATCH).await?;
+        entries.retain(|(name, _)| name.starts_with(prefix));
+        let is_full = entries.len() == limits::LONGEST_BATCH as usize;
+        let next = entries.last().filter(|_| is_full).map(|(name, _)| format!("{name} "));
+        Ok(RegisterPage { entries, next })
+    }
+
+    /// Keeps the registers whose runs have ended. `run_of` receives a name and a value.
+    pub async fn retain_ended(
+        &mut self,
+        store: &dyn Store,
+        run_of: impl Fn(&str, &str) -> Option<RunId>,
+    ) -> Result<(), StoreError> {
+        let runs: Vec<RunId> = self.entries.iter().filter_map(|(name, value)| run_of(name, value)).collect();
+        let ended = if runs.is_empty() { runs } else { store.ended(runs).await? };
+        self.entries.retain(|(name, value)| run_of(name, value).is_some_and(|run| ended.contains(&run)));
+        Ok(())
+    }
 }

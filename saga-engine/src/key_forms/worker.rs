@@ -1,11 +1,10 @@
 //! The forms that each worker uses for a step. It stores them before the step's first HTTP write.
 
 use super::in_own_task;
-use crate::registers;
 use crate::sync::Mutex;
 use saga_model::journal::Phase;
 use saga_model::key::UsedForms;
-use saga_store::{Store, StoreError, WorkerId};
+use saga_store::{Store, StoreError, WorkerId, registers};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;

@@ -3,10 +3,10 @@
 //! The retry of such an attempt may skip what is done, and start with another write. It must know which write has used
 //! the key. Each attempt has its own register, which is removed once the journal has the attempt's end.
 
-use crate::registers::{self, RegisterPage};
 use saga_model::decide::AttemptStart;
 use saga_model::key::UsedForms;
 use saga_model::run::RunId;
+use saga_store::registers::{self, RegisterPage};
 use saga_store::{Store, StoreError};
 use std::fmt;
 use std::sync::Arc;

@@ -5,9 +5,9 @@
 //! The register is written before and after each trigger, and removed only if it has not changed since the resolution
 //! started. The last call about an alert is therefore always a resolution.
 
-use crate::registers::{self, RegisterPage};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::registers::{self, RegisterPage};
 use saga_store::{Notice, RegisterStore, Store, StoreError, rules};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

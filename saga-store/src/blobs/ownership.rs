@@ -4,7 +4,8 @@
 //! a marker names a saga store that lacks the record, that store must have been copied or restored.
 
 use super::BlobStore;
-use crate::{RegisterStore, StoreError, limits};
+use crate::registers::{self, RegisterPage};
+use crate::{RegisterStore, StoreError};
 use saga_model::payload::hex;
 use saga_model::run::{RunId, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -58,28 +59,24 @@ impl Records<'_> {
     /// Returns the ID of the store. The first caller chooses it.
     pub(super) async fn store_id(self) -> Result<Uuid, StoreError> {
         let unreadable = || StoreError::Unavailable(format!("expected a UUID in the register `{STORE_ID}`"));
-        let read = async || {
-            Ok::<_, StoreError>(self.0.registers_from(STORE_ID, 1).await?.pop().filter(|(name, _)| name == STORE_ID))
-        };
-        let mut found = read().await?;
+        let mut found = registers::read(self.0, STORE_ID).await?;
         if found.is_none() {
             self.0.swap_register(STORE_ID, None, Some(Uuid::new_v4().to_string())).await?;
-            found = read().await?;
+            found = registers::read(self.0, STORE_ID).await?;
         }
-        found.and_then(|(_, id)| id.parse().ok()).ok_or_else(unreadable)
+        found.and_then(|id| id.parse().ok()).ok_or_else(unreadable)
     }
 
     pub(super) async fn all(self) -> Result<BTreeMap<RunId, Record>, StoreError> {
-        let (mut all, mut from) = (BTreeMap::new(), RECORD_PREFIX.to_owned());
+        let (mut all, mut from) = (BTreeMap::new(), None);
         loop {
-            let mut page = self.0.registers_from(&from, limits::LONGEST_BATCH).await?;
-            page.retain(|(name, _)| name.starts_with(RECORD_PREFIX));
-            all.extend(page.iter().filter_map(|(name, value)| {
+            let page = RegisterPage::read(self.0, RECORD_PREFIX, from.as_deref()).await?;
+            all.extend(page.entries.iter().filter_map(|(name, value)| {
                 Some((name[RECORD_PREFIX.len()..].parse::<RunId>().ok()?, serde_json::from_str::<Record>(value).ok()?))
             }));
-            match page.last() {
-                Some((last, _)) if page.len() == limits::LONGEST_BATCH as usize => from = format!("{last} "),
-                _ => return Ok(all),
+            from = page.next;
+            if from.is_none() {
+                return Ok(all);
             }
         }
     }

@@ -10,12 +10,11 @@
 //! so the registers need no expiry, and any worker may remove those of a run that has ended.
 
 use super::holders::{Hold, Holders, Member};
-use crate::registers;
 use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
 use saga_model::decide::directive::Directive;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{RegisterStore, StoreError, limits};
+use saga_store::{RegisterStore, StoreError, limits, registers};
 use std::time::Duration;
 
 /// The common prefix of all registers of exclusive keys.

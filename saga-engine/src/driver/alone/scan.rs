@@ -9,7 +9,6 @@
 use super::holders::{Hold, Holders, Member};
 use super::key::{Applicant, Key, PREFIX, waiting_member};
 use crate::authoring::{Alone, InputReader};
-use crate::registers::RegisterPage;
 use crate::runtime::key_scans::KeyScan;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
@@ -17,6 +16,7 @@ use saga_model::exchange::catch_panic;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::registers::RegisterPage;
 use saga_store::{RegisterStore, RunRow, StoreError, limits, open_runs_of};
 use std::future::poll_fn;
 use std::task::Poll;

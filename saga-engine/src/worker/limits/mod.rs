@@ -6,11 +6,10 @@
 mod ledger;
 
 use self::ledger::{Ledger, REPEAT};
-use crate::registers;
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
-use saga_store::{RegisterStore, StoreError};
+use saga_store::{RegisterStore, StoreError, registers};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
