@@ -25,6 +25,7 @@ mod server;
 mod simulation;
 mod slow_requests;
 mod styles;
+mod unknown_forms;
 mod verdicts;
 mod wire;
 mod world;

@@ -36,6 +36,10 @@ pub(crate) struct AttemptForms {
     sent: FormSet,
     /// Whether the step is in doubt for another reason than a conflict.
     has_unanswered: bool,
+    /// Whether the service may know the step's key in a form that is not recorded.
+    is_step_form_unknown: bool,
+    /// The same for the undo's key.
+    is_undo_form_unknown: bool,
     pub(crate) repeats_early_undo: bool,
     choices: Mutex<Choices>,
     register: Option<(Arc<WorkerForms>, &'static str, Phase)>,
@@ -50,6 +54,7 @@ struct Choices {
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
     written_register: Option<WrittenRegister>,
+    has_warned: bool,
 }
 
 impl AttemptForms {
@@ -74,6 +79,8 @@ impl AttemptForms {
             effect: (phase != Phase::Forward).then(|| run.effect_key_forms(call)),
             sent: if is_afresh { FormSet::default() } else { run.key_forms(call, Phase::Forward).sent },
             has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
+            is_step_form_unknown: !is_afresh && run.has_unknown_key_form(call, Phase::Forward),
+            is_undo_form_unknown: phase == Phase::Undo && run.has_unknown_key_form(call, phase),
             choices: Mutex::new(Choices { used: UsedForms { conflict, ..UsedForms::default() }, ..Choices::default() }),
             register: worker.map(|worker| (worker, contract.name, phase)),
             write_ahead,
@@ -94,6 +101,7 @@ impl AttemptForms {
 
     /// Returns the form to use for the step's key, or for the undo's key if `is_undo` is set.
     pub(crate) fn choose(&self, is_undo: bool, key_use: KeyUse, requested: KeyForm) -> KeyForm {
+        self.warn_of_unknown_form(is_undo);
         if let Some(effect) = self.effect.filter(|_| !is_undo) {
             return effect.choose(requested, FormSet::default());
         }
@@ -109,6 +117,16 @@ impl AttemptForms {
         *taken = taken.with(form);
         replaced.extend((form != requested).then_some(((key_use, requested), form)));
         form
+    }
+
+    fn warn_of_unknown_form(&self, is_undo: bool) {
+        let is_unknown = if is_undo { self.is_undo_form_unknown } else { self.is_step_form_unknown };
+        if is_unknown && !std::mem::replace(&mut self.choices.lock().has_warned, true) {
+            warn!(
+                "the journal does not show in which form this call has sent its key: if this attempt uses another form \
+                 or header, as after a deploy, look for a repeated or remaining effect at the service"
+            );
+        }
     }
 
     /// Returns whether a request is a write of the step, or can contradict the forms that the step has sent.

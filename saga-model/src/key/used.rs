@@ -45,6 +45,10 @@ impl FormSet {
         !(overlaps || self.is_empty() || other.is_empty())
     }
 
+    pub(crate) fn is_single(self) -> bool {
+        u8::from(self.long) + u8::from(self.short) + u8::from(self.uuid) == 1
+    }
+
     fn contains(self, form: KeyForm) -> bool {
         self.with(form) == self
     }

@@ -1,0 +1,61 @@
+//! An attempt logs a warning if the journal cannot hold it to the form in which its call has sent the key.
+
+use crate::replaying::Fault::{self, Killed, Lost, Rejected};
+use crate::replaying::{log_of, play};
+use saga_core::http::{HttpFailure, Remote, Request, StatusCode};
+use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+enum Client {
+    BuiltIn,
+    Other,
+}
+
+/// Another client is modelled by a read-only request, of which the engine records nothing.
+fn post<'a>(remote: &'a Remote, client: Client, path: &str, key: &str) -> Request<'a> {
+    let request = remote.post(path).header("idempotency-key", key);
+    if client == Client::Other { request.read_only() } else { request }
+}
+
+#[step(compensable(undo = release), idempotent(key), timeout = "2m")]
+async fn hold(cx: &StepCx<Remote>, client: Client, logs_key: bool) -> Result<(), HttpFailure> {
+    let key = logs_key.then(|| cx.key());
+    tracing::info!(key);
+    post(cx.env(), client, "/hold", &cx.key_in(KeyForm::Uuid)).send(cx).await.map(drop)
+}
+
+async fn release(cx: &UndoCx<Remote>, client: Client, _logs_key: bool, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+    post(cx.env(), client, &format!("/release?{}", cx.effect_key_in(KeyForm::Uuid)), cx.undo_key())
+        .send(cx)
+        .await
+        .map(drop)
+}
+
+#[saga(version = 1, owner = "support")]
+async fn visit(cx: &mut Saga, client: Client, logs_key: bool) -> Result<(), PlainFailure> {
+    hold(cx, client, logs_key).await?;
+    Err(PlainFailure::refused("cancelled"))
+}
+
+async fn warnings(client: Client, logs_key: bool, fault: Fault) -> usize {
+    let log = log_of(async { assert_eq!(play(visit(client, logs_key), fault).await, "/hold /release") }).await;
+    log.matches("does not show in which form").count()
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_an_unknown_form_logs_a_warning() {
+    for (logs_key, fault, expected) in [
+        (false, Killed("/hold"), 1),
+        (false, Killed("/release"), 1),
+        (false, Lost("/hold"), 0),
+        (false, Lost("/release"), 0),
+        (false, Rejected("/hold", StatusCode::TOO_MANY_REQUESTS), 0),
+        (false, Rejected("/release", StatusCode::TOO_MANY_REQUESTS), 0),
+        // Both the retry and the undo could choose the wrong one of two forms.
+        (true, Lost("/hold"), 2),
+    ] {
+        assert_eq!(warnings(Client::Other, logs_key, fault).await, expected, "{logs_key} {fault:?}");
+        assert_eq!(warnings(Client::BuiltIn, logs_key, fault).await, 0, "{logs_key} {fault:?}");
+    }
+}
