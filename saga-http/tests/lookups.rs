@@ -4,7 +4,7 @@ use crate::later_turns::ends;
 use crate::replaying::Fault::{Killed, Late, Lost, Rejected};
 use crate::replaying::{Service, URL, log_of, play, router};
 use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
-use saga_core::simulate::explore;
+use saga_core::simulate::{Explore, explore};
 use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
@@ -33,6 +33,7 @@ enum Work {
     TokenAndLookup,
     ResourceWithToken,
     Quote,
+    CorrectedVersion,
     ResentVersion,
     AfterThrottled,
     AfterRefused,
@@ -126,6 +127,7 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         }
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
+        Work::CorrectedVersion => remote.post("/busy").json(&number(cx, remote, "/fresh").await?),
         Work::ResentVersion => {
             let version = number(cx, remote, "/fresh").await?;
             if remote.post("/busy").json(&version).send(cx).await.is_ok() {
@@ -133,10 +135,10 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             }
             remote.post("/busy").json(&version)
         }
-        Work::AfterThrottled => {
-            let _optional = remote.post("/throttled").send(cx).await;
-            remote.delete("/pay")
-        }
+        Work::AfterThrottled => match remote.post("/throttled").send(cx).await {
+            Err(failure) if failure.status() != Some(StatusCode::TOO_MANY_REQUESTS) => return Err(failure),
+            _ => remote.delete("/pay"),
+        },
         Work::AfterRefused => {
             let _optional = remote.post("/refusing").send(cx).await;
             remote.delete("/pay")
@@ -326,26 +328,71 @@ fn the_simulator_accepts_the_keys_that_the_client_derives() {
 }
 
 #[saga(version = 1, owner = "support")]
-async fn visit(cx: &mut Saga) -> Result<(), PlainFailure> {
-    hold(cx, Work::PostThenPut).await?;
+async fn visit(cx: &mut Saga, work: Work) -> Result<(), PlainFailure> {
+    hold(cx, work).await?;
     Err(PlainFailure::refused("cancelled"))
 }
 
 #[saga(version = 1, owner = "support")]
-async fn season(cx: &mut Saga, is_first: bool) -> Result<(), PlainFailure> {
+async fn season(cx: &mut Saga, work: Work, is_first: bool) -> Result<(), PlainFailure> {
     if is_first {
-        return again(cx, season(false)).await;
+        return again(cx, season(work, false)).await;
     }
-    child(cx, visit()).await?;
+    child(cx, visit(work)).await?;
     Ok(())
+}
+
+fn in_later_turn(work: Work) -> Explore<season, Remote> {
+    let setup = explore(move || season(work, true)).environment(|_| Remote::new(URL).unwrap()).child::<visit>();
+    setup.mock(URL, |world| router(world.state()))
+}
+
+#[test]
+fn a_simulated_retry_neither_repeats_nor_skips_a_write() {
+    for (work, path, count) in [
+        (Work::ResentPostThenPut, "/plan", 1),
+        (Work::TokenInPut, "/pay", 1),
+        (Work::TokenInDelete, "/pay", 1),
+        (Work::AfterThrottled, "/pay", 1),
+        (Work::ResourceWithToken, "/plan", 1),
+        (Work::ResourceLikeToken, "/seats", 2),
+        (Work::ListedDeletes, "/seats", 2),
+    ] {
+        let setup = || {
+            in_later_turn(work).check("each write takes effect once", move |end| {
+                end.world.state::<Mutex<Service>>().lock().unwrap().count(path) == count
+            })
+        };
+        for choice in ["reply-lost", "die-after"] {
+            assert_eq!(ends(&setup, &[choice]), ["refused, there: nothing"], "{work:?} {choice}");
+        }
+    }
+}
+
+#[test]
+fn a_simulated_retry_that_differs_is_reported_whether_or_not_it_is_withheld() {
+    let faults = &["v2 7=reply-lost", "v2 7=die-after"][..];
+    for (work, schedules, is_withheld) in [
+        (Work::SearchedPosts, faults, true),
+        (Work::ResentVersion, faults, true),
+        (Work::TokenInPost, faults, false),
+        (Work::TokenAndLookup, faults, false),
+        (Work::ExpiredToken, faults, false),
+        (Work::UnusualGrant, faults, false),
+        (Work::CorrectedVersion, &["v2"], false),
+    ] {
+        for schedule in schedules {
+            let found = in_later_turn(work).replay(schedule).unwrap_err();
+            assert!(found.fault.contains("changes between attempts"), "{work:?}: {found}");
+            assert_eq!(found.to_string().contains("review_opened"), is_withheld, "{work:?}: {found}");
+        }
+    }
 }
 
 #[test]
 fn a_simulated_fault_changes_no_key_in_the_child_of_a_later_turn() {
     let setup = || {
-        let setup = explore(|| season(true)).environment(|_| Remote::new(URL).unwrap()).child::<visit>();
-        setup
-            .mock(URL, |world| router(world.state()))
+        in_later_turn(Work::PostThenPut)
             .check("no key is reused", |end| end.world.state::<Mutex<Service>>().lock().unwrap().has_one_path_per_key())
     };
     // A write whose key cannot be recorded ends like a throttled one: without an effect, and deferred by a second.
