@@ -5,6 +5,7 @@ use crate::replaying::Fault::{Killed, Late, Lost, Rejected};
 use crate::replaying::{Service, URL, log_of, play, router};
 use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
 use saga_core::simulate::{Explore, explore};
+use saga_core::time::seconds;
 use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
@@ -34,6 +35,7 @@ enum Work {
     ResourceWithToken,
     Quote,
     CorrectedVersion,
+    TimeoutAfterConflict,
     ResentVersion,
     AfterThrottled,
     AfterRefused,
@@ -128,6 +130,12 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
         Work::Quote => remote.post("/pay").json(&number(cx, remote, "/fresh").await?),
         Work::Release => remote.post("/release"),
         Work::CorrectedVersion => remote.post("/busy").json(&number(cx, remote, "/fresh").await?),
+        Work::TimeoutAfterConflict => {
+            // `play` expects no attempt's register after the first second.
+            tokio::time::sleep(seconds(2)).await;
+            let result = remote.post("/busy").json(&number(cx, remote, "/fresh").await?).send(cx).await;
+            return if result.is_ok() { Ok(()) } else { std::future::pending().await };
+        }
         Work::ResentVersion => {
             let version = number(cx, remote, "/fresh").await?;
             if remote.post("/busy").json(&version).send(cx).await.is_ok() {
@@ -424,4 +432,9 @@ async fn a_key_that_changes_with_a_refusal_logs_a_warning() {
 async fn a_new_token_is_no_changed_lookup() {
     assert_eq!(play(in_undo(Work::ExpiredToken), Lost("/pay")).await, "/hold /pay");
     assert_eq!(play(in_undo(Work::UnusualGrant), Lost("/pay")).await, "/hold /pay");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_undo_corrects_a_rejected_write_after_a_timeout() {
+    assert_eq!(play(in_undo(Work::TimeoutAfterConflict), Lost("/unused")).await, "/hold /busy");
 }

@@ -95,11 +95,6 @@ impl Requests {
         {
             forms.note_conflict();
         }
-        // If all writes have ended in a conflict, a retry may correct them, as under an optimistic lock.
-        let conflicts = self.conflicts.load(Ordering::Relaxed);
-        if conflicts > 0 && conflicts == self.possible_effects() {
-            forms.forget_first_writes();
-        }
         if let Some(mut log) = self.log.get().map(SharedLog::lock) {
             // The decline of one item says nothing about the others.
             is_explicit &= !(log.has_several_writes && forms.used().items);
@@ -221,6 +216,16 @@ impl AttemptView<'_> {
     pub fn note_conflict(&self) {
         self.forms.note_conflict();
         self.requests.conflicts.fetch_add(1, Ordering::Relaxed);
+        self.update_rejection();
+    }
+
+    /// If all writes have ended in a conflict, a retry may correct them, as under an optimistic lock. This cannot wait
+    /// for [`Requests::correct`], which an attempt that times out or is interrupted never reaches.
+    fn update_rejection(&self) {
+        let conflicts = self.requests.conflicts.load(Ordering::Relaxed);
+        if conflicts > 0 {
+            self.forms.set_writes_rejected(conflicts == self.possible_effects());
+        }
     }
 
     /// Makes the forms of the key durable, so that another worker uses them too. Call it before sending a write.
@@ -266,11 +271,13 @@ impl AttemptView<'_> {
     /// Records a request that can have an effect, before it is sent.
     pub fn add_possible_effect(&self) {
         self.requests.possible_effects.fetch_add(1, Ordering::Relaxed);
+        self.update_rejection();
     }
 
     /// Records that such a request has failed without an effect.
     pub fn remove_possible_effect(&self) {
         self.requests.possible_effects.fetch_sub(1, Ordering::Relaxed);
+        self.update_rejection();
     }
 
     /// Returns the number of requests that are in flight or may have taken effect.

@@ -55,6 +55,8 @@ struct Choices {
     written_ahead: Vec<FirstWrite>,
     written_register: Option<WrittenRegister>,
     has_warned: bool,
+    /// Whether all writes have ended in a conflict, so that a retry is not held to them.
+    are_writes_rejected: bool,
 }
 
 impl AttemptForms {
@@ -182,11 +184,8 @@ impl AttemptForms {
         *used = used.union(&UsedForms { implicit: vec![digest], ..UsedForms::default() });
     }
 
-    /// Leaves a gap: a proxy may have sent a write twice, so its conflict does not prove that the key is unused.
-    pub(crate) fn forget_first_writes(&self) {
-        let used = &mut self.choices.lock().used;
-        used.first_writes.clear();
-        used.has_gaps = true;
+    pub(crate) fn set_writes_rejected(&self, are_rejected: bool) {
+        self.choices.lock().are_writes_rejected = are_rejected;
     }
 
     pub(crate) fn note_conflict(&self) {
@@ -195,7 +194,13 @@ impl AttemptForms {
     }
 
     pub(crate) fn used(&self) -> UsedForms {
-        self.choices.lock().used.clone()
+        let Choices { used, are_writes_rejected, .. } = &*self.choices.lock();
+        if *are_writes_rejected {
+            // A proxy may have sent the write twice, so the conflict does not prove that the key is unused.
+            UsedForms { first_writes: Vec::new(), has_gaps: true, ..used.clone() }
+        } else {
+            used.clone()
+        }
     }
 
     /// Makes the forms that were used so far durable, before a write is sent.
