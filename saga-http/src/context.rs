@@ -40,7 +40,7 @@ impl<E> HttpContext for UndoCx<E> {
 #[derive(Debug, Clone)]
 pub(crate) struct KeyStyle {
     pub(crate) header: Option<HeaderName>,
-    /// Whether the user or a preset has set `header`. The service may ignore the default.
+    /// Whether the user or a preset has named the header. The service may ignore the default.
     pub(crate) is_declared: bool,
     pub(crate) form: KeyForm,
     pub(crate) is_quoted: bool,

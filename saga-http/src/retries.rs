@@ -4,7 +4,7 @@ use crate::context::KeyStyle;
 use crate::digest::{hash, response_digest, service_digest, target};
 use crate::failure::HttpFailure;
 use crate::keys::{KeyOrigin, may_deduplicate};
-use crate::retry_warnings;
+use crate::retry_warnings::{DIFFERS, UNRECORDED, warn};
 use bytes::Bytes;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
@@ -23,6 +23,10 @@ pub(crate) fn check(
         return Ok(());
     }
     let recorded = attempt.earlier_write(service);
+    let recorded_content = recorded.and_then(|write| write.content);
+    if attempt.has_gaps() && recorded_content.is_none() && (recorded.is_some() || style.header.is_some()) {
+        warn(attempt, description, UNRECORDED);
+    }
     // A step that needs no key gets only a warning.
     let earlier = recorded.filter(|_| attempt.idempotency() == Some(Idempotency::ByKey));
     let sent = earlier.and_then(|earlier| earlier.content);
@@ -47,13 +51,11 @@ pub(crate) fn check(
         return Err(HttpFailure::key_changed(description));
     }
     // An item names its operation, whatever the request.
-    if style.item.is_none() {
-        let is_another = |sent: WriteContent| own.reuses_key_of(sent) && may_be_another(attempt, sent, own);
-        if !request.method().is_idempotent() && sent.is_some_and(is_another) {
+    if style.item.is_none() && recorded_content.is_some_and(|sent| own.reuses_key_of(sent)) {
+        if !request.method().is_idempotent() && sent.is_some_and(|sent| may_be_another(attempt, sent, own)) {
             return Err(HttpFailure::request_changed(description));
         }
-        let sent = recorded.and_then(|earlier| earlier.content);
-        retry_warnings::check_first_write(attempt, sent, own, description);
+        warn(attempt, description, DIFFERS);
     }
     attempt.note_first_write(FirstWrite { service, header, content: Some(own) });
     Ok(())

@@ -4,30 +4,20 @@ use crate::context::KeyStyle;
 use crate::digest::hash;
 use crate::keys::{KeyOrigin, may_deduplicate};
 use saga_engine::authoring::AttemptView;
-use saga_model::key::WriteContent;
+use saga_model::key::KeyForm;
 
-/// Warns if the service may skip an attempt's first write. `sent` is that of an earlier attempt.
-pub(crate) fn check_first_write(
-    attempt: &AttemptView<'_>,
-    sent: Option<WriteContent>,
-    own: WriteContent,
-    description: &str,
-) {
-    match sent {
-        Some(sent) if own.reuses_key_of(sent) => tracing::warn!(
-            target: "saga_core::http",
-            request = description,
-            "a retry differs from the request that has used its key, so the service may replay the earlier response \
-             instead of executing it: check that both are the same operation"
-        ),
-        None if attempt.has_gaps() => tracing::warn!(
-            target: "saga_core::http",
-            request = description,
-            "an earlier attempt may have used this key for another request, whose response the service would replay: if \
-             the code skips writes that are done, check that this one has taken effect"
-        ),
-        _ => {}
-    }
+pub(crate) const DIFFERS: &str = "a retry differs from the request that has used its key, so the service may replay the \
+     earlier response instead of executing it: check that both are the same operation";
+
+pub(crate) const UNRECORDED: &str = "a retry cannot be compared with an earlier attempt: if the code skips writes that \
+     are done, or a deploy has changed its key, check that this write has taken effect exactly once";
+
+const NEW_KEY: &str = "a retry sends a write whose key may be new: if this or a later PUT or DELETE is not safe to \
+     repeat, check that the service has not executed it twice";
+
+/// Names the call by its key, because a subscriber at this level has no spans.
+pub(crate) fn warn(attempt: &AttemptView<'_>, request: &str, message: &str) {
+    tracing::warn!(target: "saga_core::http", key = attempt.exact_key_in(KeyForm::Long), request, "{message}");
 }
 
 /// Records a `PUT` or `DELETE`. Warns once per attempt if its key, which depends on the request, may have changed.
@@ -46,11 +36,6 @@ pub(crate) fn note_implicit_key(
     let may_have_new_key = is_derived && attempt.may_have_changed(digest);
     attempt.note_implicit_key(digest);
     if may_have_new_key && !std::mem::replace(&mut attempt.log().lock().has_warned_of_new_key, true) {
-        tracing::warn!(
-            target: "saga_core::http",
-            request = description,
-            "a retry sends a write whose key may be new: if this or a later PUT or DELETE is not safe to repeat, \
-             check that the service has not executed it twice"
-        );
+        warn(attempt, description, NEW_KEY);
     }
 }

@@ -49,6 +49,7 @@ pub(crate) fn warn_of_replay(attempt: &AttemptView<'_>, failure: &HttpFailure) {
     }
     tracing::warn!(
         target: "saga_core::http",
+        key = attempt.exact_key_in(KeyForm::Long),
         %failure,
         "a repeated undo has found nothing, but the client may not have renewed its key, so the response may be a \
          replay: look for the effect at the service. Give the step a check, or call `key_header` if the service reads \

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 const DIFFERS: &str = "a retry differs";
 const NEW_KEY: &str = "a retry sends a write whose key may be new";
-const UNRECORDED: &str = "an earlier attempt may have used this key";
+const UNRECORDED: &str = "a retry cannot be compared";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 enum Work {
@@ -25,12 +25,20 @@ enum Work {
     ChangingDelete,
     ChangingItem,
     ConstantPuts,
+    /// The retry runs code that a deploy has changed.
+    AddedItem,
+    DroppedHeader,
 }
 
 async fn perform(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
     let (remote, attempt) = (cx.env(), cx.attempt());
     let requests = match work {
-        Work::Post => vec![remote.post("/pay")],
+        Work::AddedItem if attempt > 1 => vec![remote.post("/pay").item(1)],
+        Work::DroppedHeader if attempt > 1 => {
+            let keyless = Remote::builder(URL).no_key_header().service(router(Default::default())).build().unwrap();
+            return keyless.post("/pay").send(cx).await.map(drop);
+        }
+        Work::Post | Work::AddedItem | Work::DroppedHeader => vec![remote.post("/pay")],
         Work::NextPut => vec![remote.put("/seats").json(&attempt)],
         Work::NextPost => vec![remote.post("/seats").json(&attempt)],
         Work::NextPostWithOwnKey => vec![remote.post("/seats").header("idempotency-key", "order-7").json(&attempt)],
@@ -102,7 +110,9 @@ async fn a_write_that_may_be_skipped_is_reported() {
 async fn a_write_that_may_be_repeated_is_reported() {
     assert_eq!(warnings(Work::ChangingDelete, true, Lost("/plan")).await, [NEW_KEY]);
     assert_eq!(warnings(Work::ChangingDelete, true, Killed("/plan")).await, [NEW_KEY, UNRECORDED]);
-    assert_eq!(warnings(Work::ChangingItem, true, Killed("/plan")).await, [UNRECORDED]);
+    for work in [Work::ChangingItem, Work::AddedItem, Work::DroppedHeader] {
+        assert_eq!(warnings(work, true, Killed("/pay")).await, [UNRECORDED], "{work:?}");
+    }
     assert_eq!(warnings(Work::ChangingPut(1), false, Lost("/plan")).await, [NEW_KEY]);
     // The journal has no room for the digests of 16 earlier requests and the one that changes.
     for seats in [1, 15, 16, 20] {
@@ -116,7 +126,7 @@ async fn a_write_that_may_be_repeated_is_reported() {
 async fn a_safe_retry_logs_no_warning() {
     for (work, needs_key, fault) in [
         (Work::Post, true, Lost("/pay")),
-        (Work::NextItem, true, Killed("/seats")),
+        (Work::NextItem, true, Lost("/seats")),
         (Work::ChangingItem, true, Lost("/plan")),
         (Work::ConstantPuts, false, Lost("/plan")),
         (Work::ChangingPut(20), true, Lost("/seats")),
