@@ -3,7 +3,9 @@
 use crate::replaying::Fault::{Late, Lost, Rejected};
 use crate::replaying::{log_of, play};
 use saga_core::http::{HttpFailure, Remote, StatusCode};
-use saga_core::{Found, PlainFailure, Saga, StepCx, saga, step};
+use saga_core::{Found, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+
+const WARNING: &str = "a request that outlasts the step's timeout";
 
 /// Sends a new key each time, as if the service ignored keys.
 async fn send(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
@@ -44,6 +46,33 @@ async fn a_check_that_is_trusted_without_settle_logs_a_warning() {
         (true, Rejected("/pay", StatusCode::BAD_GATEWAY), "/pay", 0),
     ] {
         let log = log_of(async { assert_eq!(play(payment(declares_settle), fault).await, effects) }).await;
-        assert_eq!(log.matches("check is trusted without `settle`").count(), warnings, "{log}");
+        assert_eq!(log.matches(WARNING).count(), warnings, "{log}");
+    }
+}
+
+#[step(compensable(undo = release), idempotent(key), timeout = "2s", retry(times = 1))]
+async fn hold(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    cx.env().post("/hold").send(cx).await.map(drop)
+}
+
+async fn release(cx: &UndoCx<Remote>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+    cx.env().post("/release").send_optional(cx).await.map(drop)
+}
+
+#[saga(version = 1, owner = "support")]
+async fn visit(cx: &mut Saga) -> Result<(), PlainFailure> {
+    hold(cx).await?;
+    Err(PlainFailure::refused("cancelled"))
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_undo_that_finds_nothing_logs_a_warning_if_its_step_is_in_doubt() {
+    for (fault, effects, warnings) in [
+        (Late("/hold"), "/hold", 1),
+        (Lost("/hold"), "/hold /release", 0),
+        (Rejected("/release", StatusCode::NOT_FOUND), "/hold", 0),
+    ] {
+        let log = log_of(async { assert_eq!(play(visit(), fault).await, effects) }).await;
+        assert_eq!(log.matches(WARNING).count(), warnings, "{log}");
     }
 }

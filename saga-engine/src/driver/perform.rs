@@ -12,6 +12,7 @@ use crate::key_forms::AttemptForms;
 use crate::runtime::shared::Shared;
 use crate::storage::encoding::Encoding;
 use crate::telemetry::metrics::count_store_error;
+use crate::telemetry::run_log::warn_of_slow_request;
 use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
@@ -212,6 +213,10 @@ impl RunDriver {
                 AttemptResult { outcome, commit: Some(commit), .. } => in_transactions.push((ended, outcome, commit)),
                 AttemptResult { outcome: Outcome::Undone, may_have_missed: true, .. } => {
                     let outcome = Outcome::of_empty_undo(&self.run, ended.contract, ended.call, ended.started_at);
+                    let is_in_doubt = self.run.step(ended.call).is_some_and(|step| step.doubt.is_some());
+                    if is_in_doubt && matches!(outcome, Outcome::Undone) {
+                        warn_of_slow_request(&self.run, ended.call, ended.contract);
+                    }
                     self.record(shared, &ended, outcome)?;
                 }
                 AttemptResult { outcome, .. } => self.record(shared, &ended, outcome)?,

@@ -3,7 +3,7 @@
 //! Events are derived from journal entries when they are committed. Each is therefore logged once: not on a replay, and
 //! not when a refused commit is repeated. Text from users is logged only as a field, on one line.
 
-use saga_model::contract::{Class, SettleWindow};
+use saga_model::contract::{Class, SettleWindow, StepContract};
 use saga_model::decide::recaller;
 use saga_model::definition::Definition;
 use saga_model::exchange::FailureReport;
@@ -52,6 +52,17 @@ pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry
 pub fn log_abandoned(run: RunId, saga: &str, by: &str) {
     let reason = one_line(&format!("abandoned by {by} while quarantined"));
     info!(%run, saga, state = "abandoned", cause = "abandoned", reason, "run ended");
+}
+
+/// Warns if only the step's timeout makes it final that a check or an undo has found no effect.
+pub(crate) fn warn_of_slow_request(run: &Run, call: CallNumber, contract: &StepContract) {
+    if matches!(SettleWindow::of(contract), SettleWindow::Timeout(_)) {
+        warn!(
+            run = %run.id, saga = run.saga, step = contract.name, call = call.0,
+            "no effect was found, but a request that outlasts the step's timeout can still have one: look for it at \
+             the service, and give the step a check whose `settle` is longer than any request can take"
+        );
+    }
 }
 
 /// The log fields that explain why a run does not complete.
@@ -178,12 +189,8 @@ impl Attempt<'_> {
             Look::CannotTell => "cannot_tell",
         };
         info!(%run, saga, step, call, attempt, found, next, retry_in_ms, "check did not find the effect");
-        if is_trusted && matches!(self.definition.step(step).map(SettleWindow::of), Some(SettleWindow::Timeout(_))) {
-            warn!(
-                %run, saga, step, call,
-                "check is trusted without `settle`: a request that outlasts the step's timeout can still take effect. \
-                 Look for it at the service, and declare with `settle` how long a request can take"
-            );
+        if is_trusted && let Some(contract) = self.definition.step(step) {
+            warn_of_slow_request(self.run, self.call, contract);
         }
     }
 
