@@ -6,6 +6,8 @@ use saga_core::http::{HttpFailure, Remote, Request, StatusCode};
 use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use serde::{Deserialize, Serialize};
 
+const WARNING: &str = "may use another form of the key";
+
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 enum Client {
     BuiltIn,
@@ -40,7 +42,7 @@ async fn visit(cx: &mut Saga, client: Client, logs_key: bool) -> Result<(), Plai
 
 async fn warnings(client: Client, logs_key: bool, fault: Fault) -> usize {
     let log = log_of(async { assert_eq!(play(visit(client, logs_key), fault).await, "/hold /release") }).await;
-    log.matches("does not show in which form").count()
+    log.matches(WARNING).count()
 }
 
 #[tokio::test(start_paused = true)]
@@ -57,5 +59,53 @@ async fn only_an_unknown_form_logs_a_warning() {
     ] {
         assert_eq!(warnings(Client::Other, logs_key, fault).await, expected, "{logs_key} {fault:?}");
         assert_eq!(warnings(Client::BuiltIn, logs_key, fault).await, 0, "{logs_key} {fault:?}");
+    }
+}
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+enum Change {
+    None,
+    ToBuiltIn,
+    ToOther,
+    /// Another client changes its form, after a write of the built-in client.
+    AfterNote(bool),
+}
+
+/// The retry runs code that a deploy has changed.
+#[step(irreversible, idempotent(key), timeout = "2m")]
+async fn pay(cx: &StepCx<Remote>, change: Change) -> Result<(), HttpFailure> {
+    let other = |form| post(cx.env(), Client::Other, "/pay", &cx.key_in(form));
+    let request = match (change, cx.attempt() == 1) {
+        (Change::ToBuiltIn, true) | (Change::ToOther, false) => other(KeyForm::Short),
+        (Change::AfterNote(was_short), is_old) => {
+            cx.env().post("/note").item("note").send(cx).await?;
+            other(if was_short == is_old { KeyForm::Short } else { KeyForm::Long })
+        }
+        _ => cx.env().post("/pay"),
+    };
+    request.send(cx).await?;
+    // A retry that only gets further than its predecessor has changed nothing.
+    let key = matches!(change, Change::None).then(|| cx.key_in(KeyForm::Uuid));
+    tracing::info!(key);
+    Ok(())
+}
+
+#[saga(version = 1, owner = "support")]
+async fn payment(cx: &mut Saga, change: Change) -> Result<(), PlainFailure> {
+    pay(cx, change).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_form_that_changes_with_its_client_logs_a_warning() {
+    for (change, fault, effects, warnings) in [
+        (Change::None, Lost("/pay"), "/pay", 0),
+        (Change::ToBuiltIn, Lost("/pay"), "/pay /pay", 1),
+        (Change::ToOther, Lost("/pay"), "/pay /pay", 1),
+        (Change::AfterNote(true), Killed("/pay"), "/note /pay /pay", 1),
+        (Change::AfterNote(false), Killed("/pay"), "/note /pay /pay", 1),
+    ] {
+        let log = log_of(async { assert_eq!(play(payment(change), fault).await, effects) }).await;
+        assert_eq!(log.matches(WARNING).count(), warnings, "{change:?}: {log}");
     }
 }

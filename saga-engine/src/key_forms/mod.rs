@@ -3,12 +3,14 @@
 //! The journal records the forms when an attempt ends. An attempt that is lost with its worker has no recorded end, so
 //! registers hold what its retry must know.
 
+mod warning;
 mod worker;
 mod write_ahead;
 
 pub(crate) use self::worker::WorkerForms;
 pub(crate) use self::write_ahead::{AttemptRegister, WriteAhead, WrittenRegister};
 
+use self::warning::FormWarning;
 use crate::sync::Mutex;
 use saga_model::contract::StepContract;
 use saga_model::decide::repeats_early_undo;
@@ -36,10 +38,6 @@ pub(crate) struct AttemptForms {
     sent: FormSet,
     /// Whether the step is in doubt for another reason than a conflict.
     has_unanswered: bool,
-    /// Whether the service may know the step's key in a form that is not recorded.
-    is_step_form_unknown: bool,
-    /// The same for the undo's key.
-    is_undo_form_unknown: bool,
     pub(crate) repeats_early_undo: bool,
     choices: Mutex<Choices>,
     register: Option<(Arc<WorkerForms>, &'static str, Phase)>,
@@ -54,7 +52,8 @@ struct Choices {
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
     written_register: Option<WrittenRegister>,
-    has_warned: bool,
+    /// Taken when it is logged.
+    warning: Option<FormWarning>,
     /// Whether all writes have ended in a conflict, so that a retry is not held to them.
     are_writes_rejected: bool,
 }
@@ -81,9 +80,11 @@ impl AttemptForms {
             effect: (phase != Phase::Forward).then(|| run.effect_key_forms(call)),
             sent: if is_afresh { FormSet::default() } else { run.key_forms(call, Phase::Forward).sent },
             has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
-            is_step_form_unknown: !is_afresh && run.has_unknown_key_form(call, Phase::Forward),
-            is_undo_form_unknown: phase == Phase::Undo && run.has_unknown_key_form(call, phase),
-            choices: Mutex::new(Choices { used: UsedForms { conflict, ..UsedForms::default() }, ..Choices::default() }),
+            choices: Mutex::new(Choices {
+                used: UsedForms { conflict, ..UsedForms::default() },
+                warning: (!is_afresh).then(|| FormWarning::new(run, call, phase)),
+                ..Choices::default()
+            }),
             register: worker.map(|worker| (worker, contract.name, phase)),
             write_ahead,
             repeats_early_undo: repeats_early_undo(run, call, contract, now),
@@ -103,11 +104,13 @@ impl AttemptForms {
 
     /// Returns the form to use for the step's key, or for the undo's key if `is_undo` is set.
     pub(crate) fn choose(&self, is_undo: bool, key_use: KeyUse, requested: KeyForm) -> KeyForm {
-        self.warn_of_unknown_form(is_undo);
+        let Choices { used, replaced, warning, .. } = &mut *self.choices.lock();
+        if let Some(warning) = warning.take_if(|warning| warning.applies_to(is_undo, requested)) {
+            warning.log();
+        }
         if let Some(effect) = self.effect.filter(|_| !is_undo) {
             return effect.choose(requested, FormSet::default());
         }
-        let Choices { used, replaced, .. } = &mut *self.choices.lock();
         if let Some((_, form)) = replaced.iter().find(|(known, _)| *known == (key_use, requested)) {
             return *form;
         }
@@ -117,18 +120,14 @@ impl AttemptForms {
         };
         let form = earlier.choose(requested, *taken);
         *taken = taken.with(form);
+        // The code may have moved to another client. A form that it has only read may be one for its logs, so neither
+        // use replaces the forms of the other.
+        let may_have_moved = self.has_gaps() || self.earlier.all().choose(form, used.all()) != form;
+        if let Some(warning) = warning.take_if(|_| may_have_moved && !earlier.contains(form)) {
+            warning.log();
+        }
         replaced.extend((form != requested).then_some(((key_use, requested), form)));
         form
-    }
-
-    fn warn_of_unknown_form(&self, is_undo: bool) {
-        let is_unknown = if is_undo { self.is_undo_form_unknown } else { self.is_step_form_unknown };
-        if is_unknown && !std::mem::replace(&mut self.choices.lock().has_warned, true) {
-            warn!(
-                "the journal does not show in which form this call has sent its key: if this attempt uses another form \
-                 or header, as after a deploy, look for a repeated or remaining effect at the service"
-            );
-        }
     }
 
     /// Returns whether a request is a write of the step, or can contradict the forms that the step has sent.

@@ -42,17 +42,6 @@ impl Run {
         }
     }
 
-    /// Returns whether the service may know the key of a step, or of its undo, in a form that the journal cannot name.
-    #[doc(hidden)]
-    pub fn has_unknown_key_form(&self, call: CallNumber, phase: Phase) -> bool {
-        let used = self.key_forms(call, phase);
-        if phase == Phase::Undo {
-            return !used.all().is_single() && self.unanswered().any(|attempt| attempt == (call, phase));
-        }
-        // A key from another system has only one form.
-        used.sent == FormSet::default() && !self.effect_key_forms(call).is_single() && self.key_target(call).is_some()
-    }
-
     /// Adds the forms that an attempt has used. They are stored with the entry that ends the attempt.
     #[doc(hidden)]
     pub fn note_key_forms(&mut self, call: CallNumber, phase: Phase, used: &UsedForms) {

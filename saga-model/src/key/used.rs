@@ -45,11 +45,13 @@ impl FormSet {
         !(overlaps || self.is_empty() || other.is_empty())
     }
 
-    pub(crate) fn is_single(self) -> bool {
+    /// Returns whether the set has exactly one form.
+    pub fn is_single(self) -> bool {
         u8::from(self.long) + u8::from(self.short) + u8::from(self.uuid) == 1
     }
 
-    fn contains(self, form: KeyForm) -> bool {
+    /// Returns whether the set has this form.
+    pub fn contains(self, form: KeyForm) -> bool {
         self.with(form) == self
     }
 
@@ -150,7 +152,8 @@ impl UsedForms {
         *self == UsedForms::default()
     }
 
-    pub(crate) fn all(&self) -> FormSet {
+    /// Returns the forms that have left the context in any way.
+    pub fn all(&self) -> FormSet {
         self.read.union(self.header)
     }
 }
