@@ -1,9 +1,11 @@
 //! An attempt logs a warning if the journal cannot hold it to the form in which its call has sent the key.
 
 use crate::replaying::Fault::{self, Killed, Lost, Rejected};
-use crate::replaying::{log_of, play};
+use crate::replaying::{URL, log_of, play, router};
+use saga_core::contract::Class;
 use saga_core::http::{HttpFailure, Remote, Request, StatusCode};
-use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::simulate::explore;
+use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
 use serde::{Deserialize, Serialize};
 
 const WARNING: &str = "may use another form of the key";
@@ -108,4 +110,71 @@ async fn a_form_that_changes_with_its_client_logs_a_warning() {
         let log = log_of(async { assert_eq!(play(payment(change), fault).await, effects) }).await;
         assert_eq!(log.matches(WARNING).count(), warnings, "{change:?}: {log}");
     }
+}
+
+#[step(irreversible, verifiable(check = find, settle = "1s"), not_idempotent, timeout = "2m")]
+async fn transfer(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    cx.env().post("/note").send(cx).await?;
+    let key = cx.key_in(KeyForm::Short);
+    post(cx.env(), Client::Other, "/transfer", &format!("{key} {}", cx.attempt())).send(cx).await.map(drop)
+}
+
+/// The service knows the transfer only by its short key.
+async fn find(cx: &StepCx<Remote>) -> Result<Found<()>, HttpFailure> {
+    let is_short = KeyForm::of(&cx.key_in(KeyForm::Short)) == Some(KeyForm::Short);
+    Ok(if is_short { Found::Applied(()) } else { Found::NotApplied })
+}
+
+#[saga(version = 1, owner = "support")]
+async fn payout(cx: &mut Saga) -> Result<(), PlainFailure> {
+    transfer(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_default_header_of_a_lost_attempt_does_not_replace_the_form_of_a_check() {
+    assert_eq!(play(payout(), Killed("/transfer")).await, "/note /transfer");
+}
+
+#[step(compensable(undo = void), idempotent(key), timeout = "2m")]
+async fn reserve(cx: &StepCx<Remote>, gives_up: bool) -> Result<(), HttpFailure> {
+    if gives_up && cx.attempt() > 1 {
+        return Err(HttpFailure::refused("the service is down").with_class(Class::Transient));
+    }
+    cx.env().get("/price").send(cx).await?;
+    cx.env().post("/hold").send(cx).await.map(drop)
+}
+
+async fn void(cx: &UndoCx<Remote>, _gives_up: bool, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+    cx.env().post("/release").json(&cx.effect_key_in(KeyForm::Short)).send_optional(cx).await.map(drop)
+}
+
+#[saga(version = 1, owner = "support")]
+async fn reservation(cx: &mut Saga, gives_up: bool) -> Result<(), PlainFailure> {
+    reserve(cx, gives_up).await?;
+    Err(PlainFailure::refused("cancelled"))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_wrong_form_that_is_not_replaced_opens_a_review() {
+    assert_eq!(play(reservation(false), Killed("/hold")).await, "/hold /release");
+    assert_eq!(play(reservation(true), Lost("/hold")).await, "/hold /release");
+    assert_eq!(play(reservation(true), Killed("/hold")).await, "/hold key_mismatch");
+}
+
+#[saga(version = 1, owner = "support")]
+async fn season(cx: &mut Saga, is_first: bool) -> Result<(), PlainFailure> {
+    if is_first {
+        return again(cx, season(false)).await;
+    }
+    child(cx, reservation(true)).await?;
+    Ok(())
+}
+
+#[test]
+fn the_simulator_finds_that_form_in_the_child_of_a_later_turn() {
+    let setup = explore(|| season(true)).environment(|_| Remote::new(URL).unwrap()).child::<reservation>();
+    let found = setup.mock(URL, |world| router(world.state())).replay("v2 4=die-after").unwrap_err();
+    assert!(found.fault.contains("sends POST /release with a key that the step has not sent"), "{found}");
+    assert!(found.to_string().contains("review_opened"), "{found}");
 }

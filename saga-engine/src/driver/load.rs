@@ -106,10 +106,11 @@ impl RunDriver {
             {
                 used = registers.of(sender, &step.step, phase).await?.union(&used);
             }
+            // The attempt's own writes come first, because the number of services is limited.
+            used = written.union(&used).union(&written);
             // The registers hold at most the first writes. A step that does not use the HTTP client has none to miss.
             used.has_gaps |= used.header != FormSet::default() || !used.first_writes.is_empty();
-            // The attempt's own writes come first, because the number of services is limited.
-            self.run.note_key_forms(call, phase, &written.union(&used).union(&written));
+            self.run.note_key_forms(call, phase, &used);
         }
         Ok(())
     }

@@ -14,7 +14,7 @@ use self::warning::FormWarning;
 use crate::sync::Mutex;
 use saga_model::contract::StepContract;
 use saga_model::decide::repeats_early_undo;
-use saga_model::journal::{Phase, Run};
+use saga_model::journal::{By, Phase, Run, StepStatus};
 use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::StoreError;
@@ -34,6 +34,8 @@ pub(crate) struct AttemptForms {
     earlier: UsedForms,
     /// In a check or an undo: the forms in which the step used its key.
     effect: Option<FormSet>,
+    /// Whether the step may have used more forms than those.
+    is_effect_partial: bool,
     /// The forms of the step's key that the service has seen in earlier attempts.
     sent: FormSet,
     /// Whether the step is in doubt for another reason than a conflict.
@@ -72,13 +74,17 @@ impl AttemptForms {
         // Once the step is known to have no effect, it may start afresh with whatever the code now sends.
         let is_afresh = phase == Phase::Forward && !is_in_doubt;
         let earlier = run.key_forms(call, phase);
+        let UsedForms { sent, has_gaps, .. } = run.key_forms(call, Phase::Forward);
+        let has_replied =
+            run.step(call).is_some_and(|step| matches!(step.status, StepStatus::Done { by: By::Reply, .. }));
         let is_unrelated = earlier.conflict == Some(Conflict::Unrelated);
         // This is recorded only if the attempt's outcome is unknown, and not another conflict.
         let conflict = (is_unrelated && phase == Phase::Forward).then_some(Conflict::Outdated);
         AttemptForms {
             earlier: if is_afresh { earlier.answered() } else { earlier },
             effect: (phase != Phase::Forward).then(|| run.effect_key_forms(call)),
-            sent: if is_afresh { FormSet::default() } else { run.key_forms(call, Phase::Forward).sent },
+            is_effect_partial: has_gaps && !has_replied,
+            sent: if is_afresh { FormSet::default() } else { sent },
             has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
             choices: Mutex::new(Choices {
                 used: UsedForms { conflict, ..UsedForms::default() },
@@ -109,7 +115,9 @@ impl AttemptForms {
             warning.log();
         }
         if let Some(effect) = self.effect.filter(|_| !is_undo) {
-            return effect.choose(requested, FormSet::default());
+            // A lost attempt may have gone on to send this form through another client. The long form is only the default.
+            let may_be_sent = self.is_effect_partial && requested != KeyForm::Long;
+            return if may_be_sent { requested } else { effect.choose(requested, FormSet::default()) };
         }
         if let Some((_, form)) = replaced.iter().find(|(known, _)| *known == (key_use, requested)) {
             return *form;
