@@ -32,8 +32,12 @@ pub(crate) fn check(
             .and_then(|()| Claim::new(attempt, request, || *digest, style, description)),
         true => Ok(None),
     };
-    if has_effect && checked.is_ok() && request.method().is_idempotent() {
-        retry_warnings::note_implicit_key(attempt, || *digest, style, description);
+    if has_effect && checked.is_ok() && style.origin != KeyOrigin::Chosen && may_deduplicate(attempt) {
+        if style.header.is_none() {
+            retry_warnings::check_key_in_content(attempt, request, || text(request), || *digest, description);
+        } else if request.method().is_idempotent() {
+            retry_warnings::note_implicit_key(attempt, *digest, style, description);
+        }
     }
     checked.inspect_err(|failure| {
         // No retry can help. A refused undo opens a review, but a refused step would claim that it had no effect.

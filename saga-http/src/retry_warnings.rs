@@ -1,8 +1,9 @@
-//! Warnings about retries that the client sends although it cannot tell that their keys are right.
+//! Warnings about writes that the client sends although it cannot tell that their keys are right.
 
 use crate::context::KeyStyle;
-use crate::digest::hash;
-use crate::keys::{KeyOrigin, may_deduplicate};
+use crate::digest::{hash, service};
+use crate::keys::KeyOrigin;
+use bytes::Bytes;
 use saga_engine::authoring::AttemptView;
 use saga_model::key::KeyForm;
 
@@ -15,27 +16,48 @@ pub(crate) const UNRECORDED: &str = "a retry cannot be compared with an earlier 
 const NEW_KEY: &str = "a retry sends a write whose key may be new: if this or a later PUT or DELETE is not safe to \
      repeat, check that the service has not executed it twice";
 
+const SHARED: &str = "several different writes contain the same key, so the service may skip this one: send each its own \
+     key from `item_key`, or call `item` if the key is only a reference";
+
 /// Names the call by its key, because a subscriber at this level has no spans.
 pub(crate) fn warn(attempt: &AttemptView<'_>, request: &str, message: &str) {
     tracing::warn!(target: "saga_core::http", key = attempt.exact_key_in(KeyForm::Long), request, "{message}");
 }
 
 /// Records a `PUT` or `DELETE`. Warns once per attempt if its key, which depends on the request, may have changed.
-pub(crate) fn note_implicit_key(
-    attempt: &AttemptView<'_>,
-    digest: impl FnOnce() -> u64,
-    style: &KeyStyle,
-    description: &str,
-) {
-    if !may_deduplicate(attempt) || style.header.is_none() || style.origin == KeyOrigin::Chosen {
-        return;
-    }
+pub(crate) fn note_implicit_key(attempt: &AttemptView<'_>, digest: u64, style: &KeyStyle, description: &str) {
     let is_derived = style.origin == KeyOrigin::Derived;
     // The same request has another key if only one of the attempts has derived it.
-    let digest = hash(&[&digest().to_be_bytes(), &[is_derived.into()]]) as u16;
+    let digest = hash(&[&digest.to_be_bytes(), &[is_derived.into()]]) as u16;
     let may_have_new_key = is_derived && attempt.may_have_changed(digest);
     attempt.note_implicit_key(digest);
     if may_have_new_key && !std::mem::replace(&mut attempt.log().lock().has_warned_of_new_key, true) {
         warn(attempt, description, NEW_KEY);
+    }
+}
+
+/// Warns about a write without a key header. The key in its content may be a mere reference, so it is never withheld.
+pub(crate) fn check_key_in_content(
+    attempt: &AttemptView<'_>,
+    request: &http::Request<Bytes>,
+    text: impl FnOnce() -> String,
+    digest: impl FnOnce() -> u64,
+    description: &str,
+) {
+    if !attempt.has_read_key() {
+        return;
+    }
+    let text = text();
+    // With a suffix, it is another key.
+    let contains = |key: String| text.split(&key).skip(1).any(|rest| !rest.starts_with([':', '-', '_']));
+    if ![KeyForm::Long, KeyForm::Short, KeyForm::Uuid].into_iter().any(|form| contains(attempt.exact_key_in(form))) {
+        return;
+    }
+    let digest = digest();
+    let earlier = attempt.log().lock().writes_with_key_in_content.insert(service(request), digest);
+    match earlier {
+        Some(earlier) if earlier != digest => warn(attempt, description, SHARED),
+        None if attempt.is_retry() => warn(attempt, description, UNRECORDED),
+        _ => {}
     }
 }

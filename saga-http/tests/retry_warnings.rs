@@ -2,12 +2,13 @@
 
 use crate::replaying::Fault::{self, Killed, Lost, Rejected};
 use crate::replaying::{URL, log_of, play, play_with, router};
-use saga_core::http::{HttpFailure, Remote, StatusCode};
+use saga_core::http::{HttpFailure, Remote, StatusCode, item_key};
 use saga_core::{PlainFailure, Saga, StepCx, saga, step};
 use serde::{Deserialize, Serialize};
 
 const DIFFERS: &str = "a retry differs";
 const NEW_KEY: &str = "a retry sends a write whose key may be new";
+const SHARED: &str = "several different writes contain the same key";
 const UNRECORDED: &str = "a retry cannot be compared";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -25,6 +26,10 @@ enum Work {
     ChangingDelete,
     ChangingItem,
     ConstantPuts,
+    /// Sends this number of writes with the step's key in their query.
+    KeyInQuery(u32),
+    ItemKeysInQuery,
+    References,
     /// The retry runs code that a deploy has changed.
     AddedItem,
     DroppedHeader,
@@ -32,6 +37,7 @@ enum Work {
 
 async fn perform(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
     let (remote, attempt) = (cx.env(), cx.attempt());
+    let with_key = |key: &str, seat: u32| remote.post("/seats").query(&[("key", key)]).json(&seat);
     let requests = match work {
         Work::AddedItem if attempt > 1 => vec![remote.post("/pay").item(1)],
         Work::DroppedHeader if attempt > 1 => {
@@ -39,6 +45,9 @@ async fn perform(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
             return keyless.post("/pay").send(cx).await.map(drop);
         }
         Work::Post | Work::AddedItem | Work::DroppedHeader => vec![remote.post("/pay")],
+        Work::KeyInQuery(seats) => (0..seats).map(|seat| with_key(cx.key(), seat)).collect(),
+        Work::ItemKeysInQuery => (0..2).map(|seat| with_key(&item_key(cx.key(), seat), seat)).collect(),
+        Work::References => (0..2).map(|seat| with_key(cx.key(), seat).item(seat)).collect(),
         Work::NextPut => vec![remote.put("/seats").json(&attempt)],
         Work::NextPost => vec![remote.post("/seats").json(&attempt)],
         Work::NextPostWithOwnKey => vec![remote.post("/seats").header("idempotency-key", "order-7").json(&attempt)],
@@ -86,7 +95,7 @@ async fn booking(cx: &mut Saga, work: Work, needs_key: bool) -> Result<(), Plain
 }
 
 fn warnings_in(log: &str) -> Vec<&'static str> {
-    [DIFFERS, NEW_KEY, UNRECORDED].into_iter().filter(|warning| log.contains(warning)).collect()
+    [DIFFERS, NEW_KEY, SHARED, UNRECORDED].into_iter().filter(|warning| log.contains(warning)).collect()
 }
 
 async fn warnings(work: Work, needs_key: bool, fault: Fault) -> Vec<&'static str> {
@@ -139,4 +148,19 @@ async fn a_safe_retry_logs_no_warning() {
     let remote = Remote::builder(URL).no_key_header();
     let log = log_of(play_with(remote, booking(Work::ChangingPut(1), true), Killed("/plan"))).await;
     assert_eq!(warnings_in(&log), [""; 0]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_in_the_content_is_reported_if_it_may_name_two_operations() {
+    for (work, fault, expected) in [
+        (Work::KeyInQuery(1), Lost("/unused"), &[][..]),
+        (Work::KeyInQuery(2), Lost("/unused"), &[SHARED]),
+        (Work::KeyInQuery(1), Lost("/seats"), &[UNRECORDED]),
+        (Work::KeyInQuery(1), Killed("/seats"), &[UNRECORDED]),
+        (Work::ItemKeysInQuery, Lost("/seats"), &[]),
+        (Work::References, Lost("/seats"), &[]),
+    ] {
+        let log = log_of(play_with(Remote::builder(URL).no_key_header(), booking(work, true), fault)).await;
+        assert_eq!(warnings_in(&log), expected, "{work:?} {fault:?}");
+    }
 }
