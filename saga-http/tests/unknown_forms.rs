@@ -2,7 +2,6 @@
 
 use crate::replaying::Fault::{self, Killed, Lost, Rejected};
 use crate::replaying::{URL, log_of, play, router};
-use saga_core::contract::Class;
 use saga_core::http::{HttpFailure, Remote, Request, StatusCode};
 use saga_core::simulate::explore;
 use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
@@ -136,30 +135,31 @@ async fn the_default_header_of_a_lost_attempt_does_not_replace_the_form_of_a_che
     assert_eq!(play(payout(), Killed("/transfer")).await, "/note /transfer");
 }
 
-#[step(compensable(undo = void), idempotent(key), timeout = "2m")]
-async fn reserve(cx: &StepCx<Remote>, gives_up: bool) -> Result<(), HttpFailure> {
-    if gives_up && cx.attempt() > 1 {
-        return Err(HttpFailure::refused("the service is down").with_class(Class::Transient));
-    }
+#[step(compensable(undo = void), idempotent(key), retry(times = 1), timeout = "2m")]
+async fn reserve(cx: &StepCx<Remote>, is_item: bool) -> Result<(), HttpFailure> {
+    // After a lookup, the form is stored ahead of the write, also in a simulation.
     cx.env().get("/price").send(cx).await?;
-    cx.env().post("/hold").send(cx).await.map(drop)
+    let request = cx.env().post("/hold");
+    if is_item { request.item(1) } else { request }.send(cx).await.map(drop)
 }
 
-async fn void(cx: &UndoCx<Remote>, _gives_up: bool, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn void(cx: &UndoCx<Remote>, _is_item: bool, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
     cx.env().post("/release").json(&cx.effect_key_in(KeyForm::Short)).send_optional(cx).await.map(drop)
 }
 
-#[saga(version = 1, owner = "support")]
-async fn reservation(cx: &mut Saga, gives_up: bool) -> Result<(), PlainFailure> {
-    reserve(cx, gives_up).await?;
+/// The deadline passes before a lost attempt can be retried.
+#[saga(version = 1, owner = "support", deadline = "2s", allow(outlasts_deadline))]
+async fn reservation(cx: &mut Saga, is_item: bool) -> Result<(), PlainFailure> {
+    reserve(cx, is_item).await?;
     Err(PlainFailure::refused("cancelled"))
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_wrong_form_that_is_not_replaced_opens_a_review() {
-    assert_eq!(play(reservation(false), Killed("/hold")).await, "/hold /release");
-    assert_eq!(play(reservation(true), Lost("/hold")).await, "/hold /release");
-    assert_eq!(play(reservation(true), Killed("/hold")).await, "/hold key_mismatch");
+    assert_eq!(play(reservation(false), Killed("/hold")).await, "/hold key_mismatch");
+    assert_eq!(play(reservation(true), Killed("/hold")).await, "/hold /release");
+    assert_eq!(play(reservation(false), Lost("/hold")).await, "/hold /release");
+    assert_eq!(play(reservation(false), Rejected("/hold", StatusCode::CONFLICT)).await, "");
 }
 
 #[saga(version = 1, owner = "support")]
@@ -167,7 +167,7 @@ async fn season(cx: &mut Saga, is_first: bool) -> Result<(), PlainFailure> {
     if is_first {
         return again(cx, season(false)).await;
     }
-    child(cx, reservation(true)).await?;
+    child(cx, reservation(false)).await?;
     Ok(())
 }
 

@@ -74,16 +74,18 @@ impl AttemptForms {
         // Once the step is known to have no effect, it may start afresh with whatever the code now sends.
         let is_afresh = phase == Phase::Forward && !is_in_doubt;
         let earlier = run.key_forms(call, phase);
-        let UsedForms { sent, has_gaps, .. } = run.key_forms(call, Phase::Forward);
-        let has_replied =
-            run.step(call).is_some_and(|step| matches!(step.status, StepStatus::Done { by: By::Reply, .. }));
+        let UsedForms { sent, has_gaps, items, .. } = run.key_forms(call, Phase::Forward);
+        let was_last_attempt_lost = run.step(call).is_some_and(|step| {
+            step.forward.lost > 0 && !matches!(step.status, StepStatus::Done { by: By::Reply, .. })
+        });
         let is_unrelated = earlier.conflict == Some(Conflict::Unrelated);
         // This is recorded only if the attempt's outcome is unknown, and not another conflict.
         let conflict = (is_unrelated && phase == Phase::Forward).then_some(Conflict::Outdated);
         AttemptForms {
             earlier: if is_afresh { earlier.answered() } else { earlier },
             effect: (phase != Phase::Forward).then(|| run.effect_key_forms(call)),
-            is_effect_partial: has_gaps && !has_replied,
+            // The HTTP client would not recognize a wrong form in the key of an item.
+            is_effect_partial: has_gaps && was_last_attempt_lost && !items,
             sent: if is_afresh { FormSet::default() } else { sent },
             has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
             choices: Mutex::new(Choices {
