@@ -51,7 +51,7 @@ fn text(request: &http::Request<Bytes>) -> String {
     let uri = request.uri().to_string();
     let headers = request.headers().values().map(|value| value.as_bytes());
     let parts = [uri.as_bytes(), request.body()].into_iter().chain(headers);
-    parts.map(|part| percent_decode(part).decode_utf8_lossy()).collect()
+    parts.map(|part| percent_decode(part).decode_utf8_lossy()).collect::<Vec<_>>().join("\n")
 }
 
 /// The first use of a key at one service.

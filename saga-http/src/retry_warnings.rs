@@ -47,17 +47,24 @@ pub(crate) fn check_key_in_content(
     if !attempt.has_read_key() {
         return;
     }
-    let text = text();
-    // With a suffix, it is another key.
-    let contains = |key: String| text.split(&key).skip(1).any(|rest| !rest.starts_with([':', '-', '_']));
-    if ![KeyForm::Long, KeyForm::Short, KeyForm::Uuid].into_iter().any(|form| contains(attempt.exact_key_in(form))) {
+    let (text, keys) = (text(), [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].map(|form| attempt.exact_key_in(form)));
+    // The code may add a prefix or a suffix, so the service's key is the whole word.
+    let is_in_word =
+        |character: char| character.is_alphanumeric() || "_./".contains(character) || keys[0].contains(character);
+    let words = text.split(|character| !is_in_word(character));
+    let own: String = words.filter(|word| keys.iter().any(|key| word.contains(key))).collect();
+    if own.is_empty() {
         return;
     }
-    let digest = digest();
-    let earlier = attempt.log().lock().writes_with_key_in_content.insert(service(request), digest);
-    match earlier {
-        Some(earlier) if earlier != digest => warn(attempt, description, SHARED),
-        None if attempt.is_retry() => warn(attempt, description, UNRECORDED),
-        _ => {}
+    let (digest, mut log) = (digest(), attempt.log().lock());
+    // A write may follow a refused one, but a replayed "not found" could pass for a success.
+    let may_be_skipped = log.has_several_writes || log.has_missed;
+    let is_first = log.writes_with_key_in_content.is_empty();
+    let earlier = log.writes_with_key_in_content.insert((service(request), own), digest);
+    drop(log);
+    if may_be_skipped && earlier.is_some_and(|earlier| earlier != digest) {
+        warn(attempt, description, SHARED);
+    } else if is_first && attempt.is_retry() {
+        warn(attempt, description, UNRECORDED);
     }
 }

@@ -30,6 +30,9 @@ enum Work {
     KeyInQuery(u32),
     ItemKeysInQuery,
     References,
+    SameSuffix,
+    OwnPrefixes,
+    Fallback,
     /// The retry runs code that a deploy has changed.
     AddedItem,
     DroppedHeader,
@@ -48,6 +51,12 @@ async fn perform(cx: &StepCx<Remote>, work: Work) -> Result<(), HttpFailure> {
         Work::KeyInQuery(seats) => (0..seats).map(|seat| with_key(cx.key(), seat)).collect(),
         Work::ItemKeysInQuery => (0..2).map(|seat| with_key(&item_key(cx.key(), seat), seat)).collect(),
         Work::References => (0..2).map(|seat| with_key(cx.key(), seat).item(seat)).collect(),
+        Work::SameSuffix => (0..2).map(|seat| with_key(&format!("{}-pay", cx.key()), seat)).collect(),
+        Work::OwnPrefixes => (0..2).map(|seat| with_key(&format!("{seat}-{}", cx.key()), seat)).collect(),
+        Work::Fallback => {
+            with_key(cx.key(), 0).send(cx).await.unwrap_err();
+            vec![with_key(cx.key(), 1)]
+        }
         Work::NextPut => vec![remote.put("/seats").json(&attempt)],
         Work::NextPost => vec![remote.post("/seats").json(&attempt)],
         Work::NextPostWithOwnKey => vec![remote.post("/seats").header("idempotency-key", "order-7").json(&attempt)],
@@ -157,7 +166,11 @@ async fn a_key_in_the_content_is_reported_if_it_may_name_two_operations() {
         (Work::KeyInQuery(2), Lost("/unused"), &[SHARED]),
         (Work::KeyInQuery(1), Lost("/seats"), &[UNRECORDED]),
         (Work::KeyInQuery(1), Killed("/seats"), &[UNRECORDED]),
-        (Work::ItemKeysInQuery, Lost("/seats"), &[]),
+        (Work::SameSuffix, Lost("/unused"), &[SHARED]),
+        (Work::OwnPrefixes, Lost("/unused"), &[]),
+        (Work::Fallback, Rejected("/seats", StatusCode::BAD_REQUEST), &[]),
+        (Work::Fallback, Rejected("/seats", StatusCode::NOT_FOUND), &[SHARED]),
+        (Work::ItemKeysInQuery, Lost("/unused"), &[]),
         (Work::References, Lost("/seats"), &[]),
     ] {
         let log = log_of(play_with(Remote::builder(URL).no_key_header(), booking(work, true), fault)).await;

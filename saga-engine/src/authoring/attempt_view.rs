@@ -32,8 +32,8 @@ pub(crate) struct Requests {
 pub struct RequestLog {
     /// The first write under each key, by the service's address and the key.
     pub writes: BTreeMap<(String, Vec<u8>), KeyedWrite>,
-    /// For each service without a key header, a hash of the latest write that contains the key.
-    pub writes_with_key_in_content: BTreeMap<String, u64>,
+    /// Without a key header: a hash of the latest write, by the service's address and the words that contain the key.
+    pub writes_with_key_in_content: BTreeMap<(String, String), u64>,
     /// A digest of the responses to `GET` and `HEAD` requests, which can tell a retry what is left to do.
     pub lookups: Option<u16>,
     /// A digest of the responses to an undo's other read-only requests, which may be searches or mere logins.
