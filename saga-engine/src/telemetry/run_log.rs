@@ -55,6 +55,8 @@ pub fn log_abandoned(run: RunId, saga: &str, by: &str) {
 }
 
 /// Warns if only the step's timeout makes it final that a check or an undo has found no effect.
+///
+/// The journal does not show that an undo has found nothing, so its driver calls this before the commit.
 pub(crate) fn warn_of_slow_request(run: &Run, call: CallNumber, contract: &StepContract) {
     if matches!(SettleWindow::of(contract), SettleWindow::Timeout(_)) {
         warn!(
