@@ -14,7 +14,7 @@ use self::warning::FormWarning;
 use crate::sync::Mutex;
 use saga_model::contract::StepContract;
 use saga_model::decide::repeats_early_undo;
-use saga_model::journal::{By, Phase, Run, StepStatus};
+use saga_model::journal::{Phase, Run};
 use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::StoreError;
@@ -74,19 +74,15 @@ impl AttemptForms {
         // Once the step is known to have no effect, it may start afresh with whatever the code now sends.
         let is_afresh = phase == Phase::Forward && !is_in_doubt;
         let earlier = run.key_forms(call, phase);
-        let UsedForms { sent, has_gaps, items, .. } = run.key_forms(call, Phase::Forward);
-        let was_last_attempt_lost = run.step(call).is_some_and(|step| {
-            step.forward.lost > 0 && !matches!(step.status, StepStatus::Done { by: By::Reply, .. })
-        });
+        let forward = run.key_forms(call, Phase::Forward);
         let is_unrelated = earlier.conflict == Some(Conflict::Unrelated);
         // This is recorded only if the attempt's outcome is unknown, and not another conflict.
         let conflict = (is_unrelated && phase == Phase::Forward).then_some(Conflict::Outdated);
         AttemptForms {
             earlier: if is_afresh { earlier.answered() } else { earlier },
-            effect: (phase != Phase::Forward).then(|| run.effect_key_forms(call)),
-            // The HTTP client would not recognize a wrong form in the key of an item.
-            is_effect_partial: has_gaps && was_last_attempt_lost && !items,
-            sent: if is_afresh { FormSet::default() } else { sent },
+            effect: (phase != Phase::Forward).then(|| forward.all()),
+            is_effect_partial: run.may_have_unrecorded_key_form(call),
+            sent: if is_afresh { FormSet::default() } else { forward.sent },
             has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
             choices: Mutex::new(Choices {
                 used: UsedForms { conflict, ..UsedForms::default() },
@@ -117,7 +113,7 @@ impl AttemptForms {
             warning.log();
         }
         if let Some(effect) = self.effect.filter(|_| !is_undo) {
-            // A lost attempt may have gone on to send this form through another client. The long form is only the default.
+            // The long form is only the default, whereas a shorter one is the author's choice.
             let may_be_sent = self.is_effect_partial && requested != KeyForm::Long;
             return if may_be_sent { requested } else { effect.choose(requested, FormSet::default()) };
         }

@@ -22,8 +22,8 @@ impl FormWarning {
             run: run.id,
             call,
             // A key from another system has only one form.
-            step: safe_forms(&step, run.effect_key_forms(call)).filter(|_| run.key_target(call).is_some()),
-            undo: safe_forms(&undo, undo.all()).filter(|_| is_undo_in_doubt),
+            step: safe_forms(&step, run.may_have_unrecorded_key_form(call)).filter(|_| run.key_target(call).is_some()),
+            undo: safe_forms(&undo, false).filter(|_| is_undo_in_doubt),
         }
     }
 
@@ -41,9 +41,9 @@ impl FormWarning {
     }
 }
 
-/// A wrong form is replaced if `candidates` has only one, and withheld if the HTTP client has seen which was sent.
-fn safe_forms(used: &UsedForms, candidates: FormSet) -> Option<FormSet> {
-    if !candidates.is_single() && used.sent == FormSet::default() {
+/// A wrong form is replaced if only one was used, and withheld if the HTTP client has seen which was sent.
+fn safe_forms(used: &UsedForms, is_partial: bool) -> Option<FormSet> {
+    if (is_partial || !used.all().is_single()) && used.sent == FormSet::default() {
         return Some(used.header);
     }
     // A lost attempt may have used more forms than it has stored.

@@ -1,6 +1,6 @@
 //! The idempotency key under which a step is sent, and the forms of that key.
 
-use super::entry_fields::Phase;
+use super::entry_fields::{By, Phase};
 use super::state::{Run, StepState, StepStatus};
 use crate::key::{FormSet, KeyForm, KeyTarget, UsedForms};
 use crate::run::CallNumber;
@@ -28,18 +28,19 @@ impl Run {
         found.map(|index| self.key_forms[index].1.clone()).unwrap_or_default()
     }
 
-    /// Returns the forms by which the remote service may know the step's effect. It is empty if they are not known.
+    /// Returns whether the step's last attempt was lost, and may have sent another form through another client.
     #[doc(hidden)]
-    pub fn effect_key_forms(&self, call: CallNumber) -> FormSet {
-        let used = self.key_forms(call, Phase::Forward);
-        // One attempt may have only logged its key before it timed out, and a lost one may have sent another form.
-        let only_read = UsedForms { read: FormSet::default().with(KeyForm::Long), ..UsedForms::default() };
-        let is_lost = |step: &StepState| step.output().is_none() && step.forward.lost > 0;
-        if used.answered() == only_read && self.step(call).is_some_and(is_lost) {
-            FormSet::default()
-        } else {
-            used.all()
+    pub fn may_have_unrecorded_key_form(&self, call: CallNumber) -> bool {
+        let is_lost =
+            |step: &StepState| step.forward.lost > 0 && !matches!(step.status, StepStatus::Done { by: By::Reply, .. });
+        if !self.step(call).is_some_and(is_lost) {
+            return false;
         }
+        let used = self.key_forms(call, Phase::Forward);
+        // An earlier attempt may have only logged its key before it timed out.
+        let only_read = UsedForms { read: FormSet::default().with(KeyForm::Long), ..UsedForms::default() };
+        // A step with items keeps its recorded form, because the HTTP client cannot recognize a wrong one in their keys.
+        used.answered() == only_read || used.has_gaps && !used.items
     }
 
     /// Adds the forms that an attempt has used. They are stored with the entry that ends the attempt.
