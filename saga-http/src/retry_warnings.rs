@@ -5,7 +5,6 @@ use crate::digest::{hash, service};
 use crate::keys::KeyOrigin;
 use bytes::Bytes;
 use saga_engine::authoring::AttemptView;
-use saga_model::key::KeyForm;
 
 pub(crate) const DIFFERS: &str = "a retry differs from the request that has used its key, so the service may replay the \
      earlier response instead of executing it: check that both are the same operation";
@@ -21,7 +20,7 @@ const SHARED: &str = "several different writes contain the same key, so the serv
 
 /// Names the call by its key, because a subscriber at this level has no spans.
 pub(crate) fn warn(attempt: &AttemptView<'_>, request: &str, message: &str) {
-    tracing::warn!(target: "saga_core::http", key = attempt.exact_key_in(KeyForm::Long), request, "{message}");
+    tracing::warn!(target: "saga_core::http", key = attempt.long_key(), request, "{message}");
 }
 
 /// Records a `PUT` or `DELETE`. Warns once per attempt if its key, which depends on the request, may have changed.
@@ -47,10 +46,11 @@ pub(crate) fn check_key_in_content(
     if !attempt.has_read_key() {
         return;
     }
-    let (text, keys) = (text(), [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].map(|form| attempt.exact_key_in(form)));
+    let (text, keys) = (text(), attempt.key_in_each_form());
     // The code may add a prefix or a suffix, so the service's key is the whole word.
-    let is_in_word =
-        |character: char| character.is_alphanumeric() || "_./".contains(character) || keys[0].contains(character);
+    let is_in_word = |character: char| {
+        character.is_alphanumeric() || "_./".contains(character) || attempt.long_key().contains(character)
+    };
     let words = text.split(|character| !is_in_word(character));
     let own: String = words.filter(|word| keys.iter().any(|key| word.contains(key))).collect();
     if own.is_empty() {

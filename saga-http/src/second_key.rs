@@ -10,7 +10,6 @@ use bytes::Bytes;
 use http::header::AUTHORIZATION;
 use http::{HeaderValue, Uri};
 use saga_engine::authoring::AttemptView;
-use saga_model::key::KeyForm;
 
 const ITEM: &str = "settled";
 
@@ -49,7 +48,7 @@ pub(crate) fn warn_of_replay(attempt: &AttemptView<'_>, failure: &HttpFailure) {
     }
     tracing::warn!(
         target: "saga_core::http",
-        key = attempt.exact_key_in(KeyForm::Long),
+        key = attempt.long_key(),
         %failure,
         "a repeated undo has found nothing, but the client may not have renewed its key, so the response may be a \
          replay: look for the effect at the service. Give the step a check, or call `key_header` if the service reads \
@@ -100,7 +99,7 @@ fn renew_content(request: &http::Request<Bytes>, keys: &[(String, String)]) -> O
 
 /// Returns each spelling of the undo's key with its replacement. Their lengths are equal, so any encoding stays valid.
 fn replacements(attempt: &AttemptView<'_>) -> [(String, String); 4] {
-    let [long, short, uuid] = [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].map(|form| attempt.exact_key_in(form));
+    let [long, short, uuid] = attempt.key_in_each_form();
     let renamed = |key: String| (key.clone(), format!("{}late", key.strip_suffix("undo").unwrap_or(&key)));
     let hashed = |key: String| (key.clone(), item_key(key, ITEM));
     [renamed(long.replace(':', "%3A")), renamed(long), hashed(short), hashed(uuid)]

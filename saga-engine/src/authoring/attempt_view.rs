@@ -155,9 +155,14 @@ impl AttemptView<'_> {
         self.target.key_in(self.key, self.forms.choose(self.target.is_undo, KeyUse::Header, form))
     }
 
-    /// Returns the key of this attempt in exactly this form, without recording a use.
-    pub fn exact_key_in(&self, form: KeyForm) -> String {
-        self.target.key_in(self.key, form)
+    /// Returns the long key of this attempt, without recording a use.
+    pub fn long_key(&self) -> &str {
+        self.key
+    }
+
+    /// Returns its long, short and UUID forms, without recording a use.
+    pub fn key_in_each_form(&self) -> [String; 3] {
+        [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].map(|form| self.target.key_in(self.key, form))
     }
 
     /// Returns whether the function has read the key of this attempt.
