@@ -26,7 +26,8 @@ pub(crate) fn check(
     }
     // A write without a key needs no digest.
     let digest = LazyCell::new(|| digest(request));
-    let checked = match attempt.note_request(|| text(request), has_effect) {
+    let text = LazyCell::new(|| text(request));
+    let checked = match attempt.note_request(|| text.as_str(), has_effect) {
         false => Err(HttpFailure::key_mismatch(description)),
         true if has_effect => retries::check(attempt, request, || *digest, style, description)
             .and_then(|()| Claim::new(attempt, request, || *digest, style, description)),
@@ -34,7 +35,7 @@ pub(crate) fn check(
     };
     if has_effect && checked.is_ok() && style.origin != KeyOrigin::Chosen && may_deduplicate(attempt) {
         if style.header.is_none() {
-            retry_warnings::check_key_in_content(attempt, request, || text(request), || *digest, description);
+            retry_warnings::check_key_in_content(attempt, request, || text.as_str(), || *digest, description);
         } else if request.method().is_idempotent() {
             retry_warnings::note_implicit_key(attempt, *digest, style, description);
         }

@@ -36,10 +36,10 @@ pub(crate) fn note_implicit_key(attempt: &AttemptView<'_>, digest: u64, style: &
 }
 
 /// Warns about a write without a key header. The key in its content may be a mere reference, so it is never withheld.
-pub(crate) fn check_key_in_content(
+pub(crate) fn check_key_in_content<'t>(
     attempt: &AttemptView<'_>,
     request: &http::Request<Bytes>,
-    text: impl FnOnce() -> String,
+    text: impl FnOnce() -> &'t str,
     digest: impl FnOnce() -> u64,
     description: &str,
 ) {

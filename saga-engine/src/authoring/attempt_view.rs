@@ -172,13 +172,13 @@ impl AttemptView<'_> {
 
     /// Records the forms in which the text of a request names the step's effect. Returns `false` if the service knows
     /// that effect only by other forms.
-    pub fn note_request(&self, text: impl FnOnce() -> String, has_effect: bool) -> bool {
+    pub fn note_request<'t>(&self, text: impl FnOnce() -> &'t str, has_effect: bool) -> bool {
         if !self.forms.concerns(has_effect) {
             return true;
         }
         let effect = KeyTarget { is_undo: false, ..self.target };
         // The long key of an undo starts with that of its step.
-        let text = if self.is_undo() { text().replace(self.key, "") } else { text() };
+        let text = if self.is_undo() { &text().replace(self.key, "") } else { text() };
         let forms = [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].into_iter();
         let named = forms.filter(|form| text.contains(&effect.key_in(self.effect_key, *form)));
         self.forms.send(named.fold(FormSet::default(), FormSet::with))
