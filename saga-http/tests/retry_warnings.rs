@@ -128,6 +128,7 @@ async fn a_write_that_may_be_skipped_is_reported() {
 async fn a_write_that_may_be_repeated_is_reported() {
     assert_eq!(warnings(Work::ChangingDelete, true, Lost("/plan")).await, [NEW_KEY]);
     assert_eq!(warnings(Work::ChangingDelete, true, Killed("/plan")).await, [NEW_KEY, UNRECORDED]);
+    assert_eq!(warnings(Work::ChangingItem, true, Killed("/plan")).await, [UNRECORDED]);
     for work in [Work::ChangingItem, Work::AddedItem, Work::DroppedHeader] {
         assert_eq!(warnings(work, true, Killed("/pay")).await, [UNRECORDED], "{work:?}");
     }
