@@ -213,7 +213,7 @@ impl RunDriver {
                 AttemptResult { outcome, commit: Some(commit), .. } => in_transactions.push((ended, outcome, commit)),
                 AttemptResult { outcome: Outcome::Undone, may_have_missed: true, .. } => {
                     let outcome = Outcome::of_empty_undo(&self.run, ended.contract, ended.call, ended.started_at);
-                    let is_in_doubt = self.run.step(ended.call).is_some_and(|step| step.doubt.is_some());
+                    let is_in_doubt = self.run.is_in_doubt(ended.call);
                     if is_in_doubt && matches!(outcome, Outcome::Undone) {
                         warn_of_slow_request(&self.run, ended.call, ended.contract);
                     }

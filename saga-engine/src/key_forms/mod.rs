@@ -70,7 +70,7 @@ impl AttemptForms {
         worker: Option<Arc<WorkerForms>>,
         write_ahead: Option<AttemptRegister>,
     ) -> Self {
-        let is_in_doubt = run.step(call).is_some_and(|step| step.doubt.is_some());
+        let is_in_doubt = run.is_in_doubt(call);
         // Once the step is known to have no effect, it may start afresh with whatever the code now sends.
         let is_afresh = phase == Phase::Forward && !is_in_doubt;
         let earlier = run.key_forms(call, phase);

@@ -155,7 +155,7 @@ impl Attempt<'_> {
     /// Returns whether the attempt is repeated when its delay has passed. A step is not if the run has stopped going
     /// forward, or if it may have had its effect and is not idempotent.
     fn may_be_retried(&self) -> bool {
-        let is_in_doubt = self.run.step(self.call).is_some_and(|step| step.doubt.is_some());
+        let is_in_doubt = self.run.is_in_doubt(self.call);
         let is_idempotent = self.definition.step(self.step()).is_some_and(|step| step.may_be_sent_again());
         self.phase != Phase::Forward || (self.run.cause.is_none() && (is_idempotent || !is_in_doubt))
     }

@@ -40,7 +40,7 @@ impl Outcome {
     /// Such an undo is only a lookup. If the step's request may still be in progress, the undo is repeated afterwards.
     #[doc(hidden)]
     pub fn of_empty_undo(run: &Run, contract: &StepContract, call: CallNumber, started: Timestamp) -> Outcome {
-        let is_in_doubt = run.step(call).is_some_and(|step| step.doubt.is_some());
+        let is_in_doubt = run.is_in_doubt(call);
         match run.settles_at(call, Phase::Forward, contract) {
             Some(settled) if is_in_doubt && started < settled => {
                 let message = "the undo found nothing, but the step's request may still be in progress";

@@ -6,6 +6,12 @@ use crate::contract::{SettleWindow, StepContract};
 use crate::run::{CallNumber, Timestamp};
 
 impl Run {
+    /// Returns whether the step's effect may or may not exist.
+    #[doc(hidden)]
+    pub fn is_in_doubt(&self, call: CallNumber) -> bool {
+        self.step(call).is_some_and(|step| step.doubt.is_some())
+    }
+
     /// Returns the end of the settle window: the time until which an unanswered request of the step, or of its undo,
     /// can still take effect. Returns `None` if every attempt was answered.
     pub(crate) fn settles_at(&self, call: CallNumber, phase: Phase, contract: &StepContract) -> Option<Timestamp> {
