@@ -325,7 +325,7 @@ impl Run {
                 if !forward {
                     return Err("the unwind has already begun");
                 }
-                if self.past_pivot() {
+                if self.has_unconsumed_pivot() {
                     return Err("a run cannot unwind past its pivot");
                 }
                 self.cause = Some(Box::new(cause.clone()));
@@ -339,7 +339,8 @@ impl Run {
                 if self.is_attempting() {
                     return Err("an attempt is still running");
                 }
-                if actions.contains(&Action::Compensate) && (self.past_pivot() || call.is_none() && !forward) {
+                if actions.contains(&Action::Compensate) && (self.has_unconsumed_pivot() || call.is_none() && !forward)
+                {
                     return Err("the review offers an undo that is not possible");
                 }
                 self.validate_actions(*call, actions)?;

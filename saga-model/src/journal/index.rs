@@ -68,6 +68,12 @@ impl Run {
         !self.index.pivots.is_empty()
     }
 
+    /// Like [`Run::past_pivot`], but ignores the pivots whose evidence was consumed. Releases up to 0.1.2 did that, so
+    /// the fold must accept their unwinds and rewinds.
+    pub(super) fn has_unconsumed_pivot(&self) -> bool {
+        self.index.pivots.iter().filter_map(|call| self.step(call)).any(|step| step.consumed_by.is_none())
+    }
+
     pub(crate) fn has_branched(&self) -> bool {
         self.index.has_branched
     }
@@ -112,7 +118,8 @@ impl Index {
             self.applied.set((settled, call), step.is_unsettled());
         }
         self.running.set(call, is_running);
-        self.pivots.set(call, step.pivot && (step.may_have_an_effect() || step.forward.running));
+        let may_exist = step.may_have_an_effect() || step.forward.running || step.consumed_by.is_some();
+        self.pivots.set(call, step.pivot && may_exist);
         let is_wanted = is_open && !is_running && !self.lost.contains(call);
         let only_waits = step.child.is_some() && step.forward.last.is_none();
         self.idle.set(call, is_wanted && !only_waits);

@@ -43,12 +43,16 @@ impl Run {
 
     /// Returns the reason why the run's state prevents a rewind to `to`, regardless of its steps' contracts.
     pub(crate) fn prevents_rewind(&self, to: CallNumber) -> Option<&'static str> {
+        self.rewind_refusal(to, self.past_pivot())
+    }
+
+    fn rewind_refusal(&self, to: CallNumber, is_past_pivot: bool) -> Option<&'static str> {
         let earlier = self.calls.get(..to.0 as usize).unwrap_or_default();
         let races = self.rare.as_ref().map_or(&[][..], |rare| &rare.races);
         Some(match () {
             () if self.ended().is_some() => "it has ended",
             () if self.step(to).is_none() || self.has_lost(to) => "that call is not a step, or it was withdrawn",
-            () if self.past_pivot() => "it is past its pivot, and can only go forward",
+            () if is_past_pivot => "it is past its pivot, and can only go forward",
             () if self.phase != RunPhase::Forward || self.cancel.is_some() => {
                 "it is already undoing all of its effects"
             }
@@ -85,7 +89,7 @@ impl Run {
     }
 
     pub(super) fn rewind(&mut self, call: CallNumber, to: CallNumber) -> Result<(), &'static str> {
-        self.prevents_rewind(to).map_or(Ok(()), Err)?;
+        self.rewind_refusal(to, self.has_unconsumed_pivot()).map_or(Ok(()), Err)?;
         self.is_next(call)?;
         self.withdraw(call, &(to.0..call.0).map(CallNumber).collect::<Vec<CallNumber>>())?;
         self.rare().withdrawn.push(to.0..call.0 + 1);
