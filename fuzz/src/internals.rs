@@ -47,6 +47,7 @@ pub(crate) fn ask(
 ) -> Option<Vec<Entry>> {
     let (body, fresh, permits) = (&body.0, Uuid::nil(), decide::Permits::default());
     match walk::ask(&Situation {
+        keeps: &[],
         run,
         definition,
         body,

@@ -11,6 +11,7 @@ pub use saga_engine::authoring::{
 pub use saga_engine::telemetry::terminal::speak_up;
 #[cfg(feature = "schedules")]
 pub use saga_macros::checked_cron;
+pub use saga_model::contract::Keep;
 pub use saga_model::definition::{PartSummary, notes, outline};
 pub use saga_model::shape::JsonShape;
 

@@ -68,6 +68,10 @@ pub(crate) enum Takes {
     /// Optional nested properties in parentheses.
     MaybeInside(Place),
     Paths,
+    /// `(a, b | c)`.
+    Requirements,
+    /// `(a, b if c, d if e | f)`.
+    Keeps,
     Names,
 }
 
@@ -97,7 +101,8 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "within", Takes::Duration, "within = \"2m\""),
     row(Place::Step, "retriable", Takes::Nothing, "retriable"),
     row(Place::Step, "unknown", Takes::Word("review"), "unknown = review"),
-    row(Place::Step, "requires", Takes::Paths, "requires(reserve_slot)"),
+    row(Place::Step, "requires", Takes::Requirements, "requires(reserve_slot)` or `requires(charge | debit)"),
+    row(Place::Step, "provisional", Takes::Nothing, "provisional"),
     row(Place::Step, "owner", Takes::Text, "owner = \"payments\""),
     row(
         Place::Step,
@@ -135,7 +140,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "version", Takes::Number, "version = 1"),
     row(Place::Saga, "owner", Takes::Text, "owner = \"editors\""),
     row(Place::Saga, "deadline", Takes::Duration, "deadline = \"7d\""),
-    row(Place::Saga, "keeps", Takes::Paths, "keeps(charge)"),
+    row(Place::Saga, "keeps", Takes::Keeps, "keeps(charge)` or `keeps(charge if ship)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |reason| apologise(customer, reason)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),
     row(Place::Saga, "alone", Takes::Named, "alone(account)`, `alone(account = order.account)"),

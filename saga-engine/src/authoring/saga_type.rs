@@ -119,6 +119,9 @@ pub trait SagaType: Sized + 'static {
     /// The saga's `alone` key. Only one run at a time executes for each value of the key.
     #[doc(hidden)]
     const ALONE: Option<super::Alone> = None;
+    /// The items of `keeps(..)`.
+    #[doc(hidden)]
+    const KEEPS: &'static [saga_model::contract::Keep] = &[];
     /// The type that builds the definition.
     #[doc(hidden)]
     type Machine: MachineOf<Self>;

@@ -359,6 +359,7 @@ impl RunDriver {
             },
             run: &self.run,
             definition: self.registered.definition,
+            keeps: self.registered.keeps,
             body: self.body.state(),
             inbox: &self.inbox.items,
             arrived: &self.inbox.arrived,

@@ -93,7 +93,9 @@ impl RunDriver {
     /// Encodes an output that a person has entered, and checks that it fits the step or child under review.
     fn check_output(&self, shared: &Shared, output: &mut Payload) -> Result<(), PayloadError> {
         shared.encoding.encode("the output", output)?;
-        let Some(step) = self.run.open_review().and_then(|review| self.run.step(review.call?)) else { return Ok(()) };
+        // A leftover keeps its recorded output.
+        let review = self.run.open_review().filter(|_| !self.run.reviews_a_leftover());
+        let Some(step) = review.and_then(|review| self.run.step(review.call?)) else { return Ok(()) };
         match self.child(shared, &step.step) {
             Some(child) => (child.can_be_output)(output),
             None => self.registered.steps.get(&step.step).map_or(Ok(()), |step| step.can_be_output(output)),

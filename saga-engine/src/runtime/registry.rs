@@ -5,7 +5,7 @@ use super::input_uses::InputUses;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
 use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use crate::storage::new_run;
-use saga_model::contract::{KeyMemory, Limit, SettleWindow};
+use saga_model::contract::{Keep, KeyMemory, Limit, SettleWindow};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::{Definition, On, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
@@ -29,6 +29,7 @@ pub(crate) struct RegisteredSaga {
     pub(crate) labels: Option<Labels>,
     label_names: &'static [&'static str],
     input_uses: InputUses,
+    pub(crate) keeps: &'static [Keep],
     pub(crate) alone: Option<Alone>,
     /// Whether `alone` comes from a later version of the saga.
     pub(crate) inherits_alone: bool,
@@ -70,6 +71,7 @@ impl RegisteredSaga {
             signals,
             label_names: S::LABEL_NAMES,
             input_uses: InputUses { parameters: S::INPUT_USES, steps: S::STEPS },
+            keeps: S::KEEPS,
             alone: S::ALONE,
             inherits_alone: false,
             saga: TypeId::of::<S>(),

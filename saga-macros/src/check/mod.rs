@@ -5,6 +5,7 @@
 
 mod amounts;
 pub(crate) mod forbidden;
+mod intent;
 mod lints;
 mod replies;
 mod saga;

@@ -32,11 +32,6 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     }
     body(saga, errors);
     since::check(saga, errors);
-    if let Some(keeps) =
-        saga.settings.get("keeps").filter(|_| errors.is_empty() && saga.body.is_some() && !saga.graph.is_endless())
-    {
-        errors.at(keeps, messages::KEEPS_WITHOUT_AGAIN);
-    }
 }
 
 /// Reports all errors and warnings of a part. Returns the facts needed to lint its callers.

@@ -28,6 +28,7 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
         errors.warn(at, warning);
     }
     amounts::check(step, errors);
+    super::intent::check_step(step, errors);
     let settings = &step.settings;
     policy(settings, errors);
     if let Some(retry) = settings.inside("retry")
@@ -53,7 +54,9 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
             errors.warn(at.span(), messages::NO_TIME_FOR_A_SECOND_ATTEMPT);
         }
     }
-    if let Some(itself) = settings.paths("requires").into_iter().flatten().find(|path| path.is_ident(name)) {
+    if let Some(itself) =
+        settings.requirements("requires").into_iter().flatten().flatten().find(|path| path.is_ident(name))
+    {
         errors.at(itself, messages::requires_itself(name));
     }
     if let (Some(_), Some(syn::FnArg::Typed(transaction))) =

@@ -11,7 +11,21 @@ use syn::spanned::Spanned;
 
 /// Generates the `SagaType` constants for these properties.
 pub(super) fn constants(saga: &SagaModel) -> TokenStream {
-    [after_undo(saga), labels(saga), alone(saga), input_uses::constant(saga)].into_iter().flatten().collect()
+    [after_undo(saga), labels(saga), alone(saga), keeps(saga), input_uses::constant(saga)]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
+fn keeps(saga: &SagaModel) -> Option<TokenStream> {
+    let krate = &saga.krate;
+    let name = |path: &Path| path.segments.last().map(|last| inputs::journal_name(&last.ident)).to_token_stream();
+    let items = saga.settings.keeps("keeps")?.iter().flat_map(|keep| {
+        let (step, always) = (name(&keep.step), keep.conditions.is_empty().then_some(None));
+        let conditions = keep.conditions.iter().map(move |condition| Some(name(condition))).chain(always).map(option);
+        conditions.map(move |condition| quote!(#krate::__private::Keep { step: #step, condition: #condition }))
+    });
+    Some(quote!(const KEEPS: &'static [#krate::__private::Keep] = &[#(#items),*];))
 }
 
 fn alone(saga: &SagaModel) -> Option<TokenStream> {

@@ -42,7 +42,7 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     notes.extend(failing_fast.map(|fork| format!("FailsFast({fork})")));
     notes.extend(graph.giving_up.iter().map(|place| format!("GivesUp({})", place.node)));
     notes.extend(graph.returned.iter().map(|call| format!("Returns({call})")));
-    let kept = saga.settings.paths("keeps").into_iter().flatten().filter_map(|step| step.segments.last());
+    let kept = saga.settings.keeps("keeps").into_iter().flatten().filter_map(|keep| keep.step.segments.last());
     notes.extend(kept.map(|step| format!("Keeps({:?})", journal_name(&step.ident))));
     notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()

@@ -217,11 +217,14 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         .and_then(|undo| retry(undo, || quote!(#contract::Retry::DEFAULT_UNDO), contract));
     let duration = |name: &str| settings.micros(name).copied().map(micros);
     let redacted = settings.names("redact").map(|names| names.iter().map(inputs::journal_name));
-    let required = step.requires().into_iter().map(|path| {
+    let step_name = |path: &Path| {
         let krate = krate_span(krate, path.span());
         let node = node(&krate, &source::import_path(&step.item, path));
-        quote_spanned!(path.span()=> #krate::definition::required(#node))
-    });
+        quote_spanned!(path.span()=> #krate::definition::required(#node),)
+    };
+    let (single, several): (Vec<_>, Vec<_>) = step.requires().into_iter().partition(|steps| steps.len() == 1);
+    let required: TokenStream = single.into_iter().flatten().map(step_name).collect();
+    let alternatives = several.iter().map(|steps| steps.iter().map(step_name).collect::<TokenStream>());
     let fields = [
         settings.inside("verifiable").map(|verifiable| verification(verifiable, contract)),
         settings.has("unknown").then(|| quote!(unknown: #contract::OnUnknown::Review,)),
@@ -230,7 +233,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         undo_retry.map(|retry| quote!(undo_retry: #retry,)),
         duration("timeout").map(|timeout| quote!(timeout: #timeout,)),
         duration("within").map(|within| quote!(within: ::core::option::Option::Some(#within),)),
-        (required.len() > 0).then(|| quote!(requires: &[#(#required),*],)),
+        (!required.is_empty()).then(|| quote!(requires: &[#required],)),
         redacted.map(|names| quote!(redacted: &[#(#names),*],)),
         settings.text("owner").map(|owner| quote!(owner: ::core::option::Option::Some(#owner),)),
         settings.has("approval").then(|| quote!(two_people: true,)),
@@ -244,12 +247,26 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let declared = [Some(settings), settings.inside("compensable"), settings.inside("verifiable")]
         .map(|settings| settings.is_some_and(|settings| settings.has("retry")));
     let set_declared = declared.contains(&true).then(|| quote!(.with_declared_retries(#(#declared),*)));
-    let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #set_windows #set_declared);
+    let consumed = Vec::from_iter(consumed_steps(step));
+    let setters = [
+        set_windows,
+        set_declared,
+        settings.has("provisional").then(|| quote!(.with_provisional(true))),
+        (!several.is_empty()).then(|| quote!(.with_alternatives(const { &[#(&[#alternatives]),*] }))),
+        (!consumed.is_empty()).then(|| quote!(.with_consumed(&[#(<#consumed as #krate::Step>::OUTLINE),*]))),
+    ];
+    let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #(#setters)*);
     let value = match fields.is_empty() {
-        true => set_windows.and(Some(defaults))?,
+        true => setters.iter().any(Option::is_some).then_some(defaults)?,
         false => quote!(#contract::StepContract { #fields ..#defaults }),
     };
     Some(quote!(const CONTRACT: #contract::StepContract = #value;))
+}
+
+/// Returns the `S` of each parameter `Done<S>`.
+fn consumed_steps(step: &StepModel) -> impl Iterator<Item = Type> {
+    let consumed = step.inputs.iter().filter(|input| matches!(input.passed, Passed::Evidence(Evidence::Consumed)));
+    consumed.filter_map(|input| arguments(&input.ty, "Done")?.pop()).filter(|_| step.callable)
 }
 
 fn verification(verifiable: &Settings, contract: &TokenStream) -> TokenStream {
@@ -274,7 +291,7 @@ pub(super) fn outline(step: &StepModel) -> String {
     let classes = [reversibility(settings), idempotency(settings)];
     let [_, until] = windows(settings);
     let requires = match until {
-        _ if !step.requires().is_empty() => '!',
+        _ if !step.requires().is_empty() || settings.has("provisional") => '!',
         Some(_) => 'u',
         None => '-',
     };
@@ -329,7 +346,7 @@ fn assertions(step: &StepModel) -> TokenStream {
             };
         }
     });
-    step.requires().into_iter().map(assertion).chain(policies).chain(limit).collect()
+    step.requires().into_iter().flatten().map(assertion).chain(policies).chain(limit).collect()
 }
 
 /// Returns a two-character hash of the name.

@@ -183,8 +183,6 @@ pub(crate) fn shared_by_branches(name: &Ident) -> String {
 
 // ---- turns and parts
 
-pub(crate) const KEEPS_WITHOUT_AGAIN: &str =
-    "`keeps` names the effects that stay when the next turn begins, but this saga never calls `again`: remove `keeps`";
 pub(crate) const AFTER_UNDO_ITSELF: &str =
     "a saga cannot be its own `after_undo`, because it could restart forever: name another saga";
 pub(crate) const PART_FORM: &str = "a part is an `async fn` without type parameters that returns a `Result`: write `async fn name(cx: &mut Saga, ..) -> Result<Output, Error>`";

@@ -1,10 +1,12 @@
 //! The texts of all errors and warnings. Each states the problem, then a colon, then the fix.
 
 mod bodies;
+mod intent;
 mod people;
 mod warnings;
 
 pub(crate) use bodies::*;
+pub(crate) use intent::*;
 pub(crate) use people::*;
 pub(crate) use warnings::*;
 

@@ -80,9 +80,9 @@ impl StepModel {
     }
 
     /// Returns the steps in `requires(..)`, except the step itself, which the checks reject.
-    pub(crate) fn requires(&self) -> Vec<&Path> {
-        let paths = self.settings.paths("requires").into_iter().flatten();
-        paths.filter(|path| !path.is_ident(&self.item.signature.ident)).collect()
+    pub(crate) fn requires(&self) -> Vec<&[Path]> {
+        let requirements = self.settings.requirements("requires").into_iter().flatten().map(Vec::as_slice);
+        requirements.filter(|steps| !steps.iter().any(|path| path.is_ident(&self.item.signature.ident))).collect()
     }
 }
 

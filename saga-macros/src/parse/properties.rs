@@ -9,6 +9,7 @@ use crate::table::{self, Place, Property, Takes};
 use proc_macro2::{Span, TokenStream, TokenTree};
 use syn::ext::IdentExt;
 use syn::parse::{Parse, ParseStream, Parser};
+use syn::punctuated::Punctuated;
 use syn::{Expr, ExprCall, Ident, Lit, LitStr, Pat, Path, Token};
 
 /// The parsed properties of an attribute, or of a nested group such as `retry(..)`.
@@ -37,12 +38,32 @@ pub(crate) enum Value {
     Path(Path),
     Inside(Settings),
     Paths(Vec<Path>),
+    Requirements(Vec<Vec<Path>>),
+    Keeps(Vec<Keep>),
     Names(Vec<Ident>),
     Start(Box<StartCall>),
     Labels(Vec<Label>),
     Amount(u64),
     Expression(Box<Expr>),
     Named(Box<(Ident, Expr)>),
+}
+
+/// `step`, or `step if a | b`.
+pub(crate) struct Keep {
+    pub(crate) step: Path,
+    pub(crate) conditions: Vec<Path>,
+}
+
+impl Keep {
+    fn parse(input: ParseStream<'_>) -> syn::Result<Keep> {
+        let (step, has_condition) = (input.parse()?, input.parse::<Option<Token![if]>>()?.is_some());
+        Ok(Keep { step, conditions: if has_condition { alternatives(input)? } else { Vec::new() } })
+    }
+}
+
+/// Parses `a | b`.
+fn alternatives(input: ParseStream<'_>) -> syn::Result<Vec<Path>> {
+    Ok(Punctuated::<Path, Token![|]>::parse_separated_nonempty(input)?.into_iter().collect())
 }
 
 /// `name: Type = value`.
@@ -148,6 +169,8 @@ impl Settings {
         path: Path -> Path;
         inside: Inside -> Settings;
         paths: Paths -> Vec<Path>;
+        requirements: Requirements -> Vec<Vec<Path>>;
+        keeps: Keeps -> Vec<Keep>;
         names: Names -> Vec<Ident>;
         start: Start -> StartCall;
         labels: Labels -> Vec<Label>;
@@ -244,6 +267,8 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
             Value::Inside(read(place, in_parentheses(input, error)?, errors))
         }
         Takes::Paths => Value::Paths(list(input, Path::parse, error)?),
+        Takes::Requirements => Value::Requirements(list(input, alternatives, error)?),
+        Takes::Keeps => Value::Keeps(list(input, Keep::parse, error)?),
         Takes::Labels => Value::Labels(list(input, Label::parse, error)?),
         Takes::Names => Value::Names(list(input, Ident::parse, error)?),
         Takes::Path => Value::Path(after_equals(input, Path::parse_mod_style, error)?),

@@ -4,6 +4,7 @@
 
 mod class;
 pub mod duration;
+mod intent;
 mod key_memory;
 mod limit;
 pub mod outline;
@@ -11,6 +12,7 @@ mod retry;
 mod settle_window;
 
 pub use class::{Class, Idempotency, Needs, OnUnknown, Reversibility, Verification};
+pub use intent::Keep;
 pub use key_memory::KeyMemory;
 pub use limit::Limit;
 pub use outline::Names;
@@ -59,7 +61,7 @@ pub struct StepContract {
     pub timeout: Duration,
     /// The time limit for all attempts together, counted from the start of the first attempt.
     pub within: Option<Duration>,
-    /// The steps that must have completed on every path to this one.
+    /// The steps that must have completed on every path to this one. Omits alternatives, as in `requires(a | b)`.
     pub requires: &'static [StepName],
     /// The names of the inputs in the journal, in order.
     pub inputs: Names,

@@ -11,10 +11,10 @@
 //! | --- | --- |
 //! | 1 | `c` compensable, `o` compensable with the output, `k` kept, `i` irreversible, `r` read-only |
 //! | 2 | `i` idempotent, `k` idempotent by key, `n` not idempotent, `t` transactional |
-//! | 3 | `!` requires other steps, `u` can be undone only for a limited time, `-` neither |
+//! | 3 | `!` requires other steps or is provisional, `u` can be undone only for a limited time, `-` neither |
 //! | 4, 5 | a hash of the name, which makes most comparisons of names cheap |
 
-use super::{Idempotency, Needs, Reversibility, StepContract};
+use super::{Idempotency, Needs, Reversibility, StepContract, StepName};
 use core::time::Duration;
 
 impl StepContract {
@@ -60,6 +60,11 @@ pub(super) struct PrivateFields {
     pub(super) remembered: Option<Duration>,
     pub(super) undone_within: Option<Duration>,
     pub(super) declared_retries: DeclaredRetries,
+    pub(super) is_provisional: bool,
+    /// The requirements that name several steps, of which one is enough.
+    pub(super) alternatives: &'static [&'static [StepName]],
+    /// The outlines of the steps whose evidence this step consumes.
+    pub(super) consumed: &'static [&'static str],
 }
 
 /// The retry policies that a step declares. The engine's default does not replace them, even if they equal the
@@ -81,7 +86,15 @@ impl Names {
 
     /// Creates a list from names that are separated by spaces.
     pub const fn of(names: &'static str) -> Names {
-        Names(PrivateFields { names, remembered: None, undone_within: None, declared_retries: DeclaredRetries::NONE })
+        Names(PrivateFields {
+            names,
+            remembered: None,
+            undone_within: None,
+            declared_retries: DeclaredRetries::NONE,
+            is_provisional: false,
+            alternatives: &[],
+            consumed: &[],
+        })
     }
 
     /// Returns the first name and the remaining ones, or `None` if the list is empty.

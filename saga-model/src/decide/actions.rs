@@ -46,6 +46,9 @@ pub(super) fn available_actions(
         actions.extend([Action::Escalate, Action::Abandon]);
         return actions;
     };
+    if run.is_leftover_review(call, reason) {
+        return step.leftover_actions();
+    }
     if step.is_undo_under_review(reason) {
         // An abandoned child has ended, so its undo cannot be retried.
         if !contract.is_irreversible() && step.child.is_none() {

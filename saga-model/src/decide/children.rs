@@ -86,8 +86,10 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
         Entry::ChildRecalled { call } => {
             let fallback = if run.is_rewound(*call) {
                 "it is rewinding to an earlier step"
-            } else {
+            } else if run.has_lost(*call) {
                 "another branch was first, or its block failed"
+            } else {
+                "an operator chose to undo it"
             };
             let reason = run.cause.as_deref().map_or_else(|| fallback.to_owned(), super::summary::describe_cause);
             let recall = Command::Cancel { by: recaller(run.id), reason };

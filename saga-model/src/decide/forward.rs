@@ -10,11 +10,12 @@ use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::unknown_outcome::{exhausted, resolve_doubt};
 use super::{
-    Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, blob_store, permits, races, start, unwind, waits,
+    Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, blob_store, declarations, permits, races, start,
+    unwind, waits,
 };
 use crate::contract::{Class, OnUnknown, StepContract};
 use crate::exchange::{FailureReport, KEY_MISMATCH, KEY_REUSED};
-use crate::journal::{Cause, Entry, Phase, Reason, RetryCause, StepState};
+use crate::journal::{Cause, Entry, Phase, Reason, RetryCause, StepState, Violation};
 use crate::run::{CallNumber, Timestamp};
 
 pub(super) fn next(at: &Situation<'_>) -> Next {
@@ -91,15 +92,15 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         }
         _ if !idle => suspend,
         BodyState::Incompatible(reason) => Next::Diverged(reason.clone()),
-        BodyState::Returned(Ok(output), _) => Next::Write(vec![super::children::output_entry(at.run, output)]),
+        BodyState::Returned(Ok(output), _) => declarations::check_success(at)
+            .unwrap_or_else(|| Next::Write(vec![super::children::output_entry(at.run, output)])),
         BodyState::Returned(Err((error, message)), _) if !at.run.past_pivot() => {
             let cause = Cause::Refused { error: error.clone(), message: message.clone() };
             Next::Write(vec![Entry::UnwindStarted { cause }])
         }
         BodyState::Returned(Err((_, message)), _) => {
             let message = format!("the body returned an error after its pivot: {message}");
-            let report = FailureReport::internal(Class::Refused, "err_after_pivot", message);
-            at.review(None, Reason::ForwardExhausted, report)
+            at.review(None, Reason::ForwardExhausted, Violation::ErrorAfterPivot.report(message))
         }
         BodyState::Stuck(reason) => {
             at.review(None, Reason::ForwardExhausted, FailureReport::internal(Class::Unknown, "body_stuck", reason))

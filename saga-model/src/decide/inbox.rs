@@ -112,6 +112,13 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     if needs_evidence && note.trim().is_empty() {
         return refused("a note with the evidence is required");
     }
+    if let Decision::MarkApplied { output } = decision
+        && let Some(recorded) = open.call.and_then(|call| at.run.step(call)?.output())
+        && output.bytes() != b"null"
+        && !output.same_value(recorded)
+    {
+        return refused("the step has another result already: to keep its effect, give that result or `null`");
+    }
     if let Some(entries) = (*decision == Decision::Abandon).then(|| take_before_abandoning(at)).flatten() {
         return entries;
     }
@@ -144,7 +151,7 @@ fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &st
     match (decision, review.call) {
         (Decision::Abandon, _) => Some(Entry::Ended { end: End::Abandoned { by: by.to_owned(), left: left(at.run) } }),
         (Decision::Compensate, None) => Some(Entry::UnwindStarted { cause: Cause::Decided { by: by.to_owned() } }),
-        (Decision::MarkApplied { output }, Some(call)) => {
+        (Decision::MarkApplied { output }, Some(call)) if !at.run.reviews_a_leftover() => {
             Some(Entry::StepDone { call, output: output.clone(), by: By::Person })
         }
         (Decision::MarkUndone, Some(call)) => Some(Entry::Undone { call, by: By::Person }),

@@ -12,6 +12,7 @@ mod blob_store;
 mod children;
 mod command;
 mod deadline;
+mod declarations;
 pub mod directive;
 pub mod effect_reports;
 mod failures;
@@ -60,7 +61,7 @@ pub use summary::{RunSummary, State};
 #[doc(hidden)]
 pub use takeover::EARLY_TAKEOVERS;
 
-use crate::contract::{Class, StepContract};
+use crate::contract::{Class, Keep, StepContract};
 use crate::definition::Definition;
 use crate::exchange::{Answer, FailureReport, cut};
 use crate::journal::{Action, Cause, Entry, Phase, Reason, Run, RunPhase, StepState};
@@ -87,6 +88,9 @@ pub struct Situation<'a> {
     pub run: &'a Run,
     /// The definition that the run follows.
     pub definition: &'a Definition,
+    /// The items of the saga's `keeps(..)`.
+    #[doc(hidden)]
+    pub keeps: &'a [Keep],
     /// The result of the last poll of the body.
     #[doc(hidden)]
     pub body: &'a BodyState,
@@ -280,7 +284,8 @@ impl Situation<'_> {
     /// Returns whether not even an operator may make this call return `Err`. The compiler assumes that a `retriable`
     /// step never fails, so the body would return that error after a pivot, and the run could not continue.
     fn must_not_fail(&self, call: CallNumber) -> bool {
-        let Some(step) = self.run.step(call).filter(|_| self.run.goes_forward(call)) else { return false };
+        let is_awaited = |step: &&StepState| self.run.goes_forward(call) && step.output().is_none();
+        let Some(step) = self.run.step(call).filter(is_awaited) else { return false };
         self.definition.step(&step.step).is_none_or(|contract| contract.retriable)
             && (self.run.past_pivot_besides(call) || self.definition.has_pivot_beside(&step.step))
     }

@@ -1,6 +1,6 @@
 //! Serves the body's requests: replays an answer from the journal, or starts a new call.
 
-use super::{JOURNAL_LIMIT, Next, PendingRequests, Situation};
+use super::{JOURNAL_LIMIT, Next, PendingRequests, Situation, declarations};
 use crate::contract::Class;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind};
 use crate::journal::{By, CallState, Entry, Reason, Run, StepStatus, ValueKind, WaitKind, WaitName};
@@ -34,6 +34,10 @@ pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), Strin
 pub(super) fn start_new(at: &Situation<'_>, requests: &PendingRequests) -> Option<Next> {
     let mut new = requests.not_journaled(at.run);
     let first = new.next()?;
+    // The undo of a leftover holds up no call of the body, but must end within its turn.
+    if matches!(first.kind, RequestKind::Again { .. }) && at.run.open_undos().next().is_some() {
+        return None;
+    }
     let can_start = |request| at.permits.missing_for(request).is_none();
     (can_start(first) || new.any(can_start)).then(|| start_call(at, first))
 }
@@ -53,6 +57,9 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
         matches!(request.kind, RequestKind::Again { .. } | RequestKind::Withdraw { .. } | RequestKind::Withdrawn);
     if let Some(report) = journal_limit(at).filter(|_| !only_ends) {
         return at.review(None, Reason::ForwardExhausted, report);
+    }
+    if let Some(review) = declarations::check_request(at, &request.kind) {
+        return review;
     }
     let call = request.call;
     match &request.kind {

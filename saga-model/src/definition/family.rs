@@ -57,7 +57,7 @@ impl NodeKind {
     }
 
     /// Returns whether the call has an effect that is undone with the run. A child without a compensable step has none.
-    pub(super) const fn has_an_undo(&self) -> bool {
+    pub(crate) const fn has_an_undo(&self) -> bool {
         match self {
             NodeKind::Step(step) => step.is_compensable(),
             NodeKind::Child { contract, .. } => contract.is_compensable() && self.family().has_undo,

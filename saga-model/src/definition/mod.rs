@@ -9,6 +9,7 @@ mod continues;
 mod family;
 mod fingerprint;
 mod flow;
+mod keeps;
 mod markers;
 mod mermaid;
 mod node_set;

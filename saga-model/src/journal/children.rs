@@ -45,7 +45,7 @@ impl Run {
     }
 
     pub(super) fn recall_child(&mut self, call: CallNumber) -> Result<(), &'static str> {
-        if self.goes_forward(call) {
+        if self.goes_forward(call) && !self.leftovers_to_undo().any(|leftover| leftover == call) {
             return Err("only an unwind, or a lost race, recalls a child");
         }
         let step = self.step_mut(call)?;

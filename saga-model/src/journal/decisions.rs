@@ -2,7 +2,7 @@
 
 use super::entry_fields::Phase;
 use super::review::{Action, Decision, Reason, ReviewKind};
-use super::state::{Attempts, RetryCause, Run, StepState, StepStatus};
+use super::state::{Attempts, RetryCause, Run, RunPhase, StepState, StepStatus};
 use crate::run::CallNumber;
 
 impl Run {
@@ -26,6 +26,10 @@ impl Run {
         review.open = false;
         let Some(call) = review.call else { return Ok(()) };
         let reason = review.reason;
+        if self.is_leftover_review(Some(call), reason) {
+            self.settle_leftover(call, decision);
+            return Ok(());
+        }
         self.forget_postponements(call);
         let step = self.step_mut(call)?;
         match decision {
@@ -59,7 +63,20 @@ impl Run {
     }
 
     /// Validates the actions of a new review. Actions that mark an outcome need a step whose outcome is not yet known.
-    pub(super) fn validate_actions(&self, call: Option<CallNumber>, actions: &[Action]) -> Result<(), &'static str> {
+    pub(super) fn validate_actions(
+        &self,
+        call: Option<CallNumber>,
+        reason: Reason,
+        actions: &[Action],
+    ) -> Result<(), &'static str> {
+        if let Some(step) = call.and_then(|call| self.step(call)).filter(|_| self.is_leftover_review(call, reason)) {
+            let is_valid = actions.iter().all(|action| step.leftover_actions().contains(action));
+            return if is_valid { Ok(()) } else { Err("the review offers an action that is not valid for a leftover") };
+        }
+        let is_unwinding = call.is_none() && self.phase != RunPhase::Forward;
+        if actions.contains(&Action::Compensate) && (self.has_unconsumed_pivot() || is_unwinding) {
+            return Err("the review offers an undo that is not possible");
+        }
         let offers = |wanted: &[Action]| actions.iter().any(|action| wanted.contains(action));
         let offers_outcome = offers(&[Action::MarkApplied, Action::MarkNotApplied, Action::Verify]);
         let Some(call) = call else {

@@ -5,7 +5,7 @@ use super::entry::Entry;
 use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
 use super::error::Broken;
 use super::long_failures::KEY_FORGOTTEN;
-use super::review::{Action, Review};
+use super::review::Review;
 use super::state::{
     Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, Takeover,
     ValueKind, ValueState,
@@ -339,11 +339,7 @@ impl Run {
                 if self.is_attempting() {
                     return Err("an attempt is still running");
                 }
-                if actions.contains(&Action::Compensate) && (self.has_unconsumed_pivot() || call.is_none() && !forward)
-                {
-                    return Err("the review offers an undo that is not possible");
-                }
-                self.validate_actions(*call, actions)?;
+                self.validate_actions(*call, *reason, actions)?;
                 self.reviews.push(Review {
                     number: *review,
                     call: *call,

@@ -18,6 +18,7 @@ mod index;
 mod inherited;
 mod keys;
 mod label;
+mod leftovers;
 pub(crate) mod long_failures;
 pub(crate) mod micros;
 mod pauses;
@@ -31,6 +32,7 @@ mod takeovers;
 mod trace;
 mod unanswered;
 mod undos;
+mod violation;
 mod waits;
 
 pub use amount::Amount;
@@ -45,3 +47,4 @@ pub use state::{
     ValueState, WaitState,
 };
 pub use trace::TraceContext;
+pub use violation::Violation;

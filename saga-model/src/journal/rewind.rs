@@ -58,7 +58,7 @@ impl Run {
             }
             () if self.held.is_some() => "it has completed, and only its parent can have it undone",
             () if self.open_review().is_some() => "a review is open: settle that first",
-            () if self.index.undos.iter().next().is_some() => "it is undoing a step: wait until that is done",
+            () if self.open_undos().next().is_some() => "it is undoing a step: wait until that is done",
             () if earlier.iter().any(|call| call.settled().is_none())
                 || races.iter().any(|(first, decided)| *first < to && to <= *decided) =>
             {

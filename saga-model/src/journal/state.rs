@@ -449,6 +449,14 @@ pub(super) struct Rare {
     pub(super) blob_owners: BTreeSet<RunId>,
     /// The amounts of the effects, sorted by call.
     pub(super) amounts: Vec<(CallNumber, Amount)>,
+    pub(super) leftovers: BTreeMap<CallNumber, Leftover>,
+}
+
+/// An operator's decision about an effect that may not remain, although the body has succeeded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Leftover {
+    Undo,
+    Keep,
 }
 
 /// An attempt that was lost before its worker's lease ended.

@@ -48,13 +48,38 @@ impl Run {
         Ok(())
     }
 
-    /// Returns the next step to undo for each unfinished `undo` call, and for each unfinished withdrawal of calls.
+    /// Returns the next step to undo for each unfinished `undo` call, withdrawal of calls, and leftover.
     #[doc(hidden)]
     pub fn open_undos(&self) -> impl Iterator<Item = (CallNumber, &StepState)> {
-        self.index.undos.iter().filter_map(|request| {
-            let next = self.next_step_to_undo(request)?;
-            Some((next, self.step(next)?))
-        })
+        let requested = self.index.undos.iter().filter_map(|request| self.next_step_to_undo(request));
+        let leftovers = self.leftovers_to_undo().filter_map(|call| self.left_to_undo(call));
+        requested.chain(leftovers).filter_map(|next| Some((next, self.step(next)?)))
+    }
+
+    /// Returns whether the call's effect stands: it is confirmed, and no undo of it or of its consumer was requested.
+    pub(crate) fn stands(&self, call: CallNumber) -> bool {
+        let Some(step) = self.step(call).filter(|step| step.output().is_some()) else { return false };
+        let is_requested = |request: CallNumber| match self.calls.get(request.0 as usize) {
+            Some(CallState::Value(undo)) if let ValueKind::Undo(undone) = undo.kind() => self.undo_covers(undone, call),
+            _ => false,
+        };
+        step.undone.is_none()
+            && step.undo.started == 0
+            && !self.has_lost(call)
+            && !self.index.undos.iter().any(is_requested)
+    }
+
+    /// Returns whether undoing `undone` also undoes `call`.
+    fn undo_covers(&self, undone: CallNumber, call: CallNumber) -> bool {
+        let mut consumed = self.step(undone).into_iter().flat_map(|step| &step.consumes);
+        undone == call || consumed.any(|consumed| self.undo_covers(*consumed, call))
+    }
+
+    /// Returns whether any effect of the step or child with this name stands.
+    pub(crate) fn has_standing(&self, name: &str) -> bool {
+        // A required step is usually among the first calls, or in the current iteration. Search from both ends.
+        let mut steps = self.steps().zip(self.steps().rev()).flat_map(<[_; 2]>::from);
+        steps.any(|(call, step)| step.step == name && self.stands(call))
     }
 
     fn next_step_to_undo(&self, request: CallNumber) -> Option<CallNumber> {

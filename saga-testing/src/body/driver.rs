@@ -3,7 +3,7 @@
 use super::inputs::{RawInput, Reply, describe, split};
 use crate::duration_text;
 use saga_engine::runtime::body::Body;
-use saga_model::contract::{Class, StepContract};
+use saga_model::contract::{Class, Keep, StepContract};
 use saga_model::decide::{
     self, AttemptStart, BodyState, Command, Item, JOURNAL_LIMIT, Next, Outcome, Permits, RetryDefaults, Situation,
     to_perform,
@@ -57,6 +57,7 @@ enum Event {
 /// The state that lasts for all turns.
 pub(super) struct Driver<'a> {
     definition: &'static Definition,
+    keeps: &'static [Keep],
     build: fn(RunId, Payload) -> Body,
     stubs: Vec<Stub<'a>>,
     retries: RetryDefaults,
@@ -86,6 +87,7 @@ struct Turn {
 impl<'a> Driver<'a> {
     pub(super) fn new(
         definition: &'static Definition,
+        keeps: &'static [Keep],
         build: fn(RunId, Payload) -> Body,
         stubs: Vec<Stub<'a>>,
         messages: Vec<(Duration, Command)>,
@@ -94,7 +96,20 @@ impl<'a> Driver<'a> {
     ) -> Driver<'a> {
         let events = messages.into_iter().map(|(delay, command)| (now.plus(delay), Event::Message(command))).collect();
         let (inbox, arrived, record) = Default::default();
-        Driver { definition, build, stubs, retries, now, events, inbox, arrived, last_item: 0, last_id: 0, record }
+        Driver {
+            definition,
+            keeps,
+            build,
+            stubs,
+            retries,
+            now,
+            events,
+            inbox,
+            arrived,
+            last_item: 0,
+            last_id: 0,
+            record,
+        }
     }
 
     /// Runs one turn until it ends or opens a review. Returns its run, and the inputs of the next turn if there is one.
@@ -143,6 +158,7 @@ impl<'a> Driver<'a> {
         decide::next(&Situation {
             run: &turn.run,
             definition: self.definition,
+            keeps: self.keeps,
             body: &turn.body.state,
             inbox: &self.inbox,
             arrived: &self.arrived,

@@ -196,7 +196,7 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
     #[track_caller]
     pub fn run(self) -> BodyRun<S> {
         let BodyTest { inputs, stubs, messages, start, version, turns, retries, .. } = self;
-        let mut driver = Driver::new(definition_of::<S>(), Body::of::<S>, stubs, messages, start, retries);
+        let mut driver = Driver::new(definition_of::<S>(), S::KEEPS, Body::of::<S>, stubs, messages, start, retries);
         let outcome = inputs.and_then(|inputs| run_turns::<S>(&mut driver, version, inputs, turns));
         let problem = match (outcome, driver.unused()) {
             (Ok(outcome), unused) if unused.is_empty() => {

@@ -1,0 +1,15 @@
+//! Checks that `provisional` fits the other declarations of its step.
+
+use crate::errors::Errors;
+use crate::messages;
+use crate::model::StepModel;
+
+pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
+    // An invalid step may only seem to lack a property.
+    if !errors.is_empty() {
+        return;
+    }
+    if let Some(at) = step.settings.get("provisional").filter(|_| !step.settings.has("compensable")) {
+        errors.at(at, messages::PROVISIONAL_WITHOUT_UNDO);
+    }
+}

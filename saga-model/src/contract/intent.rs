@@ -1,0 +1,58 @@
+//! The declarations that relate a step to other steps: `requires`, `provisional` and `keeps`.
+
+use super::{StepContract, StepName};
+
+/// One item of a saga's `keeps(..)`. Used by generated code.
+#[derive(Debug, Clone, Copy)]
+pub struct Keep {
+    /// The step or child whose effects may remain when the body succeeds.
+    pub step: &'static str,
+    /// The step or child after `if`. The effects may remain only together with one of its effects.
+    pub condition: Option<&'static str>,
+}
+
+impl StepContract {
+    /// Returns whether each effect must be consumed, undone or named in `keeps(..)` before the body succeeds.
+    pub const fn is_provisional(&self) -> bool {
+        self.inputs.0.is_provisional
+    }
+
+    /// Used by generated code.
+    #[doc(hidden)]
+    pub const fn with_provisional(mut self, is_provisional: bool) -> StepContract {
+        self.inputs.0.is_provisional = is_provisional;
+        self
+    }
+
+    /// Used by generated code.
+    #[doc(hidden)]
+    pub const fn with_alternatives(mut self, alternatives: &'static [&'static [StepName]]) -> StepContract {
+        self.inputs.0.alternatives = alternatives;
+        self
+    }
+
+    /// Used by generated code.
+    #[doc(hidden)]
+    pub const fn with_consumed(mut self, outlines: &'static [&'static str]) -> StepContract {
+        self.inputs.0.consumed = outlines;
+        self
+    }
+
+    /// Returns the steps that can meet the requirement with this index. One of them is enough.
+    pub(crate) const fn requirement(&self, index: usize) -> Option<&'static [StepName]> {
+        let (single, alternatives) = (self.requires, self.inputs.0.alternatives);
+        if index < single.len() {
+            Some(core::slice::from_ref(&single[index]))
+        } else if index - single.len() < alternatives.len() {
+            Some(alternatives[index - single.len()])
+        } else {
+            None
+        }
+    }
+
+    /// Returns, for each item of `requires(..)`, the steps that can meet it.
+    #[doc(hidden)]
+    pub fn requirements(&self) -> impl Iterator<Item = &'static [StepName]> {
+        (0..).map_while(|index| self.requirement(index))
+    }
+}
