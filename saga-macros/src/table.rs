@@ -13,6 +13,7 @@ pub(crate) enum Place {
     Retry,
     Worth,
     Approval,
+    Once,
 }
 
 impl Place {
@@ -28,6 +29,7 @@ impl Place {
             Place::Retry => "retry(..)",
             Place::Worth => "worth(..)",
             Place::Approval => "approval(..)",
+            Place::Once => "once(..)",
         }
     }
 }
@@ -61,8 +63,8 @@ pub(crate) enum Takes {
     Amount,
     /// `= expression`.
     Expression,
-    /// `(name)` or `(name = expression)`.
-    Named,
+    /// `(name)` or `(name = expression)`. Properties of the given place may follow.
+    Named(Option<Place>),
     /// Nested properties in parentheses. A retry policy also accepts `= CONSTANT`.
     Inside(Place),
     /// Optional nested properties in parentheses.
@@ -103,6 +105,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "unknown", Takes::Word("review"), "unknown = review"),
     row(Place::Step, "requires", Takes::Requirements, "requires(reserve_slot)` or `requires(charge | debit)"),
     row(Place::Step, "provisional", Takes::Nothing, "provisional"),
+    row(Place::Step, "once", Takes::Named(Some(Place::Once)), "once(invoice)` or `once(payment = order.invoice)"),
     row(Place::Step, "owner", Takes::Text, "owner = \"payments\""),
     row(
         Place::Step,
@@ -134,6 +137,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Worth, "amount", Takes::Expression, "amount = order.cents"),
     row(Place::Worth, "currency", Takes::Expression, "currency = \"EUR\""),
     row(Place::Approval, "above", Takes::Amount, "above = 100_000"),
+    row(Place::Once, "remembered", Takes::Duration, "remembered = \"400d\""),
     row(Place::Part, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Part, "allow", Takes::Names, "allow(half_done)"),
     row(Place::Part, "crate", Takes::Path, "crate = path::to::typed_sagas"),
@@ -143,7 +147,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "keeps", Takes::Keeps, "keeps(charge)` or `keeps(charge if ship)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |reason| apologise(customer, reason)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),
-    row(Place::Saga, "alone", Takes::Named, "alone(account)`, `alone(account = order.account)"),
+    row(Place::Saga, "alone", Takes::Named(None), "alone(account)`, `alone(account = order.account)"),
     row(Place::Saga, "continues", Takes::Path, "continues = v1::order"),
     row(Place::Saga, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Saga, "allow", Takes::Names, "allow(half_done)"),

@@ -17,7 +17,7 @@ pub struct Extras {
 #[derive(Debug, Clone)]
 #[allow(missing_docs, reason = "the documentation of each variant describes its fields")]
 pub enum RegisterChange {
-    /// Adds a register if the write creates a run. Refuses the write if any register's name starts with `name`.
+    /// Adds a register if the write creates or appends to a run. Refuses it if any register's name starts with `name`.
     Add { name: String, value: String },
     /// Deletes a register if it has this value.
     Delete { name: String, value: String },

@@ -1,9 +1,11 @@
-//! Optional step declarations: amount, approval threshold, limit and link. Used by generated code.
+//! Optional step declarations: amount, approval threshold, limit, link and business key. Used by generated code.
 
 use super::inputs::InputReader;
 use saga_model::contract::Limit;
-use saga_model::exchange::DecodeError;
+use saga_model::exchange::{DecodeError, catch_panic};
 use saga_model::journal::Amount;
+use saga_model::payload::{Payload, PayloadError};
+use std::time::Duration;
 
 /// Computes the amount of a call from its inputs.
 pub type Worth = fn(&InputReader<'_>) -> Result<Amount, DecodeError>;
@@ -22,6 +24,31 @@ pub struct Extras {
     pub limit: Option<Limit>,
     /// `link = ".."`.
     pub link: Option<&'static str>,
+    /// `once(..)`.
+    pub once: Option<Once>,
+}
+
+/// A step's `once(name = value, remembered = "..")`.
+#[derive(Debug, Clone, Copy)]
+pub struct Once {
+    /// The name of the business key. Steps with the same name share their claims.
+    pub name: &'static str,
+    /// Computes the value from the inputs.
+    pub value: fn(&InputReader<'_>) -> Result<Result<Payload, PayloadError>, DecodeError>,
+    /// The time for which a claim outlives a purge.
+    pub remembered: Option<Duration>,
+}
+
+impl Once {
+    /// Returns the digest that identifies the claim of a call, or the reason why it has none. The digest is stored.
+    pub fn key(&self, tenant: &str, inputs: &InputReader<'_>) -> Result<String, String> {
+        let value = catch_panic(|| (self.value)(inputs)).ok_or("the expression panicked")?;
+        let value = value.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        // One step may take an ID as a number, and another as text.
+        let is_integer = value.bytes().iter().all(|byte| byte.is_ascii_digit() || *byte == b'-');
+        let value = if is_integer { Payload::from_bytes([b"\"", value.bytes(), b"\""].concat()) } else { value };
+        Ok(Payload::written(&(tenant, self.name, value.digest())).map_err(|error| error.to_string())?.digest())
+    }
 }
 
 /// An integer type that can express an amount.

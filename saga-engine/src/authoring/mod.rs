@@ -46,7 +46,7 @@ pub(crate) use context::{CancelFlag, EnvironmentOf};
 pub use definition::{Machine, More, Order, Reading, Steps, StepsOn, nodes};
 pub use environment::{FindsEnvironment, NoEnvironment, ProvidedEnvironment, Provides};
 pub use evidence::Done;
-pub use extras::{Alone, Extras, WholeNumber, Worth};
+pub use extras::{Alone, Extras, Once, WholeNumber, Worth};
 pub use inputs::{Input, InputReader, InputWriter};
 pub use join::{All, Branch, Branches, Given, Join};
 pub use label::{Label, Labelled, Labels, Ordered};

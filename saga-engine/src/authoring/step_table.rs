@@ -96,8 +96,8 @@ impl BoundSteps {
         }
     }
 
-    pub(crate) fn limited(&self) -> Vec<&'static str> {
-        self.extras.iter().filter(|(_, extras)| extras.limit.is_some()).map(|(name, _)| *name).collect()
+    pub(crate) fn names_with(&self, declares: fn(&super::Extras) -> bool) -> Vec<&'static str> {
+        self.extras.iter().filter(|(_, extras)| declares(extras)).map(|(name, _)| *name).collect()
     }
 
     pub(crate) fn shapes(&self) -> impl Iterator<Item = (String, JsonShape)> {

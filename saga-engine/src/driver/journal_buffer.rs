@@ -6,7 +6,7 @@ use crate::storage::{codec, reviews};
 use saga_model::decide::{RunSummary, State};
 use saga_model::journal::{Decision, Entry, Run};
 use saga_model::run::Timestamp;
-use saga_store::{Append, LeaseAction, NewEntry, RelatedWrite, ReviewChange};
+use saga_store::{Append, LeaseAction, NewEntry, RegisterChange, RelatedWrite, ReviewChange};
 
 /// The number of buffered entries that forces a commit. It is well below the limit of one append.
 const MAX_BUFFERED: usize = 256;
@@ -24,6 +24,8 @@ pub(super) struct JournalBuffer {
     pub(super) wait_reason: Option<String>,
     /// The registers of the attempts whose ends are in the buffer.
     pub(super) superseded: Vec<WrittenRegister>,
+    /// The register of a `once` claim that the decisions assume to be free. Their commit must add it.
+    pub(super) claim: Option<Box<RegisterChange>>,
     /// How often late inbox items have made the store refuse these entries.
     pub(super) refusals: u32,
     /// The number of leading entries that are facts: events that have already happened, such as outcomes. If the commit

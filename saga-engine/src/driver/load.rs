@@ -34,6 +34,7 @@ impl RunDriver {
             create: None,
             tickets: None,
             key: KeyState::default(),
+            claims: None,
         }
     }
 

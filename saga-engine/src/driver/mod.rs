@@ -12,18 +12,21 @@ mod after_undo;
 mod alone;
 mod attempts;
 mod body_driver;
+mod checkpoint;
 pub(crate) mod execution;
 mod inbox;
 mod journal_buffer;
 mod limits;
 mod load;
 mod non_blocking_reviews;
+mod once;
 mod perform;
 mod persist;
 mod turns;
 mod validation;
 
 pub(super) use self::alone::sweep_keys;
+pub(super) use self::once::sweep_claims;
 
 use self::alone::KeyState;
 use self::attempts::Attempts;
@@ -70,6 +73,8 @@ pub(crate) struct RunDriver {
     /// The run's tickets at limits. Boxed, because most runs have none.
     tickets: Option<Box<Tickets>>,
     key: KeyState,
+    /// Boxed, because most runs have no `once` claims.
+    claims: Option<Box<once::ClaimState>>,
 }
 
 /// A run that is to be created together with its first intent.
@@ -99,6 +104,8 @@ enum WaitFor {
     Permit(Option<Timestamp>),
     /// The exclusive key of `alone`. The wait also ends at the given time.
     Key(Option<Timestamp>),
+    /// The registers of these calls' `once` claims. A wait for an attempt also ends at the given time.
+    Claims(Vec<CallNumber>, Option<Timestamp>),
     /// The commit that ends the run.
     End,
 }
@@ -113,7 +120,7 @@ enum Stop {
     Broken(Reason, String),
     /// New inbox items prevented a commit, but the buffered entries are still valid. Decide again.
     Redecide,
-    /// The run could not be created together with its key, and the driver is back in its initial state.
+    /// The run could not be created together with a register, and the driver is back at its checkpoint.
     Restarted,
     /// Memory and store disagree. Reload the journal, and then write these facts.
     Reload(Vec<Entry>),
@@ -180,7 +187,7 @@ impl RunDriver {
                 self.write(shared, entry)?;
             }
         }
-        Ok(())
+        self.request_missing_claims(shared)
     }
 
     /// Handles an interruption, and returns whether this worker continues the run.
@@ -237,11 +244,14 @@ impl RunDriver {
         let Some(wait_for) = self.decide_and_apply(shared)? else { return Ok(()) };
         match wait_for {
             WaitFor::Commit => self.persist(shared, LeaseAction::Keep, true).await,
-            WaitFor::Until(_) | WaitFor::Permit(_) if self.attempts.has_due() => self.begin(shared).await,
+            WaitFor::Until(_) | WaitFor::Permit(_) | WaitFor::Claims(..) if self.attempts.has_due() => {
+                self.begin(shared).await
+            }
             WaitFor::Until(until) | WaitFor::Permit(until) if self.attempts.has_any() => {
                 self.persist_and_wait(shared, until).await
             }
             WaitFor::Permit(until) => Box::pin(self.wait_at_limit(shared, until)).await,
+            WaitFor::Claims(calls, until) => Box::pin(self.settle_claims(shared, calls, until)).await,
             WaitFor::Key(until) => Box::pin(self.wait_for_key(shared, until)).await,
             WaitFor::Until(_) if self.must_retain_key() => Box::pin(self.retain_key(shared)).await,
             WaitFor::Until(until) => self.suspend(shared, until).await,
@@ -287,9 +297,11 @@ impl RunDriver {
                         _ => None,
                     };
                     let is_first = matches!(entry, Entry::StepIntended { .. });
+                    let queued = entry.call().filter(|_| matches!(entry, Entry::StepQueued { .. }));
                     if !self.write(shared, entry)? {
                         break;
                     }
+                    queued.into_iter().try_for_each(|call| self.request_claim(shared, call))?;
                     if let Some(start) = start {
                         if !is_queued {
                             self.attempts.add_due(start);
@@ -320,6 +332,7 @@ impl RunDriver {
                 }
             }
             Next::Blocked { on: Blocker::Key, until } => return Ok(Some(WaitFor::Key(until))),
+            Next::Blocked { on: Blocker::Claims(calls), until } => return Ok(Some(WaitFor::Claims(calls, until))),
             Next::Diverged(divergence) => return Err(self.diverged(&divergence)),
             Next::Ended => return Ok(Some(WaitFor::End)),
         }
@@ -353,6 +366,8 @@ impl RunDriver {
             permits: Permits {
                 limited,
                 granted: &granted,
+                once: &self.registered.once,
+                claim_waits: self.claim_waits(),
                 lacks_key: self.lacks_key(),
                 is_exclusive: self.is_exclusive(),
                 endless_holder,
@@ -401,7 +416,7 @@ impl RunDriver {
             related.push(family::related_write(definition, tenant, effect, labels, &shared.encoding).map_err(broken)?);
         }
         self.log_entry(&entry);
-        if self.may_have_signal_reviews() || matches!(entry, Entry::EffectReported { .. }) {
+        if self.may_have_signal_reviews() || matches!(entry, Entry::EffectReported { .. } | Entry::ClaimDenied { .. }) {
             let changes = self.review_changes(&entry, &waits_with_reviews);
             for change in &changes {
                 if let ReviewChange::Open(review) = change {

@@ -9,7 +9,7 @@ use super::RunDriver;
 use crate::authoring::SignalShape;
 use crate::storage::reviews::{answer_wanted, discrepancy};
 use saga_model::contract::Class;
-use saga_model::decide::effect_reports;
+use saga_model::decide::{effect_reports, once};
 use saga_model::exchange::FailureReport;
 use saga_model::journal::describe;
 use saga_model::journal::{
@@ -100,16 +100,24 @@ impl RunDriver {
     }
 
     fn discrepancy_review(&self, entry: &Entry) -> Option<ReviewChange> {
-        let Entry::EffectReported { call, by, contradicts: Some(kind), .. } = entry else { return None };
-        let (definition, step) = (self.registered.definition, self.run.step(*call)?);
-        let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
-        let message = match (&step.status, step.undone.is_some(), kind) {
-            (StepStatus::Open, false, Discrepancy::OnlyThere) => {
-                effect_reports::abandoned_report(&step.step, *kind, by)
+        let call = entry.call()?;
+        let (definition, step) = (self.registered.definition, self.run.step(call)?);
+        let (kind, message) = match entry {
+            Entry::EffectReported { by, contradicts: Some(kind @ Discrepancy::OnlyThere), .. }
+                if step.status == StepStatus::Open && step.undone.is_none() =>
+            {
+                (*kind, effect_reports::abandoned_report(&step.step, *kind, by))
             }
-            _ => effect_reports::contradiction(&step.step, *kind, by),
+            Entry::EffectReported { by, contradicts: Some(kind), .. } => {
+                (*kind, effect_reports::contradiction(&step.step, *kind, by))
+            }
+            Entry::ClaimDenied { holder, .. } => {
+                (Discrepancy::AmountDiffers, once::late_conflict(&self.run, call, *holder)?)
+            }
+            _ => return None,
         };
-        Some(discrepancy(&self.run, *call, kind.review(*call), owner, message))
+        let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
+        Some(discrepancy(&self.run, call, kind.review(call), owner, message))
     }
 
     /// Returns the reason that a person's answer does not match this wait, if any.

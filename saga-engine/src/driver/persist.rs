@@ -37,9 +37,9 @@ impl RunDriver {
             let committed = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
                 self.begin_again(shared, append).await.map(Committed::from)
             } else if shared.encoding.blobs().is_some() {
-                Box::pin(append_with_blobs(shared, append, self.key_release())).await
+                Box::pin(append_with_blobs(shared, append, self.register_change())).await
             } else {
-                shared.writer.commit(Write::Append(append), self.key_release()).await
+                shared.writer.commit(Write::Append(append), self.register_change()).await
             };
             match committed.inspect_err(|_| count_store_error("commit")) {
                 Ok(Committed { result: Err(Refused::InboxMoved { last, .. }), .. }) => {
@@ -56,6 +56,11 @@ impl RunDriver {
             }
             self.encode_again(shared)?;
         }
+    }
+
+    /// Returns the change that accompanies the next append. No append both takes a claim and ends its run.
+    fn register_change(&self) -> Option<RegisterChange> {
+        self.journal.claim.as_deref().cloned().or_else(|| self.key_release())
     }
 
     fn encode_again(&mut self, shared: &Shared) -> Result<(), Stop> {
@@ -119,6 +124,10 @@ impl RunDriver {
                 metrics::counter!("saga_leases_lost_total").increment(1);
                 Err(Stop::Gone)
             }
+            Err(_) if self.journal.claim.is_some() => {
+                self.note_refused_claim();
+                Err(Stop::Reload(self.journal.facts().to_vec()))
+            }
             // A decision may have caused the refusal, so retry once with only the facts.
             Err(_) if self.journal.has_decisions_after_facts() => Err(Stop::Reload(self.journal.facts().to_vec())),
             Err(refused) => Err(Stop::Broken(Reason::JournalBroken, refused.to_string())),
@@ -133,7 +142,7 @@ impl RunDriver {
             let _ = create.answer.send(Err(error));
             return Err(Stop::Gone);
         }
-        let (register, checkpoint) = self.take_key_attempt().unzip();
+        let (register, checkpoint) = self.take_key_attempt().or_else(|| self.take_claim_attempt()).unzip();
         // The block keeps the large `NewRun` value out of the future's state.
         let (written, answer) = {
             let PendingCreate { run, answer } = *create;
@@ -141,7 +150,7 @@ impl RunDriver {
         };
         let written = written.await.inspect_err(|_| count_store_error("commit")).map(|committed| committed.result);
         if let (Some(checkpoint), Ok(Err(_))) = (checkpoint, &written) {
-            self.restart_without_key(*checkpoint, answer);
+            self.restart(*checkpoint, answer);
             return Err(Stop::Restarted);
         }
         let (created, result) = match written {

@@ -35,6 +35,8 @@ pub(crate) struct RegisteredSaga {
     pub(crate) inherits_alone: bool,
     /// The names of its steps that have a limit.
     pub(crate) limited: Vec<&'static str>,
+    /// The names of its steps that declare `once`.
+    pub(crate) once: Vec<&'static str>,
     /// The signals that declare `ask`.
     pub(crate) asked: Vec<SignalShape>,
     build: fn(RunId, Payload) -> Body,
@@ -58,7 +60,8 @@ impl RegisteredSaga {
         RegisteredSaga {
             definition: definition_of::<S>(),
             row: row_of::<S>(),
-            limited: steps.limited(),
+            limited: steps.names_with(|extras| extras.limit.is_some()),
+            once: steps.names_with(|extras| extras.once.is_some()),
             steps,
             after_undo: S::AFTER_UNDO,
             labels: S::LABELS,
@@ -88,7 +91,7 @@ impl RegisteredSaga {
 
     pub(crate) fn needs_registers(&self) -> bool {
         (self.alone.is_some() && !self.inherits_alone)
-            || self.steps.extras.values().any(|extras| extras.limit.is_some())
+            || self.steps.extras.values().any(|extras| extras.limit.is_some() || extras.once.is_some())
     }
 
     /// Returns whether this entry executes the runs of an earlier version, which the saga takes over with `continues`.
@@ -190,9 +193,12 @@ impl Registry {
         sagas.map(|saga| saga.definition.name).collect()
     }
 
-    /// Removes all limits, for an engine that sends no requests.
+    /// Removes all limits and `once` keys, for an engine that sends no requests.
     pub(crate) fn without_limits(mut self) -> Self {
-        self.sagas.values_mut().filter_map(Arc::get_mut).for_each(|saga| saga.limited.clear());
+        self.sagas
+            .values_mut()
+            .filter_map(Arc::get_mut)
+            .for_each(|saga| (saga.limited, saga.once) = Default::default());
         self
     }
 
@@ -342,6 +348,10 @@ impl Registry {
 
     pub(crate) fn has_alone(&self) -> bool {
         self.sagas.values().any(|saga| saga.alone.is_some())
+    }
+
+    pub(crate) fn has_once(&self) -> bool {
+        self.sagas.values().any(|saga| !saga.once.is_empty())
     }
 
     pub(crate) fn with_amounts(&self) -> BTreeSet<&'static str> {

@@ -1,6 +1,6 @@
 //! Opens reviews for runs whose saga no worker has registered, and removes leftover registers and blobs.
 
-use crate::driver::sweep_keys;
+use crate::driver::{sweep_claims, sweep_keys};
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
 use saga_store::blobs::Blobs;
@@ -14,7 +14,7 @@ const MAX_SWEEP_INTERVAL: Duration = Duration::from_secs(30);
 /// Opens a review for each run whose saga no worker has registered. The store opens it once, whichever worker sweeps.
 pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     let grace = shared.settings.missing_after;
-    let (mut next_key, mut next_attempt) = (None, None);
+    let (mut next_key, mut next_claim, mut next_attempt) = (None, None, None);
     loop {
         let pause = (grace / 2).min(MAX_SWEEP_INTERVAL.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.random.jitter());
         tokio::select! {
@@ -29,6 +29,12 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
         match shared.write_ahead.sweep(next_attempt.as_deref()).await {
             Ok(next) => next_attempt = next,
             Err(error) => warn!(%error, "could not remove the registers of lost attempts"),
+        }
+        if shared.registry.has_once() {
+            match sweep_claims(&shared, next_claim.as_deref()).await {
+                Ok(next) => next_claim = next,
+                Err(error) => warn!(%error, "could not remove the `once` claims that have ended"),
+            }
         }
         if shared.registry.has_alone() {
             match sweep_keys(&shared, next_key.as_deref()).await {

@@ -1,4 +1,4 @@
-//! Checks that `provisional` fits the other declarations of its step.
+//! Checks that `provisional` and `once` fit the other declarations of their step.
 
 use crate::errors::Errors;
 use crate::messages;
@@ -11,5 +11,8 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     }
     if let Some(at) = step.settings.get("provisional").filter(|_| !step.settings.has("compensable")) {
         errors.at(at, messages::PROVISIONAL_WITHOUT_UNDO);
+    }
+    if let Some(at) = step.settings.get("once").filter(|_| step.settings.has("read_only")) {
+        errors.at(at, messages::ONCE_READ_ONLY);
     }
 }

@@ -1,7 +1,7 @@
-//! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `alone` and
-//! `worth`.
+//! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `alone`,
+//! `once` and `worth`. Also expands `keeps`.
 
-use super::text::option;
+use super::text::{micros, option};
 use super::{input_uses, inputs};
 use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
 use proc_macro2::TokenStream;
@@ -29,7 +29,7 @@ fn keeps(saga: &SagaModel) -> Option<TokenStream> {
 }
 
 fn alone(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, (name, value)) = (&saga.krate, saga.settings.named("alone")?);
+    let (krate, (name, value, _)) = (&saga.krate, saga.settings.named("alone")?);
     let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, &saga.inputs));
     let compared = krate_span(krate, value.span());
     let value = quote_spanned!(value.span()=> #compared::__private::compared(&(#value)));
@@ -59,14 +59,25 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
         let krate = krate_span(krate, limit.span());
         quote_spanned!(limit.span()=> { const __LIMIT: #krate::Limit = #limit; __LIMIT })
     });
-    let fields = [worth, above, limit, settings.text("link").map(ToTokens::to_token_stream)];
+    let fields = [worth, above, limit, settings.text("link").map(ToTokens::to_token_stream), once(step)];
     fields.iter().any(Option::is_some).then(|| {
-        let [worth, above, limit, link] = fields.map(option);
+        let [worth, above, limit, link, once] = fields.map(option);
         quote! {
             #[allow(unused_parens)]
             const EXTRAS: ::core::option::Option<#krate::__private::Extras> =
-                ::core::option::Option::Some(#krate::__private::Extras { worth: #worth, two_people_above: #above, limit: #limit, link: #link });
+                ::core::option::Option::Some(#krate::__private::Extras { worth: #worth, two_people_above: #above, limit: #limit, link: #link, once: #once });
         }
+    })
+}
+
+fn once(step: &StepModel) -> Option<TokenStream> {
+    let (krate, (name, value, settings)) = (&step.krate, step.settings.named("once")?);
+    let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, &step.inputs));
+    let (at, remembered) =
+        (krate_span(krate, value.span()), option(settings.micros("remembered").copied().map(micros)));
+    let value = quote_spanned!(value.span()=> #at::Payload::written(&(#value)));
+    Some(quote! {
+        #krate::__private::Once { name: #name, value: |__inputs| { #inputs ::core::result::Result::Ok(#value) }, remembered: #remembered }
     })
 }
 

@@ -64,7 +64,7 @@ pub(crate) fn wrong_form(property: &Property) -> String {
             };
             format!("`{}` is the path of {what}: write `{}`", property.name, property.example)
         }
-        Takes::Named => format!(
+        Takes::Named(_) => format!(
             "`{0}` names one value: write `{1}`, or `{0}(account = (bank, number))` for several",
             property.name, property.example
         ),

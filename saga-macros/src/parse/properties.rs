@@ -45,7 +45,7 @@ pub(crate) enum Value {
     Labels(Vec<Label>),
     Amount(u64),
     Expression(Box<Expr>),
-    Named(Box<(Ident, Expr)>),
+    Named(Box<(Ident, Expr, Settings)>),
 }
 
 /// `step`, or `step if a | b`.
@@ -176,7 +176,7 @@ impl Settings {
         labels: Labels -> Vec<Label>;
         amount: Amount -> u64;
         expression: Expression -> Expr;
-        named: Named -> (Ident, Expr);
+        named: Named -> (Ident, Expr, Settings);
     }
 }
 
@@ -251,7 +251,7 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
             Value::Inside(read(place, in_parentheses(input, error)?, errors))
         }
         Takes::Expression => Value::Expression(after_equals(input, |input| input.parse(), error)?),
-        Takes::Named => {
+        Takes::Named(place) => {
             let parser = |input: ParseStream<'_>| {
                 let name: Ident = input.parse()?;
                 let value = if input.parse::<Option<Token![=]>>()?.is_some() {
@@ -259,7 +259,12 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
                 } else {
                     syn::parse_quote!(#name)
                 };
-                Ok(Box::new((name, value)))
+                let rest = match place {
+                    Some(place) if table::find(place, &name.to_string()).is_some() => return Err(error()),
+                    Some(place) if input.peek(Token![,]) => read(place, input.parse()?, errors),
+                    _ => Settings::default(),
+                };
+                Ok(Box::new((name, value, rest)))
             };
             Value::Named(parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?)
         }

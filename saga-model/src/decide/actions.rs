@@ -49,6 +49,11 @@ pub(super) fn available_actions(
     if run.is_leftover_review(call, reason) {
         return step.leftover_actions();
     }
+    if let Some((_, in_progress)) =
+        call.and_then(|call| run.denied_by(call)).filter(|_| reason == Reason::ForwardExhausted)
+    {
+        return super::once::actions(step, contract, in_progress);
+    }
     if step.is_undo_under_review(reason) {
         // An abandoned child has ended, so its undo cannot be retried.
         if !contract.is_irreversible() && step.child.is_none() {

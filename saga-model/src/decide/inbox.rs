@@ -6,7 +6,7 @@ use super::{Command, Item, Next, Situation, answers, effect_reports, pauses};
 use crate::contract::Idempotency;
 use crate::exchange::StepErrorRecord;
 use crate::journal::{
-    Action, By, Cause, Decision, End, Entry, PauseCause, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
+    Action, By, Cause, Decision, End, Entry, PauseCause, Reason, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
 };
 use crate::run::CallNumber;
 
@@ -153,6 +153,12 @@ fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &st
         (Decision::Compensate, None) => Some(Entry::UnwindStarted { cause: Cause::Decided { by: by.to_owned() } }),
         (Decision::MarkApplied { output }, Some(call)) if !at.run.reviews_a_leftover() => {
             Some(Entry::StepDone { call, output: output.clone(), by: By::Person })
+        }
+        // The mark is about the holder's effect.
+        (Decision::MarkUndone, Some(call))
+            if review.reason == Reason::ForwardExhausted && at.run.denied_by(call).is_some() =>
+        {
+            None
         }
         (Decision::MarkUndone, Some(call)) => Some(Entry::Undone { call, by: By::Person }),
         (Decision::MarkNotApplied, Some(call)) if at.must_not_fail(call) => {

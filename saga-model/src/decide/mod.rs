@@ -21,6 +21,7 @@ mod inbox;
 mod key_expiry;
 mod late_items;
 mod late_requests;
+pub mod once;
 mod outcome;
 mod pauses;
 mod pending;
@@ -165,7 +166,7 @@ pub enum Next {
 
 /// Decides what the run does next.
 pub fn next(at: &Situation<'_>) -> Next {
-    permits::require_key(at, late_requests::keep_order(at, next_with_key(at)))
+    once::settle_first(at, permits::require_key(at, late_requests::keep_order(at, next_with_key(at))))
 }
 
 /// Decides as if the run held its `alone` key.
@@ -197,9 +198,12 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     }
 }
 
-/// Writes the start of an attempt, unless it lacks a permit. The same worker then performs it: see [`to_perform`].
+/// Writes the start of an attempt, unless it lacks a permit or a claim. The same worker performs it: see [`to_perform`].
 fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Next {
     at.not_before(takeover::earliest_retry(at, call, phase, step), || {
+        if let Some(next) = (phase == Phase::Forward).then(|| once::hold_back(at, call, step)).flatten() {
+            return next;
+        }
         if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
             return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
         }
@@ -326,7 +330,10 @@ impl Situation<'_> {
         let key_expired =
             step.zip(contract).is_some_and(|(step, contract)| key_expiry::has_key_expired(self, step, contract));
         let mut actions = actions::available_actions(reason, self.run, call, contract, key_expired);
-        actions.retain(|action| *action != Action::Compensate || !call.is_some_and(|call| self.must_not_fail(call)));
+        if let Some(call) = call.filter(|call| self.must_not_fail(*call)) {
+            let failing = if self.run.denied_by(call).is_some() { Action::MarkNotApplied } else { Action::Compensate };
+            actions.retain(|action| *action != failing);
+        }
         Next::Write(vec![Entry::ReviewOpened {
             review: u32::try_from(self.run.reviews.len()).unwrap_or(u32::MAX - 1) + 1,
             call,

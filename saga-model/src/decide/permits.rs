@@ -16,6 +16,10 @@ pub struct Permits<'a> {
     pub limited: &'a [&'static str],
     /// The attempts that their limits have admitted, in ascending order.
     pub granted: &'a [LimitedCall],
+    /// The names of the steps that declare `once`. The driver requests their claims when it writes their intents.
+    pub once: &'a [&'static str],
+    /// The calls that wait for the holder of their claim, in ascending order, and when each looks again.
+    pub claim_waits: &'a [(CallNumber, Timestamp)],
     /// Whether the saga has `alone` and the run does not hold its key.
     pub lacks_key: bool,
     /// Whether the run or an ancestor may hold an `alone` key. It matters only to a run with an unanswered attempt.
@@ -42,6 +46,8 @@ pub enum Blocker {
     Limits(Vec<LimitedCall>),
     /// The run needs its key.
     Key,
+    /// These calls have to take their `once` claims or, if they are void, release them.
+    Claims(Vec<CallNumber>),
 }
 
 impl Permits<'_> {

@@ -83,7 +83,7 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
                 ));
             }
             let child = at.definition.child(name).map(|_| RunId(at.fresh));
-            let is_queued = at.permits.missing_for(request).is_some();
+            let is_queued = at.permits.missing_for(request).is_some() || at.permits.once.contains(name);
             let mut entries = vec![Entry::StepIntended {
                 call,
                 step: (*name).to_owned(),

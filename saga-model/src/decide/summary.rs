@@ -139,6 +139,8 @@ impl RunSummary {
             (summary.step, summary.until) = (Some(step.to_owned()), Some(until));
             summary.why =
                 Some(format!("waits until {until}, because a dead worker's request for {step} may still arrive"));
+        } else if let Some(claim) = at_step.and_then(|(call, _)| run.missing_claim(call)) {
+            summary.why = Some(format!("waits for another call with the same `{}`", claim.name));
         } else if let Some((_, step)) = at_step {
             summary.describe_attempt(step);
         } else if let Some((_, wait)) = run.open_waits().next().filter(|_| cause.is_none()) {

@@ -60,6 +60,10 @@ impl Entry {
             Entry::PauseEnded { .. } => "pause_ended",
             Entry::FailureIdentified { .. } => "failure_identified",
             Entry::KeyRenewed { .. } => "key_renewed",
+            Entry::ClaimRequested { .. } => "claim_requested",
+            Entry::ClaimTaken { .. } => "claim_taken",
+            Entry::ClaimDenied { .. } => "claim_denied",
+            Entry::ClaimReleased { .. } => "claim_released",
             Entry::DeadlineSet { .. } => "deadline_set",
         }
     }
@@ -89,6 +93,10 @@ impl Entry {
             | Entry::Undone { call, .. }
             | Entry::Kept { call }
             | Entry::KeyRenewed { call }
+            | Entry::ClaimRequested { call, .. }
+            | Entry::ClaimTaken { call }
+            | Entry::ClaimDenied { call, .. }
+            | Entry::ClaimReleased { call }
             | Entry::ChildRecalled { call }
             | Entry::ChildReported { call, .. }
             | Entry::WaitStarted { call, .. }
@@ -138,6 +146,10 @@ impl Entry {
             | Entry::AttemptLost { .. }
             | Entry::TakenOver { .. }
             | Entry::KeyRenewed { .. }
+            | Entry::ClaimRequested { .. }
+            | Entry::ClaimTaken { .. }
+            | Entry::ClaimDenied { .. }
+            | Entry::ClaimReleased { .. }
             | Entry::AttemptInterrupted { .. }
             | Entry::Looked { .. }
             | Entry::StepDone { .. }

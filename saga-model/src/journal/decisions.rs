@@ -30,6 +30,9 @@ impl Run {
             self.settle_leftover(call, decision);
             return Ok(());
         }
+        if let Some((holder, _)) = self.denied_by(call).filter(|_| reason == Reason::ForwardExhausted) {
+            self.settle_denial(call, holder, decision);
+        }
         self.forget_postponements(call);
         let step = self.step_mut(call)?;
         match decision {

@@ -122,6 +122,12 @@ pub fn entry(entry: &Entry) -> String {
             format!("the reported failure has {}", Vec::from_iter(time.into_iter().chain(evidence)).join(" and "))
         }
         Entry::KeyRenewed { .. } => "gets a new idempotency key".to_owned(),
+        Entry::ClaimRequested { name, .. } => format!("requests the claim on its `{name}`"),
+        Entry::ClaimTaken { .. } => "holds its claim".to_owned(),
+        Entry::ClaimDenied { holder, .. } => {
+            format!("finds its claim held by call {} of run {}", holder.call, holder.run)
+        }
+        Entry::ClaimReleased { .. } => "releases its claim".to_owned(),
         Entry::DeadlineSet { until, .. } => format!("newer code sets the deadline to {until}"),
         Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),
         Entry::Dismissed { why, .. } => why.clone(),

@@ -3,7 +3,7 @@
 //! The store timestamps each entry, and durations count from that timestamp, so no worker's clock is ever stored.
 
 use super::amount::Amount;
-use super::entry_fields::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
+use super::entry_fields::{By, Cause, ChildReport, Delay, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::micros;
 use super::review::{Action, Decision, Discrepancy, Reason};
@@ -70,7 +70,7 @@ pub enum Entry {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         worker: Option<String>,
     },
-    /// The step waits for a permit and is not sent yet, but later calls may start. This entry follows the step's intent
+    /// The step waits for a permit or a claim, but later calls may start. This entry follows the step's intent
     /// in the same commit, and `attempt_started` later records the first attempt. Since journal format 4.
     StepQueued {
         /// The call number of the step.
@@ -506,6 +506,42 @@ pub enum Entry {
     /// old one. Since journal format 7.
     #[non_exhaustive]
     KeyRenewed {
+        /// The call number of the step.
+        call: CallNumber,
+    },
+    /// The step declares `once`, and is not sent until it has the claim on its business key. Since journal format 8.
+    #[non_exhaustive]
+    ClaimRequested {
+        /// The call number of the step.
+        call: CallNumber,
+        /// The name in `once(..)`.
+        name: String,
+        /// The digest of the tenant, the name and the value.
+        key: String,
+        /// The time for which the claim lasts even if the run is purged.
+        #[serde(with = "micros")]
+        remembered: Duration,
+    },
+    /// The call holds its `once` claim. Since journal format 8.
+    #[non_exhaustive]
+    ClaimTaken {
+        /// The call number of the step.
+        call: CallNumber,
+    },
+    /// Another call holds the `once` claim. Since journal format 8.
+    #[non_exhaustive]
+    ClaimDenied {
+        /// The call number of the step.
+        call: CallNumber,
+        /// The other call.
+        holder: Holder,
+        /// Whether the holder's step or undo is unfinished, so that it may still send a request.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        in_progress: bool,
+    },
+    /// The effect does not exist, and the call has given up its `once` claim. Since journal format 8.
+    #[non_exhaustive]
+    ClaimReleased {
         /// The call number of the step.
         call: CallNumber,
     },

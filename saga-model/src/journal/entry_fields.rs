@@ -27,6 +27,16 @@ pub struct Parent {
     pub holds: bool,
 }
 
+/// The call that holds a `once` claim.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Holder {
+    /// The run, which may have been purged.
+    pub run: RunId,
+    /// The call within that run.
+    pub call: CallNumber,
+}
+
 /// The outcome that a child reports to its parent.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -7,8 +7,8 @@ use super::error::Broken;
 use super::long_failures::KEY_FORGOTTEN;
 use super::review::Review;
 use super::state::{
-    Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, Takeover,
-    ValueKind, ValueState,
+    Attempts, CallState, ChildState, ClaimStatus, Index, RetryCause, RulesVersion, Run, RunPhase, StepState,
+    StepStatus, Takeover, ValueKind, ValueState,
 };
 use crate::contract::Class;
 use crate::exchange::FailureReport;
@@ -74,6 +74,7 @@ impl Run {
         };
         if let Some(call) = affected {
             self.reindex(call);
+            self.reindex_claim(call);
             self.settle_finished_undos();
         }
         if let Some(worker) = entry.worker() {
@@ -126,6 +127,10 @@ impl Run {
                 | Entry::Dismissed { .. }
                 | Entry::SignalDiscarded { .. }
                 | Entry::UsesBlobs { .. }
+                | Entry::ClaimRequested { .. }
+                | Entry::ClaimTaken { .. }
+                | Entry::ClaimDenied { .. }
+                | Entry::ClaimReleased { .. }
         );
         if !allowed_in_review && self.open_review().is_some() {
             return Err("the run cannot continue while a review is open");
@@ -230,7 +235,9 @@ impl Run {
                 }
                 step.status = StepStatus::Failed { error: error.clone() };
                 step.settled = Some(sequence);
-                step.doubt = None;
+                if step.doubt.take().is_some() {
+                    self.rare().failed_in_doubt.insert(*call);
+                }
             }
             Entry::Undone { call, by } => {
                 self.step_undone(*call, *by)?;
@@ -298,6 +305,14 @@ impl Run {
                 self.inbox_taken.extend(item);
             }
             Entry::KeyRenewed { call } => self.renew_key(*call)?,
+            Entry::ClaimRequested { call, name, key, remembered } => {
+                self.request_claim(*call, name, key, *remembered)?
+            }
+            Entry::ClaimTaken { call } => self.answer_claim(*call, ClaimStatus::Taken)?,
+            &Entry::ClaimDenied { call, holder, in_progress } => {
+                self.answer_claim(call, ClaimStatus::Denied { holder, in_progress })?
+            }
+            Entry::ClaimReleased { call } => self.release_claim(*call)?,
             Entry::DeadlineSet { until } => self.deadline = Some(*until),
             Entry::StateShown { call, state } => self.show(*call, state)?,
             Entry::RequestAnswered { call, request, .. } => self.answer(*call, *request)?,

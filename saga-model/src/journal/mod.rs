@@ -21,6 +21,7 @@ mod label;
 mod leftovers;
 pub(crate) mod long_failures;
 pub(crate) mod micros;
+mod once;
 mod pauses;
 mod payloads;
 mod review;
@@ -37,14 +38,16 @@ mod waits;
 
 pub use amount::Amount;
 pub use entry::Entry;
-pub use entry_fields::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind, WaitName};
+pub use entry_fields::{
+    By, Cause, ChildReport, Delay, End, Holder, Look, Parent, PauseCause, Phase, WaitKind, WaitName,
+};
 pub use error::Broken;
 pub(crate) use fold::lost;
 pub use label::LabelValue;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
 pub use state::{
-    Attempts, CallState, ChildState, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
-    ValueState, WaitState,
+    Attempts, CallState, ChildState, ClaimStatus, OnceClaim, RetryCause, RulesVersion, Run, RunPhase, StepState,
+    StepStatus, ValueKind, ValueState, WaitState,
 };
 pub use trace::TraceContext;
 pub use violation::Violation;

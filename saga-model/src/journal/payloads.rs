@@ -40,6 +40,10 @@ impl Entry {
             | Entry::AttemptLost { .. }
             | Entry::TakenOver { .. }
             | Entry::KeyRenewed { .. }
+            | Entry::ClaimRequested { .. }
+            | Entry::ClaimTaken { .. }
+            | Entry::ClaimDenied { .. }
+            | Entry::ClaimReleased { .. }
             | Entry::AttemptInterrupted { .. }
             | Entry::Looked { .. }
             | Entry::Undone { .. }

@@ -1,7 +1,7 @@
 //! The state of a run, as derived from its journal.
 
 use super::amount::Amount;
-use super::entry_fields::{By, Cause, End, Look, Parent, PauseCause, Phase, WaitKind};
+use super::entry_fields::{By, Cause, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::review::Review;
 use super::trace::TraceContext;
@@ -450,6 +450,39 @@ pub(super) struct Rare {
     /// The amounts of the effects, sorted by call.
     pub(super) amounts: Vec<(CallNumber, Amount)>,
     pub(super) leftovers: BTreeMap<CallNumber, Leftover>,
+    /// The `may_stay` steps that returned an error although their effects may exist.
+    pub(super) failed_in_doubt: BTreeSet<CallNumber>,
+    pub(super) claims: BTreeMap<CallNumber, OnceClaim>,
+    /// The calls whose claim has to be taken or released.
+    pub(super) pending_claims: BTreeSet<CallNumber>,
+}
+
+/// The claim of a call whose step declares `once`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OnceClaim {
+    /// The name in `once(..)`.
+    pub name: String,
+    /// The digest of the tenant, the name and the value.
+    pub key: String,
+    pub(crate) remembered: Duration,
+    /// How far the call has come with the claim.
+    pub status: ClaimStatus,
+}
+
+/// The status of a [`OnceClaim`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[allow(missing_docs, reason = "the entries of the same names describe the variants")]
+pub enum ClaimStatus {
+    /// `released` is the holder whose claim an operator has released in favour of this call.
+    Requested {
+        released: Option<Holder>,
+    },
+    Taken,
+    Denied {
+        holder: Holder,
+        in_progress: bool,
+    },
+    Released,
 }
 
 /// An operator's decision about an effect that may not remain, although the body has succeeded.

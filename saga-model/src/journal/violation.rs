@@ -16,6 +16,8 @@ pub enum Violation {
     ErrorAfterPivot,
     /// The body succeeds, or starts its next turn, with an effect that may not remain.
     Leftover,
+    /// Another call holds the `once` claim of a step.
+    Duplicate,
 }
 
 impl Violation {
@@ -27,13 +29,14 @@ impl Violation {
             Violation::UndoAfterPivot => "undo_after_pivot",
             Violation::ErrorAfterPivot => "err_after_pivot",
             Violation::Leftover => "effect_left_over",
+            Violation::Duplicate => "once_conflict",
         }
     }
 
     /// Returns the violation that a review's latest failure reports, if any.
     pub fn of(report: &FailureReport) -> Option<Violation> {
-        use Violation::{ErrorAfterPivot, Leftover, NoUndo, UndoAfterPivot, Unmet};
-        let all = [Unmet, NoUndo, UndoAfterPivot, ErrorAfterPivot, Leftover];
+        use Violation::{Duplicate, ErrorAfterPivot, Leftover, NoUndo, UndoAfterPivot, Unmet};
+        let all = [Unmet, NoUndo, UndoAfterPivot, ErrorAfterPivot, Leftover, Duplicate];
         all.into_iter().find(|violation| report.code.as_deref() == Some(violation.code()))
     }
 

@@ -5,21 +5,10 @@
 
 use super::holders::Hold;
 use super::{KeyState, scan};
-use crate::driver::attempts::Attempts;
-use crate::driver::body_driver::BodyDriver;
-use crate::driver::journal_buffer::JournalBuffer;
-use crate::driver::{CreateResult, PendingCreate, RunDriver};
+use crate::driver::RunDriver;
+use crate::driver::checkpoint::Checkpoint;
 use crate::runtime::shared::Shared;
-use saga_model::journal::Run;
-use saga_store::{NewRun, RegisterChange, StoreError};
-use tokio::sync::oneshot;
-
-/// A driver's state before it assumed that its key is free.
-pub(in crate::driver) struct Checkpoint {
-    new: NewRun,
-    run: Run,
-    journal: JournalBuffer,
-}
+use saga_store::RegisterChange;
 
 /// How far a run has come with a key that it assumed to be free.
 #[derive(Default)]
@@ -51,10 +40,9 @@ impl RunDriver {
         if !scan::are_all_runs_registered(shared, alone.0).await.unwrap_or(false) {
             return false;
         }
-        let Some(create) = &self.create else { return false };
-        let checkpoint = Checkpoint { new: create.run.clone(), run: self.run.clone(), journal: self.journal.clone() };
+        let Some(checkpoint) = self.checkpoint() else { return false };
         self.lease.set_created_with_key(true);
-        (self.key.hold, self.key.uncontended) = (Some(Hold::Active), Uncontended::Assumed(name, Box::new(checkpoint)));
+        (self.key.hold, self.key.uncontended) = (Some(Hold::Active), Uncontended::Assumed(name, checkpoint));
         true
     }
 
@@ -68,15 +56,9 @@ impl RunDriver {
         Some((RegisterChange::Add { name, value: self.id().to_string() }, checkpoint))
     }
 
-    /// Discards all decisions since the checkpoint. None of them was stored, so no attempt was sent.
-    pub(in crate::driver) fn restart_without_key(
-        &mut self,
-        Checkpoint { new, run, journal }: Checkpoint,
-        answer: oneshot::Sender<Result<CreateResult, StoreError>>,
-    ) {
+    /// Makes the run get its key the usual way, after the store has refused its creation.
+    pub(in crate::driver) fn forget_assumed_key(&mut self) {
         self.lease.set_created_with_key(false);
-        (self.run, self.journal, self.create) = (run, journal, Some(Box::new(PendingCreate { run: new, answer })));
-        (self.body, self.attempts, self.tickets) = (BodyDriver::default(), Attempts::default(), None);
         self.key = KeyState { uncontended: Uncontended::No, ..KeyState::default() };
     }
 

@@ -36,7 +36,9 @@ impl RegisterChanges {
     /// Records the change of a write that was accepted.
     pub(super) fn apply(&mut self, change: &RegisterChange, written: &Written) {
         match (change.clone(), written) {
-            (RegisterChange::Add { name, value }, Written::Created { .. }) => drop(self.added.insert(name, value)),
+            (RegisterChange::Add { name, value }, Written::Created { .. } | Written::Appended { .. }) => {
+                drop(self.added.insert(name, value))
+            }
             (RegisterChange::Add { .. }, _) => {}
             (RegisterChange::Delete { name, value }, _) if self.added.get(&name) == Some(&value) => {
                 self.added.remove(&name);

@@ -1,0 +1,195 @@
+//! Reads and writes the registers of `once` claims. `saga_model::decide::once` has the rules.
+//!
+//! A single claim is assumed to be free, and its register is added in the commit of its intent. If the store refuses
+//! that commit, the run stores the intent alone, and then contends for the register.
+
+use super::checkpoint::Checkpoint;
+use super::{RunDriver, Stop};
+use crate::authoring::step_table::AttemptInput;
+use crate::authoring::{InputReader, Once};
+use crate::runtime::shared::Shared;
+use crate::storage::codec::{self, LoadError};
+use saga_model::decide::once::{self, ClaimRecord, Contention, HolderRun};
+use saga_model::journal::{Entry, Reason};
+use saga_model::run::{CallNumber, Timestamp};
+use saga_store::registers::{self, RegisterPage};
+use saga_store::{LeaseAction, RegisterChange, StoreError};
+
+/// The start of the names of all claim registers. The digest of the key follows.
+const PREFIX: &str = "once ";
+
+#[derive(Default)]
+pub(super) struct ClaimState {
+    /// The calls that wait for a holder, in ascending order, and when each looks again.
+    waits: Vec<(CallNumber, Timestamp)>,
+    /// Whether the store has refused a claim that was assumed to be free.
+    is_contended: bool,
+    checkpoint: Option<Box<Checkpoint>>,
+}
+
+/// The register of a call's claim, with the value that makes the call its holder.
+struct Register {
+    name: String,
+    record: ClaimRecord,
+    value: String,
+}
+
+impl RunDriver {
+    /// Returns the declaration and the key of a call, if its step declares `once`.
+    pub(super) fn claim_key(&self, step: &str, input: &AttemptInput) -> Option<Result<(Once, String), String>> {
+        let name = self.registered.once.iter().find(|name| **name == step)?;
+        let once = self.registered.steps.extras.get(name)?.once?;
+        let inputs = InputReader::new(self.id(), &input.inputs, &input.evidence).map_err(|error| error.to_string());
+        let key = inputs.and_then(|inputs| once.key(&self.run.tenant, &inputs));
+        Some(key.map(|key| (once, key)).map_err(|error| format!("cannot compute the `once` key of `{step}`: {error}")))
+    }
+
+    pub(super) fn request_claim(&mut self, shared: &Shared, call: CallNumber) -> Result<(), Stop> {
+        let step = self.run.step(call).filter(|step| self.registered.once.contains(&step.step.as_str()));
+        let Some(key) = step.and_then(|step| self.claim_key(&step.step, &self.attempt_input(step))) else {
+            return Ok(());
+        };
+        let (declared, key) = key.map_err(|problem| Stop::Broken(Reason::JournalBroken, problem))?;
+        self.write(shared, once::request(call, declared.name, key, declared.remembered)).map(drop)
+    }
+
+    /// Requests the claims of the calls that were adopted, or were made before their steps declared `once`.
+    pub(super) fn request_missing_claims(&mut self, shared: &Shared) -> Result<(), Stop> {
+        if self.registered.once.is_empty() || self.run.ended().is_some() {
+            return Ok(());
+        }
+        let calls = self.run.steps().map(|(call, _)| call);
+        let missing = Vec::from_iter(calls.filter(|call| self.run.claim(*call).is_none() && !self.run.is_void(*call)));
+        missing.into_iter().try_for_each(|call| self.request_claim(shared, call))
+    }
+
+    pub(super) fn claim_waits(&self) -> &[(CallNumber, Timestamp)] {
+        self.claims.as_ref().map_or(&[], |claims| &claims.waits)
+    }
+
+    /// Takes or releases the claims of these calls. No attempt may be due.
+    pub(super) async fn settle_claims(
+        &mut self,
+        shared: &Shared,
+        calls: Vec<CallNumber>,
+        until: Option<Timestamp>,
+    ) -> Result<(), Stop> {
+        // A transactional attempt may hold the connection that the registers need.
+        if self.attempts.has_transaction() {
+            return self.persist_and_wait(shared, until).await;
+        }
+        if let [call] = calls[..]
+            && self.can_assume_free(shared, call)
+        {
+            let Register { name, value, .. } = self.register(shared, call)?;
+            self.claims.get_or_insert_default().checkpoint = self.checkpoint();
+            self.journal.claim = Some(Box::new(RegisterChange::Add { name, value }));
+            return self.write(shared, once::confirm(&self.run, call)).map(drop);
+        }
+        // A register may name only a durable call, and may be deleted only after a durable outcome.
+        self.persist(shared, LeaseAction::Keep, true).await?;
+        for call in calls {
+            if let Some(entry) = self.update_register(shared, call).await? {
+                self.write(shared, entry)?;
+            }
+        }
+        if self.attempts.has_any() { self.persist_and_wait(shared, Some(shared.clock.now())).await } else { Ok(()) }
+    }
+
+    fn can_assume_free(&self, shared: &Shared, call: CallNumber) -> bool {
+        let is_intent = |entry: &Entry| matches!(entry, Entry::StepIntended { .. }) && entry.call() == Some(call);
+        // A commit changes at most one register, and that of a new run may be its `alone` key.
+        let has_register = self.journal.claim.is_some() || self.create.is_some() && self.registered.alone.is_some();
+        shared.writer.has_extras()
+            && !has_register
+            && self.claims.as_ref().is_none_or(|claims| !claims.is_contended)
+            && self.run.missing_claim(call).is_some()
+            && self.journal.entries().iter().any(is_intent)
+    }
+
+    /// Returns the register that the run's creation has to add, and the state to return to if the store refuses that.
+    pub(super) fn take_claim_attempt(&mut self) -> Option<(RegisterChange, Box<Checkpoint>)> {
+        Some((*self.journal.claim.take()?, self.claims.as_mut()?.checkpoint.take()?))
+    }
+
+    pub(super) fn note_refused_claim(&mut self) {
+        self.claims.iter_mut().for_each(|claims| claims.is_contended = true);
+    }
+
+    fn register(&self, shared: &Shared, call: CallNumber) -> Result<Register, Stop> {
+        let register = || {
+            let record = ClaimRecord::of(&self.run, call, shared.clock.now())?;
+            let name = format!("{PREFIX}{}", self.run.claim(call)?.key);
+            Some(Register { name, record, value: serde_json::to_string(&record).ok()? })
+        };
+        register().ok_or_else(|| Stop::Broken(Reason::JournalBroken, format!("call {call} has no `once` claim")))
+    }
+
+    /// Takes or releases one claim. Returns `None` if the call waits, or if the register has changed meanwhile.
+    async fn update_register(&mut self, shared: &Shared, call: CallNumber) -> Result<Option<Entry>, Stop> {
+        let broken = |cause: String| Stop::Broken(Reason::JournalBroken, cause);
+        let store = shared.store.registers().ok_or_else(|| broken("`once` needs a store with registers".to_owned()))?;
+        let Register { name, record: own, value } = self.register(shared, call)?;
+        let text = registers::read(store, &name).await?;
+        let stored: Option<ClaimRecord> = text
+            .as_deref()
+            .map(serde_json::from_str)
+            .transpose()
+            .map_err(|error| broken(format!("cannot deserialize the register `{name}`: {error}")))?;
+
+        let wanted = (!self.run.is_void(call)).then_some(value);
+        if wanted.is_some() == stored.is_some_and(|stored| stored.holder == own.holder) {
+            return Ok(Some(once::confirm(&self.run, call)));
+        }
+        if let Some(stored) = stored.filter(|_| wanted.is_some()) {
+            match self.contend(shared, call, stored).await? {
+                Contention::TakeOver => {}
+                Contention::Deny(entry) => return Ok(Some(*entry)),
+                Contention::Wait(until) => {
+                    let waits = &mut self.claims.get_or_insert_default().waits;
+                    waits.retain(|(other, _)| *other != call);
+                    waits.insert(waits.partition_point(|(other, _)| *other < call), (call, until));
+                    return Ok(None);
+                }
+            }
+        }
+        Ok(store.swap_register(&name, text, wanted).await?.then(|| once::confirm(&self.run, call)))
+    }
+
+    async fn contend(
+        &mut self,
+        shared: &Shared,
+        call: CallNumber,
+        record: ClaimRecord,
+    ) -> Result<Contention, StoreError> {
+        let loaded = codec::load(&*shared.store, &shared.encoding.clone().lenient(), record.holder.run).await;
+        let holder = match &loaded {
+            Ok(run) => HolderRun::Loaded(run),
+            Err(LoadError::Store(error)) => return Err(error.clone()),
+            Err(_) => match shared.store.run(record.holder.run).await? {
+                Some(row) => HolderRun::Unreadable { has_ended: row.state.is_terminal() },
+                None => HolderRun::Purged,
+            },
+        };
+        Ok(once::contend(&self.run, call, record, holder, shared.clock.now()))
+    }
+}
+
+/// Deletes the ended claims among one page of registers. Returns the name at which the next page starts.
+pub(crate) async fn sweep_claims(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
+    let Some(store) = shared.store.registers() else { return Ok(None) };
+    let (page, now) = (RegisterPage::read(store, PREFIX, from).await?, shared.clock.now());
+    let expired = page.entries.into_iter().filter_map(|(name, text)| {
+        let record: ClaimRecord = serde_json::from_str(&text).ok()?;
+        (record.until <= now).then_some((record.holder.run, (name, text)))
+    });
+    let (runs, expired): (Vec<_>, Vec<_>) = expired.unzip();
+    // One read shows that most of these runs still exist. It does not prove that the others are purged.
+    let journals = if runs.is_empty() { Vec::new() } else { shared.store.journals(runs.clone(), 1).await? };
+    for (index, (run, (name, text))) in runs.into_iter().zip(expired).enumerate() {
+        if journals.get(index).is_none_or(Vec::is_empty) && shared.store.run(run).await?.is_none() {
+            store.swap_register(&name, Some(text), None).await?;
+        }
+    }
+    Ok(page.next)
+}

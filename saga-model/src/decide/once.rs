@@ -1,0 +1,161 @@
+//! `once(name = value)`: at most one standing effect for a business key.
+//!
+//! Each key has a register, whose [`ClaimRecord`] names the call that holds the claim. A call is journaled as queued,
+//! takes the register, and only then is sent. It deletes the register once its journal proves that no effect exists.
+//!
+//! The holder's journal is the authority, and the register only points to it. A crash or a late write can therefore
+//! leave a needless register, which the next call takes over, but never an effect without one.
+
+use super::{Blocker, Next, Situation};
+use crate::contract::{Class, StepContract};
+use crate::exchange::FailureReport;
+use crate::journal::{Action, ClaimStatus, Discrepancy, Entry, Holder, Reason, Run, StepState, StepStatus, Violation};
+use crate::run::{CallNumber, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// The time for which a claim outlives a purge, if the step declares none: a little over a yearly billing cycle.
+const DEFAULT_REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
+/// The longest wait for a holder that is in progress. It also ends any cycle of waits.
+const MAX_WAIT: Duration = Duration::from_secs(3_600);
+/// The bounds of the time between two looks at such a holder.
+const RECHECK: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(300));
+/// The most claims in one [`Blocker::Claims`]. The driver does not poll its attempts while it handles them.
+const BATCH: usize = 64;
+
+/// The value of a claim's register. Its JSON is a stored format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClaimRecord {
+    /// The call that holds the claim.
+    pub holder: Holder,
+    /// The claim ends when this time has passed and the holder's run is purged.
+    pub until: Timestamp,
+}
+
+impl ClaimRecord {
+    /// Returns the record with which a call takes its claim.
+    pub fn of(run: &Run, call: CallNumber, now: Timestamp) -> Option<ClaimRecord> {
+        Some(ClaimRecord { holder: Holder { run: run.id, call }, until: now.plus(run.claim(call)?.remembered) })
+    }
+}
+
+/// The run that a [`ClaimRecord`] names.
+#[derive(Debug, Clone, Copy)]
+pub enum HolderRun<'a> {
+    /// Its durable state.
+    Loaded(&'a Run),
+    /// Its journal cannot be read.
+    Unreadable {
+        /// Whether the store lists the run as ended.
+        has_ended: bool,
+    },
+    /// It is no longer in the store.
+    Purged,
+}
+
+/// The next action of a call whose register another call has written.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Contention {
+    /// Replace the register.
+    TakeOver,
+    /// Look again at this time.
+    Wait(Timestamp),
+    /// Write this entry.
+    Deny(Box<Entry>),
+}
+
+/// Returns the entry with which a call requests its claim.
+pub fn request(call: CallNumber, name: &str, key: String, remembered: Option<Duration>) -> Entry {
+    Entry::ClaimRequested { call, name: name.to_owned(), key, remembered: remembered.unwrap_or(DEFAULT_REMEMBERED) }
+}
+
+/// Returns the entry for a call whose register is up to date: it names the call, unless the call is void.
+pub fn confirm(run: &Run, call: CallNumber) -> Entry {
+    if run.is_void(call) { Entry::ClaimReleased { call } } else { Entry::ClaimTaken { call } }
+}
+
+/// Decides for a call whose register holds `record`. Read the holder's run after the register.
+pub fn contend(run: &Run, call: CallNumber, record: ClaimRecord, other: HolderRun<'_>, now: Timestamp) -> Contention {
+    let holder = record.holder;
+    let (in_progress, is_advancing) = match other {
+        HolderRun::Purged if record.until <= now => return Contention::TakeOver,
+        HolderRun::Loaded(other) if other.is_void(holder.call) => return Contention::TakeOver,
+        HolderRun::Loaded(other) => (is_in_progress(other, holder.call), other.open_review().is_none()),
+        HolderRun::Unreadable { has_ended } => (!has_ended, false),
+        HolderRun::Purged => (false, false),
+    };
+    let waited = run.step(call).map_or(MAX_WAIT, |step| now.since(step.intended));
+    match run.missing_claim(call).map(|claim| claim.status) {
+        Some(_) if in_progress && is_advancing && waited < MAX_WAIT => {
+            Contention::Wait(now.plus(waited.clamp(RECHECK.0, RECHECK.1)))
+        }
+        Some(ClaimStatus::Requested { released }) if released == Some(holder) && !in_progress => Contention::TakeOver,
+        _ => Contention::Deny(Box::new(Entry::ClaimDenied { call, holder, in_progress })),
+    }
+}
+
+/// Returns whether the call's step or undo is unfinished.
+fn is_in_progress(run: &Run, call: CallNumber) -> bool {
+    run.ended().is_none()
+        && run.step(call).is_some_and(|step| match step.status {
+            StepStatus::Open => true,
+            StepStatus::Done { .. } => !step.kept && !(run.goes_forward(call) && run.stands(call)),
+            StepStatus::Failed { .. } => false,
+        })
+}
+
+/// Returns a wait or a review if the call may not be sent, because it lacks its claim.
+pub(super) fn hold_back(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<Next> {
+    let name = &at.run.missing_claim(call)?.name;
+    let Some((Holder { run, call: other }, in_progress)) = at.run.denied_by(call) else {
+        return Some(at.not_before(recheck(at, call), || Next::Suspend { until: None }));
+    };
+    let state = if in_progress { "has not finished with" } else { "already has an effect for" };
+    let message = format!("`{}` was not sent: call {other} of run {run} {state} the same `{name}`", step.step);
+    Some(at.review(Some(call), Reason::ForwardExhausted, Violation::Duplicate.report(message)))
+}
+
+/// Returns the report for a call that was sent before its step declared `once`, and whose claim `holder` has.
+pub fn late_conflict(run: &Run, call: CallNumber, holder: Holder) -> Option<FailureReport> {
+    let (step, name) = (&run.step(call)?.step, &run.claim(call).filter(|_| run.missing_claim(call).is_none())?.name);
+    let message = format!(
+        "`{step}` was sent before it declared `once`, and call {} of run {} has the same `{name}`: the effect may exist twice",
+        holder.call, holder.run
+    );
+    Some(FailureReport::internal(Class::Unknown, Discrepancy::AmountDiffers.name(), message))
+}
+
+/// Returns the actions for a call whose claim was denied. `MarkUndone` is about the holder, and releases its claim.
+pub(super) fn actions(step: &StepState, contract: &StepContract, in_progress: bool) -> Vec<Action> {
+    // A call that stands for the holder's effect must neither undo that effect nor settle others.
+    let can_share = !contract.is_compensable() && !step.transactional && step.consumes.is_empty();
+    let mut actions = vec![Action::MarkNotApplied, Action::Retry];
+    actions.extend((!in_progress && can_share).then_some(Action::MarkApplied));
+    actions.extend((!in_progress).then_some(Action::MarkUndone));
+    actions.extend([Action::Escalate, Action::Abandon]);
+    actions
+}
+
+fn recheck(at: &Situation<'_>, call: CallNumber) -> Option<Timestamp> {
+    let waits = at.permits.claim_waits;
+    Some(waits[waits.binary_search_by_key(&call, |(call, _)| *call).ok()?].1).filter(|recheck| *recheck > at.now)
+}
+
+/// Before a run waits or ends, has it take and release its pending claims.
+pub(super) fn settle_first(at: &Situation<'_>, next: Next) -> Next {
+    let run = at.run;
+    let ends = |entry: &Entry| matches!(entry, Entry::Ended { .. } | Entry::BeganAgain { .. });
+    let until = match &next {
+        Next::Suspend { until } | Next::Blocked { until, .. } => *until,
+        Next::Write(entries) if entries.iter().any(ends) => None,
+        _ => return next,
+    };
+    let can_be_sent = |call| {
+        run.goes_forward(call) && run.open_review().is_none() && run.paused().is_none() && recheck(at, call).is_none()
+    };
+    let due = run.pending_claims().filter(|call| run.missing_claim(*call).is_none() || can_be_sent(*call));
+    match Vec::from_iter(due.take(BATCH)) {
+        calls if calls.is_empty() => next,
+        calls => Next::Blocked { on: Blocker::Claims(calls), until },
+    }
+}
