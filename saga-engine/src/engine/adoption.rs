@@ -246,6 +246,7 @@ impl UntypedAdoption {
     async fn replay_evidence(self, engine: UntypedEngine<'_>) -> Result<(NewRun, Run, String), ClientError> {
         let UntypedAdoption { start, options, known, signals } = self;
         let known = known?;
+        let has_once = engine.worker.shared.registry.serving(start.saga).is_some_and(|saga| !saga.once.is_empty());
         let prepared = start.prepare(options, &Encoding::default(), Timestamp(0))?;
         let (new, mut inputs) = (prepared.new, prepared.run.inputs);
         let (id, store) = (new.run, Arc::new(MemoryStore::new()));
@@ -268,6 +269,8 @@ impl UntypedAdoption {
         for (at, mut entry) in entries? {
             is_past_evidence |= match &entry {
                 Entry::StepIntended { child, .. } => child.is_some() || remaining.len() == 0,
+                // A worker takes the claims of the adopted effects, and then ends the run.
+                Entry::Ended { .. } => has_once,
                 other => matches!(other, Entry::BeganAgain { .. } | Entry::Detached { .. }),
             };
             let is_adopted = |call| adopted.as_ref().is_some_and(|run| run.step(call).is_some());
