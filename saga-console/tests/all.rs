@@ -29,3 +29,4 @@ mod schedules;
 mod search;
 mod shapes;
 mod shop;
+mod violations;

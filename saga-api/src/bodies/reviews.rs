@@ -117,6 +117,8 @@ pub(crate) struct ReviewDetails {
     pub(crate) failed_decision: Option<String>,
     /// Set while a request may still be in progress, so that it is too early to look for its effect.
     pub(crate) warning: Option<String>,
+    /// The run that holds the step's `once` claim. If set, `mark_undone` releases that claim and sends the step.
+    pub(crate) claim_holder: Option<Id>,
 }
 
 /// A page of reviews, oldest first.

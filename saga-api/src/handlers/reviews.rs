@@ -44,6 +44,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, P
         review: Review::of(view.clone(), amount.as_ref()),
         failed_decision: failed.map(|entry| entry.words),
         warning: call.operator.review_warning(view).await?,
+        claim_holder: call.operator.claim_holder(view).await?.map(Into::into),
     })
 }
 

@@ -144,6 +144,7 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
                 (forms.consequences(offer.action))
                 @match offer.action {
                     Action::Retry => @if let Some(step) = forms.step { p.hint { "Step key: " code.break { (step.key) } } },
+                    Action::MarkApplied if forms.review.is_about_a_leftover() => { input type="hidden" name="output" value="null"; },
                     Action::MarkApplied => label.wide {
                         @match forms.output {
                             Some(output) => span { "What the step returned, as JSON: " (output.words) },

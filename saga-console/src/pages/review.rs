@@ -69,6 +69,7 @@ pub(crate) async fn page(
     let proposed = view.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
     let version = format!("{}-{proposed}-{cancelled}-{}", view.length, view.decided.is_some());
     let warning = context.operator.review_warning(view).await?;
+    let holder = context.operator.claim_holder(view).await?;
     let run_url = context.run_url(run);
     let content = html! {
         p.crumbs { a href=(context.reviews_url()) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (view.key) } }
@@ -81,6 +82,7 @@ pub(crate) async fn page(
         div #outcome data-live { (outcome(step, carried_out.as_ref())) }
         div #notices data-live {
             @if let Some(warning) = &warning { p.notice.warn { (warning) } }
+            @if let Some(holder) = holder { p.notice { "Before you decide, check " a href=(context.run_url(holder)) { "the run that holds the claim" } "." } }
             (warnings(context, &run_page, view, &plan, failed, now))
         }
         div.two {

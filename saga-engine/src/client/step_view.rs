@@ -89,6 +89,7 @@ fn state(step: &StepState) -> &'static str {
         StepStatus::Done { .. } => "applied",
         StepStatus::Open if step.doubt.is_some() => "unknown",
         StepStatus::Open if step.child.is_some() => "running as a child",
+        StepStatus::Open if step.forward.started == 0 => "not sent",
         StepStatus::Open => "attempting",
     }
 }

@@ -12,7 +12,7 @@ use crate::views::{open_proposal, shows_proposed_output};
 use crate::{Operator, Refusal, Right, is_sensitive};
 use saga_engine::{ClientError, client::quarantine, storage::codec};
 use saga_model::decide::Command;
-use saga_model::journal::{Action, Decision, QUARANTINE_REVIEW, ReviewKind, Run, Settlement};
+use saga_model::journal::{Action, Decision, QUARANTINE_REVIEW, ReviewKind, Run, Settlement, Violation};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::AuditRecord;
@@ -49,6 +49,9 @@ impl Operator {
         let decision = self.client.check_output(&row, &decision).await??;
         if action == Action::Abandon {
             attempt.record.detail.push_str(&self.describe_effects_left(run).await?);
+        }
+        if action == Action::MarkUndone && Violation::of(&row.review.last) == Some(Violation::Duplicate) {
+            attempt.record.detail += &format!("; releases the holder's claim ({})", row.review.last.message);
         }
         if attempt.details.proposes {
             return self.propose_decision(attempt, &row, decision).await;

@@ -5,7 +5,7 @@ use crate::refusal::Checked;
 use crate::role::visible;
 use crate::{OperatorClient, Refusal};
 use saga_engine::{ClientError, storage::codec};
-use saga_model::journal::{Decision, Reason};
+use saga_model::journal::{Decision, Reason, Violation};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
@@ -17,7 +17,9 @@ const MAX_EXAMPLE_LENGTH: usize = 500;
 impl OperatorClient {
     /// Returns the name and the shape of the value that a review accepts.
     pub(crate) async fn output_shape(&self, row: &ListedReview) -> Result<Option<(String, JsonShape)>, ClientError> {
-        let Some(step) = row.review.step.clone() else { return Ok(None) };
+        // A leftover has its result already.
+        let needs_value = Violation::of(&row.review.last) != Some(Violation::Leftover);
+        let Some(step) = row.review.step.clone().filter(|_| needs_value) else { return Ok(None) };
         let values = self.values(&row.definition).await?.unwrap_or_default();
         let (mut shapes, name) = match row.review.reason {
             Reason::AnswerWanted => (values.signals.unwrap_or_default(), "the answer".to_owned()),

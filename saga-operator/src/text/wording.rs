@@ -5,7 +5,7 @@ use saga_engine::Status;
 use saga_model::contract::{Idempotency, Reversibility};
 use saga_model::decide::{Plan, Planned, State};
 use saga_model::definition::Promise;
-use saga_model::journal::{Action, Amount, QUARANTINE_REVIEW, Reason, ReviewKind};
+use saga_model::journal::{Action, Amount, QUARANTINE_REVIEW, Reason, ReviewKind, Violation};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::UndeliveredRow;
 use saga_store::audit::AuditRecord;
@@ -26,6 +26,9 @@ pub fn decision(review: &ReviewView, action: Action, run: &Status) -> DecisionTe
     let (is_about_run, is_about_undo) =
         (review.call.is_none(), matches!(review.reason, Reason::UndoFailed | Reason::UndoRefused));
     let (label, description) = match action {
+        _ if let Some(text) = Violation::of(&review.last).and_then(|violation| about_violation(violation, action)) => {
+            text
+        }
         Action::MarkApplied if review.reason == Reason::AnswerWanted => {
             ("Answer", "The run continues with the answer.")
         }
@@ -70,6 +73,35 @@ pub fn decision(review: &ReviewView, action: Action, run: &Status) -> DecisionTe
         Action::Abandon => ("Abandon the run", "Ends the run as it is. Its effects remain, and are never undone."),
     };
     DecisionText { label, description }
+}
+
+/// Describes the decisions that have a meaning of their own in the review of a violation.
+fn about_violation(violation: Violation, action: Action) -> Option<(&'static str, &'static str)> {
+    Some(match (violation, action) {
+        (Violation::Leftover, Action::Compensate) => (
+            "Undo it",
+            "Undoes this effect, and any that it has consumed. The saga's result and its other effects stay.",
+        ),
+        (Violation::Leftover, Action::MarkApplied) => ("Keep it", "The effect remains, and the run continues."),
+        (Violation::Leftover, Action::Retry) => {
+            ("Check again", "The run continues if the deployed saga now names the step in `keeps`. Sends nothing.")
+        }
+        (Violation::Duplicate, Action::MarkNotApplied) => (
+            "Do not send it",
+            "The saga sees the step as failed, and may undo earlier steps. The holder's effect stays.",
+        ),
+        (Violation::Duplicate, Action::Retry) => {
+            ("Check again", "Sends the step only if the holder has failed or was undone in the meantime.")
+        }
+        (Violation::Duplicate, Action::MarkApplied) => {
+            ("Use the holder's effect", "Sends nothing. The run continues with the result that you enter.")
+        }
+        (Violation::Duplicate, Action::MarkUndone) => (
+            "Release the claim and send it",
+            "Takes the claim from the holder, and sends the step. The effect then exists twice, unless the holder's was undone by hand.",
+        ),
+        _ => return None,
+    })
 }
 
 /// Returns the name of a decision as it appears in the audit log, such as `mark_corrected`.

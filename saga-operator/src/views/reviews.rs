@@ -1,13 +1,14 @@
 //! Reviews, with the decisions that they offer to a principal and the consequences of each.
 
 use super::history::{PayloadFilter, readable};
+use crate::client::if_readable;
 use crate::role::decision_operation;
 use crate::{Answer, CarriedOut, Operator, Right, is_sensitive};
 use saga_engine::authoring::FailureReport;
 use saga_engine::{ClientError, client::step_view::MASK, storage::codec};
 use saga_model::decide::{Command, Plan, Planned};
 use saga_model::definition::StoredDefinition;
-use saga_model::journal::{Action, Amount, Decision, Entry, Reason, ReviewKind, Settlement};
+use saga_model::journal::{Action, Amount, Decision, Entry, Reason, ReviewKind, Settlement, Violation};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{ListedReview, Proposal, ReviewRow, limits};
 use serde::Serialize;
@@ -75,10 +76,16 @@ impl ReviewView {
         !ReviewKind::of(self.review).is_non_blocking()
     }
 
+    /// Returns whether the review is about an effect that may not remain, although the body has succeeded.
+    #[doc(hidden)]
+    pub fn is_about_a_leftover(&self) -> bool {
+        Violation::of(&self.last) == Some(Violation::Leftover)
+    }
+
     /// Returns what a decision does to the effects of the run. `plan` is the result of [`Operator::preview`].
     pub fn consequences(&self, action: Action, mut plan: Vec<Planned>) -> Consequences {
         match action {
-            Action::Compensate => Consequences::Undoes(plan),
+            Action::Compensate if !self.is_about_a_leftover() => Consequences::Undoes(plan),
             Action::MarkNotApplied => {
                 plan.retain(|planned| Some(planned.call) != self.call);
                 Consequences::MayUndo(plan)
@@ -178,6 +185,17 @@ impl Operator {
         let is_undone = |call| plan.iter().any(|planned| planned.call == call && planned.plan != Plan::CannotUndo);
         self.client.descendants(&member.run, is_undone).await?.add_kept_effects(&mut plan);
         Ok(plan)
+    }
+
+    /// Returns the run that holds the `once` claim of the step under an open review. That run may have been purged.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn claim_holder(&self, view: &ReviewView) -> Result<Option<RunId>, ClientError> {
+        let is_conflict = Violation::of(&view.last) == Some(Violation::Duplicate) && !view.offers.is_empty();
+        let Some(call) = view.call.filter(|_| is_conflict) else { return Ok(None) };
+        let run = if_readable(self.engine().inspect(view.run).await)?;
+        Ok(run.and_then(|run| run.denied_by(call)).map(|(holder, _)| holder.run))
     }
 
     /// Returns the progress of an accepted decision. `seen` is the journal's length when the decision was accepted.

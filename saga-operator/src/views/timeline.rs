@@ -194,9 +194,8 @@ impl Rows {
                 child.into_iter().for_each(|_| row.open(Activity::Child, at, "running"));
             }
             Entry::StepQueued { call } => {
-                self.get(Subject::Step(call))
-                    .into_iter()
-                    .for_each(|row| row.open(Activity::Wait, at, "waits for a permit"));
+                let text = if run.claim(call).is_some() { "waits for its claim" } else { "waits for a permit" };
+                self.get(Subject::Step(call)).into_iter().for_each(|row| row.open(Activity::Wait, at, text));
             }
             Entry::StepDone { call, .. } => self.settle(call, at, "applied"),
             Entry::StepFailed { call, .. } => {
