@@ -8,6 +8,7 @@ pub mod accepted;
 pub mod exclusive_keys;
 pub mod fixtures;
 pub mod harness;
+pub mod intent;
 pub mod limits;
 pub mod macros;
 pub mod observability;

@@ -9,6 +9,7 @@ mod failing_undo;
 mod graceful_stop;
 mod killed_start;
 mod limits;
+mod once;
 mod promotion;
 mod restore_cluster;
 mod storm;

@@ -1,0 +1,7 @@
+//! The engine enforces what steps and sagas declare: `requires`, `provisional`, `keeps` and `once`.
+
+pub mod guards;
+pub mod leftovers;
+pub mod once;
+pub mod once_lifetime;
+pub mod steps;
