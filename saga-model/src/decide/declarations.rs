@@ -70,3 +70,102 @@ fn check_leftovers(at: &Situation<'_>, ending: &str, needs_keeps: impl Fn(&NodeK
     let message = format!("the body {ending}, but the effect of `{step}` {rule}: undo it or keep it{others}");
     Some(at.review(Some(call), Reason::ForwardExhausted, Violation::Leftover.report(message)))
 }
+
+/// The compiler refuses these bodies, so the tests write their journals and requests by hand.
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::contract::StepContract;
+    use crate::decide::{BodyState, ChildReports, Permits, RetryDefaults, next};
+    use crate::definition::{Definition, Node};
+    use crate::exchange::{Request, WrittenInputs};
+    use crate::journal::{Entry, Run};
+    use crate::payload::Payload;
+    use crate::run::{RunId, Timestamp};
+
+    const SEAT: StepContract = StepContract::read("ci-ab 004 0000 seat  shop");
+    const SOFA: StepContract = StepContract::read("ci-ab 004 0000 sofa  shop");
+    const PERK: StepContract = StepContract::read("ci-ab 004 0000 perk  shop");
+    const NOTE: StepContract = StepContract::read("ki-ab 004 0000 note  shop");
+    const RIDE: StepContract =
+        StepContract::read("ii!ab 004 0000 ride  shop").with_alternatives(&[&[SEAT.id(), SOFA.id()]]);
+
+    const fn node(contract: &'static StepContract) -> Node {
+        Node { kind: NodeKind::Step(contract), first: 0, edges: 0 }
+    }
+
+    /// Returns the violation that stops `request` after `steps` have completed. A `perk` consumes the first step.
+    fn violation(steps: &[&str], later: &[&str], keeps: &[Keep], kind: RequestKind) -> Option<Violation> {
+        let started = r#"{"started":{"saga":"s","version":1,"fingerprint":7,"inputs":"{}"}}"#;
+        let mut run =
+            Run::begin(RunId(uuid::Uuid::nil()), &serde_json::from_str(started).unwrap(), Timestamp(0)).unwrap();
+        let completed = steps.iter().enumerate().flat_map(|(call, step)| {
+            let (pivot, consumes) = (*step == "ride", if *step == "perk" { "0" } else { "" });
+            let fields = format!(r#""step":"{step}","inputs":"{{}}","pivot":{pivot},"consumes":[{consumes}]"#);
+            [
+                format!(r#"{{"step_intended":{{"call":{call},{fields}}}}}"#),
+                format!(r#"{{"step_done":{{"call":{call},"output":"null","by":"reply"}}}}"#),
+            ]
+        });
+        for entry in completed.chain(later.iter().map(ToString::to_string)) {
+            run.apply(&serde_json::from_str(&entry).unwrap(), Timestamp(0)).unwrap();
+        }
+        let nodes = const { &[node(&SEAT), node(&SOFA), node(&PERK), node(&NOTE), node(&RIDE)] };
+        let request = Request { call: CallNumber(run.calls.len().try_into().unwrap()), kind };
+        let decision = next(&Situation {
+            run: &run,
+            definition: &Definition { name: "s", version: 1, owner: "shop", deadline: None, nodes, edges: &[] },
+            keeps,
+            body: &BodyState::Pending([request].into_iter().collect()),
+            inbox: &[],
+            arrived: &[],
+            reports: &ChildReports::default(),
+            now: Timestamp(0),
+            under_way: &[],
+            previous_lease_end: None,
+            fresh: uuid::Uuid::nil(),
+            worker: "w",
+            // The undo of a `perk` cannot start.
+            permits: Permits { limited: &["perk"], ..Permits::default() },
+            retries: &RetryDefaults::BUILT_IN,
+        });
+        match decision {
+            Next::Write(entries) if let [Entry::ReviewOpened { last, .. }] = &entries[..] => Violation::of(last),
+            Next::Write(_) => None,
+            other => unreachable!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn a_step_needs_a_standing_effect_of_one_alternative() {
+        let ride = |steps, later| {
+            let inputs =
+                WrittenInputs { payload: Payload::from_bytes(*b"{}"), needs: Vec::new(), consumes: Vec::new() };
+            violation(steps, later, &[], RequestKind::Step { name: "ride", inputs })
+        };
+        const UNDONE: &str = r#"{"undone":{"call":0,"by":"reply"}}"#;
+        const UNDO_OF_CONSUMER: &str = r#"{"value_drawn":{"call":2,"kind":"undo 1","value":"null"}}"#;
+        assert_eq!(ride(&["note"], &[]), Some(Violation::Unmet));
+        assert_eq!(ride(&["seat"], &[UNDONE]), Some(Violation::Unmet));
+        assert_eq!(ride(&["seat", "perk"], &[UNDO_OF_CONSUMER]), Some(Violation::Unmet));
+        assert_eq!(ride(&["seat", "perk"], &[]), None);
+        assert_eq!(ride(&["seat", "sofa"], &[UNDONE]), None);
+    }
+
+    #[test]
+    fn an_undo_needs_a_compensable_step_and_no_pivot() {
+        let undo = |steps| violation(steps, &[], &[], RequestKind::Undo { undone: CallNumber(0) });
+        assert_eq!(undo(&["note"]), Some(Violation::NoUndo));
+        assert_eq!(undo(&["seat", "ride"]), Some(Violation::UndoAfterPivot));
+        assert_eq!(undo(&["seat", "note"]), None);
+    }
+
+    #[test]
+    fn a_turn_cannot_end_with_an_effect_that_it_could_still_undo() {
+        let again =
+            |steps, keeps| violation(steps, &[], keeps, RequestKind::Again { inputs: Payload::from_bytes(*b"{}") });
+        assert_eq!(again(&["seat", "note"], &[]), Some(Violation::Leftover));
+        assert_eq!(again(&["seat", "note"], &[Keep { step: "seat", condition: None }]), None);
+        assert_eq!(again(&["seat", "ride"], &[]), None);
+    }
+}
