@@ -185,7 +185,9 @@
 ///
 /// | property | means |
 /// | --- | --- |
-/// | `requires(step, ..)` | these steps must have completed on every path to this one. A parameter `&Done<step>` requires the same. A parameter `Done<step>` also [consumes](crate::Done) the evidence |
+/// | `provisional` | before the saga succeeds, each effect must be consumed, undone, or named in the saga's `keeps(..)`. For holds and locks |
+/// | `once(payment = invoice)` | at most one effect exists for each tenant, name and value, across all runs. A second call is not sent, and opens a review. `remembered = "30d"` sets the time for which that outlives a purge |
+/// | `requires(a, b \| c)` | `a`, and either `b` or `c`, must have completed on every path to this step. A parameter `&Done<step>` requires the same. A parameter `Done<step>` also [consumes](crate::Done) the evidence |
 /// | `unknown = review` | an unknown outcome opens a review immediately |
 /// | `owner = ".."` | the owner of this step's reviews; defaults to the saga's owner |
 /// | `approval = "two"` | an operator's irreversible decision about this step needs a second person's approval |
@@ -259,7 +261,7 @@ pub use saga_macros::typed_step as step;
 /// | `version = 1` | required. Runs keep the version with which they started, so a changed body needs a new version |
 /// | `owner = ".."` | required. The person or team that decides this saga's reviews |
 /// | `deadline = "7d"` | if this time passes before the pivot, forward work stops and the run is undone. By default there is no deadline |
-/// | `keeps(charge)` | in an endless saga: the steps and children whose effects become permanent when the next turn starts |
+/// | `keeps(charge)`, `keeps(charge if ship)` | the `provisional` steps whose effects may remain, always or only together with that of another step. In an endless saga, also the other steps and children whose effects become permanent when the next turn starts |
 /// | `after_undo = \|reason, error\| other(input, reason, error)` | a saga to start when a run has been undone. Its arguments may use this saga's inputs, the [`UndoReason`](crate::UndoReason), and the body's error as an `Option`. The closure may omit `error` |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
 /// | `labels(customer: String = order.customer)` | values from the inputs by which runs can be filtered; see [`Label`](crate::Label) |

@@ -18,6 +18,8 @@ pub mod console;
 pub mod continues;
 #[path = "../examples/contract.rs"]
 pub mod contract;
+#[path = "../examples/declarations.rs"]
+pub mod declarations;
 #[path = "../examples/detached.rs"]
 pub mod detached;
 #[path = "../examples/endless.rs"]
