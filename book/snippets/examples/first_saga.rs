@@ -52,6 +52,18 @@ async fn the_page_shows_the_real_refusal() {
 }
 
 #[tokio::test]
+async fn an_order_can_be_paid_after_a_refusal_but_not_twice() {
+    let remote = Remote::builder("https://pay.example").service(provider::router(Arc::default())).build().unwrap();
+    let engine = Engine::builder(Arc::new(MemoryStore::new()), Payments(remote)).saga::<checkout>();
+    let engine = engine.start().await.unwrap();
+    for (card, state) in [("declined", "refused"), ("visa", "completed"), ("visa", "review")] {
+        let run = engine.start(checkout("order-1".to_owned(), card.to_owned())).await.unwrap();
+        let _ = run.outcome_or_review().await.unwrap();
+        assert_eq!(run.status().await.unwrap().state.name(), state);
+    }
+}
+
+#[tokio::test]
 async fn the_check_trusts_only_the_providers_own_404() {
     // A router without routes answers with an empty 404, as some proxies do.
     for (router, expected) in [(provider::router(Arc::default()), Some(Found::NotApplied)), (axum::Router::new(), None)]

@@ -32,7 +32,13 @@ pub struct Payment {
 
 // ANCHOR: authorize
 /// Holds the amount on the customer's card.
-#[step(compensable(undo = void), verifiable(check = find_payment), idempotent(key))]
+#[step(
+    compensable(undo = void),
+    verifiable(check = find_payment),
+    idempotent(key),
+    provisional,
+    once(payment = order_id)
+)]
 pub async fn authorize(cx: &StepCx<Payments>, order_id: &str, card: &str, cents: i64) -> Result<Payment, HttpFailure> {
     let payment = json!({ "order_id": order_id, "card": card, "cents": cents });
     cx.env().0.post("/payments").json(&payment).send(cx).await?.json()
@@ -74,7 +80,7 @@ pub async fn capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<Pay
 
 // ANCHOR: refund
 /// Returns a part of a captured payment. We owe this money, so a failure opens a review.
-#[step(irreversible, idempotent(key), retriable)]
+#[step(irreversible, idempotent(key), retriable, requires(capture))]
 pub async fn refund(cx: &StepCx<Payments>, payment: &Payment, cents: i64) -> Result<(), HttpFailure> {
     cx.env().0.post("/refunds").json(&json!({ "payment_id": payment.id, "cents": cents })).send(cx).await?;
     Ok(())

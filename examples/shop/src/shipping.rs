@@ -37,7 +37,7 @@ pub async fn shipment(cx: &mut Saga, order_id: String, item: String) -> Result<L
 // ANCHOR_END: shipment
 
 /// Buys a label for the parcel.
-#[step(compensable(undo = cancel_label), idempotent(key))]
+#[step(compensable(undo = cancel_label), provisional, idempotent(key))]
 pub async fn buy_label(cx: &StepCx<Carrier>, order_id: &str, item: &str) -> Result<Label, HttpFailure> {
     cx.env().0.post("/labels").json(&json!({ "order_id": order_id, "item": item })).send(cx).await?.json()
 }
