@@ -34,9 +34,10 @@ pub enum Refusal {
     Gateway(#[from] StepError<GatewayError>),
 }
 
-/// Reserves a slot for the submission.
+/// Reserves a slot for the submission. The slot is `provisional`: a run cannot succeed and leave it unused.
 #[step(
     compensable(undo = release_slot, retry(times = 4, base = "100ms", cap = "1s")),
+    provisional,
     idempotent(key),
     retry(times = 5, base = "100ms", cap = "2s", jitter),
     timeout = "2s"
@@ -58,11 +59,13 @@ pub async fn release_slot(
     cx.env().release(cx.undo_key(), cx.effect_key(), submission).await
 }
 
-/// Publishes the submission. This is the pivot: it consumes the slot, so nothing can be undone after it.
+/// Publishes the submission. This is the pivot: it consumes the slot, so nothing can be undone after it. Each
+/// revision is published at most once, whichever run asks.
 #[step(
     irreversible,
     verifiable(check = find_publication, settle = "1s", retry(times = 10, base = "200ms", cap = "2s")),
     idempotent(key),
+    once(publication = (&submission.id, submission.revision)),
     retry(times = 4, base = "100ms", cap = "2s", jitter),
     timeout = "2s"
 )]

@@ -25,6 +25,7 @@ pub async fn cancel_order(cx: &UndoCx<Services>, record: &Record, _made: Made<'_
     compensable(undo = deregister, needs = output),
     verifiable(check = find_registration, settle = "10ms", retry(times = 2, base = "10ms")),
     not_idempotent,
+    once(registration = record.tax_number),
     approval = "two",
     owner = "registrations"
 )]

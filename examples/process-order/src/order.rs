@@ -112,19 +112,25 @@ pub async fn strike(
     Ok(())
 }
 
-/// Charges the customer. The service deduplicates requests by their `Idempotency-Key`.
-#[step(compensable(undo = refund), idempotent(key), timeout = "2s", retry(times = 8, base = "50ms", cap = "1s"))]
-pub async fn charge(cx: &StepCx<Payments>, cents: i64) -> Result<Charge, PaymentError> {
-    cx.env().charge(cx.key(), cents).await
+/// Charges the customer, once for each order. The service deduplicates requests by their `Idempotency-Key`.
+#[step(
+    compensable(undo = refund),
+    idempotent(key),
+    once(payment = order.number),
+    timeout = "2s",
+    retry(times = 8, base = "50ms", cap = "1s")
+)]
+pub async fn charge(cx: &StepCx<Payments>, order: &Order) -> Result<Charge, PaymentError> {
+    cx.env().charge(cx.key(), order.cents).await
 }
 
 /// Refunds the charge. This is safe even if the charge's outcome is unknown.
-pub async fn refund(cx: &UndoCx<Payments>, _cents: i64, _made: Made<'_, Charge>) -> Result<(), PaymentError> {
+pub async fn refund(cx: &UndoCx<Payments>, _order: &Order, _made: Made<'_, Charge>) -> Result<(), PaymentError> {
     cx.env().refund(cx.effect_key()).await
 }
 
 /// Notifies the kitchen through the outbox. This is the pivot: nothing is undone after it.
-#[step(transactional, irreversible, retriable)]
+#[step(transactional, irreversible, retriable, requires(charge))]
 pub async fn notify(cx: &StepCx<DbStore>, tx: &mut DbTransaction, number: u32) -> Result<(), LocalError> {
     tx.publish("kitchen", &cx.run().to_string(), number.to_string()).await?;
     Ok(())
@@ -132,11 +138,11 @@ pub async fn notify(cx: &StepCx<DbStore>, tx: &mut DbTransaction, number: u32) -
 
 // ANCHOR: saga
 /// Deducts the stock, records the order, charges the customer, and notifies the kitchen.
-#[saga(version = 1, owner = "shop", deadline = "1h")]
+#[saga(version = 1, owner = "shop", deadline = "1h", keeps(charge if notify))]
 pub async fn process_order(cx: &mut Saga, order: Order) -> Result<u32, OrderError> {
     deduct(cx, &order.article, order.count).await?;
     record(cx, &order).await?;
-    charge(cx, order.cents).await?;
+    charge(cx, &order).await?;
     notify(cx, order.number).await?;
     Ok(order.number)
 }

@@ -18,11 +18,16 @@ pub enum Ended {
 }
 
 #[saga(version = 1, owner = "billing")]
-pub async fn subscription(cx: &mut Saga, customer: String, first_interval: Duration) -> Result<String, Ended> {
+pub async fn subscription(
+    cx: &mut Saga,
+    customer: String,
+    invoice: u64,
+    first_interval: Duration,
+) -> Result<String, Ended> {
     open_access(cx, &customer).await?;
     let mut interval = first_interval;
     for notice in ["invoice", "reminder", "last warning"] {
-        let _ = send_notice(cx, &customer, notice).await; // a failed notice does not end the run
+        let _ = send_notice(cx, invoice, notice).await; // a failed notice does not end the run
         if let Some(Paid) = signal::<Paid>(cx).within(interval).await {
             return Ok(format!("paid after the {notice}"));
         }
@@ -41,12 +46,12 @@ pub async fn close_access(cx: &UndoCx<Gateway>, _customer: &str, _opened: Made<'
 }
 
 /// `verifiable` without `compensable`: a notice is never undone, but it can be looked up.
-#[step(verifiable(check = find_notice), idempotent(key))]
-pub async fn send_notice(cx: &StepCx<Gateway>, _customer: &str, _notice: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("notice", cx.key()).await
+#[step(verifiable(check = find_notice), idempotent(key), once(letter = (invoice, notice)))]
+pub async fn send_notice(cx: &StepCx<Gateway>, invoice: u64, notice: &str) -> Result<u64, GatewayError> {
+    cx.env().post("notice", cx.key(), &format!("{notice}, reference {invoice}")).await
 }
 
-pub async fn find_notice(cx: &StepCx<Gateway>, _customer: &str, _notice: &str) -> Result<Found<u64>, GatewayError> {
+pub async fn find_notice(cx: &StepCx<Gateway>, _invoice: u64, _notice: &str) -> Result<Found<u64>, GatewayError> {
     let notice = cx.env().query("find notice").await?;
     Ok(if cx.env().has(cx.effect_key()) { Found::Applied(notice) } else { Found::NotApplied })
 }
@@ -70,17 +75,17 @@ mod tests {
         let gateway = Gateway::default();
         let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone());
         let engine = engine.saga::<subscription>().settings(settings()).start().await?;
-        let run = engine.start(subscription("anna".to_owned(), days(14))).key("anna/2026-05").await?;
+        let run = engine.start(subscription("anna".to_owned(), 1, days(14))).key("anna/2026-05").await?;
         run.send_once("payment 4711", Paid).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed("paid after the invoice".to_owned()));
         assert_eq!(gateway.sent(), ["open access", "notice"]);
 
-        let run = engine.start(subscription("ben".to_owned(), millis(10))).key("ben/2026-05").await?;
+        let run = engine.start(subscription("ben".to_owned(), 2, millis(10))).key("ben/2026-05").await?;
         assert_eq!(run.outcome().await?, RunOutcome::Refused(Ended::Unpaid));
         assert_eq!(gateway.sent()[2..], ["open access", "notice", "notice", "notice", "close access"]);
 
         gateway.script("notice", &[Act::Refuse]);
-        let run = engine.start(subscription("cleo".to_owned(), millis(200))).await?;
+        let run = engine.start(subscription("cleo".to_owned(), 3, millis(200))).await?;
         while gateway.sent().len() < 10 {
             tokio::time::sleep(millis(5)).await;
         }
@@ -91,7 +96,7 @@ mod tests {
 
     #[test]
     fn access_is_open_exactly_as_long_as_it_is_paid() {
-        let explored = explore(|| subscription("anna".to_owned(), minutes(1)))
+        let explored = explore(|| subscription("anna".to_owned(), 1, minutes(1)))
             .environment(|_| Gateway::default())
             .signal(Paid)
             .check("only paying customers have access", |end| {

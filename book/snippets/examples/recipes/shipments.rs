@@ -44,12 +44,12 @@ pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: Made<'_, u64>) 
 }
 
 /// Refunds a share of the charge. It is `retriable`, because the order cannot be undone once any parcel has shipped.
-#[step(irreversible, idempotent(key), retriable)]
+#[step(irreversible, idempotent(key), retriable, requires(charge))]
 pub async fn credit(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
     cx.env().apply("credit", cx.key()).await
 }
 
-#[step(compensable(undo = void_label), idempotent(key))]
+#[step(compensable(undo = void_label), provisional, idempotent(key))]
 pub async fn buy_label(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, GatewayError> {
     cx.env().apply("label", cx.key()).await
 }

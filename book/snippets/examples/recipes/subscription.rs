@@ -30,9 +30,9 @@ enum Next {
 
 /// Returns the number of months that were paid.
 #[saga(version = 1, owner = "billing", parts(pay), keeps(charge))]
-pub async fn subscription(cx: &mut Saga, month: u32, mut cents: u64) -> Result<u32, Unpaid> {
+pub async fn subscription(cx: &mut Saga, contract: u64, month: u32, mut cents: u64) -> Result<u32, Unpaid> {
     let renewal = now(cx).await.plus(days(30));
-    pay(cx, cents).await?;
+    pay(cx, contract, month, cents).await?;
     loop {
         let next = first!(
             cx,
@@ -57,17 +57,17 @@ pub async fn subscription(cx: &mut Saga, month: u32, mut cents: u64) -> Result<u
                 answer_request(cx, reply, is_accepted).await;
             }
             Next::Quit => return Ok(month),
-            Next::Renew => return again(cx, subscription(month + 1, cents)).await,
+            Next::Renew => return again(cx, subscription(contract, month + 1, cents)).await,
         }
     }
 }
 
 #[part]
-async fn pay(cx: &mut Saga, cents: u64) -> Result<(), Unpaid> {
+async fn pay(cx: &mut Saga, contract: u64, month: u32, cents: u64) -> Result<(), Unpaid> {
     first!(
         cx,
         {
-            while charge(cx, cents).await.is_err() {
+            while charge(cx, contract, month, cents).await.is_err() {
                 sleep(cx, days(2)).await;
             }
             Ok(())
@@ -77,12 +77,18 @@ async fn pay(cx: &mut Saga, cents: u64) -> Result<(), Unpaid> {
     .await
 }
 
-#[step(compensable(undo = refund), idempotent(key))]
-pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().apply("charge", cx.key()).await
+#[step(compensable(undo = refund), idempotent(key), once(payment = (contract, month)))]
+pub async fn charge(cx: &StepCx<Gateway>, contract: u64, month: u32, cents: u64) -> Result<u64, GatewayError> {
+    cx.env().post("charge", cx.key(), &format!("{cents} cents for month {month} of contract {contract}")).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(
+    cx: &UndoCx<Gateway>,
+    _contract: u64,
+    _month: u32,
+    _cents: u64,
+    _charged: Made<'_, u64>,
+) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 
@@ -105,7 +111,7 @@ mod tests {
         let mut settings = Settings::default();
         settings.poll = typed_sagas::time::seconds(60);
         let engine = Engine::builder(store, gateway.clone()).saga::<subscription>().settings(settings).start().await?;
-        let run = engine.start(subscription(1, 900)).key("anna").await?;
+        let run = engine.start(subscription(42, 1, 900)).key("contract-42").await?;
         assert!(run.ask(ChangePlan(1_500)).await?);
         gateway.script("charge", &[Act::Refuse]);
         tokio::time::sleep(hours(1)).await;
@@ -121,7 +127,7 @@ mod tests {
 
     #[test]
     fn no_month_is_paid_twice_under_faults() {
-        let explored = explore(|| subscription(1, 900)).environment(|_| Gateway::default()).output::<charge>(|| 7);
+        let explored = explore(|| subscription(42, 1, 900)).environment(|_| Gateway::default()).output::<charge>(|| 7);
         let summary = explored
             .signal(ChangePlan(1))
             .times(1)

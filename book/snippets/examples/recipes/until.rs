@@ -25,7 +25,7 @@ pub async fn offer(cx: &mut Saga, ends: Timestamp) -> Result<u64, NotSold> {
     Ok(sell(cx, price).await?.into_inner())
 }
 
-#[step(compensable(undo = free_price), idempotent(key))]
+#[step(compensable(undo = free_price), provisional, idempotent(key))]
 pub async fn hold_price(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("hold price", cx.key()).await
 }

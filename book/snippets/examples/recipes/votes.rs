@@ -61,7 +61,7 @@ pub async fn withdraw(cx: &UndoCx<Gateway>, _approver: &str, _asked: Made<'_, u6
     cx.env().revert("withdraw", cx.effect_key()).await
 }
 
-#[step(compensable(undo = free_budget), idempotent(key))]
+#[step(compensable(undo = free_budget), provisional, idempotent(key))]
 pub async fn hold_budget(cx: &StepCx<Gateway>, _euros: u32) -> Result<u64, GatewayError> {
     cx.env().apply("hold budget", cx.key()).await
 }

@@ -38,6 +38,7 @@ pub enum Verdict {
     compensable(undo = refund),
     not_idempotent,
     unknown = review,
+    once(payment = invoice.number),
     worth(amount = cents, currency = "EUR"),
     approval(above = 100_000),
     link = "https://payments.example/charges?key={key}",
