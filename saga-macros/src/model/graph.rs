@@ -3,6 +3,7 @@
 use super::hashes::CallInputs;
 use crate::syntax::ends_in;
 use proc_macro2::{Span, TokenStream};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use syn::{AngleBracketedGenericArguments, Path};
 
@@ -110,7 +111,12 @@ pub(crate) struct GraphNode {
     pub(crate) next: Vec<GraphEdge>,
     /// The user's tokens at which errors of this node are reported.
     pub(crate) at: TokenStream,
+    /// The sides that `mut` variables have on every path to this node.
+    sides: Sides,
 }
+
+/// The side of each tracked `mut` variable, by its number. `None` means unknown.
+type Sides = BTreeMap<usize, Option<bool>>;
 
 pub(crate) enum Kind {
     Start,
@@ -205,11 +211,13 @@ pub(crate) struct Exit {
     pub(crate) on: On,
     pub(crate) label: String,
     pub(crate) settles: Vec<Settle>,
+    /// The sides that have been assigned since the node `from`.
+    pub(crate) assigned: Sides,
 }
 
 impl Exit {
     pub(crate) fn new(from: usize, on: On) -> Exit {
-        Exit { from, on, label: String::new(), settles: Vec::new() }
+        Exit { from, on, label: String::new(), settles: Vec::new(), assigned: Sides::new() }
     }
 }
 
@@ -267,9 +275,20 @@ impl Graph {
     /// Adds a node, connects `from` to it, and returns its index.
     pub(crate) fn place(&mut self, kind: Kind, at: TokenStream, from: Frontier) -> usize {
         let node = self.nodes.len();
-        self.nodes.push(GraphNode { kind, next: Vec::new(), at });
+        let common = |mut all: Sides, other: Sides| {
+            all.retain(|variable, side| other.get(variable) == Some(side));
+            all
+        };
+        let sides = from.iter().map(|exit| self.sides_at(exit)).reduce(common).unwrap_or_default();
+        self.nodes.push(GraphNode { kind, next: Vec::new(), at, sides });
         self.connect(from, node);
         node
+    }
+
+    pub(crate) fn sides_at(&self, exit: &Exit) -> Sides {
+        let mut sides = self.nodes[exit.from].sides.clone();
+        sides.extend(&exit.assigned);
+        sides
     }
 
     /// Adds a node at which no error is reported, and returns its exit.
@@ -279,7 +298,7 @@ impl Graph {
 
     /// Connects `from` to the node `to`. Parallel edges merge, and become `On::Any` if their conditions differ.
     pub(crate) fn connect(&mut self, from: Frontier, to: usize) {
-        for Exit { from, on, label, settles } in from {
+        for Exit { from, on, label, settles, .. } in from {
             let next = &mut self.nodes[from].next;
             match next.iter_mut().find(|edge| edge.to == to) {
                 Some(edge) => {

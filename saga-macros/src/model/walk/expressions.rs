@@ -29,7 +29,9 @@ impl Walk<'_> {
             let may_split = self.reading == Reading::Precise && skipped.is_none();
             if may_split && let (Some((name, init)), Stmt::Local(local)) = (super::sides::named(statement), statement) {
                 let value = self.expr(init, before);
+                let is_join = self.is_join(init);
                 self.bind(&local.pat, init);
+                self.known.joins.extend(is_join.then(|| name.to_string()));
                 return self.walk_each_side(name, value, rest);
             }
             if may_split
@@ -37,8 +39,9 @@ impl Walk<'_> {
                 && init.diverge.is_none()
             {
                 let value = self.expr(&init.expr, before);
+                let is_join = self.is_join(&init.expr);
                 self.bind(pat, &init.expr);
-                if let Some(outcome) = self.walk_each_join_result(parts, &value, rest) {
+                if is_join && let Some(outcome) = self.walk_each_join_result(parts, &value, rest) {
                     return outcome;
                 }
                 outcome = Outcome::unknown(value.all());
@@ -51,6 +54,10 @@ impl Walk<'_> {
             }
             outcome.other.extend(skipped.into_iter().flatten());
             self.record_emptiness_check(statement, rest);
+            if let Some(name) = self.assigned_by(statement).filter(|_| !rest.is_empty()) {
+                let value = self.variable(&name, outcome.all());
+                return self.walk_each_side(&name, value, rest);
+            }
         }
         outcome
     }
@@ -90,10 +97,13 @@ impl Walk<'_> {
         }
     }
 
-    pub(super) fn expr(&mut self, expr: &Expr, from: Frontier) -> Outcome {
+    pub(super) fn expr(&mut self, expr: &Expr, mut from: Frontier) -> Outcome {
         let skipped = conditional::of_expr(expr).map(|_| from.clone());
         let (first_value, first) = (self.values.len(), self.graph.nodes.len());
         let is_loop = matches!(expr, Expr::Loop(_) | Expr::While(_) | Expr::ForLoop(_));
+        if is_loop {
+            self.forget_assigned_in(expr, &mut from);
+        }
         if is_loop || matches!(expr, Expr::If(_) | Expr::Match(_) | Expr::Break(_) | Expr::Continue(_)) {
             self.conditions += 1;
         }

@@ -16,6 +16,7 @@ mod giving_up;
 mod macros;
 mod non_empty;
 mod races;
+mod reassigned;
 mod shared_variables;
 mod sides;
 mod sites;
@@ -90,6 +91,8 @@ pub(super) struct Walk<'a> {
     known: Bindings,
     /// Precise reading only: for each `Joined` node of a `join!`, whether each branch's result is `Ok`, if known.
     branch_sides: HashMap<usize, Vec<Option<bool>>>,
+    /// The number of `mut` variables whose sides have been tracked.
+    reassigned_count: usize,
     /// The number of paths into which the enclosing blocks have been split.
     path_count: usize,
     /// Names that are bound more than once, and are therefore not tracked.
@@ -203,6 +206,7 @@ impl<'a> Walk<'a> {
             flags: Vec::new(),
             known: Bindings::default(),
             branch_sides: HashMap::new(),
+            reassigned_count: 0,
             path_count: 1,
             rebound: untracked_names(reading, body),
             opaque: bindings::bound_by_opaque_macros(body, context.handle),

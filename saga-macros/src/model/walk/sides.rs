@@ -5,12 +5,13 @@
 //! tested later thus stays tied to the path that produced it.
 
 use super::evidence::settle;
+use super::reassigned::is_only_assigned;
 use super::values::split_by_pattern;
 use super::{Reading, Walk};
 use crate::model::graph::{Exit, Frontier, Outcome, Returned};
 use crate::model::jumps;
 use crate::model::patterns::fit;
-use crate::syntax::{ends_in, parse_matches_arguments, tail_expr};
+use crate::syntax::{as_ident, ends_in, is_one_of, parse_matches_arguments, tail_expr};
 use quote::ToTokens;
 use syn::{Expr, ExprMacro, ExprMethodCall, ExprTuple, Ident, Lit, Pat, PatTuple, Stmt};
 
@@ -64,7 +65,7 @@ impl Outcome {
     }
 
     /// Returns the non-empty frontiers, each with its side.
-    fn by_side(self) -> impl Iterator<Item = (Option<bool>, Frontier)> {
+    pub(super) fn by_side(self) -> impl Iterator<Item = (Option<bool>, Frontier)> {
         let sides = [(Some(true), self.ok), (Some(false), self.err), (None, self.other)];
         sides.into_iter().filter(|(_, from)| !from.is_empty())
     }
@@ -89,6 +90,7 @@ impl Walk<'_> {
             Expr::Unary(unary) if matches!(unary.op, syn::UnOp::Not(_)) => {
                 Some(self.expr(&unary.expr, from.clone()).inverted())
             }
+            Expr::Assign(assign) => self.assignment(assign, from),
             Expr::Macro(call) if ends_in(&call.mac.path, &["matches"]) => self.matches(call, from),
             _ => None,
         }
@@ -152,6 +154,23 @@ impl Walk<'_> {
         outcome
     }
 
+    /// Returns whether the value has the results of a `join!`, in the order of its branches.
+    pub(super) fn is_join(&self, value: &Expr) -> bool {
+        match value {
+            Expr::Await(_) => true,
+            Expr::Paren(syn::ExprParen { expr, .. }) | Expr::Try(syn::ExprTry { expr, .. }) => self.is_join(expr),
+            Expr::MethodCall(call) => {
+                is_one_of(&call.method, &["expect", "inspect", "inspect_err", "map_err", "unwrap"])
+                    && self.is_join(&call.receiver)
+            }
+            Expr::Match(choice) => {
+                self.is_join(&choice.expr)
+                    && choice.arms.iter().all(|arm| as_ident(&arm.body).is_some() || jumps::in_expr(&arm.body))
+            }
+            _ => as_ident(value).is_some_and(|name| self.known.joins.contains(&name.to_string())),
+        }
+    }
+
     /// Walks the rest of a block once per combination of branch results, after `let (slot, car) = join!(..).await?;`.
     pub(super) fn walk_each_join_result(
         &mut self,
@@ -159,10 +178,7 @@ impl Walk<'_> {
         value: &Outcome,
         rest: &[Stmt],
     ) -> Option<Outcome> {
-        let name = |part: &Pat| match part {
-            Pat::Ident(name) if name.subpat.is_none() => Some(name.ident.to_string()),
-            _ => None,
-        };
+        let skipping = parts.elems.iter().position(|part| matches!(part, Pat::Rest(_)));
         let combinations: Vec<(Vec<Option<bool>>, Exit)> = value
             .exits()
             .map(|end| Some((self.branch_sides.get(&end.from)?.clone(), end.clone())))
@@ -173,11 +189,26 @@ impl Walk<'_> {
         let before = self.path_count;
         self.path_count *= combinations.len();
         let mut outcome = Outcome::default();
-        for (sides, end) in combinations {
+        for (sides, mut end) in combinations {
             outcome.join(self.scoped(|walk| {
-                let named = parts.elems.iter().zip(sides).filter_map(|(part, side)| Some((name(part)?, side?)));
-                let known: Vec<_> = named.filter(|(name, _)| !walk.rebound.contains(name)).collect();
-                walk.known.sides.extend(known);
+                for (index, part) in parts.elems.iter().enumerate() {
+                    let Pat::Ident(name @ syn::PatIdent { subpat: None, .. }) = part else { continue };
+                    if walk.rebound.contains(&name.ident.to_string()) {
+                        continue;
+                    }
+                    let side = match skipping {
+                        Some(skipping) if index > skipping => sides.iter().nth_back(parts.elems.len() - 1 - index),
+                        _ => sides.get(index),
+                    };
+                    let Some(&Some(side)) = side else { continue };
+                    if name.mutability.is_none() {
+                        walk.known.sides.insert(name.ident.to_string(), side);
+                    } else if name.by_ref.is_none() && is_only_assigned(&name.ident, rest) {
+                        walk.reassigned_count += 1;
+                        walk.known.reassigned.insert(name.ident.clone(), walk.reassigned_count);
+                        end.assigned.insert(walk.reassigned_count, Some(side));
+                    }
+                }
                 walk.statements(rest, vec![end])
             }));
         }

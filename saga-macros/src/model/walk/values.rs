@@ -9,7 +9,7 @@ use crate::model::graph::{Frontier, On, Outcome};
 use crate::model::patterns::cover;
 use crate::syntax::{as_ident, ends_in, is_one_of, mentions};
 use quote::ToTokens;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use syn::{Expr, ExprCall, Ident, Pat};
 
 /// What the walk knows about the variables in scope.
@@ -19,6 +19,10 @@ pub(super) struct Bindings {
     pub(super) results: HashMap<String, Vec<usize>>,
     /// Precise reading only: the side of each variable on the current path.
     pub(super) sides: HashMap<String, bool>,
+    /// Precise reading only: the number of each `mut` variable whose side is tracked.
+    pub(super) reassigned: BTreeMap<Ident, usize>,
+    /// Precise reading only: variables that hold the unchanged value of a `join!`.
+    pub(super) joins: HashSet<String>,
     /// For each variable that holds evidence, the steps that an `undo` of it would undo: its own step, and the steps
     /// whose evidence that step consumed. `None` stands for an unknown step.
     pub(super) evidence: HashMap<String, Vec<Option<syn::Path>>>,
@@ -62,6 +66,8 @@ impl Walk<'_> {
         for name in names {
             self.known.results.remove(&name);
             self.known.sides.remove(&name);
+            self.known.reassigned.retain(|known, _| *known != name);
+            self.known.joins.remove(&name);
             self.known.evidence.remove(&name);
             self.known.non_empty.remove(&name);
             self.known.done.remove(&name);
@@ -121,6 +127,9 @@ impl Walk<'_> {
     }
 
     pub(super) fn variable(&mut self, name: &Ident, from: Frontier) -> Outcome {
+        if let Some(outcome) = self.reassigned_variable(name, &from) {
+            return outcome;
+        }
         if self.reading == Reading::Precise {
             return match self.known.sides.get(&name.to_string()) {
                 Some(side) => Outcome::on(*side, from),
