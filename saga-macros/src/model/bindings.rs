@@ -8,7 +8,7 @@ use super::calls::is_handle;
 use super::inline_errors::InlineErrors;
 use crate::errors::Errors;
 use crate::messages;
-use crate::syntax::{Nodes, as_ident, bound_by, is_capitalized};
+use crate::syntax::{Nodes, as_ident, bound_by, is_capitalized, mentions};
 use std::collections::{HashMap, HashSet};
 use syn::visit::{self, Visit};
 use syn::{
@@ -89,6 +89,13 @@ pub(crate) fn names(pat: &Pat) -> Vec<String> {
 /// Returns the names of all variables that a body binds.
 pub(crate) fn all_names(body: &Block) -> Vec<String> {
     Nodes::in_block(body).bindings.iter().map(|binding| binding.ident.to_string()).collect()
+}
+
+/// Returns whether the pattern visibly binds a `&mut`. `is_known` tells that of another variable.
+pub(super) fn binds_a_mutable_reference(pat: &Pat, value: &syn::Expr, is_known: impl Fn(&Ident) -> bool) -> bool {
+    matches!(pat, Pat::Type(typed) if mentions(&typed.ty, "mut"))
+        || matches!(value, syn::Expr::Reference(borrowed) if borrowed.mutability.is_some())
+        || as_ident(value).is_some_and(is_known)
 }
 
 /// Returns the identifiers that follow a `mut`.

@@ -37,7 +37,11 @@ pub(crate) enum MacroKind {
 
 impl MacroKind {
     pub(crate) fn of(mac: &Macro) -> MacroKind {
-        match super::last_name(&mac.path).as_str() {
+        MacroKind::named(&super::last_name(&mac.path))
+    }
+
+    pub(crate) fn named(name: &str) -> MacroKind {
+        match name {
             "assert" | "assert_eq" | "assert_ne" | "matches" => MacroKind::Test,
             "debug_assert" | "debug_assert_eq" | "debug_assert_ne" => MacroKind::Test,
             "debug" | "error" | "event" | "info" | "log" | "trace" | "warn" | "eprint" | "eprintln" => MacroKind::Log,

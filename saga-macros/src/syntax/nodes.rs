@@ -8,6 +8,7 @@ use syn::{Block, Expr, File, ItemMod, Macro, Pat, PatIdent, Type};
 pub(crate) struct Nodes<'a> {
     pub(crate) exprs: Vec<&'a Expr>,
     pub(crate) bindings: Vec<&'a PatIdent>,
+    pub(crate) locals: Vec<&'a syn::Local>,
     pub(crate) types: Vec<&'a Type>,
     pub(crate) macros: Vec<&'a Macro>,
     pub(crate) modules: Vec<&'a ItemMod>,
@@ -53,6 +54,10 @@ impl<'a> Visit<'a> for Nodes<'a> {
     fn visit_pat_ident(&mut self, pat: &'a PatIdent) {
         self.bindings.push(pat);
         visit::visit_pat_ident(self, pat);
+    }
+    fn visit_local(&mut self, local: &'a syn::Local) {
+        self.locals.push(local);
+        visit::visit_local(self, local);
     }
     fn visit_type(&mut self, ty: &'a Type) {
         self.types.push(ty);

@@ -102,7 +102,10 @@ impl Walk<'_> {
                 let may_be_empty = !runs_at_least_once || self.reading == Reading::Recorded;
                 let none = if may_be_empty { vec![exit(fork)] } else { Frontier::new() };
                 let end = self.scoped(|walk| {
-                    bindings::names(item).iter().for_each(|name| _ = walk.known.holding.remove(name));
+                    for name in bindings::names(item) {
+                        walk.known.holding.remove(&name);
+                        walk.known.non_empty.remove(&name);
+                    }
                     walk.bind_evidence(item, list.item());
                     let outer = walk.loop_names.len();
                     // If an enclosing loop passes the same list each time, it repeats the same work, so the item does

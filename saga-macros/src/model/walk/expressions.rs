@@ -26,6 +26,7 @@ impl Walk<'_> {
                 outcome = Outcome::unknown(before);
                 continue;
             }
+            self.forget_changed_lists(statement);
             let may_split = self.reading == Reading::Precise && skipped.is_none();
             if may_split && let (Some((name, init)), Stmt::Local(local)) = (super::sides::named(statement), statement) {
                 let value = self.expr(init, before);
@@ -53,7 +54,7 @@ impl Walk<'_> {
                 self.forget(crate::model::bindings::names(&local.pat));
             }
             outcome.other.extend(skipped.into_iter().flatten());
-            self.record_emptiness_check(statement, rest);
+            self.record_emptiness_check(statement);
             if let Some(name) = self.assigned_by(statement).filter(|_| !rest.is_empty()) {
                 let value = self.variable(&name, outcome.all());
                 return self.walk_each_side(&name, value, rest);

@@ -27,7 +27,7 @@ use super::inline_errors::InlineErrors;
 use super::{bindings, conditional, inputs};
 use crate::errors::Errors;
 use crate::model::arguments;
-use crate::syntax::{place_of, tail_expr, typed_inputs, words};
+use crate::syntax::{mentions, place_of, tail_expr, typed_inputs, words};
 use evidence::{Holds, Slot};
 use quote::{ToTokens, quote};
 use std::collections::{HashMap, HashSet};
@@ -235,6 +235,9 @@ impl<'a> Walk<'a> {
             draining: None,
         };
         for input in typed_inputs(context.signature).filter(|_| context.is_part) {
+            if mentions(&input.ty, "mut") {
+                walk.known.mutable_references.extend(bindings::names(&input.pat));
+            }
             let holds = Holds::of_type(&input.ty);
             if matches!(holds, Holds::Evidence { .. }) {
                 walk.known.maybe_done.extend(bindings::names(&input.pat).into_iter().map(|name| (name, quote!(true))));

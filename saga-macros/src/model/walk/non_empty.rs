@@ -4,15 +4,23 @@
 //! Only the precise reading uses this. A list that may be mutated counts as possibly empty.
 
 use super::Walk;
-use crate::syntax::{as_ident, as_int, is_one_of, mentions};
+use crate::syntax::{MacroKind, as_ident, as_int, is_one_of};
+use proc_macro2::{Delimiter, Spacing, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::{Expr, Stmt, UnOp};
 
 const LENGTH_PRESERVING: &[&str] = &["clone", "cloned", "copied", "enumerate", "into_iter", "iter", "rev", "to_vec"];
+const GETTERS: &[&str] = &["contains", "first", "get", "is_empty", "last", "len"];
 
 impl Walk<'_> {
+    /// Forgets the lists that the statement may change. Call this first, because the statement may be a loop.
+    pub(super) fn forget_changed_lists(&mut self, statement: &Stmt) {
+        let references = &self.known.mutable_references;
+        self.known.non_empty.retain(|list| !may_change(statement.to_token_stream(), list, references.contains(list)));
+    }
+
     /// After `if items.is_empty() { return ..; }`, records that `items` is non-empty in the rest of the block.
-    pub(super) fn record_emptiness_check(&mut self, statement: &Stmt, rest: &[Stmt]) {
+    pub(super) fn record_emptiness_check(&mut self, statement: &Stmt) {
         let Stmt::Expr(Expr::If(if_expr), _) = statement else { return };
         let Expr::MethodCall(call) = &*if_expr.cond else { return };
         let leaves = matches!(
@@ -23,7 +31,6 @@ impl Walk<'_> {
             && leaves
             && if_expr.else_branch.is_none()
             && let Some(name) = as_ident(&call.receiver).map(ToString::to_string)
-            && !rest.iter().any(|statement| may_change(statement, &name))
         {
             self.known.non_empty.insert(name);
         }
@@ -54,20 +61,27 @@ fn number(expr: &Expr) -> Option<i128> {
     }
 }
 
-/// Returns whether the statement may remove items from the list. Any use other than iterating or a known getter counts.
-fn may_change(statement: &Stmt, list: &str) -> bool {
-    let text = statement.to_token_stream().to_string();
-    let calls_a_mutator = |(at, dot): (usize, &str)| {
-        let rest = text[at + dot.len()..].trim_start();
-        let method = rest.split(|next: char| !next.is_alphanumeric() && next != '_').next().unwrap_or_default();
-        !LENGTH_PRESERVING.contains(&method)
-            && !["contains", "first", "get", "is_empty", "last", "len"].contains(&method)
-    };
-    mentions(statement, list)
-        && (text.contains(&format!("mut {list}"))
-            || text.contains(&format!("{list} = "))
-            || text
-                .match_indices(&format!("{list} ."))
-                .chain(text.match_indices(&format!("{list}.")))
-                .any(calls_a_mutator))
+/// Returns whether the tokens may remove items from the list. It searches tokens, so that it also sees into macros.
+fn may_change(tokens: TokenStream, list: &str, is_reference: bool) -> bool {
+    use TokenTree::{Group, Ident, Punct};
+    let trees: Vec<_> = tokens.into_iter().collect();
+    trees.iter().enumerate().any(|(index, tree)| match (&trees[..index], tree, &trees[index + 1..]) {
+        ([.., Ident(name), Punct(bang)], Group(group), _) if bang.as_char() == '!' => {
+            may_change(group.stream(), list, is_reference && MacroKind::named(&name.to_string()) == MacroKind::Unknown)
+        }
+        (_, Group(group), _) => may_change(group.stream(), list, is_reference),
+        (before, Ident(name), after) if name == list => match (before, after) {
+            ([.., Ident(word)], _) if word == "mut" => true,
+            (_, [Punct(dot), Ident(method), ..]) if dot.as_char() == '.' => {
+                !is_one_of(method, LENGTH_PRESERVING) && !is_one_of(method, GETTERS)
+            }
+            (_, [Punct(sign), ..]) if sign.as_char() == '=' => sign.spacing() == Spacing::Alone,
+            ([.., Ident(word)], _) if word == "in" => false,
+            ([.., Punct(sign)], _) if matches!(sign.as_char(), '&' | '.') => false,
+            ([.., Punct(sign), Punct(_)], _) if sign.as_char() == '&' => false,
+            (_, [Group(index), ..]) if index.delimiter() == Delimiter::Bracket => false,
+            _ => is_reference,
+        },
+        _ => false,
+    })
 }

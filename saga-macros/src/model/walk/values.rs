@@ -3,7 +3,7 @@
 
 use super::evidence::Holds;
 use super::{Reading, Walk};
-use crate::model::bindings::names;
+use crate::model::bindings::{binds_a_mutable_reference, names};
 use crate::model::calls::{called, is_handle};
 use crate::model::graph::{Frontier, On, Outcome};
 use crate::model::patterns::cover;
@@ -28,6 +28,8 @@ pub(super) struct Bindings {
     pub(super) evidence: HashMap<String, Vec<Option<syn::Path>>>,
     /// Lists that the body has checked to be non-empty.
     pub(super) non_empty: HashSet<String>,
+    /// Variables that are a `&mut`, so that any function that gets them may change their value.
+    pub(super) mutable_references: HashSet<String>,
     /// Variables that were bound to the evidence of a step, including untracked ones.
     pub(super) done: HashSet<String>,
     /// Variables that hold a part's result or are a parameter of this part. Each has the constant expression that tells
@@ -70,6 +72,7 @@ impl Walk<'_> {
             self.known.joins.remove(&name);
             self.known.evidence.remove(&name);
             self.known.non_empty.remove(&name);
+            self.known.mutable_references.remove(&name);
             self.known.done.remove(&name);
             self.known.maybe_done.remove(&name);
             self.known.holding.remove(&name);
@@ -83,7 +86,12 @@ impl Walk<'_> {
 
     /// Like [`Self::bind`], for a pattern that receives only a piece of the value, such as an item.
     pub(super) fn bind_to(&mut self, pat: &Pat, value: &Expr, holds: Holds) {
+        let is_reference =
+            binds_a_mutable_reference(pat, value, |name| self.known.mutable_references.contains(&name.to_string()));
         self.forget(names(pat));
+        if is_reference {
+            self.known.mutable_references.extend(names(pat));
+        }
         self.bind_evidence(pat, holds);
         for name in names(pat) {
             let step = bound_call(pat, value, self.handle);
