@@ -4,12 +4,13 @@
 //! A value that cannot be tracked is [`Holds::Nothing`], which settles nothing.
 
 use super::Walk;
+use super::races::variable;
 use crate::model::arguments;
 use crate::model::bindings::names;
 use crate::model::calls::{plain, result_variant};
 use crate::model::graph::{Extent, Frontier, Settle, Source};
 use crate::model::patterns::{cover, fit};
-use crate::syntax::{as_ident, is_one_of, mentions, tail_expr};
+use crate::syntax::{Nodes, as_ident, is_one_of, mentions, place_of, tail_expr};
 use quote::ToTokens;
 use syn::{Block, Expr, ExprMethodCall, Pat, Type};
 
@@ -43,28 +44,21 @@ pub(in crate::model) struct Slot {
     holds: Option<Holds>,
     /// The value of [`Walk::conditions`] when the variable was bound.
     bound_at: usize,
+    is_mutable: bool,
 }
 
 /// Methods that return all evidence of their receiver, in the same shape.
 const PASSING: &[&str] =
     &["collect", "drain", "inspect", "inspect_err", "into_iter", "map_err", "ok", "ok_or", "ok_or_else", "rev", "take"];
-/// Methods that may drop evidence from their receiver.
-const DROPPING: &[&str] = &[
-    "clear",
-    "dedup_by",
-    "dedup_by_key",
-    "extract_if",
-    "pop",
-    "pop_back",
-    "pop_front",
-    "remove",
-    "replace",
-    "retain",
-    "retain_mut",
-    "split_off",
-    "swap_remove",
-    "truncate",
-];
+/// Methods of the standard containers that remove nothing from a variable, unless they move all of it.
+const PRESERVING: &str = "\
+    and_then append as_deref as_mut as_ref as_slice back binary_search_by binary_search_by_key capacity chain chunks \
+    collect contains enumerate err expect extend filter filter_map first first_mut flatten front get get_mut insert \
+    inspect inspect_err into_inner into_iter is_empty is_err is_none is_none_or is_ok is_ok_and is_some is_some_and \
+    iter iter_mut last last_mut len make_contiguous map map_err map_or map_or_else ok ok_or ok_or_else or or_else \
+    partition push push_back push_front reserve reserve_exact rev reverse rotate_left rotate_right \
+    select_nth_unstable_by_key shrink_to_fit size_hint sort_by sort_by_cached_key sort_by_key sort_unstable_by \
+    sort_unstable_by_key split_at split_first split_last swap unwrap unwrap_or_default windows zip";
 
 impl Holds {
     pub(super) fn of_call(node: usize) -> Holds {
@@ -311,11 +305,22 @@ impl Walk<'_> {
 
     fn track_mutation(&mut self, expr: &Expr) {
         match expr {
+            _ if let Some(slot) = self.emptied_by(expr) => self.slots[slot].holds = None,
+            Expr::Closure(_) => {
+                let Nodes { exprs, bindings, .. } = Nodes::in_expr(expr);
+                let assigned =
+                    |expr: &Expr| if let Expr::Assign(assign) = expr { self.slot(&assign.left) } else { None };
+                let is_shadowed = |slot: &usize| {
+                    bindings.iter().any(|name| self.known.holding.get(&name.ident.to_string()) == Some(slot))
+                };
+                let changed = exprs.into_iter().filter_map(|inner| self.emptied_by(inner).or_else(|| assigned(inner)));
+                for slot in changed.filter(|slot| !is_shadowed(slot)).collect::<Vec<_>>() {
+                    self.slots[slot].holds = None;
+                }
+            }
             Expr::MethodCall(call) if let Some(slot) = self.slot(&call.receiver) => {
                 let method = call.method.to_string();
-                if DROPPING.contains(&&*method) && self.draining != Some(slot) {
-                    self.slots[slot].holds = None;
-                } else if let (true, Some(added)) = (method == "push" || method == "push_back", call.args.first())
+                if let (true, Some(added)) = (method == "push" || method == "push_back", call.args.first())
                     && self.is_certain(added)
                 {
                     // If the body has no `break`, a loop pushes every item, so the target list holds all of the
@@ -336,14 +341,30 @@ impl Walk<'_> {
                     _ => None,
                 };
             }
-            Expr::Reference(borrowed)
-                if borrowed.mutability.is_some()
-                    && let Some(slot) = self.slot(&borrowed.expr) =>
-            {
-                self.slots[slot].holds = None;
-            }
             _ => {}
         }
+    }
+
+    /// Returns the slot from which the expression may remove evidence in a way that the walk does not follow.
+    fn emptied_by(&self, expr: &Expr) -> Option<usize> {
+        let is_harmless = |call: &ExprMethodCall| {
+            PRESERVING.split(' ').any(|method| call.method == method)
+                || self.handed_on.contains(&place_of(&call.method.to_token_stream()))
+                // These methods belong to the step's output, which is immutable.
+                || matches!(self.held(&call.receiver), Holds::Evidence { .. })
+        };
+        let place = match expr {
+            Expr::MethodCall(call) => &call.receiver,
+            Expr::Reference(borrowed) if borrowed.mutability.is_some() => &borrowed.expr,
+            Expr::Assign(assign) if self.slot(&assign.left).is_none() => &assign.left,
+            _ => return None,
+        };
+        let slot = *self.known.holding.get(&variable(place)?.to_string())?;
+        let may_empty = self.slots[slot].is_mutable
+            && self.draining != Some(slot)
+            && (self.slot(place).is_some() || !self.held(place).settles().is_empty())
+            && !matches!(expr, Expr::MethodCall(call) if is_harmless(call));
+        may_empty.then_some(slot)
     }
 
     /// Returns whether every variable in `expr` that holds evidence reaches this point unconditionally from where it
@@ -373,7 +394,7 @@ impl Walk<'_> {
         }
         match (pat, holds) {
             (Pat::Ident(name), holds) if name.subpat.is_none() && name.by_ref.is_none() => {
-                self.declare(name.ident.to_string(), holds);
+                self.declare(name.ident.to_string(), holds, name.mutability.is_some());
             }
             (Pat::Type(typed), holds) => self.bind_evidence(&typed.pat, holds),
             (Pat::Guard(guarded), holds) => self.bind_evidence(&guarded.pat, holds),
@@ -390,7 +411,10 @@ impl Walk<'_> {
                         *all = std::mem::take(all).or(slot.unwrap_or_default());
                     }
                 }
-                names(pat).into_iter().zip(all).for_each(|(name, holds)| self.declare(name, holds));
+                names(pat)
+                    .into_iter()
+                    .zip(all)
+                    .for_each(|(name, holds)| self.declare(name, holds, mentions(pat, "mut")));
             }
             (pat, holds) => {
                 inside_ok(pat).into_iter().for_each(|inner| self.bind_evidence(inner, holds.clone().inner()))
@@ -398,9 +422,9 @@ impl Walk<'_> {
         }
     }
 
-    fn declare(&mut self, name: String, holds: Holds) {
+    fn declare(&mut self, name: String, holds: Holds, is_mutable: bool) {
         self.known.holding.insert(name, self.slots.len());
-        self.slots.push(Slot { holds: Some(holds), bound_at: self.conditions });
+        self.slots.push(Slot { holds: Some(holds), bound_at: self.conditions, is_mutable });
     }
 
     /// Returns the effects in `list` that a completed loop settles: those settled on every path from `head` to `end`.

@@ -20,6 +20,7 @@ mod reassigned;
 mod shared_variables;
 mod sides;
 mod sites;
+mod taken;
 mod values;
 
 use super::graph::{Exit, Frontier, Graph, Kind, On, Outcome};
@@ -134,6 +135,8 @@ pub(super) struct Walk<'a> {
     conditions: usize,
     /// The slot of the list that the current `while let` condition takes an item from.
     draining: Option<usize>,
+    /// The result of [`taken::handed_on`].
+    handed_on: Vec<String>,
 }
 
 /// A loop or labelled block that a jump can target.
@@ -233,6 +236,7 @@ impl<'a> Walk<'a> {
             slots: Vec::new(),
             conditions: 0,
             draining: None,
+            handed_on: if tracks_evidence && has(taken::TAKING) { taken::handed_on(body, context) } else { Vec::new() },
         };
         for input in typed_inputs(context.signature).filter(|_| context.is_part) {
             if mentions(&input.ty, "mut") {
