@@ -2,7 +2,7 @@
 
 use super::definition::{Read, Reading};
 use super::saga_type::{MachineOf, SignalShape};
-use saga_model::definition::notes::{Evidence, Note, SinceCalls};
+use saga_model::definition::notes::{Note, SinceCalls};
 use saga_model::definition::{Checked, Definition, NodeKind, PartSummary, Spliced, SplicedNotes, part_node};
 use std::marker::PhantomData;
 
@@ -27,8 +27,8 @@ pub trait Part {
         PartSummary::of(&<<Self::Precise as Reading>::Machine as Read<Self::Precise>>::MACHINE);
     /// Whether it returns the evidence of a compensable step.
     const RETURNS_EVIDENCE: bool = false;
-    /// If the part returns exactly `Result<Done<S>, _>`, the evidence of step `S`.
-    const EVIDENCE: Evidence = Evidence { step: "", consumes_others: true };
+    /// If the part returns exactly `Result<Done<S>, _>`, the name of `S`.
+    const EVIDENCE: &'static str = "";
     /// Whether it returns a value that its caller must inspect, such as a `bool` or an `Option`.
     const RETURNS_AN_ANSWER: bool = false;
     /// Whether it returns `Ok` after a rejection or a timeout, just as after an approval.

@@ -7,7 +7,6 @@ use super::context::{CheckContext, StepCx, UndoContext, UndoOutput};
 use super::inputs::{Input, InputReader};
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
-use saga_model::definition::notes::Evidence;
 use saga_model::exchange::{DecodeError, Failure, FailureReport, Found, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
@@ -30,12 +29,9 @@ pub trait Step: Sized + 'static {
     /// The declarations that are not part of the contract.
     #[doc(hidden)]
     const EXTRAS: Option<super::Extras> = None;
-    /// Whether it takes evidence by value.
+    /// The names of the steps whose evidence it takes by value.
     #[doc(hidden)]
-    const CONSUMES_EVIDENCE: bool = false;
-    /// The description of `Done<Self>` that the compile-time checks use.
-    #[doc(hidden)]
-    const EVIDENCE: Evidence = Evidence { step: Self::CONTRACT.name, consumes_others: Self::CONSUMES_EVIDENCE };
+    const CONSUMES: &'static [&'static str] = &[];
     /// The environment that the step needs.
     type Env: Send + Sync + 'static;
     /// Finds `Env` in the engine's environment.

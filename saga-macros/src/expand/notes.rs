@@ -10,15 +10,10 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     let mut notes = Vec::new();
     for (from, node) in graph.nodes.iter().enumerate() {
         for (edge, settle) in node.next.iter().flat_map(|edge| edge.settles.iter().map(move |settle| (edge, settle))) {
-            let calls = match &settle.source {
-                _ if settle.extent == Extent::Item => continue,
-                Source::Node(call) => format!("At({call})"),
-                Source::Step(name) => format!("Of({name:?})"),
-            };
-            let (to, all) = (edge.to, settle.extent == Extent::All);
-            notes.push(format!(
-                "Settles {{ from: {from}, to: {to}, calls: ::saga_core::__private::notes::Calls::{calls}, all: {all} }}"
-            ));
+            if settle.extent != Extent::Item {
+                let (to, calls, all) = (edge.to, calls(&settle.source), settle.extent == Extent::All);
+                notes.push(format!("Settles {{ from: {from}, to: {to}, calls: {calls}, all: {all} }}"));
+            }
         }
         if let Kind::Site(site) = &node.kind {
             notes.extend(site.chooses.then(|| format!("Chooses({from})")));
@@ -41,11 +36,27 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     let failing_fast = forks.filter(|fork| matches!(graph.nodes[fork - 1].kind, Kind::Race));
     notes.extend(failing_fast.map(|fork| format!("FailsFast({fork})")));
     notes.extend(graph.giving_up.iter().map(|place| format!("GivesUp({})", place.node)));
-    notes.extend(graph.returned.iter().map(|call| format!("Returns({call})")));
+    notes.extend(graph.returned.iter().map(|(source, field)| format!("Returns({}, {field:?})", calls(source))));
+    notes.extend(graph.undone_calls.iter().map(|(undo, source)| format!("Undoes({undo}, {})", calls(source))));
+    if saga.is_part || graph.has_undos() || !saga.parts().is_empty() {
+        notes.extend(super::outline::steps(graph).into_iter().filter_map(|path| {
+            let (call, _) = graph.sites().find(|(_, site)| site.path == path)?;
+            Some(format!("Consumes({call}, <__s{path} as ::saga_core::__private::Site>::CONSUMED)"))
+        }));
+    }
     let kept = saga.settings.keeps("keeps").into_iter().flatten().filter_map(|keep| keep.step.segments.last());
     notes.extend(kept.map(|step| format!("Keeps({:?})", journal_name(&step.ident))));
     notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()
+}
+
+fn calls(source: &Source) -> String {
+    let calls = match source {
+        Source::Node(call) => format!("At({call})"),
+        Source::Field(part, field) => format!("Field({part}, {field:?})"),
+        Source::Step(name) => format!("Of({name:?})"),
+    };
+    format!("::saga_core::__private::notes::Calls::{calls}")
 }
 
 /// Generates the constants `NOTES` and `NOTES_OF_PARTS` of a `Reading` impl.
@@ -56,10 +67,10 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
         Some((node, quote!(<#part as #krate::__private::Part>::EVIDENCE)))
     });
     let of_parameters =
-        graph.undone_parameters.iter().map(|(node, step)| (*node, quote!(<#step as #krate::Step>::EVIDENCE)));
+        graph.undone_parameters.iter().map(|(node, step)| (*node, quote!(<#step as #krate::Step>::CONTRACT.name)));
     let undos = of_parts.chain(of_parameters).map(|(node, evidence)| {
         let node = Literal::usize_unsuffixed(node);
-        quote!(#krate::__private::notes::Note::Undoes(#node, #evidence),)
+        quote!(#krate::__private::notes::Note::Undoes(#node, #krate::__private::notes::Calls::Of(#evidence)),)
     });
     let undos: TokenStream = undos.collect();
     let own = (!own.is_empty() || !undos.is_empty()).then(|| {

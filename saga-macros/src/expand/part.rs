@@ -69,8 +69,7 @@ fn facts(part: &SagaModel) -> TokenStream {
         .then(|| quote!(const RETURNS_EVIDENCE: bool = #(<#steps as #krate::Step>::CONTRACT.is_compensable())||*;));
     let output = arguments(result, "Result").and_then(|sides| sides.into_iter().next());
     let whole = output.as_ref().and_then(|output| arguments(output, "Done")?.into_iter().next());
-    let whole = whole
-        .map(|step| quote!(const EVIDENCE: #krate::__private::notes::Evidence = <#step as #krate::Step>::EVIDENCE;));
+    let whole = whole.map(|step| quote!(const EVIDENCE: &'static str = <#step as #krate::Step>::CONTRACT.name;));
     let answer = output.filter(|_| steps.is_empty()).and_then(|output| is_answer(krate, &output));
     let answer = answer.map(|is_answer| quote!(const RETURNS_AN_ANSWER: bool = #is_answer;));
     let rejection = (!rejections.is_empty())

@@ -122,6 +122,7 @@ fn is_always_walked(saga: &SagaModel) -> bool {
     saga.precise.is_some()
         || saga.graph.is_endless()
         || saga.graph.has_races()
+        || saga.graph.has_undos()
         || !saga.parts().is_empty()
         || saga.settings.has("labels")
 }

@@ -47,11 +47,10 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let everywhere = &item.attributes.everywhere;
     let (contract, extras) = (contract(step), hooks::extras(step));
     let is_consumed = |input: &Parameter| matches!(input.passed, Passed::Evidence(Evidence::Consumed));
-    let consumes = step.inputs.iter().any(is_consumed).then(|| {
-        quote!(
-            const CONSUMES_EVIDENCE: bool = true;
-        )
-    });
+    let consumed = step.inputs.iter().filter(|input| is_consumed(input));
+    let consumed: Vec<Type> = consumed.filter_map(|input| arguments(&input.ty, "Done")?.pop()).collect();
+    let consumes = (!consumed.is_empty())
+        .then(|| quote!(const CONSUMES: &'static [&'static str] = &[#(<#consumed as #krate::Step>::CONTRACT.name),*];));
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
     let functions = [Some(run(step, forms)), undo(step, forms), check(step, forms)];
     quote! {

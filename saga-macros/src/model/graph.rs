@@ -25,8 +25,10 @@ pub(crate) struct Graph {
     /// The places that may report a failure without an error. Includes calls of parts whose result is returned
     /// unchanged.
     pub(crate) giving_up: Vec<GivingUp>,
-    /// The calls whose evidence a part returns.
-    pub(crate) returned: Vec<usize>,
+    /// The evidence that a part returns, each with the field that holds it, or `""`.
+    pub(crate) returned: Vec<(Source, String)>,
+    /// The node of each `undo` that does not name its step, with a call that its evidence may come from.
+    pub(crate) undone_calls: Vec<(usize, Source)>,
     /// The node of each `undo` of one of the part's parameters, with the `S` of that parameter's `Done<S>`.
     pub(crate) undone_parameters: Vec<(usize, syn::Type)>,
     /// The version and span of each call of `since`.
@@ -93,6 +95,8 @@ impl Settle {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Source {
     Node(usize),
+    /// The calls whose evidence the part at this node returns in the named field.
+    Field(usize, String),
     /// A call of the named step, whose evidence the part receives as a parameter.
     Step(String),
 }
@@ -349,6 +353,10 @@ impl Graph {
             }
         }
         requests
+    }
+
+    pub(crate) fn has_undos(&self) -> bool {
+        self.paths.iter().any(|path| ends_in(path, &["undo"]))
     }
 
     pub(crate) fn has_races(&self) -> bool {

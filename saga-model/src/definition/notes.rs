@@ -8,8 +8,8 @@ pub enum Note {
     /// have several effects, the note applies to only one of them.
     #[allow(missing_docs)]
     Settles { from: u16, to: u16, calls: Calls, all: bool },
-    /// The part returns the evidence of this node.
-    Returns(u16),
+    /// The part returns the evidence of these calls, in the named field if it returns a struct or a tuple.
+    Returns(Calls, &'static str),
     /// The wait at this node selects its signal with `.matching(..)` or `.any()`.
     Chooses(u16),
     /// The wait at this node receives a request.
@@ -21,8 +21,10 @@ pub enum Note {
     /// The body reports a failure at this node without returning an error. If the node calls a part, the note instead
     /// means that the caller returns the part's result.
     GivesUp(u16),
-    /// The `undo` at this node gets evidence that was passed to a part or returned from one.
-    Undoes(u16, Evidence),
+    /// The `undo` at this node does not name its step, but gets evidence of the same step as these calls.
+    Undoes(u16, Calls),
+    /// The step at this node consumes the evidence of the named steps, so undoing it also undoes them.
+    Consumes(u16, &'static [&'static str]),
     /// The race at this fork comes from `fail fast`, not from `first!`.
     FailsFast(u16),
     /// The inputs of the step or child at this node. `is_unused` is whether its result is discarded.
@@ -107,20 +109,13 @@ impl Inputs {
     }
 }
 
-/// The information that the type of a piece of evidence carries.
-#[derive(Debug, Clone, Copy)]
-pub struct Evidence {
-    /// The name of its step; empty if unknown.
-    pub step: &'static str,
-    /// Whether the step consumes the evidence of other steps. If so, undoing it also undoes those steps.
-    pub consumes_others: bool,
-}
-
 /// The calls that a piece of evidence may come from.
 #[derive(Debug, Clone, Copy)]
 pub enum Calls {
     /// The call at this node. For a part: the calls whose evidence it returns.
     At(u16),
+    /// The calls whose evidence the part at this node returns in the named field. Inlining resolves them.
+    Field(u16, &'static str),
     /// Any call of the step with this name.
     Of(&'static str),
 }

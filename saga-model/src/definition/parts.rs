@@ -3,6 +3,7 @@
 //!
 //! The nodes stay in source order, which the rules about branches rely on.
 
+use super::const_str::same_text;
 use super::node_set::{Follow, NodeSet, nodes_where};
 use super::notes::{Calls, Inputs, Note, noted};
 use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
@@ -166,12 +167,12 @@ impl SplicedNotes {
     pub const fn of(written: &Definition, mut own: &[Note], mut of_parts: &[&'static [Note]]) -> SplicedNotes {
         let mut spliced = SplicedNotes { notes: [Note::Incomplete; MAX_NOTES + LONGEST_BODY], count: 0, calls: 0 };
         let offsets = Offsets::of(written);
-        // The calls whose evidence each part returns.
-        let (mut returned, mut index) = ([NodeSet::NONE; LONGEST_BODY], 0);
+        let (mut of_node, mut index): ([&[Note]; LONGEST_BODY], _) = ([&[]; LONGEST_BODY], 0);
         let giving_up = noted!(own, Note::GivesUp);
         while let [notes, others @ ..] = of_parts {
             if written.part_at(index).is_some() {
-                returned[index] = spliced.add_part_notes(notes, offsets.0[index], giving_up.has(index));
+                of_node[index] = notes;
+                spliced.add_part_notes(notes, offsets.0[index], giving_up.has(index));
                 spliced.add_calls_of_part(notes, offsets.0[index], index, own);
                 of_parts = others;
             }
@@ -189,8 +190,8 @@ impl SplicedNotes {
                         let (from, to) = ((first + source) as u16, offsets.0[to as usize]);
                         match calls {
                             Calls::Of(_) => spliced.add(Note::Settles { from, to, calls, all }),
-                            Calls::At(call) => {
-                                let mut calls = calls_at(written, &offsets, &returned, call as usize);
+                            _ => {
+                                let mut calls = calls_at(written, &offsets, &of_node, calls);
                                 while let Some(call) = calls.pop() {
                                     spliced.add(Note::Settles { from, to, calls: Calls::At(call as u16), all });
                                 }
@@ -198,10 +199,10 @@ impl SplicedNotes {
                         }
                     }
                 }
-                Note::Returns(call) => {
-                    let mut calls = calls_at(written, &offsets, &returned, call as usize);
+                Note::Returns(calls, field) => {
+                    let mut calls = calls_at(written, &offsets, &of_node, calls);
                     while let Some(call) = calls.pop() {
-                        spliced.add(Note::Returns(call as u16));
+                        spliced.add(Note::Returns(Calls::At(call as u16), field));
                     }
                 }
                 Note::Chooses(wait) => spliced.add(Note::Chooses(offsets.0[wait as usize])),
@@ -211,7 +212,16 @@ impl SplicedNotes {
                 Note::GivesUp(place) => spliced.add(Note::GivesUp(offsets.0[place as usize])),
                 Note::Request(wait) => spliced.add(Note::Request(offsets.0[wait as usize])),
                 Note::FailsFast(fork) => spliced.add(Note::FailsFast(offsets.0[fork as usize])),
-                Note::Undoes(undo, evidence) => spliced.add(Note::Undoes(offsets.0[undo as usize], evidence)),
+                Note::Undoes(undo, calls) => {
+                    let calls = match calls_at(written, &offsets, &of_node, calls).first() {
+                        Some(call) => Calls::At(call as u16),
+                        None if matches!(calls, Calls::Of(_)) => calls,
+                        None => Calls::Of(""),
+                    };
+                    spliced.add(Note::Undoes(offsets.0[undo as usize], calls));
+                }
+                Note::Consumes(_, []) => {}
+                Note::Consumes(call, steps) => spliced.add(Note::Consumes(offsets.0[call as usize], steps)),
                 Note::Call { call, inputs, is_unused } => spliced.add_call(offsets.0[call as usize], inputs, is_unused),
                 Note::Argument { .. } => {}
                 Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
@@ -226,18 +236,14 @@ impl SplicedNotes {
         self.notes.split_at(self.count).0
     }
 
-    /// Adds the notes of a part that begins at node `first`. Returns the calls whose evidence it returns.
+    /// Adds the notes of a part that begins at node `first`.
     /// `is_tail` is whether the caller returns the part's result.
-    const fn add_part_notes(&mut self, mut notes: &[Note], first: u16, is_tail: bool) -> NodeSet {
-        let mut returned = NodeSet::NONE;
+    const fn add_part_notes(&mut self, mut notes: &[Note], first: u16, is_tail: bool) {
         while let [note, others @ ..] = notes {
             match *note {
                 Note::Settles { from, to, calls, all } => {
                     let calls = if let Calls::At(call) = calls { Calls::At(first + call) } else { calls };
                     self.add(Note::Settles { from: first + from, to: first + to, calls, all });
-                }
-                Note::Returns(call) if ((first + call) as usize) < LONGEST_BODY => {
-                    returned = returned.with((first + call) as usize);
                 }
                 Note::Chooses(wait) => self.add(Note::Chooses(first + wait)),
                 Note::Matches(wait) => self.add(Note::Matches(first + wait)),
@@ -245,13 +251,15 @@ impl SplicedNotes {
                 Note::GivesUp(place) if is_tail => self.add(Note::GivesUp(first + place)),
                 Note::Request(wait) => self.add(Note::Request(first + wait)),
                 Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
-                Note::Undoes(undo, evidence) => self.add(Note::Undoes(first + undo, evidence)),
+                Note::Undoes(undo, Calls::At(call)) => self.add(Note::Undoes(first + undo, Calls::At(first + call))),
+                Note::Undoes(undo, calls) => self.add(Note::Undoes(first + undo, calls)),
+                Note::Consumes(_, []) => {}
+                Note::Consumes(call, steps) => self.add(Note::Consumes(first + call, steps)),
                 Note::Incomplete => self.add(Note::Incomplete),
-                Note::Returns(_) | Note::Keeps(_) | Note::GivesUp(_) | Note::Call { .. } | Note::Argument { .. } => {}
+                Note::Returns(..) | Note::Keeps(_) | Note::GivesUp(_) | Note::Call { .. } | Note::Argument { .. } => {}
             }
             notes = others;
         }
-        returned
     }
 
     /// Adds the inputs of the calls in a part, with the arguments that the written node `index` passes to it.
@@ -294,11 +302,28 @@ const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) 
     }
 }
 
-const fn calls_at(written: &Definition, offsets: &Offsets, returned: &[NodeSet; LONGEST_BODY], call: usize) -> NodeSet {
-    match written.part_at(call) {
-        Some(_) => returned[call],
-        // `Spliced` reports a definition that is too long.
-        None if offsets.first(call) >= LONGEST_BODY => NodeSet::NONE,
-        None => NodeSet::one(offsets.first(call)),
+/// Returns the inlined nodes of `calls`. `of_node` has the notes of the part that each written node calls.
+const fn calls_at(written: &Definition, offsets: &Offsets, of_node: &[&[Note]], calls: Calls) -> NodeSet {
+    let (call, field) = match calls {
+        Calls::At(call) => (call as usize, ""),
+        Calls::Field(call, field) => (call as usize, field),
+        Calls::Of(_) => return NodeSet::NONE,
+    };
+    // `Spliced` reports a definition that is too long.
+    if offsets.first(call + 1) > LONGEST_BODY {
+        return NodeSet::NONE;
     }
+    if written.part_at(call).is_none() {
+        return NodeSet::one(offsets.first(call));
+    }
+    let (mut found, mut notes) = (NodeSet::NONE, of_node[call]);
+    while let [note, others @ ..] = notes {
+        if let Note::Returns(Calls::At(returned), holder) = note
+            && (field.is_empty() || same_text(field, holder))
+        {
+            found = found.with(offsets.first(call) + *returned as usize);
+        }
+        notes = others;
+    }
+    found
 }

@@ -27,6 +27,7 @@ pub mod endless;
 pub mod every_input_form;
 pub mod evidence;
 mod evidence_across_parts;
+pub mod evidence_in_structs;
 pub mod explicit_undo;
 pub mod failures_in_ok;
 pub mod handled_effects;

@@ -66,11 +66,12 @@ impl Walk<'_> {
 
     /// Records the calls whose evidence a part returns.
     pub(super) fn record_returned_evidence(&mut self, holds: &Holds) {
-        for settle in holds.settles().into_iter().filter(|_| self.context.is_part && self.branch_ends.is_empty()) {
-            if let Source::Node(call) = settle.source
-                && !self.graph.returned.contains(&call)
-            {
-                self.graph.returned.push(call);
+        for (field, holds) in holds.fields().into_iter().filter(|_| self.context.is_part && self.branch_ends.is_empty())
+        {
+            for returned in holds.settles().into_iter().map(|settle| (settle.source, field.clone())) {
+                if !matches!(returned.0, Source::Step(_)) && !self.graph.returned.contains(&returned) {
+                    self.graph.returned.push(returned);
+                }
             }
         }
     }

@@ -1,16 +1,17 @@
-//! Tracks evidence through variables, tuples, options and lists, to record the edges on which an effect is settled:
+//! Tracks evidence through variables, tuples, structs, options and lists, to record the edges on which an effect is settled:
 //! undone, consumed or never applied. The library's flow analysis uses this to tell which effects still exist.
 //!
 //! A value that cannot be tracked is [`Holds::Nothing`], which settles nothing.
 
 use super::Walk;
 use super::races::variable;
+use crate::messages::written;
 use crate::model::arguments;
 use crate::model::bindings::names;
 use crate::model::calls::{plain, result_variant};
 use crate::model::graph::{Extent, Frontier, Settle, Source};
 use crate::model::patterns::{cover, fit};
-use crate::syntax::{Nodes, as_ident, is_one_of, mentions, place_of, tail_expr};
+use crate::syntax::{Nodes, as_ident, is_capitalized, is_one_of, mentions, place_of, tail_expr};
 use quote::ToTokens;
 use syn::{Block, Expr, ExprMethodCall, Pat, Type};
 
@@ -25,9 +26,10 @@ pub(in crate::model) enum Holds {
         sources: Vec<Source>,
         is_item: bool,
     },
-    /// The return value of the part called at this node.
+    /// The return value of the part called at this node, or one field of it.
     OfPart {
         node: usize,
+        field: Option<String>,
         is_item: bool,
     },
     /// A `Result` or `Option` whose `Err` or `None` means that the effect was never applied.
@@ -36,6 +38,7 @@ pub(in crate::model) enum Holds {
     Wrapped(Box<Holds>),
     List(Box<Holds>),
     Tuple(Vec<Holds>),
+    Struct(Vec<(String, Holds)>),
 }
 
 /// A variable that holds evidence, or may be assigned evidence later.
@@ -98,8 +101,28 @@ impl Holds {
     pub(super) fn item(&self) -> Holds {
         match self {
             Holds::List(item) => item.map(&|sources, _| Holds::Evidence { sources, is_item: true }, true),
-            Holds::OfPart { node, .. } => Holds::OfPart { node: *node, is_item: true },
+            Holds::OfPart { node, field, .. } => Holds::OfPart { node: *node, field: field.clone(), is_item: true },
             _ => Holds::Nothing,
+        }
+    }
+
+    /// Returns the evidence in a field of a struct or a tuple.
+    fn field(&self, name: &str) -> Holds {
+        match self {
+            Holds::OfPart { node, field: None, is_item } => {
+                Holds::OfPart { node: *node, field: Some(name.to_owned()), is_item: *is_item }
+            }
+            _ => self.fields().into_iter().find(|(known, _)| known == name).unwrap_or_default().1,
+        }
+    }
+
+    /// Splits the outermost struct or tuple into its fields. Any other value is one field without a name.
+    pub(super) fn fields(&self) -> Vec<(String, Holds)> {
+        match self {
+            Holds::Attempt(inner) | Holds::Wrapped(inner) | Holds::List(inner) => inner.fields(),
+            Holds::Tuple(parts) => (0..parts.len()).map(|index| index.to_string()).zip(parts.clone()).collect(),
+            Holds::Struct(fields) => fields.clone(),
+            _ => vec![(String::new(), self.clone())],
         }
     }
 
@@ -108,11 +131,16 @@ impl Holds {
         match self {
             Holds::Nothing => Holds::Nothing,
             Holds::Evidence { sources, is_item } => evidence(sources.clone(), *is_item),
-            Holds::OfPart { node, is_item } => Holds::OfPart { node: *node, is_item: *is_item || into_items },
+            Holds::OfPart { node, field, is_item } => {
+                Holds::OfPart { node: *node, field: field.clone(), is_item: *is_item || into_items }
+            }
             Holds::Attempt(inner) => Holds::Attempt(inside(inner)),
             Holds::Wrapped(inner) => Holds::Wrapped(inside(inner)),
             Holds::List(inner) => Holds::List(inside(inner)),
             Holds::Tuple(parts) => Holds::Tuple(parts.iter().map(|part| *inside(part)).collect()),
+            Holds::Struct(fields) => {
+                Holds::Struct(fields.iter().map(|(name, field)| (name.clone(), *inside(field))).collect())
+            }
         }
     }
 
@@ -133,6 +161,9 @@ impl Holds {
             (Holds::Tuple(one), Holds::Tuple(other)) if one.len() == other.len() => {
                 Holds::Tuple(one.into_iter().zip(other).map(|(one, other)| one.or(other)).collect())
             }
+            (Holds::Struct(one), other @ Holds::Struct(_)) => Holds::Struct(
+                one.into_iter().map(|(name, field)| (name.clone(), field.or(other.field(&name)))).collect(),
+            ),
             (one, other) if one == other => one,
             _ => Holds::Nothing,
         }
@@ -159,7 +190,11 @@ impl Holds {
             Holds::Evidence { sources, is_item } => {
                 sources.iter().map(|source| settle(source.clone(), *is_item)).collect()
             }
-            Holds::OfPart { node, is_item } => vec![settle(Source::Node(*node), *is_item)],
+            Holds::OfPart { node, field: None, is_item } => vec![settle(Source::Node(*node), *is_item)],
+            Holds::OfPart { node, field: Some(field), is_item } => {
+                vec![settle(Source::Field(*node, field.clone()), *is_item)]
+            }
+            Holds::Struct(fields) => fields.iter().flat_map(|(_, field)| field.settles()).collect(),
             Holds::Attempt(inner) | Holds::Wrapped(inner) => inner.settles(),
             Holds::List(items) => items.settles().into_iter().map(Settle::of_all).collect(),
             Holds::Tuple(parts) => parts.iter().flat_map(Holds::settles).collect(),
@@ -210,6 +245,11 @@ pub(super) fn settle(frontier: &mut Frontier, settles: &[Settle]) {
     frontier.iter_mut().for_each(|exit| exit.settles.extend_from_slice(settles));
 }
 
+/// Variants are not tracked, because two of them may hold different evidence in fields of one name.
+fn is_variant(path: &syn::Path) -> bool {
+    path.segments.iter().nth_back(1).is_some_and(|parent| is_capitalized(&parent.ident))
+}
+
 fn is_ok_or_some(function: &Expr) -> bool {
     result_variant(function) == Some(true) || as_ident(function).is_some_and(|name| name == "Some")
 }
@@ -257,10 +297,10 @@ impl Walk<'_> {
             Expr::Array(items) => {
                 Holds::List(Box::new(items.elems.iter().fold(Holds::Nothing, |all, item| all.or(self.held(item)))))
             }
-            Expr::Field(syn::ExprField { base, member: syn::Member::Unnamed(number), .. }) => match self.held(base) {
-                Holds::Tuple(parts) => parts.into_iter().nth(number.index as usize).unwrap_or_default(),
-                _ => Holds::Nothing,
-            },
+            Expr::Field(field) => self.held(&field.base).field(&written(&field.member)),
+            Expr::Struct(literal) if !is_variant(&literal.path) => Holds::Struct(
+                literal.fields.iter().map(|field| (written(&field.member), self.held(&field.expr))).collect(),
+            ),
             Expr::Call(call) if is_ok_or_some(&call.func) => {
                 call.args.first().map(|value| self.held(value).wrapped()).unwrap_or_default()
             }
@@ -401,6 +441,14 @@ impl Walk<'_> {
             (Pat::Tuple(parts), Holds::Tuple(values)) if parts.elems.len() == values.len() => {
                 parts.elems.iter().zip(values).for_each(|(part, holds)| self.bind_evidence(part, holds));
             }
+            (Pat::Tuple(parts), holds @ Holds::OfPart { .. }) => {
+                for (index, part) in parts.elems.iter().take_while(|part| !matches!(part, Pat::Rest(_))).enumerate() {
+                    self.bind_evidence(part, holds.field(&index.to_string()));
+                }
+            }
+            (Pat::Struct(parts), holds) => {
+                parts.fields.iter().for_each(|part| self.bind_evidence(&part.pat, holds.field(&written(&part.member))));
+            }
             // In `(Ok(done), Err(_)) | (Err(_), Ok(done))`, a name has one of several sources.
             (Pat::Or(either), holds) => {
                 let mut all: Vec<Holds> = vec![Holds::Nothing; names(pat).len()];
@@ -452,6 +500,14 @@ impl Walk<'_> {
         if !matches!(list, Holds::List(_) | Holds::OfPart { .. }) {
             return Vec::new();
         }
-        list.settles().into_iter().filter(is_settled_on_every_path).map(Settle::of_all).collect()
+        // A loop over the structs that a part returned settles each field separately.
+        let whole = list.settles();
+        let in_loop = self.graph.nodes[head..].iter().flat_map(|node| &node.next).flat_map(|edge| &edge.settles);
+        let fields = in_loop.filter_map(|settle| {
+            let Source::Field(part, _) = settle.source else { return None };
+            let extent = whole.iter().find(|all| all.source == Source::Node(part))?.extent;
+            Some(Settle { extent, ..settle.clone() })
+        });
+        whole.iter().cloned().chain(fields).filter(is_settled_on_every_path).map(Settle::of_all).collect()
     }
 }

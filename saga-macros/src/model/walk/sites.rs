@@ -7,7 +7,7 @@ use crate::model::branches::{Branches, has_syntax_error, is_block};
 use crate::model::calls::{
     WAITS, chain_root, has_closure_with, is_constructor, is_handle, plain, result_variant, started_saga, takes_handle,
 };
-use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Report, Site};
+use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Report, Site, Source};
 use crate::model::jumps;
 use crate::source;
 use crate::syntax::{as_ident, as_int, ends_in, is_one_of, mentions, uses};
@@ -67,7 +67,7 @@ impl Walk<'_> {
             Some((node, Kind::Site(site))) if site.is_part => {
                 let at = self.graph.nodes[node].at.clone();
                 self.add_compound(node, at.to_string().replace(' ', ""), at, &base.to_token_stream());
-                (outcome, Holds::OfPart { node, is_item: false }.wrapped(), true)
+                (outcome, Holds::OfPart { node, field: None, is_item: false }.wrapped(), true)
             }
             Some((node, Kind::Site(site))) if site.is_step() => (outcome, Holds::of_call(node), false),
             _ => (outcome, Holds::Nothing, false),
@@ -205,6 +205,13 @@ impl Walk<'_> {
         let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
         *result_node = (!value_is_plain).then_some(node);
         self.graph.undone_parameters.extend(parameter.map(|step| (node, step)));
+        let source = match evidence.map(|evidence| self.held(evidence)) {
+            Some(holds @ (Holds::Evidence { .. } | Holds::OfPart { .. })) => holds.settles().pop(),
+            _ => None,
+        };
+        // A parameter's step is taken from its type, because an import may have renamed it.
+        let source = source.map(|settle| settle.source).filter(|source| !matches!(source, Source::Step(_)));
+        self.graph.undone_calls.extend(source.filter(|_| undone[0].is_none()).map(|source| (node, source)));
         // Undoing a step also undoes the steps whose evidence it consumed, so add a node for each of them. Only the
         // first node gets an assertion.
         for taken in &undone[1..] {

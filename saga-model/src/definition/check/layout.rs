@@ -8,7 +8,7 @@ use crate::contract::StepName;
 use crate::definition::const_str::same_text;
 use crate::definition::markers::{BLOCK, BLOCK_FAILED, RACE};
 use crate::definition::node_set::{Follow, NodeSet};
-use crate::definition::notes::Note;
+use crate::definition::notes::{Calls, Note};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind};
 
 const NONE: u16 = u16::MAX;
@@ -34,8 +34,7 @@ pub(in crate::definition) struct Layout {
     by_name: [u16; SLOTS],
     /// For an `undo` node that does not name its step, the step according to a [`Note::Undoes`].
     undone: [u16; LONGEST_BODY],
-    /// The undos in `undone` whose step consumes no evidence, so that they undo exactly one step.
-    pub(super) undo_one_step: NodeSet,
+    notes: &'static [Note],
     /// The calls that come after a call of another step with the same name.
     pub(super) name_clashes: NodeSet,
     pub(super) forks: NodeSet,
@@ -59,7 +58,7 @@ impl Layout {
             next_same_name: none,
             by_name: [NONE; SLOTS],
             undone: none,
-            undo_one_step: NodeSet::NONE,
+            notes: &[],
             name_clashes: NodeSet::NONE,
             forks: NodeSet::NONE,
             races: NodeSet::NONE,
@@ -109,18 +108,38 @@ impl Layout {
         layout
     }
 
-    pub(super) const fn add_notes(&mut self, definition: &Definition, mut notes: &[Note]) {
+    pub(super) const fn add_notes(&mut self, definition: &Definition, mut notes: &'static [Note]) {
+        self.notes = notes;
         while let [note, others @ ..] = notes {
-            if let Note::Undoes(undo, evidence) = note
-                && let Some(step) = self.steps_named(definition, evidence.step).first()
-            {
-                self.undone[*undo as usize] = step as u16;
-                if !evidence.consumes_others {
-                    self.undo_one_step = self.undo_one_step.with(*undo as usize);
+            match *note {
+                Note::Undoes(undo, Calls::At(call)) => self.undone[undo as usize] = self.step[call as usize],
+                Note::Undoes(undo, Calls::Of(name)) if let Some(step) = self.steps_named(definition, name).first() => {
+                    self.undone[undo as usize] = step as u16;
                 }
+                _ => {}
             }
             notes = others;
         }
+    }
+
+    /// Returns the steps whose evidence one of `steps` consumes, directly or through other steps.
+    pub(super) const fn consumed_by(&self, definition: &Definition, mut steps: NodeSet) -> NodeSet {
+        let mut consumed = NodeSet::NONE;
+        while let Some(step) = steps.pop() {
+            let mut notes = self.notes;
+            while let [note, others @ ..] = notes {
+                if let Note::Consumes(call, mut names) = *note
+                    && self.step[call as usize] as usize == step
+                {
+                    while let [name, rest @ ..] = names {
+                        let new = self.steps_named(definition, name).without(consumed);
+                        (steps, consumed, names) = (steps.or(new), consumed.or(new), rest);
+                    }
+                }
+                notes = others;
+            }
+        }
+        consumed
     }
 
     /// Returns the step that this `undo` undoes, if a note identifies it.

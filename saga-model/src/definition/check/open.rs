@@ -337,6 +337,7 @@ impl<'a> Search<'a> {
             {
                 let calls = match calls {
                     Calls::At(call) => NodeSet::one(call as usize),
+                    Calls::Field(..) => NodeSet::NONE,
                     Calls::Of(name) => self.calls_named(name, open),
                 };
                 open = if all { open.without(calls) } else { open.without_one_of(calls) };

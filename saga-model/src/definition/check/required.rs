@@ -159,8 +159,7 @@ impl Missing {
                 kind @ NodeKind::Value(name)
                     if kind.undoes().is_some() && undone_at(definition, layout, node).has(step) =>
                 {
-                    let is_known = !same_text(name, NodeKind::UNKNOWN_STEP)
-                        || matches!(layout.noted_step(node), Some(noted) if noted == step);
+                    let is_known = !same_text(name, NodeKind::UNKNOWN_STEP) || layout.noted_step(node).is_some();
                     return if is_known { Cause::Undone } else { Cause::PerhapsUndone };
                 }
                 NodeKind::Value(_) if failed_block(layout, node).is_some() => return Cause::BlockFailed,
@@ -217,9 +216,21 @@ const fn is_in_own_branch(layout: &Layout, target: usize, calls: NodeSet) -> boo
 
 const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> NodeSet {
     match definition.nodes[undo].kind.undoes() {
-        _ if let (Some(step), true) = (layout.noted_step(undo), layout.undo_one_step.has(undo)) => NodeSet::one(step),
+        _ if let Some(step) = layout.noted_step(undo) => layout.consumed_by(definition, NodeSet::one(step)).with(step),
         Some(name) if same_text(name, NodeKind::UNKNOWN_STEP) => NodeSet::ALL,
-        Some(name) => layout.steps_named(definition, name),
+        Some(name) => {
+            let mut undone = layout.steps_named(definition, name);
+            let mut consumed = layout.consumed_by(definition, undone);
+            while let Some(step) = consumed.pop() {
+                // If the step has several effects, another one may meet a requirement. The engine checks that.
+                let before = definition.leading_to(NodeSet::one(undo), NodeSet::range(0, undo), Follow::Possible);
+                let calls = layout.calls_of(NodeSet::one(step), before);
+                if !definition.after(calls, Follow::Done).meets(calls) {
+                    undone = undone.with(step);
+                }
+            }
+            undone
+        }
         None => NodeSet::NONE,
     }
 }

@@ -50,7 +50,7 @@ pub(in crate::definition) struct Analysis {
 }
 
 impl Analysis {
-    pub(in crate::definition) const fn of(definition: &Definition, notes: &[Note]) -> Analysis {
+    pub(in crate::definition) const fn of(definition: &Definition, notes: &'static [Note]) -> Analysis {
         assert!(definition.nodes.len() <= LONGEST_BODY, "this saga body has more than 256 states: split it");
         let mut layout = Layout::of(definition);
         layout.add_notes(definition, notes);
