@@ -6,6 +6,7 @@
 
 use super::arity::by_number_of_inputs;
 use super::call::Call;
+use super::evidence::Done;
 use super::inputs::{Input, InputReader};
 use super::requests::Request;
 use super::saga_type::{Begun, Body, SagaType, Start};
@@ -153,4 +154,36 @@ impl<S: SagaType, F> FollowsAnUndo<F, ()> for S {
 impl<S: SagaType + Iterator, F> FollowsAnUndo<F, bool> for S {
     type Function = ();
     fn function(_: F) {}
+}
+
+/// A step that declares an undo.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` has no undo",
+    label = "this is its evidence",
+    note = "declare the step `compensable(undo = ..)`"
+)]
+pub trait Compensable {}
+
+/// The argument of an `undo` whose step the macro cannot name. The bound is not on `undo`, which generic code calls.
+#[derive(Debug)]
+pub struct Undone<T>(pub T);
+
+impl<S: Step> Undone<Done<S>> {
+    pub fn checked(self) -> Done<S>
+    where
+        S: Compensable,
+    {
+        self.0
+    }
+}
+
+/// The fallback for a value that is not evidence, such as the input of a user's step that is named `undo`.
+pub trait NotEvidence<T> {
+    fn checked(self) -> T;
+}
+
+impl<T> NotEvidence<T> for Undone<T> {
+    fn checked(self) -> T {
+        self.0
+    }
 }

@@ -53,7 +53,11 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
         .then(|| quote!(const CONSUMES: &'static [&'static str] = &[#(<#consumed as #krate::Step>::CONTRACT.name),*];));
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
     let functions = [Some(run(step, forms)), undo(step, forms), check(step, forms)];
+    let compensable = step.settings.has("compensable").then(|| {
+        quote!(#(#everywhere)* #[diagnostic::do_not_recommend] impl #krate::__private::generated::Compensable for #name {})
+    });
     quote! {
+        #compensable
         #(#everywhere)*
         impl #krate::Step for #name {
             #contract

@@ -3,13 +3,15 @@
 //! - A branch that ends in a bare `step(cx, ..).await` returns the step's evidence, or the saga's error.
 //! - An unused result is bound to `_`, because the macro has its own warning for it.
 //! - Each branch of `first!` gets a type check, so that a mismatch is reported at the branch's last statement.
+//! - An `undo` whose step the graph does not name gets a check that the step is compensable.
 //! - If the body handles the error of a part or branching macro, the calls inside that part or macro are recorded for
 //!   the simulator.
 
 use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, called};
 use super::krate::krate_span;
-use quote::{quote, quote_spanned};
+use crate::syntax::{is_named, place_of};
+use quote::{ToTokens, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, Ident, Macro, Path, Stmt, parse_quote_spanned};
@@ -20,6 +22,8 @@ pub(super) struct Desugarer<'a> {
     pub(super) parts: &'a [Path],
     /// Whether to record the calls of failed parts and branching macros.
     pub(super) records_failures: bool,
+    /// The [`place_of`] of each `undo` whose step the graph does not name.
+    pub(super) unnamed_undos: &'a [String],
     pub(super) changed: bool,
 }
 
@@ -63,6 +67,19 @@ impl VisitMut for Desugarer<'_> {
         if is_recorded {
             let (krate, handle) = (krate_span(self.krate, expr.span()), self.handle);
             *expr = parse_quote_spanned!(expr.span()=> #krate::__private::Compound::begin(#handle).end(#expr));
+            self.changed = true;
+        }
+    }
+
+    fn visit_expr_call_mut(&mut self, call: &mut syn::ExprCall) {
+        visit_mut::visit_expr_call_mut(self, call);
+        if call.args.len() == 2
+            && is_named(&call.func, &["undo"])
+            && self.unnamed_undos.contains(&place_of(&call.func.to_token_stream()))
+        {
+            let (evidence, at) = (&call.args[1], call.args[1].span());
+            let krate = krate_span(self.krate, at);
+            call.args[1] = parse_quote_spanned!(at=> #krate::__private::generated::Undone(#evidence).checked());
             self.changed = true;
         }
     }

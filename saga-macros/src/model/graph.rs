@@ -1,7 +1,7 @@
 //! The control-flow graph of a body, and the unconnected edges that the `walk` module holds while it builds the graph.
 
 use super::hashes::CallInputs;
-use crate::syntax::ends_in;
+use crate::syntax::{ends_in, place_of};
 use proc_macro2::{Span, TokenStream};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -357,6 +357,13 @@ impl Graph {
 
     pub(crate) fn has_undos(&self) -> bool {
         self.paths.iter().any(|path| ends_in(path, &["undo"]))
+    }
+
+    /// Returns the [`place_of`] of each `undo` whose node does not name a step.
+    pub(crate) fn unnamed_undos(&self, parts: &[Path]) -> Vec<String> {
+        let is_unnamed = |site: &Site| site.undone.is_none_or(|path| parts.contains(&self.paths[path]));
+        let undos = self.sites().filter(|(_, site)| self.is_call_of(site, "undo") && is_unnamed(site));
+        undos.map(|(node, _)| place_of(&self.nodes[node].at)).collect()
     }
 
     pub(crate) fn has_races(&self) -> bool {

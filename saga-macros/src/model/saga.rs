@@ -176,12 +176,24 @@ impl SagaModel {
         if walked.inline_errors.insert_into(&mut body, errors) || was_hoisted {
             self.item.body = body.to_token_stream();
         }
-        if walked.needs_desugaring {
+        let unnamed_undos = walked.precise.as_ref().unwrap_or(&walked.graph).unnamed_undos(&parts);
+        if walked.needs_desugaring || !unnamed_undos.is_empty() {
             let records_failures = !errors.is_allowed(Lint::HalfDone);
-            let mut desugarer =
-                Desugarer { krate: &self.krate, handle, parts: &parts, records_failures, changed: false };
+            let mut desugarer = Desugarer {
+                krate: &self.krate,
+                handle,
+                parts: &parts,
+                records_failures,
+                unnamed_undos: &unnamed_undos,
+                changed: false,
+            };
             let mut desugared = body.clone();
             desugarer.visit_block_mut(&mut desugared);
+            if !unnamed_undos.is_empty() {
+                let krate = &self.krate;
+                let import = parse_quote!(#[allow(unused_imports)] use #krate::__private::generated::NotEvidence as _;);
+                desugared.stmts.insert(0, import);
+            }
             if desugarer.changed {
                 self.item.body = desugared.to_token_stream();
             }

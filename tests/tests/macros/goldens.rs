@@ -55,6 +55,7 @@ const OUR_TRAITS: &[&str] = &[
     "a check cannot take",
     "evidence cannot be part of another type",
     "an undo has two keys",
+    "has no undo",
     "this would wait for ever",
     "all branches of `first!`",
     "`after_undo` starts a saga",

@@ -218,7 +218,7 @@ impl Violation {
             self,
             Violation::NotJournaled
                 | Violation::EndlessChild
-                | Violation::NothingToUndo { is_local: true, .. }
+                | Violation::NothingToUndo { .. }
                 | Violation::EndlessWait
         )
     }

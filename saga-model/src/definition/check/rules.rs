@@ -15,8 +15,8 @@ pub(in crate::definition) enum Violation {
     NotJournaled,
     /// An endless saga runs as a child, so its earlier turns could not be undone.
     EndlessChild,
-    /// An `undo` of a non-compensable step. `is_local` is false if the evidence was passed to or returned from a part.
-    NothingToUndo { step: usize, is_local: bool },
+    /// An `undo` of a non-compensable step. If the node does not name its step, a trait bound checks this instead.
+    NothingToUndo { step: usize },
     /// A wait has neither `within` nor `forever`.
     EndlessWait,
     /// Two different steps have the same name in the journal.
@@ -114,12 +114,10 @@ impl Analysis {
     }
 
     const fn undo_violation(&self, definition: &Definition, undo: usize, step: &str) -> Option<Violation> {
-        let noted = self.layout.noted_step(undo);
-        let mut steps =
-            if let Some(step) = noted { NodeSet::one(step) } else { self.layout.steps_named(definition, step) };
+        let mut steps = self.layout.steps_named(definition, step);
         while let Some(step) = steps.pop() {
             if matches!(definition.nodes[step].kind, NodeKind::Step(contract) if !contract.is_compensable()) {
-                return Some(Violation::NothingToUndo { step, is_local: noted.is_none() });
+                return Some(Violation::NothingToUndo { step });
             }
         }
         match self.pivots.at(undo) {
