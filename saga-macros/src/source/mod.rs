@@ -6,7 +6,7 @@ mod shadowing;
 mod substitutes;
 
 pub(crate) use imports::{Imports, imported_from};
-pub(crate) use shadowing::{import_path, import_paths};
+pub(crate) use shadowing::{import_path, import_paths, plain_functions};
 pub(crate) use substitutes::{called, segments, substitute};
 
 use imports::may_have_relevant_imports;
@@ -19,6 +19,8 @@ pub(crate) struct File {
     pub(crate) text: String,
     /// Whether a text search suggests that the file imports something that a body may not use.
     pub(crate) imports: bool,
+    /// The result of [`shadowing::helpers`].
+    helpers: Vec<String>,
 }
 
 #[cfg(test)]
@@ -44,13 +46,17 @@ fn read(path: PathBuf) -> Option<Rc<File>> {
             return Some(file.clone());
         }
         let text = std::fs::read_to_string(&path).ok()?;
-        let file = Rc::new(File { imports: may_have_relevant_imports(&text), text });
+        let file = Rc::new(File::new(text));
         *last = Some((path, file.clone()));
         Some(file)
     })
 }
 
 impl File {
+    pub(crate) fn new(text: String) -> File {
+        File { imports: may_have_relevant_imports(&text), helpers: shadowing::helpers(&text), text }
+    }
+
     /// Finds an `async fn` by text search, and parses only that function. Returns `None` if several functions have this
     /// name, or if the source of its first parameter does not contain `context`.
     pub(crate) fn function(&self, name: &Ident, context: &str) -> Option<ItemFn> {

@@ -4,9 +4,9 @@
 //! rustc rejects the import as ambiguous (E0659), unless the path starts with `self::`.
 
 use crate::parse::FunctionItem;
-use crate::syntax::Nodes;
+use crate::syntax::{Nodes, ends_in, mentions, mentions_any, words};
 use quote::{ToTokens, quote_spanned};
-use syn::{Ident, Item, Path};
+use syn::{Ident, Item, ItemFn, Path};
 
 /// Returns the paths to import for the names that `item` uses. The functions of its own module get `self::`.
 ///
@@ -35,15 +35,55 @@ fn siblings(item: &FunctionItem, paths: &[Path]) -> Option<Vec<Ident>> {
     if !is_declared(name) || !paths.iter().filter_map(Path::get_ident).any(is_declared) {
         return None;
     }
-    let file = syn::parse_file(&file.text).ok()?;
+    Some(functions_beside(item, &file.text)?.into_iter().map(|function| function.sig.ident).collect())
+}
+
+/// Returns the awaited names that are plain functions of the module of `item`, and make decisions of their own.
+///
+/// Such a function shadows the function of a glob-imported step, but not its type. The step would be checked, and the
+/// function would run. That is harmless only if the function just forwards the call.
+pub(crate) fn plain_functions<'a>(item: &FunctionItem, names: impl Iterator<Item = &'a Ident>) -> Vec<&'a Ident> {
+    let Some(file) = super::around(&item.signature.ident) else { return Vec::new() };
+    let mut names: Vec<_> = names.filter(|name| file.helpers.contains(&name.to_string())).collect();
+    if !names.is_empty() {
+        let is_plain = |function: &ItemFn| {
+            function
+                .attrs
+                .iter()
+                .all(|attribute| ends_in(attribute.path(), &["allow", "doc", "expect", "inline", "instrument"]))
+        };
+        let forwards = |function: &ItemFn| {
+            words(&function.block).iter().filter(|word| *word == "await").count() == 1
+                && mentions(&function.block, &function.sig.ident.to_string())
+                && !mentions_any(&function.block, &["for", "if", "loop", "match", "return", "while"])
+        };
+        let mut functions = functions_beside(item, &file.text).unwrap_or_default();
+        functions.retain(|function| function.sig.asyncness.is_some() && is_plain(function) && !forwards(function));
+        names.retain(|name| functions.iter().any(|function| function.sig.ident == **name));
+    }
+    names
+}
+
+/// Guesses by text search which functions take a saga's handle without being a saga or a part.
+pub(super) fn helpers(text: &str) -> Vec<String> {
+    let helper = |(start, keywords): (usize, &str)| {
+        let (name, rest) = text[start + keywords.len()..].split_once(['(', '<'])?;
+        let attributes = || text[..start].rsplit('}').next().unwrap_or_default();
+        let is_helper = rest.split([',', ')']).next()?.trim_end().ends_with("Saga")
+            && !["#[saga", "#[part"].iter().any(|attribute| attributes().contains(attribute));
+        is_helper.then(|| name.to_owned())
+    };
+    text.match_indices("async fn ").filter_map(helper).collect()
+}
+
+/// Parses a file, and returns the functions of the module that declares `item`.
+fn functions_beside(item: &FunctionItem, text: &str) -> Option<Vec<ItemFn>> {
+    let (name, file) = (&item.signature.ident, syn::parse_file(text).ok()?);
     // Versions share their name, so the body identifies the function.
     let body = without_spaces(&item.body);
     let is_the_item = |other: &Item| matches!(other, Item::Fn(other) if other.sig.ident == *name && without_spaces(&other.block) == body);
-    let functions = |items: &Vec<Item>| -> Vec<Ident> {
-        items
-            .iter()
-            .filter_map(|item| if let Item::Fn(item) = item { Some(item.sig.ident.clone()) } else { None })
-            .collect()
+    let functions = |items: &Vec<Item>| -> Vec<ItemFn> {
+        items.iter().filter_map(|item| if let Item::Fn(item) = item { Some(item.clone()) } else { None }).collect()
     };
     let nested = Nodes::in_file(&file).modules.into_iter().flat_map(|module| &module.content).map(|(_, items)| items);
     let modules = std::iter::once(&file.items).chain(nested).filter(|items| items.iter().any(is_the_item));

@@ -19,7 +19,7 @@ fn expansion(properties: &str, body: &str, companion: &str) -> String {
     let step = format!(
         "#[step({properties})] async fn pay(cx: &StepCx<Bank>, id: u64) -> Result<(), No> {{ {body}; Ok(()) }}"
     );
-    TEST_FILE.set(Some(Rc::new(File { text: format!("{ITEMS} {step} {companion}"), imports: false })));
+    TEST_FILE.set(Some(Rc::new(File::new(format!("{ITEMS} {step} {companion}")))));
     let expansion = super::expand(&step).to_string();
     TEST_FILE.set(None);
     expansion
