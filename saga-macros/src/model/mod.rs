@@ -15,6 +15,7 @@ mod inline_errors;
 mod inputs;
 mod jumps;
 mod krate;
+mod mutations;
 mod parameters;
 mod patterns;
 mod saga;

@@ -4,6 +4,7 @@ use super::desugar::Desugarer;
 use super::graph::{Graph, Kind};
 use super::hoist::hoist_awaits;
 use super::krate::krate;
+use super::mutations::add_probes;
 use super::parameters::{self, Parameter, Passed};
 use super::walk::{Context, Walk};
 use crate::errors::Errors;
@@ -192,6 +193,9 @@ impl SagaModel {
                 changed: false,
             };
             let mut desugared = body.clone();
+            if walked.graph.has_races() && errors.is_empty() && !errors.is_allowed(Lint::OutlivesBranch) {
+                desugarer.changed = add_probes(&mut desugared, context, handle);
+            }
             desugarer.visit_block_mut(&mut desugared);
             if !unnamed_undos.is_empty() {
                 let krate = &self.krate;

@@ -46,6 +46,7 @@ pub mod names_of_generated_code;
 pub mod no_false_warnings;
 pub mod nonempty_loops;
 pub mod ordinary_code;
+pub mod outer_variables;
 pub mod parallel_pivots;
 pub mod parts;
 pub mod people_and_money;

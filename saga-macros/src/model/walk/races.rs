@@ -1,16 +1,15 @@
 //! Restricts how a racing branch or an `undo_on_error!` block uses outer variables, because its steps may be undone.
 //! Neither may store results in those variables, and a racing branch may not consume their evidence.
+//!
+//! This module reports the changes that the syntax shows. `model::mutations` finds those that methods make.
 
 use super::Walk;
 use crate::messages;
 use crate::model::branches::Branches;
-use crate::model::calls::{answers_with_a_result, called, plain};
-use crate::syntax::is_one_of;
+use crate::model::calls::{answers_with_a_result, called, is_handle, plain};
+use crate::syntax::{as_ident, is_one_of};
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprAwait, Ident, Macro};
-
-/// Methods that store a value in their receiver.
-const WRITERS: &[&str] = &["push", "push_back", "push_front", "insert", "extend", "replace", "get_or_insert"];
 
 /// Methods that change their receiver through a shared reference.
 const INTERIOR_WRITERS: &[&str] = &["lock", "borrow_mut", "fetch_add", "fetch_sub"];
@@ -24,13 +23,15 @@ impl Walk<'_> {
                 moved: Vec::new(),
                 written: Vec::new(),
                 updated: Vec::new(),
+                passed: Vec::new(),
                 calls_steps: false,
             };
             if let Branches::All { item, .. } = branches {
                 variables.visit_pat(item);
             }
             variables.visit_block(block);
-            let BranchVariables { local, mut moved, written, updated, calls_steps, .. } = variables;
+            let BranchVariables { local, mut moved, written, mut updated, passed, calls_steps, .. } = variables;
+            updated.extend(passed.into_iter().filter(|name| self.known.mutable_references.contains(&name.to_string())));
             moved.retain(|name| is_race && !local.contains(name));
             if let Some(name) = moved.iter().find(|name| self.known.done.contains(&name.to_string())) {
                 self.errors.at(name, messages::evidence_moved_into_a_race(name));
@@ -60,6 +61,8 @@ struct BranchVariables {
     written: Vec<Ident>,
     /// Changed with an operator such as `+=`, or through a lock or a cell.
     updated: Vec<Ident>,
+    /// Passed to a plain function.
+    passed: Vec<Ident>,
     calls_steps: bool,
 }
 
@@ -81,12 +84,19 @@ impl Visit<'_> for BranchVariables {
     fn visit_expr(&mut self, expr: &Expr) {
         let written = match expr {
             Expr::Assign(assign) => variable(&assign.left),
-            Expr::MethodCall(call) if is_one_of(&call.method, WRITERS) && !is_text_replacement(call) => {
-                variable(&call.receiver)
-            }
             Expr::Reference(borrowed) if borrowed.mutability.is_some() => variable(&borrowed.expr),
             _ => None,
         };
+        if let Expr::Assign(assign) = expr
+            && let Expr::Tuple(places) = &*assign.left
+        {
+            self.updated.extend(places.elems.iter().filter_map(variable));
+        }
+        if let Expr::Call(call) = expr
+            && !is_handle(call.args.first(), &self.handle.to_string())
+        {
+            self.passed.extend(call.args.iter().filter_map(as_ident).cloned());
+        }
         if let Expr::Binary(update) = expr
             && is_update(update.op)
         {
@@ -122,11 +132,6 @@ pub(super) fn variable(place: &Expr) -> Option<Ident> {
         Expr::Unary(unary) => variable(&unary.expr),
         _ => None,
     }
-}
-
-/// `text.replace(from, to)` changes nothing; `option.replace(value)` does.
-fn is_text_replacement(call: &syn::ExprMethodCall) -> bool {
-    call.method == "replace" && call.args.len() == 2
 }
 
 pub(super) fn is_update(operator: syn::BinOp) -> bool {

@@ -1,0 +1,302 @@
+//! Lets rustc find the calls with which a racing branch or an `undo_on_error!` block changes an outer variable.
+//!
+//! Syntax does not show whether a method takes `&mut self`. So the block gets a copy of itself that never runs, in
+//! which each outer receiver is replaced with a `mut` stand-in under `#[expect(unused_mut)]`. If the call changes its
+//! receiver, the expectation is unfulfilled, and rustc prints our message as the reason.
+
+use super::branches::{Branches, is_block, is_first};
+use super::calls::{answers_with_a_result, is_handle, result_variant};
+use crate::messages;
+use crate::syntax::{
+    FlowEffect, MacroKind, as_ident, ends_in, flow_effect, mentions, mentions_any, tail_expr, typed_inputs,
+};
+use proc_macro2::{Span, TokenStream};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
+use syn::punctuated::Punctuated;
+use syn::visit_mut::{self, VisitMut};
+use syn::{Block, Expr, Ident, Macro, Pat, Path, Token, parse_quote};
+
+/// Adds the copies to a body, and returns whether there are any.
+pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, handle: &Ident) -> bool {
+    let (krate, ends_the_run) = (context.krate, !context.is_part);
+    let mut prober = Prober { krate, handle, variables: Vec::new(), ends_the_run, copy: None, changed: false };
+    for input in typed_inputs(context.signature).skip(1) {
+        prober.bind(&input.pat, &input.ty);
+    }
+    prober.visit_block_mut(body);
+    prober.changed
+}
+
+struct Prober<'a> {
+    krate: &'a Path,
+    handle: &'a Ident,
+    /// The variables in scope, innermost last, each with whether it may be `mut` or hold a `&mut`.
+    variables: Vec<(String, bool)>,
+    /// Whether a `?` at the current position ends the run.
+    ends_the_run: bool,
+    /// Set while the copy of a block is visited.
+    copy: Option<BlockCopy>,
+    changed: bool,
+}
+
+#[derive(Default)]
+struct BlockCopy {
+    /// The number of variables that are bound outside the block.
+    outer: usize,
+    receivers: Vec<Receiver>,
+    /// The number of receivers after which the block can still fail or lose.
+    revocable: usize,
+    /// The stand-ins for the first arguments of unknown macros, which may change them as `write!` does.
+    macro_targets: Vec<Expr>,
+    has_called_a_step: bool,
+    is_in_step_arguments: bool,
+}
+
+struct Receiver {
+    variable: Ident,
+    place: Expr,
+    /// Whether the call gets a value after a step, and so may record that step. Other changes, such as taking the next
+    /// candidate from a list, are often correct, and only get a warning.
+    may_record_a_step: bool,
+}
+
+fn stand_in(number: usize, at: Span) -> Ident {
+    // rustc does not report `unused_mut` for a name that starts with an underscore.
+    format_ident!("saga_stand_in_{number}", span = at)
+}
+
+/// Returns the variable in `variable.field.field`.
+fn root(place: &Expr) -> Option<&Ident> {
+    if let Expr::Field(field) = place { root(&field.base) } else { as_ident(place) }
+}
+
+fn binds_by_ref_mut(pat: &Pat) -> bool {
+    mentions(pat, "ref") && mentions(pat, "mut")
+}
+
+/// Returns whether the value may have a closure in its type, as a lazy iterator does.
+fn may_hold_a_closure(value: &Expr) -> bool {
+    match value {
+        Expr::Call(syn::ExprCall { args, .. })
+        | Expr::MethodCall(syn::ExprMethodCall { args, .. })
+        | Expr::Tuple(syn::ExprTuple { elems: args, .. }) => args.iter().any(may_hold_a_closure),
+        _ => matches!(value, Expr::Closure(_)),
+    }
+}
+
+impl Prober<'_> {
+    fn bind(&mut self, pat: &Pat, source: &impl ToTokens) {
+        let mutable = self.variables.iter().filter(|(_, is_mutable)| *is_mutable).map(|(name, _)| name.as_str());
+        let is_mutable = mentions(pat, "mut") || mentions_any(source, &mutable.chain(["mut"]).collect::<Vec<_>>());
+        self.variables.extend(super::bindings::names(pat).into_iter().map(|name| (name, is_mutable)));
+    }
+
+    fn scoped(&mut self, visit: impl FnOnce(&mut Self)) {
+        let outside = self.variables.len();
+        visit(self);
+        self.variables.truncate(outside);
+    }
+
+    fn mark_revocable(&mut self) {
+        self.copy.iter_mut().for_each(|copy| copy.revocable = copy.receivers.len());
+    }
+
+    fn replace(&mut self, receiver: &mut Expr, has_arguments: bool) {
+        let Some(copy) = &mut self.copy else { return };
+        if let Some(variable) = root(receiver).cloned() {
+            let binding = self.variables.iter().rposition(|(name, _)| variable == name);
+            if binding.is_some_and(|index| index < copy.outer && self.variables[index].1) {
+                let name = stand_in(copy.receivers.len(), variable.span());
+                let place = std::mem::replace(receiver, parse_quote!((*#name)));
+                let may_record_a_step = has_arguments && copy.has_called_a_step && !copy.is_in_step_arguments;
+                copy.receivers.push(Receiver { variable, place, may_record_a_step });
+            }
+        } else if let Expr::Field(syn::ExprField { base: expr, .. })
+        | Expr::Group(syn::ExprGroup { expr, .. })
+        | Expr::Index(syn::ExprIndex { expr, .. })
+        | Expr::Paren(syn::ExprParen { expr, .. })
+        | Expr::Unary(syn::ExprUnary { expr, .. }) = receiver
+        {
+            self.replace(expr, has_arguments);
+        }
+    }
+
+    /// Returns the statement that holds the copy of a block, or `None` if there is nothing to check.
+    fn probe(&mut self, block: &Block, outer: usize, is_race: bool, is_propagated: bool) -> Option<syn::Stmt> {
+        // A copy of a type would be a different type.
+        if mentions_any(block, &["enum", "impl", "struct"]) {
+            return None;
+        }
+        let mut block = block.clone();
+        self.copy = Some(BlockCopy { outer, ..BlockCopy::default() });
+        self.visit_block_mut(&mut block);
+        if !matches!(tail_expr(&block), Some(Expr::Call(end)) if result_variant(&end.func) == Some(true)) {
+            self.mark_revocable();
+        }
+        let copy = self.copy.take().filter(|copy| copy.has_called_a_step && copy.revocable > 0)?;
+        let (krate, handle, macro_targets) = (self.krate, self.handle, &copy.macro_targets);
+        let support = quote!(#krate::__private::generated);
+        let declare = |(number, Receiver { variable, place, may_record_a_step }): (usize, &Receiver)| {
+            let (at, reason) = (variable.span(), messages::changed_by_a_call(variable, is_race));
+            let name = stand_in(number, at);
+            let deny = (*may_record_a_step && !is_propagated)
+                .then(|| quote_spanned!(at=> #[deny(unfulfilled_lint_expectations)]));
+            let level = match number < copy.revocable {
+                true => quote_spanned!(at=> #deny #[expect(unused_mut, reason = #reason)]),
+                false => quote!(#[allow(unused_mut)]),
+            };
+            quote_spanned!(at=> #level let mut #name = #support::probe(&#place).stand_in();)
+        };
+        let stand_ins: TokenStream = copy.receivers.iter().enumerate().map(declare).collect();
+        // The unreachable `return` gives the copy the type of the block, but is not borrow checked.
+        let same_type =
+            (!tail_expr(&block).is_some_and(may_hold_a_closure)).then(|| quote!(return #support::output_of(__copy);));
+        Some(parse_quote! {
+            #[allow(unreachable_code, unused_imports, unused_variables, clippy::all)]
+            if false {
+                use #support::ProbeOfValue as _;
+                #stand_ins
+                #(let _ = &mut #macro_targets;)*
+                let __copy = #krate::undo_on_error!(#handle, #block);
+                #support::never();
+                #same_type
+            }
+        })
+    }
+
+    fn invocation(&mut self, mac: &mut Macro, is_propagated: bool) {
+        let Some(Ok(mut branches)) = Branches::of(mac, &self.handle.to_string()) else { return self.other_macro(mac) };
+        // The losers of `first!` are undone even if it returns `Ok`.
+        let (is_race, is_propagated) = (branches.race(mac), is_propagated && !is_first(mac));
+        let (outer, ends_the_run) = (self.variables.len(), std::mem::take(&mut self.ends_the_run));
+        let is_checked = self.copy.is_none() && (is_race || is_block(mac)) && !(is_propagated && ends_the_run);
+        if let Branches::All { item, items, .. } = &branches {
+            self.bind(item, items);
+        }
+        for block in branches.blocks_mut() {
+            let probe = is_checked.then(|| self.probe(block, outer, is_race, is_propagated)).flatten();
+            self.visit_block_mut(block);
+            self.changed |= probe.is_some();
+            block.stmts.splice(..0, probe);
+        }
+        self.variables.truncate(outer);
+        self.ends_the_run = ends_the_run;
+        if self.changed || self.copy.is_some() {
+            branches.write_into(mac);
+        }
+    }
+
+    fn other_macro(&mut self, mac: &mut Macro) {
+        if self.copy.is_some()
+            && ends_in(&mac.path, &["assert", "format", "vec", "write", "writeln"])
+            && let Ok(mut arguments) = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
+        {
+            arguments.iter_mut().for_each(|argument| self.visit_expr_mut(argument));
+            if let Some(target) = arguments.first_mut().filter(|_| ends_in(&mac.path, &["write", "writeln"])) {
+                self.replace(target, true);
+            }
+            mac.tokens = arguments.into_token_stream();
+        }
+        if self.copy.is_some()
+            && MacroKind::of(mac) == MacroKind::Unknown
+            && let Ok(arguments) = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
+            && let Some(first) = arguments.first().filter(|first| root(first).is_some())
+        {
+            let mut target = first.clone();
+            self.replace(&mut target, false);
+            self.copy.iter_mut().filter(|_| target != *first).for_each(|copy| copy.macro_targets.push(target.clone()));
+        }
+        if flow_effect(mac) != FlowEffect::Nothing {
+            self.mark_revocable();
+        }
+    }
+}
+
+impl VisitMut for Prober<'_> {
+    fn visit_block_mut(&mut self, block: &mut Block) {
+        self.scoped(|prober| visit_mut::visit_block_mut(prober, block));
+    }
+
+    fn visit_local_mut(&mut self, local: &mut syn::Local) {
+        visit_mut::visit_local_mut(self, local);
+        self.bind(&local.pat, &local.init.as_ref().map(|init| &init.expr));
+    }
+
+    fn visit_expr_mut(&mut self, expr: &mut Expr) {
+        if let Expr::Try(attempt) = expr
+            && let Expr::Await(wait) = &mut *attempt.expr
+            && let Expr::Macro(call) = &mut *wait.base
+        {
+            self.invocation(&mut call.mac, true);
+            return self.mark_revocable();
+        }
+        match expr {
+            // A `move` closure has its own variables.
+            Expr::Closure(syn::ExprClosure { capture: Some(_), .. }) | Expr::Async(_) | Expr::Const(_) => {}
+            Expr::Closure(closure) => self.scoped(|prober| {
+                closure.inputs.iter().for_each(|input| prober.bind(input, input));
+                prober.visit_expr_mut(&mut closure.body);
+            }),
+            Expr::ForLoop(each) => self.scoped(|prober| {
+                prober.visit_expr_mut(&mut each.expr);
+                prober.bind(&each.pat, &each.expr);
+                prober.visit_block_mut(&mut each.body);
+            }),
+            Expr::Match(choice) => {
+                self.visit_expr_mut(&mut choice.expr);
+                if choice.arms.iter().any(|arm| binds_by_ref_mut(&arm.pat)) {
+                    self.replace(&mut choice.expr, true);
+                }
+                for arm in &mut choice.arms {
+                    self.scoped(|prober| {
+                        prober.bind(&arm.pat, &choice.expr);
+                        prober.visit_arm_mut(arm);
+                    });
+                }
+            }
+            Expr::If(choice) => {
+                self.scoped(|prober| {
+                    prober.visit_expr_mut(&mut choice.cond);
+                    prober.visit_block_mut(&mut choice.then_branch);
+                });
+                choice.else_branch.iter_mut().for_each(|(_, otherwise)| self.visit_expr_mut(otherwise));
+            }
+            Expr::While(each) => self.scoped(|prober| prober.visit_expr_while_mut(each)),
+            Expr::Call(call) if is_handle(call.args.first(), &self.handle.to_string()) => {
+                self.copy.iter_mut().for_each(|copy| copy.is_in_step_arguments = true);
+                self.visit_expr_call_mut(call);
+                self.copy.iter_mut().for_each(|copy| copy.is_in_step_arguments = false);
+            }
+            _ => visit_mut::visit_expr_mut(self, expr),
+        }
+        // The operands have been evaluated by now.
+        match expr {
+            Expr::Let(condition) => {
+                if binds_by_ref_mut(&condition.pat) {
+                    self.replace(&mut condition.expr, true);
+                }
+                self.bind(&condition.pat, &condition.expr);
+            }
+            // The walk reports these itself, unless the block also binds their variable's name.
+            Expr::Assign(assign) => self.replace(&mut assign.left, true),
+            Expr::Reference(borrowed) if borrowed.mutability.is_some() => self.replace(&mut borrowed.expr, true),
+            Expr::MethodCall(call) => self.replace(&mut call.receiver, !call.args.is_empty()),
+            Expr::Call(call) => self.replace(&mut call.func, !call.args.is_empty()),
+            Expr::Await(wait) => {
+                let is_step = answers_with_a_result(wait, self.handle).is_some();
+                self.copy.iter_mut().for_each(|copy| copy.has_called_a_step |= is_step);
+                self.mark_revocable();
+            }
+            Expr::ForLoop(syn::ExprForLoop { body, .. }) | Expr::Loop(syn::ExprLoop { body, .. })
+                if !super::jumps::in_block(body, 1) => {}
+            Expr::ForLoop(_) | Expr::Loop(_) | Expr::Return(_) | Expr::Try(_) | Expr::While(_) => self.mark_revocable(),
+            _ => {}
+        }
+    }
+
+    fn visit_macro_mut(&mut self, mac: &mut Macro) {
+        self.invocation(mac, false);
+    }
+
+    fn visit_item_mut(&mut self, _: &mut syn::Item) {}
+}
