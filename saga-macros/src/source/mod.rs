@@ -2,10 +2,12 @@
 //! from disk.
 
 mod imports;
+mod macros;
 mod shadowing;
 mod substitutes;
 
 pub(crate) use imports::{Imports, imported_from};
+pub(crate) use macros::checked_flow_effect;
 pub(crate) use shadowing::{import_path, import_paths, plain_functions};
 pub(crate) use substitutes::{called, segments, substitute};
 
@@ -21,6 +23,8 @@ pub(crate) struct File {
     pub(crate) imports: bool,
     /// The result of [`shadowing::helpers`].
     helpers: Vec<String>,
+    /// The result of [`macros::definitions`].
+    macros: Vec<(String, String)>,
 }
 
 #[cfg(test)]
@@ -54,7 +58,12 @@ fn read(path: PathBuf) -> Option<Rc<File>> {
 
 impl File {
     pub(crate) fn new(text: String) -> File {
-        File { imports: may_have_relevant_imports(&text), helpers: shadowing::helpers(&text), text }
+        File {
+            imports: may_have_relevant_imports(&text),
+            helpers: shadowing::helpers(&text),
+            macros: macros::definitions(&text),
+            text,
+        }
     }
 
     /// Finds an `async fn` by text search, and parses only that function. Returns `None` if several functions have this
@@ -67,11 +76,16 @@ impl File {
         if !first.contains(context) || rest[prefix.len()..].contains(&prefix) {
             return None;
         }
-        let mut depth = 0;
-        let end = rest.char_indices().find(|(_, character)| {
-            depth += i32::from(*character == '{') - i32::from(*character == '}');
-            *character == '}' && depth == 0
-        });
-        syn::parse_str(&rest[..=end?.0]).ok()
+        syn::parse_str(through_block(rest)?).ok()
     }
+}
+
+/// Returns the text up to and including the brace that closes its first block.
+fn through_block(text: &str) -> Option<&str> {
+    let mut depth = 0;
+    let (end, _) = text.char_indices().find(|(_, character)| {
+        depth += i32::from(*character == '{') - i32::from(*character == '}');
+        *character == '}' && depth == 0
+    })?;
+    Some(&text[..=end])
 }

@@ -32,3 +32,17 @@ pub async fn order(cx: &mut Saga, ids: Vec<u64>) -> Result<String, Refusal> {
     }
     Ok(format!("{ids:?}"))
 }
+
+#[saga(version = 1, owner = "me")]
+pub async fn values_after_the_pivot(cx: &mut Saga, id: u64) -> Result<String, Refusal> {
+    publish(cx, id).await?;
+    metrics::counter!("published", "id" => format!("{id}")).increment(doubled!(1));
+    Ok(uuid::uuid!("00000000-0000-4000-8000-000000000001").to_string())
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn unknown_macro_in_a_closure(cx: &mut Saga, id: u64) -> Result<bool, Refusal> {
+    publish(cx, id).await?;
+    let is_traced = || tracing::enabled!(tracing::Level::TRACE);
+    Ok(is_traced())
+}

@@ -4,8 +4,9 @@ use super::Walk;
 use crate::messages;
 use crate::model::branches::{Branches, has_syntax_error, is_first};
 use crate::model::graph::{Frontier, Returned};
+use crate::source::checked_flow_effect;
 use crate::syntax::{FlowEffect, ends_in, flow_effect, mentions, mentions_any};
-use quote::ToTokens;
+use quote::quote;
 use syn::Macro;
 
 impl Walk<'_> {
@@ -25,11 +26,14 @@ impl Walk<'_> {
         }
         self.needs_precise |= ends_in(&mac.path, &["matches"])
             && self.known.results.keys().any(|name| mentions(mac.tokens.clone(), name));
-        match flow_effect(mac) {
+        let (recorded, checked) = (flow_effect(mac), checked_flow_effect(&self.context.signature.ident, mac));
+        self.has_refined_macros |= recorded != checked;
+        match if self.refines_macros { checked } else { recorded } {
             FlowEffect::Nothing => from,
             FlowEffect::Panic => Vec::new(),
             found @ (FlowEffect::Return | FlowEffect::Jump) => {
-                self.leave(Returned::Either, mac.path.to_token_stream(), from.clone());
+                let Macro { path, bang_token, .. } = mac;
+                self.leave(Returned::Either, quote!(#path #bang_token), from.clone());
                 if found == FlowEffect::Jump {
                     self.jump_anywhere(&from);
                 }

@@ -74,6 +74,10 @@ pub(super) struct Walk<'a> {
     handle: &'a str,
     graph: Graph,
     reading: Reading,
+    /// Whether to use all that is known about macros. Only a second walk does.
+    refines_macros: bool,
+    /// Whether more is known about a macro than the recorded graph assumes.
+    has_refined_macros: bool,
     /// Whether the precise reading may give a different graph.
     needs_precise: bool,
     /// Whether to add a node wherever the body may give up without an error.
@@ -155,6 +159,7 @@ impl<'a> Walk<'a> {
         let mut walk = Walk::new(Reading::Recorded, context, body, errors);
         walk.inline_errors = inline_errors;
         walk.function_body(body);
+        let needs_second = walk.needs_precise || walk.has_refined_macros;
         let Walk { mut graph, inline_errors, needs_precise, may_give_up, needs_desugaring, has_syntax_error, .. } =
             walk;
         let read_again = |marks_giving_up: bool| {
@@ -164,12 +169,13 @@ impl<'a> Walk<'a> {
             // no stricter.
             let reading = if needs_precise { Reading::Precise } else { Reading::Recorded };
             let mut walk = Walk { marks_giving_up, ..Walk::new(reading, context, body, &mut errors) };
+            walk.refines_macros = true;
             walk.graph.paths.clone_from(&graph.paths);
             walk.function_body(body);
             Some(walk.graph).filter(|graph| graph.nodes.len() <= MAX_NODES)
         };
-        let marked = (needs_precise || may_give_up).then(|| read_again(true)).flatten();
-        let precise = marked.or_else(|| needs_precise.then(|| read_again(false)).flatten());
+        let marked = (needs_second || may_give_up).then(|| read_again(true)).flatten();
+        let precise = marked.or_else(|| needs_second.then(|| read_again(false)).flatten());
         let mut precise = precise.filter(|precise| !precise.has_same_structure(&graph));
         let inputs = inputs::hash_calls(context.signature, body, context.handle, &graph, context.is_part);
         if !inputs.is_empty() {
@@ -198,6 +204,8 @@ impl<'a> Walk<'a> {
             handle: context.handle,
             graph: Graph::default(),
             reading,
+            refines_macros: false,
+            has_refined_macros: false,
             needs_precise: false,
             marks_giving_up: false,
             may_give_up: false,

@@ -1,0 +1,93 @@
+//! Refines the control flow of a macro for the order rules, from its definition if that is in the same file.
+//!
+//! The recorded graph cannot use this, because its fingerprint must not change.
+
+use crate::syntax::{FlowEffect, MacroKind, flow_effect, is_one_of, last_ident, mentions};
+use proc_macro2::{TokenStream, TokenTree};
+use syn::{Ident, Macro};
+
+/// Macros of common crates that only build a value.
+const VALUES: &[&str] = &[
+    "anyhow",
+    "btreemap",
+    "btreeset",
+    "counter",
+    "date",
+    "datetime",
+    "dec",
+    "eyre",
+    "format_description",
+    "formatdoc",
+    "gauge",
+    "hex",
+    "histogram",
+    "include_bytes",
+    "indexmap",
+    "indoc",
+    "offset",
+    "smallvec",
+    "time",
+    "uuid",
+];
+
+/// The number of nested definitions that are read. It also ends the search in a recursive macro.
+const MAX_DEPTH: usize = 4;
+
+/// Returns the effect of a macro in the body of `function`.
+pub(crate) fn checked_flow_effect(function: &Ident, mac: &Macro) -> FlowEffect {
+    let (assumed, file) = (flow_effect(mac), super::around(function));
+    let Some(name) = last_ident(&mac.path) else { return assumed };
+    let is_local = mac.path.segments.len() == 1 || mac.path.segments[0].ident == "crate";
+    let definitions = Definitions(file.as_ref().filter(|_| is_local).map_or(&[], |file| &file.macros));
+    match assumed {
+        FlowEffect::Jump if definitions.is_value(name, 0) && !definitions.may_jump(mac.tokens.clone(), 0) => {
+            FlowEffect::Nothing
+        }
+        FlowEffect::Nothing | FlowEffect::Panic
+            if definitions.of(name).flatten().any(|rules| mentions(rules, "return")) =>
+        {
+            FlowEffect::Return
+        }
+        _ => assumed,
+    }
+}
+
+/// Finds each `macro_rules!` by text search. Returns its name, and the text from there to its closing brace.
+pub(super) fn definitions(text: &str) -> Vec<(String, String)> {
+    let definition = |rest: &str| {
+        let name = rest.split(['{', '(', '[']).next()?;
+        Some((name.trim().to_owned(), super::through_block(rest).unwrap_or(rest).to_owned()))
+    };
+    text.split("macro_rules!").skip(1).filter_map(definition).collect()
+}
+
+struct Definitions<'a>(&'a [(String, String)]);
+
+impl Definitions<'_> {
+    /// Returns the tokens of each definition with this name, or `None` for one that cannot be read.
+    fn of(&self, name: &Ident) -> impl Iterator<Item = Option<TokenStream>> {
+        self.0.iter().filter(move |(known, _)| name == known).map(|(_, text)| text.parse().ok())
+    }
+
+    fn is_value(&self, name: &Ident, depth: usize) -> bool {
+        let mut definitions = self.of(name).peekable();
+        if definitions.peek().is_none() {
+            return is_one_of(name, VALUES) || MacroKind::named(&name.to_string()) != MacroKind::Unknown;
+        }
+        depth < MAX_DEPTH && definitions.all(|rules| rules.is_some_and(|rules| !self.may_jump(rules, depth + 1)))
+    }
+
+    fn may_jump(&self, tokens: TokenStream, depth: usize) -> bool {
+        use TokenTree::{Group, Ident, Punct};
+        let trees: Vec<_> = tokens.into_iter().collect();
+        (1..=trees.len()).any(|end| match &trees[..end] {
+            [.., Ident(name), Punct(bang), Group(_)] if bang.as_char() == '!' && !self.is_value(name, depth) => true,
+            [.., Group(group)] => self.may_jump(group.stream(), depth),
+            // The `?` of `$(,)?` is not the operator.
+            [.., Punct(dollar), Group(_), Punct(_)] if dollar.as_char() == '$' => false,
+            [.., Punct(sign)] => sign.as_char() == '?',
+            [.., Ident(word)] => is_one_of(word, &["await", "break", "continue", "return"]),
+            _ => false,
+        })
+    }
+}
