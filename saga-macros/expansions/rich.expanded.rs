@@ -1,6 +1,8 @@
 /// Takes the money.
 #[allow(non_camel_case_types, missing_docs, unreachable_pub)]
 pub(crate) enum pay {}
+#[diagnostic::do_not_recommend]
+impl ::saga_core::__private::generated::Compensable for pay {}
 impl ::saga_core::Step for pay {
     const CONTRACT: ::saga_core::contract::StepContract = ::saga_core::contract::StepContract {
         verification: ::core::option::Option::Some(::saga_core::contract::Verification {
@@ -38,7 +40,9 @@ impl ::saga_core::Step for pay {
         ..::saga_core::contract::StepContract::read(<Self as ::saga_core::Step>::OUTLINE)
             .with_declared_retries(true, true, false)
     };
-    const CONSUMES_EVIDENCE: bool = true;
+    const CONSUMES: &'static [&'static str] = &[
+        <reserve as ::saga_core::Step>::CONTRACT.name,
+    ];
     type Env = Bank;
     type Lookup = ::saga_core::__private::ProvidedEnvironment;
     type Output = Payment;
@@ -235,11 +239,12 @@ const _: () = {
         const __ORDER: ::saga_core::__private::Order = ::saga_core::__private::Order::read::<
             __Reading,
         >(
-            match (1u8, 1u8, 1u8, 1u8, 1u8) {
-                (__s0, __s1, __s2, __s3, __s5) => true,
-                _ => false,
-            },
-        );
+                match (1u8, 1u8, 1u8, 1u8, 1u8) {
+                    (__s0, __s1, __s2, __s3, __s5) => true,
+                    _ => false,
+                },
+            )
+            .with_lines(&[0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
         impl ::saga_core::Awaits<Decision> for order {}
         #[allow(unused_imports)]
         use {
@@ -258,13 +263,27 @@ const _: () = {
             ];
             type Machine = ::saga_core::__private::Machine<12, 17>;
         }
-        const _: () = __ORDER.at(1usize, "reserve");
-        const _: () = __ORDER.at(5usize, "check_stock");
-        const _: () = __ORDER.at(6usize, "pay");
-        const _: () = __ORDER.at(7usize, "signal::<Decision>");
-        const _: () = __ORDER.at(8usize, "returnErr(Refusal::Expired)");
-        const _: () = __ORDER.at(9usize, "shipping::ship");
-        const _: () = __ORDER.at(10usize, "notify");
+        {
+            const order: () = __ORDER.at(1usize, "reserve");
+        }
+        {
+            const order: () = __ORDER.at(5usize, "check_stock");
+        }
+        {
+            const order: () = __ORDER.at(6usize, "pay");
+        }
+        {
+            const order: () = __ORDER.at(7usize, "signal::<Decision>");
+        }
+        {
+            const order: () = __ORDER.at(8usize, "returnErr(Refusal::Expired)");
+        }
+        {
+            const order: () = __ORDER.at(9usize, "shipping::ship");
+        }
+        {
+            const order: () = __ORDER.at(10usize, "notify");
+        }
         #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
         const _: () = {
             const __IS: bool = (__ORDER.can_be_undone(5usize)

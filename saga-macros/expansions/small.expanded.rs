@@ -69,13 +69,16 @@ const _: () = {
             glance,
             (__s0,),
         >(
-            match (1u8,) {
-                (__s0,) => true,
-                _ => false,
-            },
-        );
+                match (1u8,) {
+                    (__s0,) => true,
+                    _ => false,
+                },
+            )
+            .with_lines(&[0, 0, 0, 0]);
         #[allow(unused_imports)]
         use look as __s0;
-        const _: () = __ORDER.at(1usize, "look");
+        {
+            const glance: () = __ORDER.at(1usize, "look");
+        }
     }
 };

@@ -63,7 +63,7 @@ impl<R: Reading, const STATES: usize, const TRANSITIONS: usize> Read<R> for Mach
 
 /// The order checks that `#[saga]` runs at each await point. They do nothing if the saga cannot break a rule.
 #[derive(Debug, Clone, Copy)]
-pub struct Order(Option<&'static Checked>);
+pub struct Order(Option<&'static Checked>, &'static [u32]);
 
 impl Order {
     /// Checks the saga, and walks its graph only if necessary.
@@ -71,26 +71,31 @@ impl Order {
     /// `known` is whether every awaited name resolves. If one does not, rustc reports it, and the checks are skipped to
     /// avoid follow-on errors.
     pub const fn of<S: SagaType, Awaited: Steps>(known: bool) -> Order {
-        if !known { Order(None) } else { check_unless_trivial::<S, Awaited>() }
+        if !known { Order(None, &[]) } else { check_unless_trivial::<S, Awaited>() }
     }
 
     /// Like [`Order::of`], for a body that has a more precise analysis than the one used for its fingerprint.
     pub const fn read<R: Reading>(known: bool) -> Order {
-        if !known { Order(None) } else { check_reading::<R>() }
+        if !known { Order(None, &[]) } else { check_reading::<R>() }
+    }
+
+    /// Adds the source line of each node, for the messages.
+    pub const fn with_lines(self, lines: &'static [u32]) -> Order {
+        Order(self.0, lines)
     }
 
     /// Fails the build if node `index` breaks a rule. `source` is the user's code at that node.
     #[track_caller]
     pub const fn at(self, index: usize, source: &str) {
-        if let Order(Some(checked)) = self {
-            checked.at(index, source);
+        if let Order(Some(checked), _) = self {
+            checked.at_with_lines(index, source, self.1);
         }
     }
 
     /// Like [`Order::at`] inside a part, for the rules that do not depend on the call site.
     #[track_caller]
     pub const fn in_part(self, index: usize, source: &str) {
-        if let Order(Some(checked)) = self {
+        if let Order(Some(checked), _) = self {
             checked.in_part(index, source);
         }
     }
@@ -98,7 +103,7 @@ impl Order {
     /// Fails the build if any of `names`, which a label expression uses, is redacted.
     #[track_caller]
     pub const fn label_of(self, names: &[&str]) {
-        if let Order(Some(checked)) = self {
+        if let Order(Some(checked), _) = self {
             checked.label_of(names);
         }
     }
@@ -106,15 +111,15 @@ impl Order {
     /// Fails the build if the turn that ends at node `index` may leave an effect that still needs its undo.
     #[track_caller]
     pub const fn turn_ends(self, index: usize) {
-        if let Order(Some(checked)) = self {
-            checked.turn_ends(index);
+        if let Order(Some(checked), _) = self {
+            checked.turn_ends(index, self.1);
         }
     }
 
     /// Fails the build if the signal at node `index` and a signal at one of `others` share a name but not a type.
     #[track_caller]
     pub const fn signal_apart_from(self, index: usize, others: &[usize]) {
-        if let Order(Some(checked)) = self {
+        if let Order(Some(checked), _) = self {
             checked.signal_apart_from(index, others);
         }
     }
@@ -126,7 +131,7 @@ macro_rules! conditions {
         #[allow(missing_docs, reason = "`Checked` documents them")]
         impl Order {$(
             pub const fn $name(self, index: usize $(, $more: $type)?) -> bool {
-                matches!(self, Order(Some(checked)) if checked.may_warn() && checked.$name(index $(, $more)?))
+                matches!(self, Order(Some(checked), _) if checked.may_warn() && checked.$name(index $(, $more)?))
             }
         )*}
     };
@@ -167,19 +172,19 @@ conditions! {
 // These are separate functions because the compiler evaluates all of a function's constants before running it.
 
 const fn check_unless_trivial<S: SagaType, Awaited: Steps>() -> Order {
-    if cannot_be_broken(Awaited::OUTLINES, S::WAITS, S::OUTLINE) { Order(None) } else { check_graph::<S>() }
+    if cannot_be_broken(Awaited::OUTLINES, S::WAITS, S::OUTLINE) { Order(None, &[]) } else { check_graph::<S>() }
 }
 
 const fn check_reading<R: Reading>() -> Order {
-    Order(Some(&R::Machine::CHECKED))
+    Order(Some(&R::Machine::CHECKED), &[])
 }
 
 const fn check_graph<S: SagaType>() -> Order {
-    if S::Machine::SOUND { Order(None) } else { with_findings::<S>() }
+    if S::Machine::SOUND { Order(None, &[]) } else { with_findings::<S>() }
 }
 
 const fn with_findings<S: SagaType>() -> Order {
-    Order(Some(&S::Machine::CHECKED))
+    Order(Some(&S::Machine::CHECKED), &[])
 }
 
 /// Returns whether the saga is too simple to break an order rule. `outline` starts with one flag per step, which is `!`

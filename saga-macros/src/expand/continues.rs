@@ -46,7 +46,9 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
     let (krate, mut new) = (krate_span(&saga.krate, at), new.clone());
     new.set_span(new.span().located_at(at));
     let graphs = quote_spanned!(at=> <#new as #krate::SagaType>::DEFINITION.continues(__EARLIER.0););
-    let assertion = sound.then(|| quote!(const _: () = { #graphs #(#inputs)* #output };));
+    let mut name = new.clone();
+    name.set_span(Span::call_site());
+    let assertion = sound.then(|| quote!({ const #name: () = { #graphs #(#inputs)* #output }; }));
     let krate = &saga.krate;
     Some(quote! {
         type __Earlier = &'static #krate::definition::Definition;

@@ -3,7 +3,7 @@
 
 use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
-use crate::model::{Graph, Kind, Returned, SagaModel, Site, alias, krate_span as spanned};
+use crate::model::{Graph, GraphNode, Kind, Returned, SagaModel, Site, alias, krate_span as spanned};
 use crate::parse::Attributes;
 use crate::source;
 use crate::syntax::{place_of, words};
@@ -177,11 +177,33 @@ pub(super) fn site(name: &Ident) -> String {
 pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     let names = saga.graph.paths.iter().enumerate().filter(|(_, path)| path.get_ident().is_some());
     let (numbers, names): (String, String) = names.map(|(index, _)| ("1u8, ", format!("__s{index}, "))).unzip();
+    let lines = lines(saga.checked());
     format!(
         "#[allow(unreachable_patterns, unused_variables)]
         const __ORDER: ::saga_core::__private::Order =
-            ::saga_core::__private::Order::{of}(match ({numbers}) {{ ({names}) => true, _ => false }});"
+            ::saga_core::__private::Order::{of}(match ({numbers}) {{ ({names}) => true, _ => false }}).with_lines(&{lines:?});"
     )
+}
+
+/// Returns the source line of each node, or 0. The extra nodes of an `undo` get the line of its first node.
+fn lines(graph: &Graph) -> Vec<usize> {
+    let line = |previous: &mut usize, node: &GraphNode| {
+        *previous = match node.at.clone().into_iter().next() {
+            Some(first) if proc_macro::is_available() => first.span().unwrap().line(),
+            None if matches!(node.kind, Kind::Site(_)) => *previous,
+            _ => 0,
+        };
+        Some(*previous)
+    };
+    graph.nodes.iter().scan(0, line).collect()
+}
+
+/// Returns the name for the constant of an assertion, which rustc shows in the error. Each needs a block of its own.
+/// The span is the macro's, so that lints ignore the constant.
+fn assertion_name(saga: &SagaModel) -> Ident {
+    let mut name = saga.item.signature.ident.clone();
+    name.set_span(Span::call_site());
+    name
 }
 
 /// Generates a type called `name` that holds `graph`. A body has a recorded and a precise graph (see `model/walk`).
@@ -299,8 +321,9 @@ fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
 /// reports it separately.
 pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<TokenStream> {
     let places = graph.nodes.iter().enumerate();
-    let checked_nodes = places
-        .filter(|(_, node)| !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok) | Kind::Block));
+    let checked_nodes = places.filter(|(_, node)| {
+        !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok) | Kind::Block | Kind::Branch(_))
+    });
     // One call may have several nodes. They share a constant, whose evaluation stops at the first error.
     let mut constants: Vec<(String, Vec<TokenStream>)> = Vec::new();
     for (index, node) in checked_nodes {
@@ -316,16 +339,17 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
         }
     }
     let node_assertions = constants.into_iter().map(|(_, checks)| match &checks[..] {
-        [check] => quote_spanned!(check.span()=> const _: () = #check;),
-        _ => quote!(const _: () = { #(#checks;)* };),
+        [check] => check.clone(),
+        _ => quote!({ #(#checks;)* }),
     });
     let labels = saga.settings.labels("labels").into_iter().flatten().map(|label| {
         let value = label.value.to_token_stream();
         let names = words(value.clone());
         let names = names.iter().map(|name| name.strip_prefix("r#").unwrap_or(name));
-        assertion(&value, "label_of", quote!(&[#(#names),*]))
+        check(&value, "label_of", quote!(&[#(#names),*]))
     });
-    node_assertions.chain(distinct_signal_names(graph)).chain(labels).collect()
+    let (name, checks) = (assertion_name(saga), node_assertions.chain(distinct_signal_names(graph)).chain(labels));
+    checks.map(|check| quote!({ const #name: () = #check; })).collect()
 }
 
 /// Asserts that no two signal types have the same name. Different spellings can be assumed to be different types,
@@ -334,14 +358,9 @@ fn distinct_signal_names(graph: &Graph) -> Vec<TokenStream> {
     let nodes: Vec<usize> = signals(graph).into_iter().map(|(node, _)| node).collect();
     let is_distinct = |position: usize| {
         let (node, earlier) = (nodes[position], &nodes[..position]);
-        assertion(&graph.nodes[node].at, "signal_apart_from", quote!(#node, &[#(#earlier),*]))
+        check(&graph.nodes[node].at, "signal_apart_from", quote!(#node, &[#(#earlier),*]))
     };
     (1..nodes.len()).map(is_distinct).collect()
-}
-
-fn assertion(at: &TokenStream, method: &str, arguments: TokenStream) -> TokenStream {
-    let check = check(at, method, arguments);
-    quote_spanned!(check.span()=> const _: () = #check;)
 }
 
 /// Generates a call on `__ORDER` that spans the user's first to last token, so that the error underlines them all.

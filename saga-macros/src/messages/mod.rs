@@ -1,4 +1,4 @@
-//! The texts of all errors and warnings. Each states the problem, then a colon, then the fix.
+//! The texts of all errors and warnings. An error has a short headline, and then `note:` and `help:` lines.
 
 mod bodies;
 mod intent;
@@ -21,19 +21,20 @@ pub(crate) fn written(tokens: &impl quote::ToTokens) -> String {
 
 // ---- main
 
-pub(crate) const MAIN_FORM: &str = "`main` takes an `async fn` without parameters: write `async fn main()`";
+pub(crate) const MAIN_FORM: &str = "`main` takes an `async fn` without parameters\nhelp: write `async fn main()`";
 
-pub(crate) const MAIN_ARGUMENTS: &str = "`main` takes no arguments: to configure the runtime, use `#[tokio::main(..)]`";
+pub(crate) const MAIN_ARGUMENTS: &str =
+    "`main` takes no arguments\nhelp: to configure the runtime, use `#[tokio::main(..)]`";
 
 // ---- properties
 
 pub(crate) fn not_a_property(place: Place) -> String {
-    format!("`{}` takes properties by name: expected {}", place.words(), list(place))
+    format!("`{}` takes properties by name\nhelp: expected {}", place.words(), list(place))
 }
 
 pub(crate) fn unknown_property(place: Place, name: &str) -> String {
     if place == Place::Saga && name == "timeout" {
-        return "a saga has no `timeout`: write `deadline = \"7d\"` for the whole run, or `timeout` on a step for each attempt".to_owned();
+        return "a saga has no `timeout`\nhelp: write `deadline = \"7d\"` for the whole run, or `timeout` on a step for each attempt".to_owned();
     }
     let elsewhere = table::PROPERTIES.iter().find(|property| property.name == name && property.place != place);
     let hint = match (table::meant(place, name), elsewhere) {
@@ -41,7 +42,7 @@ pub(crate) fn unknown_property(place: Place, name: &str) -> String {
         (_, Some(property)) => format!("it belongs in `{}`", property.place.words()),
         _ => format!("expected {}", list(place)),
     };
-    format!("`{}` has no property `{name}`: {hint}", place.words())
+    format!("`{}` has no property `{name}`\nhelp: {hint}", place.words())
 }
 
 fn list(place: Place) -> String {
@@ -51,25 +52,27 @@ fn list(place: Place) -> String {
 
 pub(crate) fn wrong_form(property: &Property) -> String {
     match property.takes {
-        Takes::Nothing => format!("`{0}` takes no value: write just `{0}`", property.name),
+        Takes::Nothing => format!("`{0}` takes no value\nhelp: write just `{0}`", property.name),
         Takes::Names if property.name == "allow" => {
-            format!("`allow` takes the names of warnings: write `{}`", property.example)
+            format!("`allow` takes the names of warnings\nhelp: write `{}`", property.example)
         }
-        Takes::Names => format!("`{}` takes the names of whole inputs: write `{}`", property.name, property.example),
+        Takes::Names => {
+            format!("`{}` takes the names of whole inputs\nhelp: write `{}`", property.name, property.example)
+        }
         Takes::Path if property.name != "crate" => {
             let what = match property.name {
                 "limit" => "a constant of type `Limit`",
                 "continues" => "the earlier version's function",
                 _ => "a function",
             };
-            format!("`{}` is the path of {what}: write `{}`", property.name, property.example)
+            format!("`{}` is the path of {what}\nhelp: write `{}`", property.name, property.example)
         }
         Takes::Named(_) => format!(
-            "`{0}` names one value: write `{1}`, or `{0}(account = (bank, number))` for several",
+            "`{0}` names one value\nhelp: write `{1}`, or `{0}(account = (bank, number))` for several",
             property.name, property.example
         ),
         Takes::Amount => format!(
-            "`{}` is a whole number of the currency's smallest unit, such as cents: write `{}`",
+            "`{}` is a whole number of the currency's smallest unit, such as cents\nhelp: write `{}`",
             property.name, property.example
         ),
         _ => format!("`{}` is written `{}`", property.name, property.example),
@@ -80,7 +83,7 @@ pub(crate) fn unknown_lint(name: &Ident) -> String {
     let nearest =
         Lint::ALL.iter().map(|lint| lint.name()).min_by_key(|known| table::distance(&name.to_string(), known));
     format!(
-        "there is no warning `{name}`: each warning shows its name in its first line; did you mean `{}`?",
+        "there is no warning `{name}`\nhelp: each warning shows its name in its first line; did you mean `{}`?",
         nearest.unwrap_or_default()
     )
 }
@@ -90,19 +93,19 @@ pub(crate) fn how_to_allow(text: &str, attribute: &str, lint: &str) -> String {
 }
 
 pub(crate) fn one_attribute(name: &str) -> String {
-    format!("a function takes only one `#[{name}(..)]`: merge the properties into one attribute")
+    format!("a function takes only one `#[{name}(..)]`\nhelp: merge the properties into one attribute")
 }
 
 pub(crate) fn duplicate(name: &Ident) -> String {
-    format!("`{name}` is given twice: remove one")
+    format!("`{name}` is given twice\nhelp: remove one")
 }
 
 pub(crate) fn empty_text(name: &str) -> String {
-    format!("`{name}` is empty: name the responsible person or team")
+    format!("`{name}` is empty\nhelp: name the responsible person or team")
 }
 
 pub(crate) fn no_name(name: &str, longest: usize) -> String {
-    format!("`{name}` has at most {longest} bytes and no control characters: name a person or a team")
+    format!("`{name}` has at most {longest} bytes and no control characters\nhelp: name a person or a team")
 }
 
 pub(crate) fn not_positive(name: &str) -> String {
@@ -110,7 +113,7 @@ pub(crate) fn not_positive(name: &str) -> String {
 }
 
 pub(crate) fn bad_factor() -> String {
-    "`factor` is a number from 1 to 1000: delays must not shrink".to_owned()
+    "`factor` is a number from 1 to 1000\nnote: delays must not shrink".to_owned()
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -123,65 +126,67 @@ pub(crate) enum WrongDuration {
 pub(crate) fn duration(text: &str, wrong: &WrongDuration) -> String {
     match wrong {
         WrongDuration::Malformed => format!(
-            "\"{text}\" is not a duration: write a whole number and a unit, like \"200ms\", \"5s\", \"2m\", \"12h\" or \"7d\""
+            "\"{text}\" is not a duration\nhelp: write a whole number and a unit, like \"200ms\", \"5s\", \"2m\", \"12h\" or \"7d\""
         ),
-        WrongDuration::TooLong => format!("\"{text}\" is too long: the longest duration is \"36500d\""),
-        WrongDuration::Zero => format!("\"{text}\" is zero: the shortest duration is \"1us\""),
+        WrongDuration::TooLong => format!("\"{text}\" is too long\nhelp: the longest duration is \"36500d\""),
+        WrongDuration::Zero => format!("\"{text}\" is zero\nhelp: the shortest duration is \"1us\""),
     }
 }
 
 pub(crate) const CAP_BELOW_BASE: &str =
-    "`cap` is shorter than `base`: the maximum delay must be at least the initial delay";
-pub(crate) const WITHIN_SHORTER_THAN_TIMEOUT: &str = "`within` (for all attempts together) is shorter than `timeout` (for one attempt): raise `within` or lower `timeout`";
-pub(crate) const WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT: &str = "`within` (for all attempts together) is shorter than the default timeout of one attempt (30s): also write a shorter `timeout = \"..\"`";
+    "`cap` is shorter than `base`\nnote: the maximum delay must be at least the initial delay";
+pub(crate) const WITHIN_SHORTER_THAN_TIMEOUT: &str = "`within` (for all attempts together) is shorter than `timeout` (for one attempt)\nhelp: raise `within` or lower `timeout`";
+pub(crate) const WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT: &str = "`within` (for all attempts together) is shorter than the default timeout of one attempt (30s)\nhelp: also write a shorter `timeout = \"..\"`";
 
 pub(crate) fn name_too_long(longest: usize) -> String {
-    format!("this name is stored in the journal, where names have at most {longest} bytes: choose a shorter one")
+    format!("this name is stored in the journal, where names have at most {longest} bytes\nhelp: choose a shorter one")
 }
 
 pub(crate) fn too_many_inputs(most: usize) -> String {
-    format!("at most {most} inputs are allowed: group related inputs in a struct")
+    format!("at most {most} inputs are allowed\nhelp: group related inputs in a struct")
 }
 
 // ---- steps
 
 pub(crate) const NOT_A_FUNCTION: &str = "this attribute belongs on an `async fn`";
-pub(crate) const STEP_NOT_ASYNC: &str = "a step is an `async fn`: write `async fn`";
+pub(crate) const STEP_NOT_ASYNC: &str = "a step is an `async fn`\nhelp: write `async fn`";
 pub(crate) const STEP_GENERIC: &str =
-    "a step has one journal name and one serialized format, so it cannot be generic: write one step per type";
-pub(crate) const STEP_LIFETIMES: &str = "the inputs of a step are read back from the journal, so a step cannot have lifetime parameters: write `&str` or `&T` without a lifetime";
+    "a step has one journal name and one serialized format, so it cannot be generic\nhelp: write one step per type";
+pub(crate) const STEP_LIFETIMES: &str = "a step cannot have lifetime parameters\nnote: its inputs are read back from the journal\nhelp: write `&str` or `&T` without a lifetime";
 pub(crate) const RECEIVER: &str =
-    "a method cannot be a step: write a free function, and get the fields of `self` from `cx.env()`";
-pub(crate) const SAGA_RECEIVER: &str = "a method cannot be a saga: write a free function, and pass the fields of `self` as parameters, or access them in the steps";
+    "a method cannot be a step\nhelp: write a free function, and get the fields of `self` from `cx.env()`";
+pub(crate) const SAGA_RECEIVER: &str = "a method cannot be a saga\nhelp: write a free function, and pass the fields of `self` as parameters, or access them in the steps";
 pub(crate) const STEP_ERROR_WITHOUT_A_TYPE: &str = "a step's error is stored in the journal, but this type cannot be \
-     stored: define your own error with `#[derive(Debug, thiserror::Error, Failure, Serialize, Deserialize)]`, or \
+     stored\nhelp: define your own error with `#[derive(Debug, thiserror::Error, Failure, Serialize, Deserialize)]`, or \
      return `PlainFailure` and convert with `.or_unknown()?`, `.or_transient()?` or `.or_refused()?` from the trait \
      `Classify`";
 pub(crate) const SAGA_ERROR_WITHOUT_A_TYPE: &str = "a saga's error is stored in the journal, but this type cannot be \
-     stored: return `PlainFailure`, or define your own error with `#[derive(Debug, thiserror::Error, Serialize, \
+     stored\nhelp: return `PlainFailure`, or define your own error with `#[derive(Debug, thiserror::Error, Serialize, \
      Deserialize)]` and a variant `#[from] StepError<..>` for each error type of its steps";
 
 pub(crate) fn step_error_of_a_step(inner: &syn::Type) -> String {
-    format!("only the saga sees a `StepError`, and a step returns its own error: write `{}`", written(inner))
+    format!("only the saga sees a `StepError`, and a step returns its own error\nhelp: write `{}`", written(inner))
 }
 
 pub(crate) fn borrowed_output(inner: &syn::Type) -> String {
     let inner = written(inner);
     let owned = if inner == "str" { "String" } else { &inner };
-    format!("an output is read back from the journal, so it must be owned: write `{owned}`")
+    format!("an output is read back from the journal, so it must be owned\nhelp: write `{owned}`")
 }
 
 pub(crate) const ENVIRONMENT_WITHOUT_A_SIZE: &str =
-    "an environment must be `Sized`, and `dyn` is not: write `StepCx<Box<dyn ..>>`, and give the engine the box";
-pub(crate) const EVIDENCE_IN_AN_OUTPUT: &str = "evidence is valid only while the body runs, so it cannot be stored in an output: return the data from `.into_inner()`";
-pub(crate) const EVIDENCE_PERHAPS: &str = "evidence cannot be part of another type: take the output's data, as in `Option<u64>`, which the saga gets from `.into_inner()`; or write \
+    "an environment must be `Sized`, and `dyn` is not\nhelp: write `StepCx<Box<dyn ..>>`, and give the engine the box";
+pub(crate) const EVIDENCE_IN_AN_OUTPUT: &str = "evidence is valid only while the body runs, so it cannot be stored in an output\nhelp: return the data from `.into_inner()`";
+pub(crate) const EVIDENCE_PERHAPS: &str = "evidence cannot be part of another type\nhelp: take the output's data, as in `Option<u64>`, which the saga gets from `.into_inner()`; or write \
      two steps, one with `Done<..>` and one without";
-pub(crate) const NOT_TRANSACTIONAL: &str = "a step that writes in the engine's transaction is `transactional`: declare \
+pub(crate) const NOT_TRANSACTIONAL: &str = "a step that writes in the engine's transaction is `transactional`\nhelp: declare \
      `transactional` instead of `idempotent` or `not_idempotent`, and take the transaction as the second parameter";
 
 pub(crate) fn evidence_of_a_child(output: &syn::Type) -> String {
     let output = written(output);
-    format!("a child leaves no evidence, because it is undone together with its parent: take its output, `{output}`")
+    format!(
+        "a child leaves no evidence\nnote: it is undone together with its parent\nhelp: take its output, `{output}`"
+    )
 }
 
 pub(crate) fn evidence_of_a_type(output: &syn::Type) -> String {
@@ -194,144 +199,150 @@ pub(crate) fn evidence_of_a_type(output: &syn::Type) -> String {
         function.extend(character.to_lowercase());
     }
     format!(
-        "`Done<..>` is the evidence of a step and names its function, as in `Done<{function}>`; if `{output}` is a type of yours and its data is enough, \
+        "`Done<..>` is the evidence of a step\nhelp: name its function, as in `Done<{function}>`\nhelp: if `{output}` is a type of yours and its data is enough, \
          write `{output}`"
     )
 }
 
 pub(crate) fn requires_itself(step: &Ident) -> String {
-    format!("`{step}` requires itself, so it could never run: name the step that must complete before it")
+    format!("`{step}` requires itself, so it could never run\nhelp: name the step that must complete before it")
 }
 
-pub(crate) const EVIDENCE_INSIDE: &str = "evidence cannot be part of another type: take it by itself, `&Done<step>`, or write `requires(step)` in the \
+pub(crate) const EVIDENCE_INSIDE: &str = "evidence cannot be part of another type\nhelp: take it by itself, `&Done<step>`, or write `requires(step)` in the \
      declaration, and take the output's data";
 pub(crate) const STEP_WITHOUT_CONTEXT: &str =
-    "the first parameter of a step is its context: write `cx: &StepCx<YourEnvironment>`";
-pub(crate) const STEP_WITHOUT_TRANSACTION: &str = "the second parameter of a `transactional` step is the engine's transaction: write `tx: &mut PgTransaction`, `tx: &mut MySqlTransaction` or `tx: &mut SqliteTransaction`";
-pub(crate) const TRANSACTIONAL_VERIFIABLE: &str = "whether a `transactional` step has completed is recorded in the journal, so there is nothing to look up: remove `verifiable`";
+    "the first parameter of a step is its context\nhelp: write `cx: &StepCx<YourEnvironment>`";
+pub(crate) const STEP_WITHOUT_TRANSACTION: &str = "the second parameter of a `transactional` step is the engine's transaction\nhelp: write `tx: &mut PgTransaction`, `tx: &mut MySqlTransaction` or `tx: &mut SqliteTransaction`";
+pub(crate) const TRANSACTIONAL_VERIFIABLE: &str = "a `transactional` step has nothing to look up\nnote: the journal records whether it has completed\nhelp: remove `verifiable`";
 pub(crate) const TRANSACTIONAL_UNKNOWN: &str =
-    "whether a `transactional` step has completed is never unknown: remove `unknown`";
+    "whether a `transactional` step has completed is never unknown\nhelp: remove `unknown`";
 pub(crate) const TRANSACTIONAL_READ_ONLY: &str =
-    "a `read_only` step writes nothing that could be committed: remove `transactional`, or `read_only`";
-pub(crate) const STEP_RESULT: &str = "a step returns a `Result`: write `-> Result<Output, Error>` with both types";
+    "a `read_only` step writes nothing that could be committed\nhelp: remove `transactional`, or `read_only`";
+pub(crate) const STEP_RESULT: &str =
+    "a step returns a `Result`\nhelp: write `-> Result<Output, Error>` with both types";
 pub(crate) const PATTERN_PARAMETER: &str =
-    "an input has a name in the journal: write a plain name here, and destructure it in the body";
-pub(crate) const CONDITIONAL_INPUT: &str = "`#[cfg]` on a parameter would let two builds store different inputs in one journal: take an `Option` in every build";
-pub(crate) const MUTABLE_INPUT: &str = "an input is read back from the journal, so changes to it are lost: take it by value or by `&`, and return the new value";
-pub(crate) const BORROWING_INPUT: &str = "an input is read back from the journal, so it must be owned or a plain reference: write `T`, `&T`, `&str` or `&[T]`";
+    "an input has a name in the journal\nhelp: write a plain name here, and destructure it in the body";
+pub(crate) const CONDITIONAL_INPUT: &str = "`#[cfg]` on a parameter would let two builds store different inputs in one journal\nhelp: take an `Option` in every build";
+pub(crate) const MUTABLE_INPUT: &str = "an input is read back from the journal, so changes to it are lost\nhelp: take it by value or by `&`, and return the new value";
+pub(crate) const BORROWING_INPUT: &str = "an input is read back from the journal, so it must be owned or a plain reference\nhelp: write `T`, `&T`, `&str` or `&[T]`";
 
-pub(crate) const SECOND_CONTEXT: &str = "a step has one context: write `cx: &StepCx<Services>` with the engine's whole environment, and get each service from `cx.env()`";
+pub(crate) const SECOND_CONTEXT: &str = "a step has one context\nhelp: write `cx: &StepCx<Services>` with the engine's whole environment, and get each service from `cx.env()`";
 
 pub(crate) fn borrowed_without_an_owner(ty: &syn::Type, owner: &str) -> String {
     let ty = written(ty);
     format!(
-        "an input is read back from the journal, and `{ty}` cannot be deserialized as an owned value: write `&{owner}`"
+        "`{ty}` cannot be deserialized as an owned value\nnote: an input is read back from the journal\nhelp: write `&{owner}`"
     )
 }
 
 pub(crate) fn no_reversibility(name: &Ident) -> String {
     format!(
-        "`{name}` does not declare whether its effect can be undone: add `compensable(undo = ..)`, `irreversible` or `read_only`; or, if the \
+        "`{name}` does not declare whether its effect can be undone\nhelp: add `compensable(undo = ..)`, `irreversible` or `read_only`; or, if the \
          effect may stay when the saga is refused, `verifiable(check = ..)` or `may_stay`"
     )
 }
 
 pub(crate) fn no_idempotency(name: &Ident) -> String {
     format!(
-        "`{name}` does not declare whether it may be sent twice: add `idempotent`, `idempotent(key)`, `not_idempotent` or `transactional`"
+        "`{name}` does not declare whether it may be sent twice\nhelp: add `idempotent`, `idempotent(key)`, `not_idempotent` or `transactional`"
     )
 }
 
 pub(crate) fn contradiction(first: &Ident, other: &Ident) -> String {
-    format!("`{other}` contradicts `{first}`: keep only one of them")
+    format!("`{other}` contradicts `{first}`\nhelp: keep only one of them")
 }
 
 pub(crate) fn consumes_evidence(class: &Ident, evidence: &syn::Type) -> String {
     let evidence = written(evidence);
     format!(
-        "this `{class}` step would consume `{evidence}`, so the earlier step could no longer be undone: take `&{evidence}`"
+        "this `{class}` step would consume `{evidence}`\nnote: the earlier step could no longer be undone\nhelp: take `&{evidence}`"
     )
 }
 
 pub(crate) const READ_ONLY_VERIFIABLE: &str =
-    "a `read_only` step has no effect that could be looked up: remove `verifiable` or `read_only`";
+    "a `read_only` step has no effect that could be looked up\nhelp: remove `verifiable` or `read_only`";
 pub(crate) const READ_ONLY_APPROVAL: &str =
-    "a `read_only` step has no effect that needs a second person's approval: remove `approval`";
+    "a `read_only` step has no effect that needs a second person's approval\nhelp: remove `approval`";
 pub(crate) const READ_ONLY_UNKNOWN: &str =
-    "a `read_only` step has no effect to review, so it is simply retried: remove `unknown`";
-pub(crate) const NO_UNDO: &str = "`compensable` does not name its undo: write `compensable(undo = path_of_a_function)`";
+    "a `read_only` step has no effect to review, so it is simply retried\nhelp: remove `unknown`";
+pub(crate) const NO_UNDO: &str =
+    "`compensable` does not name its undo\nhelp: write `compensable(undo = path_of_a_function)`";
 pub(crate) const NO_CHECK: &str =
-    "`verifiable` does not name its check: write `verifiable(check = path_of_a_function)`";
-pub(crate) const NEEDS_OUTPUT: &str = "this undo needs the step's output, which is missing if the reply is lost: add \
+    "`verifiable` does not name its check\nhelp: write `verifiable(check = path_of_a_function)`";
+pub(crate) const NEEDS_OUTPUT: &str = "this undo needs the step's output, which is missing if the reply is lost\nhelp: add \
                                        `verifiable(check = ..)`, or `unknown = review` so that a person decides";
-pub(crate) const NOT_IDEMPOTENT_UNVERIFIED: &str = "after a lost reply nobody can tell whether this step happened: add `verifiable(check = ..)`, or `unknown = review` so \
+pub(crate) const NOT_IDEMPOTENT_UNVERIFIED: &str = "after a lost reply nobody can tell whether this step happened\nhelp: add `verifiable(check = ..)`, or `unknown = review` so \
      that a person decides";
 
-pub(crate) const MAY_STAY_RETRIABLE: &str = "after a lost reply nobody can tell whether a `may_stay` step was sent, so `retriable` would open a \
-     review each time: remove `retriable`, and ignore a failure with `let _ = step(cx, ..).await;`";
+pub(crate) const MAY_STAY_RETRIABLE: &str = "this `may_stay` step cannot be `retriable`\nnote: after a lost reply nobody can tell whether it was sent, which would open a \
+     review each time\nhelp: remove `retriable`, and ignore a failure with `let _ = step(cx, ..).await;`";
 
 pub(crate) const REMEMBERED_WITHOUT_KEY: &str =
-    "`remembered` applies only to a key: write `idempotent(key, remembered = \"..\")`, and send `cx.key()`";
+    "`remembered` applies only to a key\nhelp: write `idempotent(key, remembered = \"..\")`, and send `cx.key()`";
 
 pub(crate) fn key_unused(context: Option<&Ident>) -> String {
     let context = context.map_or_else(|| "cx".to_owned(), ToString::to_string);
     format!(
-        "`idempotent(key)` promises that the remote service drops duplicates by the key, but the body never sends \
-         `{context}.key()`: put the key into the request, or declare `idempotent` or `not_idempotent`"
+        "the body never sends `{context}.key()`\nnote: `idempotent(key)` promises that the remote service drops \
+         duplicates by the key\nhelp: put the key into the request, or declare `idempotent` or `not_idempotent`"
     )
 }
 
 pub(crate) fn redacts_nothing(name: &Ident) -> String {
-    format!("`{name}` is not an input of this step: `redact` takes names of its parameters, or `output`")
+    format!("`{name}` is not an input of this step\nhelp: `redact` takes names of its parameters, or `output`")
 }
 
 // ---- sagas
 
-pub(crate) const SAGA_NOT_ASYNC: &str = "a saga is an `async fn`: write `async fn`";
+pub(crate) const SAGA_NOT_ASYNC: &str = "a saga is an `async fn`\nhelp: write `async fn`";
 pub(crate) const SAGA_GENERIC: &str =
-    "a saga has one journal name and one definition, so it cannot be generic: write one saga per type";
-pub(crate) const SAGA_WITHOUT_HANDLE: &str = "the first parameter of a saga is its handle: write `cx: &mut Saga`";
-pub(crate) const SAGA_RESULT: &str = "a saga returns a `Result`: write `-> Result<Output, Error>` with both types";
-pub(crate) const SAGA_BORROWS: &str = "the parameters of a saga outlive the call that starts it: take this by value";
-pub(crate) const EVIDENCE_PARAMETER: &str = "evidence is valid only in the run that made it, so a saga cannot be started with it: take the output's data instead";
+    "a saga has one journal name and one definition, so it cannot be generic\nhelp: write one saga per type";
+pub(crate) const SAGA_WITHOUT_HANDLE: &str = "the first parameter of a saga is its handle\nhelp: write `cx: &mut Saga`";
+pub(crate) const SAGA_RESULT: &str =
+    "a saga returns a `Result`\nhelp: write `-> Result<Output, Error>` with both types";
+pub(crate) const SAGA_BORROWS: &str =
+    "the parameters of a saga outlive the call that starts it\nhelp: take this by value";
+pub(crate) const EVIDENCE_PARAMETER: &str = "evidence is valid only in the run that made it, so a saga cannot be started with it\nhelp: take the output's data instead";
 
 pub(crate) fn no_version(name: &Ident) -> String {
-    format!("`{name}` has no version: add `version = 1`, and raise it whenever the body changes while runs are open")
+    format!(
+        "`{name}` has no version\nhelp: add `version = 1`, and raise it whenever the body changes while runs are open"
+    )
 }
 
 pub(crate) fn no_owner(name: &Ident) -> String {
     format!(
-        "`{name}` has no owner for its reviews: add `owner = \"..\"` to name the people who decide when the engine cannot"
+        "`{name}` has no owner for its reviews\nhelp: add `owner = \"..\"` to name the people who decide when the engine cannot"
     )
 }
 
 pub(crate) fn too_long(name: &Ident, states: usize) -> String {
-    format!("`{name}` has {states} states, and the limit is 256: split it into several sagas")
+    format!("`{name}` has {states} states, and the limit is 256\nhelp: split it into several sagas")
 }
 
 // ---- derives
 
-pub(crate) const FAILURE_FORM: &str = "write `#[failure(transient)]`, `#[failure(refused)]`, `#[failure(unknown)]` or `#[failure(inner)]`, optionally with `code = \"..\"`, `reference = field` and `retry_after = field`";
-pub(crate) const WAIT_NO_DURATION: &str = "the field that `retry_after` names must be a `Duration` or an `Option<Duration>`: write `Duration::from_secs(..)` where the error is created";
-pub(crate) const WAIT_OF_REFUSED: &str = "a refusal is not retried, so `retry_after` has no effect here: declare the failure `transient`, or remove `retry_after`";
-pub(crate) const FAILURE_UNION: &str = "a union cannot be a failure: use an enum or a struct";
+pub(crate) const FAILURE_FORM: &str = "this attribute has the wrong form\nhelp: write `#[failure(transient)]`, `#[failure(refused)]`, `#[failure(unknown)]` or `#[failure(inner)]`, optionally with `code = \"..\"`, `reference = field` and `retry_after = field`";
+pub(crate) const WAIT_NO_DURATION: &str = "the field that `retry_after` names must be a `Duration` or an `Option<Duration>`\nhelp: write `Duration::from_secs(..)` where the error is created";
+pub(crate) const WAIT_OF_REFUSED: &str = "a refusal is not retried, so `retry_after` has no effect here\nhelp: declare the failure `transient`, or remove `retry_after`";
+pub(crate) const FAILURE_UNION: &str = "a union cannot be a failure\nhelp: use an enum or a struct";
 pub(crate) const TWO_CLASSES: &str =
-    "a failure has exactly one class: keep one of `transient`, `refused`, `unknown` and `inner`";
+    "a failure has exactly one class\nhelp: keep one of `transient`, `refused`, `unknown` and `inner`";
 pub(crate) const NO_INNER_FAILURE: &str =
-    "`inner` uses the class of a wrapped error: mark that field with `#[from]` or `#[source]`";
-pub(crate) const SIGNAL_FORM: &str = "write `#[signal(name = \"..\")]`, `#[signal(answer = Type)]`, `#[signal(ask = \"editors\", remind = \"4h\")]`, `#[signal(matching = field)]`, or `#[signal(allow(skipped_field))]`";
+    "`inner` uses the class of a wrapped error\nhelp: mark that field with `#[from]` or `#[source]`";
+pub(crate) const SIGNAL_FORM: &str = "this attribute has the wrong form\nhelp: write `#[signal(name = \"..\")]`, `#[signal(answer = Type)]`, `#[signal(ask = \"editors\", remind = \"4h\")]`, `#[signal(matching = field)]`, or `#[signal(allow(skipped_field))]`";
 pub(crate) const MATCHING_NO_STRUCT: &str =
-    "`matching` needs a field of a struct: wrap the enum in a struct that has that field";
+    "`matching` needs a field of a struct\nhelp: wrap the enum in a struct that has that field";
 pub(crate) const SIGNAL_GENERIC: &str = "a signal has one name and one serialized format, so it cannot be generic";
-pub(crate) const ENVIRONMENT_STRUCT: &str = "an environment is a struct: each field is the environment of some steps";
-pub(crate) const ENVIRONMENT_BORROWS: &str =
-    "an environment lives as long as its engine, so it cannot borrow: use owned fields, or share them in an `Arc`";
+pub(crate) const ENVIRONMENT_STRUCT: &str =
+    "an environment is a struct\nhelp: each field is the environment of some steps";
+pub(crate) const ENVIRONMENT_BORROWS: &str = "an environment lives as long as its engine, so it cannot borrow\nhelp: use owned fields, or share them in an `Arc`";
 pub(crate) const ENVIRONMENT_GENERIC: &str =
-    "an environment cannot be generic here: implement `Provides<..>` for it by hand";
+    "an environment cannot be generic here\nhelp: implement `Provides<..>` for it by hand";
 
 pub(crate) fn unclassified(name: &proc_macro2::TokenStream) -> String {
     format!(
-        "`{name}` does not declare what it proves about the effect: add `#[failure(transient)]` (not applied, try again), \
+        "`{name}` does not declare what it proves about the effect\nhelp: add `#[failure(transient)]` (not applied, try again), \
          `#[failure(refused)]` (not applied, do not retry), `#[failure(unknown)]` (may have been applied) or `#[failure(inner)]` (the class of the wrapped error)"
     )
 }
@@ -343,7 +354,7 @@ pub(crate) fn no_such_field(property: &syn::Path, member: &syn::Member) -> Strin
         "retry_after" => "the delay before the next attempt",
         _ => "the value that a wait can match",
     };
-    format!("there is no field `{name}` here: `{property}` names the field that holds {holds}")
+    format!("there is no field `{name}` here\nhelp: `{property}` names the field that holds {holds}")
 }
 
 pub(crate) fn empty_attribute(name: &str) -> String {
@@ -352,6 +363,6 @@ pub(crate) fn empty_attribute(name: &str) -> String {
 
 pub(crate) fn two_fields(ty: &proc_macro2::TokenStream) -> String {
     format!(
-        "two fields have the type `{ty}`, so a step that needs this type could get either field: wrap one of them in a newtype"
+        "two fields have the type `{ty}`, so a step that needs this type could get either field\nhelp: wrap one of them in a newtype"
     )
 }

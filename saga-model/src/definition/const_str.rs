@@ -27,7 +27,7 @@ pub(super) const fn is_among(name: &str, mut names: &[&str]) -> bool {
 }
 
 /// The maximum length of a message, in bytes. A longer one is truncated, but realistic names stay well below it.
-const CAPACITY: usize = 640;
+const CAPACITY: usize = 1024;
 
 /// A fixed-capacity string for building messages in constant evaluation.
 pub(super) struct Text {
@@ -53,6 +53,11 @@ impl Text {
             pieces = others;
         }
         self
+    }
+
+    pub(super) const fn and_number(self, number: u32) -> Text {
+        let text = if number < 10 { self } else { self.and_number(number / 10) };
+        text.and(&["0123456789".split_at(number as usize % 10).1.split_at(1).0])
     }
 
     pub(super) const fn as_str(&self) -> &str {

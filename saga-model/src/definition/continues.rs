@@ -41,21 +41,22 @@ impl Definition {
     pub const fn continues(&self, old: &Definition) {
         assert!(
             same_text(self.name, old.name),
-            "a saga continues an earlier version of itself: both functions need the same name"
+            "a saga continues an earlier version of itself\nhelp: both functions need the same name"
         );
         assert!(
             old.version < self.version,
-            "a saga continues an earlier version of itself: give this one a higher `version`"
+            "a saga continues an earlier version of itself\nhelp: give this one a higher `version`"
         );
         let Comparison::Incompatible(from, to) = self.compare(old) else { return };
         if self.has_name_clash_with(to) {
-            let rest = " is not the same function as in the earlier version, whose open runs may have its inputs and \
-                        output in their journals: call the same step in both versions, or give the new one another \
+            let rest = " is not the same function as in the earlier version\nnote: open runs may have its inputs and \
+                        output in their journals\nhelp: call the same step in both versions, or give the new one another \
                         name";
             append_name(Text::of(&[]), to).and(&[rest]).report()
         }
-        let text = append_name(Text::of(&["an open run of the earlier version could not continue: after "]), from);
-        let rest = ", which this body does not call there. Put new calls inside `if since(cx, VERSION).await`, and keep \
+        let text =
+            append_name(Text::of(&["an open run of the earlier version could not continue\nnote: after "]), from);
+        let rest = ", which this body does not call there\nhelp: put new calls inside `if since(cx, VERSION).await`, and keep \
                     removed ones inside `if !since(cx, VERSION).await`";
         append_name(text.and(&[" it may have reached "]), to).and(&[rest]).report()
     }
@@ -155,7 +156,7 @@ impl Definition {
                     if seen == NONE {
                         assert!(
                             known < MAX_PAIRS,
-                            "these versions have too many paths to compare: remove `continues`, and register both"
+                            "these versions have too many paths to compare\nhelp: remove `continues`, and register both"
                         );
                         (pairs[known], latest[to]) = ((to, matching, latest[to]), known);
                         known += 1;

@@ -135,7 +135,7 @@ impl Spliced {
     const fn add_node(&mut self, kind: NodeKind) {
         assert!(
             self.node_count < LONGEST_BODY,
-            "with its parts, this body has more than 256 states: make one of them a child"
+            "with its parts, this body has more than 256 states\nhelp: make one of them a child"
         );
         self.nodes[self.node_count] = Node { kind, first: self.edge_count as u16, edges: 0 };
         self.node_count += 1;
@@ -144,7 +144,7 @@ impl Spliced {
     const fn add_edge(&mut self, edge: Edge) {
         assert!(
             self.edge_count < MAX_EDGES,
-            "with its parts, this body has more than 1024 transitions: make one of them a child"
+            "with its parts, this body has more than 1024 transitions\nhelp: make one of them a child"
         );
         self.edges[self.edge_count] = edge;
         self.edge_count += 1;

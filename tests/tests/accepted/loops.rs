@@ -32,3 +32,40 @@ pub async fn order(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
     }
     Ok(())
 }
+
+enum Stage {
+    New,
+    Reserved(Done<reserve>),
+}
+
+/// The loop ends directly after the pivot, so the earlier stages can still fail and be undone.
+#[saga(version = 1, owner = "me")]
+pub async fn state_machine(cx: &mut Saga) -> Result<(), Refusal> {
+    let mut stage = Stage::New;
+    loop {
+        stage = match stage {
+            Stage::New => Stage::Reserved(reserve(cx, 1).await?),
+            Stage::Reserved(slot) if *slot == 0 => return Err(Refusal::No),
+            Stage::Reserved(slot) => {
+                publish_reserved(cx, slot).await?;
+                return Ok(());
+            }
+        };
+    }
+}
+
+/// Only a success leaves the loop, so no flag is needed to meet the requirement.
+#[saga(version = 1, owner = "me")]
+pub async fn retries_a_required_step(cx: &mut Saga) -> Result<(), Refusal> {
+    let mut attempts = 0;
+    loop {
+        attempts += 1;
+        match reserve(cx, 1).await {
+            Ok(_) => break,
+            Err(error) if attempts == 3 => return Err(error.into()),
+            Err(_) => sleep(cx, days(1)).await,
+        }
+    }
+    publish_any(cx).await?;
+    Ok(())
+}

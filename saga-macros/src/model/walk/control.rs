@@ -10,7 +10,7 @@ use crate::model::graph::{Exit, Frontier, Kind, Outcome, label};
 use crate::model::jumps::{self, Awaits};
 use crate::model::patterns::{cover, fit};
 use crate::syntax::{mentions, split_guard};
-use quote::quote;
+use quote::ToTokens;
 use std::collections::HashSet;
 use syn::visit::Visit;
 use syn::{
@@ -37,7 +37,11 @@ impl Walk<'_> {
                         if yes.iter().all(|exit| walk.leaves_a_new_call(exit, first_new)) => {}
                     _ if splits(&yes, &no) => {}
                     cond => {
-                        let node = walk.graph.place(Kind::Branch(label(cond)), quote!(), [&yes[..], &no].concat());
+                        let node = walk.graph.place(
+                            Kind::Branch(label(cond)),
+                            if_expr.if_token.to_token_stream(),
+                            [&yes[..], &no].concat(),
+                        );
                         (yes, no) = (vec![exit_through(&yes, node)], vec![exit_through(&no, node)]);
                     }
                 }
@@ -112,8 +116,12 @@ impl Walk<'_> {
         let leaves = match_expr.arms.iter().any(|arm| jumps::in_expr(&arm.body));
         let direct = value.exits().all(|exit| self.leaves_a_new_call(exit, first_new));
         if leaves && !direct && value.ok.is_empty() && value.err.is_empty() {
-            let branch = self.graph.pass_through(Kind::Branch(label(&match_expr.expr)), value.all());
-            value = Outcome::unknown(vec![branch]);
+            let branch = self.graph.place(
+                Kind::Branch(label(&match_expr.expr)),
+                match_expr.match_token.to_token_stream(),
+                value.all(),
+            );
+            value = Outcome::unknown(vec![exit(branch)]);
         }
         let (mut outcome, holds) = (Outcome::default(), self.held(&match_expr.expr));
         for (index, arm) in match_expr.arms.iter().enumerate() {
@@ -181,7 +189,7 @@ impl Walk<'_> {
         if !jumps::in_block(&loop_expr.body, 1) {
             return self.opaque_loop(loop_expr.label.as_ref(), &loop_expr.body, from);
         }
-        let head = self.graph.place(Kind::Branch("loop".to_owned()), quote!(), from);
+        let head = self.graph.place(Kind::Branch("loop".to_owned()), loop_expr.loop_token.to_token_stream(), from);
         self.enter_scope(loop_expr.label.as_ref(), Some(head));
         let end = self.iteration(&loop_expr.body, Vec::new(), vec![exit(head)]);
         self.graph.connect(end, head);
@@ -194,7 +202,7 @@ impl Walk<'_> {
             return self.opaque_loop(loop_expr.label.as_ref(), &loop_expr.body, from);
         }
         let text = format!("while {}", label(&loop_expr.cond));
-        let head = self.graph.place(Kind::Branch(text), quote!(), from);
+        let head = self.graph.place(Kind::Branch(text), loop_expr.while_token.to_token_stream(), from);
         self.enter_scope(loop_expr.label.as_ref(), Some(head));
         let list = self.drained_by(&loop_expr.cond);
         let (end, mut no) = self.scoped(|walk| {
@@ -225,7 +233,7 @@ impl Walk<'_> {
             });
         }
         let text = format!("for {} in {}", label(&loop_expr.pat), label(&loop_expr.expr));
-        let head = self.graph.place(Kind::Branch(text), quote!(), from);
+        let head = self.graph.place(Kind::Branch(text), loop_expr.for_token.to_token_stream(), from);
         self.enter_scope(loop_expr.label.as_ref(), Some(head));
         let list = self.held(&loop_expr.expr);
         let end = self.scoped(|walk| {

@@ -1,7 +1,8 @@
-//! The messages of the compile-time errors. Each names one cause, and a fix that applies to the kind of call.
+//! The messages of the compile-time errors. Each has a headline, `note:` lines with the cause and its place, and
+//! `help:` lines with a fix that applies to the kind of call.
 
 use super::Checked;
-use super::required::{Cause, Missing};
+use super::required::{Cause, Missing, is_loop};
 use super::rules::Violation;
 use crate::contract::StepName;
 use crate::definition::const_str::{Text, same_text};
@@ -9,36 +10,96 @@ use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Note, noted};
 use crate::definition::{Lasting, NodeKind};
 
+const OK_UNDOES_NOTHING: &str = "\nnote: a saga that returns `Ok` undoes nothing";
+
 impl Checked {
+    /// Appends the source line of a node, if `lines` has it.
+    const fn at_line(&self, text: Text, node: usize, lines: &[u32]) -> Text {
+        let mut index = 0;
+        while self.node_range(index).1 < node {
+            index += 1;
+        }
+        let text = match self.part_at(index) {
+            Some(part) => text.and(&[" in the part `", part.name, "`"]),
+            None => text,
+        };
+        if index < lines.len() && lines[index] > 0 { text.and(&[" at line "]).and_number(lines[index]) } else { text }
+    }
+
+    const fn called_at(&self, text: Text, call: usize, lines: &[u32]) -> Text {
+        self.at_line(text.and(&["\nnote: `", self.definition.name_at(call), "` is called"]), call, lines)
+    }
+
+    /// Appends the place of the pivot. If only a loop leads from there to `node`, also says how to leave that loop.
+    const fn pivot_note(&self, text: Text, node: usize, pivot: usize, lines: &[u32]) -> Text {
+        let text = self.called_at(text, pivot, lines).and(&[", and after it the saga can no longer be undone"]);
+        if !self.is_in_a_later_iteration(node, pivot) {
+            return text;
+        }
+        let name = self.definition.name_at(pivot);
+        text.and(&[
+            "\nnote: the loop continues after `",
+            name,
+            "`, and the check assumes that an iteration can take any path",
+            "\nhelp: if `",
+            name,
+            "` completes only once, leave the loop directly after it with `break` or `return`",
+        ])
+    }
+
+    /// Returns whether `node` follows the pivot only in a later iteration of a loop.
+    const fn is_in_a_later_iteration(&self, node: usize, pivot: usize) -> bool {
+        let (definition, earlier) = (self.definition, NodeSet::range(0, pivot));
+        let later = definition.after(NodeSet::one(pivot), Follow::Done);
+        // The code after a `for` or `while` loop follows its head.
+        let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label)).and(later);
+        let next = definition.successors_of(heads.with(pivot), Follow::Done);
+        let is_direct = node > pivot && definition.reach(next, earlier, Follow::Possible).has(node);
+        later.has(pivot) && !is_direct && !self.is_concurrent(node, pivot)
+    }
+
+    /// Builds the message for an exit or an `undo` after the pivot. `help` applies unless only a loop leads there.
+    const fn after_pivot(&self, subject: &[&str], help: &str, node: usize, pivot: usize, lines: &[u32]) -> Text {
+        let text = Text::of(subject).and(&[" after the irreversible `", self.definition.name_at(pivot), "`"]);
+        let text = self.pivot_note(text, node, pivot, lines);
+        if self.is_in_a_later_iteration(node, pivot) {
+            text.and(&["\nhelp: otherwise, do this before the loop, or report the failure in `Ok`", OK_UNDOES_NOTHING])
+        } else {
+            text.and(&[help])
+        }
+    }
+
     /// Builds the message for a violation. `source` is the user's source text at this node.
-    pub(super) const fn message(&self, violation: Violation, node: usize, source: &str) -> Text {
+    pub(super) const fn message(&self, violation: Violation, node: usize, source: &str, lines: &[u32]) -> Text {
         let (name, kind) = (self.definition.name_at(node), &self.definition.nodes[node].kind);
         match violation {
             Violation::NotJournaled => not_journaled(kind, source),
             Violation::EndlessChild => Text::of(&[
                 "`",
                 name,
-                "` is endless, so a parent could not undo its earlier turns: start it with `start_detached`",
+                "` is endless, so a parent could not undo its earlier turns\nhelp: start it with `start_detached`",
             ]),
-            Violation::NothingToUndo { step, .. } => {
-                Text::of(&["`", self.definition.name_at(step), "` has no undo: declare it `compensable(undo = ..)`"])
-            }
+            Violation::NothingToUndo { step, .. } => Text::of(&[
+                "`",
+                self.definition.name_at(step),
+                "` has no undo\nhelp: declare it `compensable(undo = ..)`",
+            ]),
             Violation::EndlessWait => {
-                Text::of(&["this wait has no time limit: add `.within(..)`, or `.forever()` if that is intended"])
+                Text::of(&["this wait has no time limit\nhelp: add `.within(..)`, or `.forever()` if that is intended"])
             }
             Violation::SameName => Text::of(&[
                 "another step of this saga is also called `",
                 name,
-                "`, and the journal could not tell them apart: rename one",
+                "`\nnote: the journal could not tell them apart\nhelp: rename one",
             ]),
             Violation::Unmet { requirement } => match kind.contract() {
-                Some(contract) => self.unmet(node, contract.requires[requirement]),
+                Some(contract) => self.unmet(node, contract.requires[requirement], lines),
                 None => Text::of(&[]),
             },
             Violation::UndoTooLate => Text::of(&[
                 "`",
                 name,
-                "` can be undone only for a limited time (`until`), and this saga may take longer: give the saga a \
+                "` can be undone only for a limited time (`until`)\nnote: this saga may take longer\nhelp: give the saga a \
                  `deadline` of at most `until` minus the step's `timeout`",
             ]),
             Violation::Outlives { scope } => self.outlives(node, scope),
@@ -53,34 +114,43 @@ impl Checked {
                     ),
                     false => ("if this block fails, `", "move this call after `undo_on_error!`"),
                 };
-                Text::of(&[
+                let text = Text::of(&[
                     when,
                     self.definition.name_at(call),
-                    "` is undone, but the state or answer that this call publishes would stay: ",
-                    remedy,
-                ])
+                    "` is undone, but this state or answer would stay",
+                ]);
+                self.called_at(text, call, lines).and(&["\nhelp: ", remedy])
             }
-            Violation::RefusedAfter { pivot } => self.refused_after(node, pivot),
-            Violation::UndoAfter { pivot } if self.is_concurrent(node, pivot) => Text::of(&[
-                "nothing can be undone while the irreversible `",
-                self.definition.name_at(pivot),
-                "` may run in another branch: undo it before the branches, or use `undo_on_error!` in the branch",
-            ]),
-            Violation::UndoAfter { pivot } => Text::of(&[
-                "nothing can be undone after the irreversible `",
-                self.definition.name_at(pivot),
-                "`: to release something afterwards, call a `retriable` step that takes its `Done<..>` by value",
-            ]),
-            Violation::ErrorAfter { pivot } => Text::of(&[
-                "this returns an error after the irreversible `",
-                self.definition.name_at(pivot),
-                "`, when the saga can no longer be undone: return `Ok` with a value that says what happened",
-            ]),
-            Violation::PerhapsErrorAfter { pivot } => Text::of(&[
-                "this may return an error after the irreversible `",
-                self.definition.name_at(pivot),
-                "`, when the saga can no longer be undone: write `Ok(..)` here, so that the compiler sees that it cannot fail",
-            ]),
+            Violation::RefusedAfter { pivot } => self.refused_after(node, pivot, lines),
+            Violation::UndoAfter { pivot } if self.is_concurrent(node, pivot) => {
+                let text = Text::of(&[
+                    "nothing can be undone while the irreversible `",
+                    self.definition.name_at(pivot),
+                    "` may run in another branch",
+                ]);
+                self.called_at(text, pivot, lines)
+                    .and(&["\nhelp: undo it before the branches, or use `undo_on_error!` in the branch"])
+            }
+            Violation::UndoAfter { pivot } => {
+                let help = "\nhelp: to release something afterwards, call a `retriable` step that takes its \
+                            `Done<..>` by value";
+                self.after_pivot(&["nothing can be undone"], help, node, pivot, lines)
+            }
+            Violation::ErrorAfter { pivot } => {
+                let help = "\nhelp: fail before that step, or, once it has completed, return `Ok` with a value that \
+                            says what happened";
+                self.after_pivot(&["this returns an error"], help, node, pivot, lines)
+            }
+            Violation::PerhapsErrorAfter { pivot } if matches!(source.as_bytes(), [.., b'!']) => {
+                let help = "\nnote: the check cannot expand a macro, so it cannot rule out a `return` or a `?` in it\n\
+                            help: use the macro before that step, or, if it only builds a value, in a function or a \
+                            closure";
+                self.after_pivot(&["the macro `", source, "` may return an error"], help, node, pivot, lines)
+            }
+            Violation::PerhapsErrorAfter { pivot } => {
+                let help = "\nhelp: write `Ok(..)` here, so that the compiler sees that it cannot fail";
+                self.after_pivot(&["this may return an error"], help, node, pivot, lines)
+            }
         }
     }
 
@@ -92,7 +162,7 @@ impl Checked {
         self.analysis.layout.concurrent_with(node, self.analysis.layout.forks).has(pivot)
     }
 
-    const fn refused_after(&self, call: usize, pivot: usize) -> Text {
+    const fn refused_after(&self, call: usize, pivot: usize, lines: &[u32]) -> Text {
         let (definition, kind) = (self.definition, &self.definition.nodes[call].kind);
         let (name, other) = (definition.name_at(call), definition.name_at(pivot));
         let Some(contract) = kind.contract() else { return Text::of(&[]) };
@@ -104,13 +174,13 @@ impl Checked {
                 text.and(&["for one item after it has had its irreversible effect for another item"])
             }
             (true, _) => text.and(&["after the irreversible `", other, "` has completed in another branch"]),
-            (_, true) => {
-                text.and(&["in a later iteration, after the irreversible `", other, "` of an earlier iteration"])
-            }
+            (_, true) => text.and(&["after the irreversible `", other, "` of an earlier iteration"]),
             _ if same_text(name, other) => text.and(&["after an earlier call to it has had an irreversible effect"]),
             _ => text.and(&["after the irreversible `", other, "`"]),
         };
-        let text = text.and(&[", when the saga can no longer be undone: "]);
+        let text = self.pivot_note(text, call, pivot, lines);
+        let is_later = self.is_in_a_later_iteration(call, pivot);
+        let text = text.and(&[if is_later { "\nhelp: otherwise, " } else { "\nhelp: " }]);
         let is_alternative = contract.is_irreversible() && !is_in_a_loop && self.continues_when_refused(pivot);
         let text = if is_concurrent {
             text.and(&[
@@ -126,11 +196,12 @@ impl Checked {
             text.and(&["handle its `Err` instead of returning it"])
         };
         // Neither a child nor a step that is only `may_stay` can be `retriable`.
-        if is_child || contract.may_be_left_unknown() {
+        let text = if is_child || contract.may_be_left_unknown() {
             text
         } else {
             text.and(&[", or declare it `retriable`, so that a person decides about a refusal"])
-        }
+        };
+        if is_later { text.and(&[OK_UNDOES_NOTHING]) } else { text }
     }
 
     const fn continues_when_refused(&self, call: usize) -> bool {
@@ -167,60 +238,75 @@ impl Checked {
         };
         text.and(&[match self.analysis.layout.races.has(scope) {
             true if self.fails_fast(scope) => {
-                ", and `fail fast` undoes the other branches if one fails: remove `fail fast`"
+                "\nnote: `fail fast` undoes the other branches if one fails\nhelp: remove `fail fast`"
             }
-            true => ", and its branch may lose the race: move it after the race",
-            false => ", and `undo_on_error!` may fail after it: move it to the end of the block, or after the block",
+            true => ", and its branch may lose the race\nhelp: move it after the race",
+            false => {
+                ", and `undo_on_error!` may fail after it\nhelp: move it to the end of the block, or after the block"
+            }
         }])
     }
 
-    const fn unmet(&self, call: usize, id: StepName) -> Text {
+    const fn unmet(&self, call: usize, id: StepName, lines: &[u32]) -> Text {
         let (definition, layout, step) = (self.definition, &self.analysis.layout, id.name);
         let text = Text::of(&["`", definition.name_at(call), "` requires `"]);
         let has_name_clash =
             layout.find_step(definition, id).is_none() && !layout.steps_named(definition, step).is_empty();
         let text = if has_name_clash { text.and(&[id.module, "::", step, "`, "]) } else { text.and(&[step, "`, "]) };
-        match Missing::of(definition, layout, &self.analysis.pivots).cause(definition, layout, call, id) {
-            Cause::NeverCalled => text.and(&["which this saga never calls: call it first"]),
-            Cause::InChild(child) => {
-                text.and(&["which only the child `", child, "` calls: call it in this saga, or make the child a `#[part]`"])
+        let (cause, node) = Missing::of(definition, layout, &self.analysis.pivots).cause(definition, layout, call, id);
+        let (text, help) = match cause {
+            Cause::NeverCalled => return text.and(&["which this saga never calls\nhelp: call it first"]),
+            Cause::InChild(child) => (
+                text.and(&["which only the child `", child, "` calls\nnote: the child is called"]),
+                "call it in this saga, or make the child a `#[part]`",
+            ),
+            Cause::CalledLater => {
+                (text.and(&["which is not called before this point\nnote: it is called"]), "call it first")
             }
-            Cause::CalledLater => text.and(&["which is not called before this point: call it first"]),
-            Cause::InAnotherBranch => {
-                text.and(&["which runs in another branch, and branches have no order: call it before the branches"])
-            }
-            Cause::Undone => text.and(&["which is undone on at least one path to this call: call it again after the `undo`"]),
-            Cause::UndoneInAnotherBranch => {
-                text.and(&["which another branch may undo at any time: move that `undo` after the branches"])
-            }
-            Cause::PerhapsUndone => text.and(&[
-                "and the compiler cannot tell whether an earlier `undo` undoes that step: pass `undo` a variable \
-                 bound directly by `let x = step(..).await?`, or call `",
-                step,
-                "` after the `undo`",
-            ]),
-            Cause::BlockFailed => text.and(&["which is undone if its `undo_on_error!` block fails: return the block's error"]),
-            Cause::Refused => text.and(&[
-                "but the saga also gets here if that step is refused: write `?` after its `.await`, or return if its result is `Err`",
-            ]),
-            Cause::Loop(head) => text.and(&[
-                "and the loop `",
-                head,
-                "` may end without calling it: call it outside of the loop, or rule out an empty list directly before \
-                 the loop with `if items.is_empty() { return Err(..); }`",
-            ]),
-            Cause::NoItems => text.and(&[
-                "which is not called if there are no items: rule out an empty list first with `if items.is_empty() { \
-                 return Err(..); }`",
-            ]),
-            Cause::RaceLost => {
-                text.and(&["which is undone if its branch loses the race: call it before or after the race"])
-            }
-            Cause::BranchFailed => {
-                text.and(&["which may not have completed if a branch fails: write `?` after the branches"])
-            }
-            Cause::Condition(node) => {
-                let text = text.and(&["which is skipped depending on "]);
+            Cause::InAnotherBranch => (
+                text.and(&["which runs in another branch\nnote: branches have no order, and it is called"]),
+                "call it before the branches",
+            ),
+            Cause::Undone => (
+                text.and(&["which may have been undone\nnote: it is undone by the `undo`"]),
+                "call it again after the `undo`",
+            ),
+            Cause::UndoneInAnotherBranch => (
+                text.and(&["which another branch may undo at any time\nnote: the `undo` is"]),
+                "move that `undo` after the branches",
+            ),
+            Cause::PerhapsUndone => (
+                text.and(&["which may have been undone\nnote: the check cannot tell which step is undone"]),
+                "pass `undo` a variable bound by `let x = step(..).await?`, or call the required step after the `undo`",
+            ),
+            Cause::BlockFailed => (
+                text.and(&["which is undone if its `undo_on_error!` block fails\nnote: it is called"]),
+                "return the block's error",
+            ),
+            Cause::Refused => (
+                text.and(&["which may have been refused\nnote: the saga also gets here after a refusal"]),
+                "write `?` after its `.await`, or return if its result is `Err`",
+            ),
+            Cause::Loop(head) => (
+                text.and(&["which a loop may not complete\nnote: the saga also gets here when `", head, "` ends"]),
+                "for a list, rule out an empty one first with `if items.is_empty() { return Err(..); }`\n\
+                 help: for retries, use a `loop` that breaks on success and returns an error after the last attempt\n\
+                 note: the check does not follow a `mut` flag that records the success",
+            ),
+            Cause::NoItems => (
+                text.and(&["which is not called if there are no items\nnote: it is called for each item"]),
+                "rule out an empty list first with `if items.is_empty() { return Err(..); }`",
+            ),
+            Cause::RaceLost => (
+                text.and(&["which is undone if its branch loses the race\nnote: it is called"]),
+                "call it before or after the race",
+            ),
+            Cause::BranchFailed => (
+                text.and(&["which may not have completed if a branch fails\nnote: it is called"]),
+                "write `?` after the branches",
+            ),
+            Cause::Condition => {
+                let text = text.and(&["which may be skipped\nnote: that depends on "]);
                 let text = match definition.nodes[node].kind {
                     NodeKind::Branch(label) => text.and(&["`", label, "`"]),
                     NodeKind::Signal { name, .. } => text.and(&["the wait for `", name, "`"]),
@@ -229,28 +315,30 @@ impl Checked {
                     }
                     _ => text.and(&["a condition"]),
                 };
-                text.and(&[": call it on every path, or return early on the path that skips it"])
+                (text, "call it on every path, or return early on the path that skips it")
             }
-        }
+        };
+        self.at_line(text, node, lines).and(&["\nhelp: ", help])
     }
 
-    pub(super) const fn open_undo_message(&self, call: usize) -> Text {
+    pub(super) const fn open_undo_message(&self, call: usize, lines: &[u32]) -> Text {
         let (name, is_child) =
             (self.definition.name_at(call), matches!(self.definition.nodes[call].kind, NodeKind::Child { .. }));
         let text = Text::of(&["the effect of `", name, "` may still exist, but the next turn cannot undo it"]);
+        let text = self.called_at(text, call, lines);
         if self.is_left_by_a_failure(call) {
             return text.and(&[
-                ", because a part or a branch can fail after `",
+                "\nnote: a part or a branch can fail after `",
                 name,
-                "` has completed: wrap that part or those branches in `undo_on_error!(cx, { .. }).await`",
+                "` has completed\nhelp: wrap that part or those branches in `undo_on_error!(cx, { .. }).await`",
             ]);
         }
         let remedy = if is_child {
-            ": put the child and the calls that can be refused after it into one `undo_on_error!`, or, "
+            "\nhelp: put the child and the calls that can be refused after it into one `undo_on_error!`"
         } else {
-            ": pass its result to `undo` first, or, "
+            "\nhelp: pass its result to `undo` first"
         };
-        text.and(&[remedy, "if it is meant to stay, add `keeps(", name, ")` to `#[saga(..)]`"])
+        text.and(&[remedy, "\nhelp: if it is meant to stay, add `keeps(", name, ")` to `#[saga(..)]`"])
     }
 }
 
@@ -258,13 +346,13 @@ const fn not_journaled(kind: &NodeKind, source: &str) -> Text {
     let NodeKind::NotJournaled(reason) = kind else { return Text::of(&[]) };
     if same_text(reason, "again") {
         Text::of(&[
-            "`again` starts the next turn of the saga that calls it: write `again(cx, this_saga(..))` in the saga's own body",
+            "`again` starts the next turn of the saga that calls it\nhelp: write `again(cx, this_saga(..))` in the saga's own body",
         ])
     } else if same_text(reason, "part") {
         Text::of(&[
             "`",
             source,
-            "` is a part that this body does not declare: add `parts(",
+            "` is a part that this body does not declare\nhelp: add `parts(",
             source,
             ")` to its attribute",
         ])
@@ -272,9 +360,15 @@ const fn not_journaled(kind: &NodeKind, source: &str) -> Text {
         Text::of(&[
             "`",
             source,
-            "` is not a step: declare it with `#[step(..)]` if it has an effect, or with `#[part]` if it awaits steps",
+            "` is not a step\nhelp: declare it with `#[step(..)]` if it has an effect, or with `#[part]` if it awaits steps",
         ])
     } else {
-        Text::of(&["`", source, "` is a saga, not a step: run it as a child, `child(cx, ", source, "(..)).await`"])
+        Text::of(&[
+            "`",
+            source,
+            "` is a saga, not a step\nhelp: run it as a child, `child(cx, ",
+            source,
+            "(..)).await`",
+        ])
     }
 }

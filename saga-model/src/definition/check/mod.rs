@@ -128,17 +128,24 @@ impl Checked {
     /// Fails compilation if node `index` violates a rule. `source` is the user's source text at this node.
     #[track_caller]
     pub const fn at(&self, index: usize, source: &str) {
+        self.at_with_lines(index, source, &[]);
+    }
+
+    /// Like [`Checked::at`], but also names related places. `lines` has the source line of each node, or 0.
+    #[track_caller]
+    #[doc(hidden)]
+    pub const fn at_with_lines(&self, index: usize, source: &str, lines: &[u32]) {
         if self.violating.is_empty() {
             return;
         }
         let mut violating = self.violating.and(self.nodes(index));
         while let Some(node) = violating.pop() {
             match (self.analysis.violation(self.definition, node), self.part_at(index)) {
-                (Some(violation), None) => self.message(violation, node, source).report(),
-                (Some(violation), Some(part)) if !violation.is_local() => {
-                    Text::of(&["in the part `", part.name, "`: ", self.message(violation, node, source).as_str()])
-                        .report()
-                }
+                (Some(violation), None) => self.message(violation, node, source, lines).report(),
+                (Some(violation), Some(part)) if !violation.is_local() => self
+                    .message(violation, node, source, lines)
+                    .and(&["\nnote: this happens in the part `", part.name, "`"])
+                    .report(),
                 _ => {}
             }
         }
@@ -153,19 +160,19 @@ impl Checked {
             && let Some(violation) = self.analysis.violation(self.definition, node)
             && violation.is_local()
         {
-            self.message(violation, node, source).report()
+            self.message(violation, node, source, &[]).report()
         }
     }
 
     /// Fails compilation if an effect may still need an undo when the turn ends at node `index`.
     #[track_caller]
     #[doc(hidden)]
-    pub const fn turn_ends(&self, index: usize) {
+    pub const fn turn_ends(&self, index: usize, lines: &[u32]) {
         let end = self.node_range(index).0;
         if self.open_turns.has(end)
             && let Some(call) = Search::of_turn(self).open_undos(end).first()
         {
-            self.open_undo_message(call).report()
+            self.open_undo_message(call, lines).report()
         }
     }
 
@@ -174,7 +181,7 @@ impl Checked {
     #[doc(hidden)]
     pub const fn label_of(&self, names: &[&str]) {
         if let Some((step, name)) = self.definition.redactor_of(names) {
-            let rest = "`, and a label is stored and shown in clear text: make the label from another value";
+            let rest = "`, and a label is stored and shown in clear text\nhelp: make the label from another value";
             Text::of(&["`", step, "` redacts `", name, rest]).report()
         }
     }
@@ -186,8 +193,7 @@ impl Checked {
         let name = self.signal(self.node_range(index).0);
         while let [other, rest @ ..] = others {
             if !name.is_empty() && same_text(name, self.signal(self.node_range(*other).0)) {
-                let rest =
-                    "`, so a message for one could be read as the other: rename one with `#[signal(name = \"..\")]`";
+                let rest = "`\nnote: a message for one could be read as the other\nhelp: rename one with `#[signal(name = \"..\")]`";
                 Text::of(&["another signal of this saga is also called `", name, rest]).report()
             }
             others = rest;
@@ -207,7 +213,7 @@ impl Checked {
     #[doc(hidden)]
     pub fn words(&self, index: usize, source: &str) -> String {
         let violation = self.analysis.violation(self.definition, index);
-        violation.map(|violation| self.message(violation, index, source).as_str().to_owned()).unwrap_or_default()
+        violation.map(|violation| self.message(violation, index, source, &[]).as_str().to_owned()).unwrap_or_default()
     }
 }
 
@@ -237,7 +243,7 @@ pub const fn required(node: NodeKind) -> StepName {
 #[track_caller]
 pub const fn can_be_required(node: NodeKind, source: &str) {
     if !matches!(node, NodeKind::Step(_)) {
-        let rest = "` is not a step, and only a step can be required: declare it with `#[step(..)]`";
+        let rest = "` is not a step, and only a step can be required\nhelp: declare it with `#[step(..)]`";
         Text::of(&["`", source, rest]).report()
     }
 }

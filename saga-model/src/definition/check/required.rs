@@ -28,8 +28,8 @@ pub(super) enum Cause {
     NoItems,
     RaceLost,
     BranchFailed,
-    /// The outcome of this node determines whether the step is called.
-    Condition(usize),
+    /// The outcome of the node determines whether the step is called.
+    Condition,
 }
 
 impl Missing {
@@ -127,13 +127,19 @@ impl Missing {
     }
 
     /// Returns why the step `id` is missing at `target`. Walks back along the paths that lack the step, to the nearest
-    /// node that explains its absence.
-    pub(super) const fn cause(&self, definition: &Definition, layout: &Layout, target: usize, id: StepName) -> Cause {
+    /// node that explains its absence. Also returns the node to show: that one, or else a call of the step.
+    pub(super) const fn cause(
+        &self,
+        definition: &Definition,
+        layout: &Layout,
+        target: usize,
+        id: StepName,
+    ) -> (Cause, usize) {
         let Some(step) = layout.find_step(definition, id) else {
             let children = nodes_where!(definition, NodeKind::Child { definition: child, .. } if calls(child, id));
             return match children.first() {
-                Some(child) => Cause::InChild(definition.name_at(child)),
-                None => Cause::NeverCalled,
+                Some(child) => (Cause::InChild(definition.name_at(child)), child),
+                None => (Cause::NeverCalled, target),
             };
         };
         let all = NodeSet::range(0, definition.nodes.len() - 1);
@@ -143,10 +149,10 @@ impl Missing {
         if !before.meets(calls) {
             let is_in_another_branch =
                 concurrent.meets(calls.without(NodeSet::one(target))) && !is_in_own_branch(layout, target, calls);
-            return if is_in_another_branch { Cause::InAnotherBranch } else { Cause::CalledLater };
+            return (if is_in_another_branch { Cause::InAnotherBranch } else { Cause::CalledLater }, step);
         }
         let leading = definition.leading_to(calls, all.without(NodeSet::one(target)), Follow::Possible);
-        let (mut on_a_path, mut node, mut cause) = (NodeSet::one(target), target, Cause::BranchFailed);
+        let (mut on_a_path, mut node, mut cause) = (NodeSet::one(target), target, (Cause::BranchFailed, step));
         while node > 0 {
             node -= 1;
             if !self.leads_without(definition, layout, node, on_a_path, step) {
@@ -154,28 +160,40 @@ impl Missing {
             }
             on_a_path = on_a_path.with(node);
             match &definition.nodes[node].kind {
-                _ if calls.has(node) && fails_a_fork(definition, layout, node, target) => return Cause::BranchFailed,
-                _ if calls.has(node) => return Cause::Refused,
+                _ if calls.has(node) && fails_a_fork(definition, layout, node, target) => {
+                    return (Cause::BranchFailed, node);
+                }
+                _ if calls.has(node) => return (Cause::Refused, node),
                 kind @ NodeKind::Value(name)
                     if kind.undoes().is_some() && undone_at(definition, layout, node).has(step) =>
                 {
                     let is_known = !same_text(name, NodeKind::UNKNOWN_STEP) || layout.noted_step(node).is_some();
-                    return if is_known { Cause::Undone } else { Cause::PerhapsUndone };
+                    return (if is_known { Cause::Undone } else { Cause::PerhapsUndone }, node);
                 }
-                NodeKind::Value(_) if failed_block(layout, node).is_some() => return Cause::BlockFailed,
+                NodeKind::Value(_) if failed_block(layout, node).is_some() => return (Cause::BlockFailed, step),
                 _ if !leading.has(node) => {}
-                NodeKind::Fork if layout.races.has(node) && !layout.per_item.has(node) => return Cause::RaceLost,
-                NodeKind::Fork if layout.per_item.has(node) => return Cause::NoItems,
-                NodeKind::Fork => return Cause::BranchFailed,
-                NodeKind::Branch(head) if is_loop(head) => return Cause::Loop(head),
-                _ => return Cause::Condition(node),
+                NodeKind::Fork if layout.races.has(node) && !layout.per_item.has(node) => {
+                    return (Cause::RaceLost, step);
+                }
+                NodeKind::Fork if layout.per_item.has(node) => return (Cause::NoItems, step),
+                NodeKind::Fork => return (Cause::BranchFailed, step),
+                NodeKind::Branch(head) if is_loop(head) => return (Cause::Loop(head), node),
+                // A loop that runs at least once ends at the last node of its body.
+                NodeKind::Sleep | NodeKind::Signal { .. } | NodeKind::Step(_)
+                    if let Some(next) = definition.successors(node, Follow::Done).first()
+                        && next < node
+                        && let NodeKind::Branch(head) = definition.nodes[next].kind =>
+                {
+                    return (Cause::Loop(head), next);
+                }
+                _ => return (Cause::Condition, node),
             }
         }
         // Every path from the start completes the step, so it was undone in another branch or an earlier iteration.
         let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
         while let Some(undo) = undos.pop() {
             if undone_at(definition, layout, undo).has(step) {
-                cause = if concurrent.has(undo) { Cause::UndoneInAnotherBranch } else { Cause::Undone };
+                cause = (if concurrent.has(undo) { Cause::UndoneInAnotherBranch } else { Cause::Undone }, undo);
             }
         }
         cause

@@ -51,7 +51,7 @@ pub(in crate::definition) struct Analysis {
 
 impl Analysis {
     pub(in crate::definition) const fn of(definition: &Definition, notes: &'static [Note]) -> Analysis {
-        assert!(definition.nodes.len() <= LONGEST_BODY, "this saga body has more than 256 states: split it");
+        assert!(definition.nodes.len() <= LONGEST_BODY, "this saga body has more than 256 states\nhelp: split it");
         let mut layout = Layout::of(definition);
         layout.add_notes(definition, notes);
         let (pivots, mut unmet) = (Pivots::of(definition, &layout), [MET; LONGEST_BODY]);
