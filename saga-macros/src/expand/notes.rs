@@ -46,6 +46,7 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     }
     let kept = saga.settings.keeps("keeps").into_iter().flatten().filter_map(|keep| keep.step.segments.last());
     notes.extend(kept.map(|step| format!("Keeps({:?})", journal_name(&step.ident))));
+    notes.extend(graph.defers_requirements.then(|| "DefersRequirements".to_owned()));
     notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()
 }

@@ -37,6 +37,8 @@ pub(crate) struct Graph {
     pub(crate) removing: Vec<u32>,
     /// The node and inputs of each call that may duplicate another.
     pub(crate) inputs: Vec<(usize, CallInputs)>,
+    /// Whether a loop assigns a result of `join!`. The graph then cannot tell if a retried step has completed.
+    pub(crate) defers_requirements: bool,
     /// Whether this is the placeholder for a body with errors.
     pub(crate) is_incomplete: bool,
 }

@@ -35,6 +35,8 @@ pub enum Note {
     Argument { call: u16, position: u16, inputs: Inputs },
     /// The effect of this step may stay at the end of a turn.
     Keeps(&'static str),
+    /// The graph is too coarse for `requires`, so only the engine checks it.
+    DefersRequirements,
     /// The body has an error that is already reported, and its definition is too incomplete to check.
     Incomplete,
 }

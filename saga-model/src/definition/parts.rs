@@ -224,7 +224,7 @@ impl SplicedNotes {
                 Note::Consumes(call, steps) => spliced.add(Note::Consumes(offsets.0[call as usize], steps)),
                 Note::Call { call, inputs, is_unused } => spliced.add_call(offsets.0[call as usize], inputs, is_unused),
                 Note::Argument { .. } => {}
-                Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
+                Note::Keeps(_) | Note::DefersRequirements | Note::Incomplete => spliced.add(*note),
             }
             own = others;
         }
@@ -255,7 +255,7 @@ impl SplicedNotes {
                 Note::Undoes(undo, calls) => self.add(Note::Undoes(first + undo, calls)),
                 Note::Consumes(_, []) => {}
                 Note::Consumes(call, steps) => self.add(Note::Consumes(first + call, steps)),
-                Note::Incomplete => self.add(Note::Incomplete),
+                Note::DefersRequirements | Note::Incomplete => self.add(*note),
                 Note::Returns(..) | Note::Keeps(_) | Note::GivesUp(_) | Note::Call { .. } | Note::Argument { .. } => {}
             }
             notes = others;

@@ -78,9 +78,10 @@ impl Walk<'_> {
     }
 
     /// Forgets the sides that a loop assigns, because its body is walked only once.
-    pub(super) fn forget_assigned_in(&self, repeated: &Expr, from: &mut Frontier) {
+    pub(super) fn forget_assigned_in(&mut self, repeated: &Expr, from: &mut Frontier) {
         for (_, variable) in self.known.reassigned.iter().filter(|(name, _)| contains_a_change(repeated, name)) {
             from.iter_mut().for_each(|exit| _ = exit.assigned.insert(*variable, None));
+            self.graph.defers_requirements = true;
         }
     }
 
