@@ -22,9 +22,6 @@ pub trait Site {
     const NODE: NodeKind = NodeKind::NotJournaled("saga");
     /// The compact encoding of a step's contract. A wait is encoded like a harmless step. Empty for an error node.
     const OUTLINE: &'static str = "";
-    /// The names of the steps whose evidence it takes by value.
-    #[doc(hidden)]
-    const CONSUMED: &'static [&'static str] = &[];
 }
 
 /// A [`Site`] that an engine with environment `P` can run.
@@ -42,7 +39,6 @@ pub trait SiteOn<P>: Site {
 impl<S: Step> Site for S {
     const NODE: NodeKind = NodeKind::Step(&S::CONTRACT);
     const OUTLINE: &'static str = S::OUTLINE;
-    const CONSUMED: &'static [&'static str] = S::CONSUMES;
 }
 
 impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> SiteOn<P> for S {

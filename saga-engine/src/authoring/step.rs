@@ -29,9 +29,6 @@ pub trait Step: Sized + 'static {
     /// The declarations that are not part of the contract.
     #[doc(hidden)]
     const EXTRAS: Option<super::Extras> = None;
-    /// The names of the steps whose evidence it takes by value.
-    #[doc(hidden)]
-    const CONSUMES: &'static [&'static str] = &[];
     /// The environment that the step needs.
     type Env: Send + Sync + 'static;
     /// Finds `Env` in the engine's environment.

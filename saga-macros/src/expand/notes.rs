@@ -38,12 +38,6 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     notes.extend(graph.giving_up.iter().map(|place| format!("GivesUp({})", place.node)));
     notes.extend(graph.returned.iter().map(|(source, field)| format!("Returns({}, {field:?})", calls(source))));
     notes.extend(graph.undone_calls.iter().map(|(undo, source)| format!("Undoes({undo}, {})", calls(source))));
-    if saga.is_part || graph.has_undos() || !saga.parts().is_empty() {
-        notes.extend(super::outline::steps(graph).into_iter().filter_map(|path| {
-            let (call, _) = graph.sites().find(|(_, site)| site.path == path)?;
-            Some(format!("Consumes({call}, <__s{path} as ::saga_core::__private::Site>::CONSUMED)"))
-        }));
-    }
     let kept = saga.settings.keeps("keeps").into_iter().flatten().filter_map(|keep| keep.step.segments.last());
     notes.extend(kept.map(|step| format!("Keeps({:?})", journal_name(&step.ident))));
     notes.extend(graph.defers_requirements.then(|| "DefersRequirements".to_owned()));

@@ -2,7 +2,7 @@
 
 use super::text::{micros, option};
 use super::{hooks, inputs, text};
-use crate::model::{Borrowed, Evidence, Parameter, Passed, StepModel, arguments, krate_span};
+use crate::model::{Borrowed, Evidence, Passed, StepModel, arguments, krate_span};
 use crate::parse::{Attributes, Settings};
 use crate::source;
 use crate::syntax::{is_one_of, type_ident};
@@ -46,11 +46,6 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let lookup = if environment.to_string() == "()" { quote!(NoEnvironment) } else { quote!(ProvidedEnvironment) };
     let everywhere = &item.attributes.everywhere;
     let (contract, extras) = (contract(step), hooks::extras(step));
-    let is_consumed = |input: &Parameter| matches!(input.passed, Passed::Evidence(Evidence::Consumed));
-    let consumed = step.inputs.iter().filter(|input| is_consumed(input));
-    let consumed: Vec<Type> = consumed.filter_map(|input| arguments(&input.ty, "Done")?.pop()).collect();
-    let consumes = (!consumed.is_empty())
-        .then(|| quote!(const CONSUMES: &'static [&'static str] = &[#(<#consumed as #krate::Step>::CONTRACT.name),*];));
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
     let functions = [Some(run(step, forms)), undo(step, forms), check(step, forms)];
     let compensable = step.settings.has("compensable").then(|| {
@@ -62,7 +57,6 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
         impl #krate::Step for #name {
             #contract
             #extras
-            #consumes
             type Env = #environment;
             type Lookup = #krate::__private::#lookup;
             type Output = #output;

@@ -38,6 +38,12 @@ impl StepContract {
         self
     }
 
+    /// Returns the name of the step with this index among those whose evidence this step consumes.
+    pub(crate) const fn consumed(&self, index: usize) -> Option<&'static str> {
+        let outlines = self.inputs.0.consumed;
+        if index < outlines.len() { Some(StepContract::read(outlines[index]).name) } else { None }
+    }
+
     /// Returns the steps that can meet the requirement with this index. One of them is enough.
     pub(crate) const fn requirement(&self, index: usize) -> Option<&'static [StepName]> {
         let (single, alternatives) = (self.requires, self.inputs.0.alternatives);

@@ -23,8 +23,6 @@ pub enum Note {
     GivesUp(u16),
     /// The `undo` at this node does not name its step, but gets evidence of the same step as these calls.
     Undoes(u16, Calls),
-    /// The step at this node consumes the evidence of the named steps, so undoing it also undoes them.
-    Consumes(u16, &'static [&'static str]),
     /// The race at this fork comes from `fail fast`, not from `first!`.
     FailsFast(u16),
     /// The inputs of the step or child at this node. `is_unused` is whether its result is discarded.

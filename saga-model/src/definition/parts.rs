@@ -220,8 +220,6 @@ impl SplicedNotes {
                     };
                     spliced.add(Note::Undoes(offsets.0[undo as usize], calls));
                 }
-                Note::Consumes(_, []) => {}
-                Note::Consumes(call, steps) => spliced.add(Note::Consumes(offsets.0[call as usize], steps)),
                 Note::Call { call, inputs, is_unused } => spliced.add_call(offsets.0[call as usize], inputs, is_unused),
                 Note::Argument { .. } => {}
                 Note::Keeps(_) | Note::DefersRequirements | Note::Incomplete => spliced.add(*note),
@@ -253,8 +251,6 @@ impl SplicedNotes {
                 Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
                 Note::Undoes(undo, Calls::At(call)) => self.add(Note::Undoes(first + undo, Calls::At(first + call))),
                 Note::Undoes(undo, calls) => self.add(Note::Undoes(first + undo, calls)),
-                Note::Consumes(_, []) => {}
-                Note::Consumes(call, steps) => self.add(Note::Consumes(first + call, steps)),
                 Note::DefersRequirements | Note::Incomplete => self.add(*note),
                 Note::Returns(..) | Note::Keeps(_) | Note::GivesUp(_) | Note::Call { .. } | Note::Argument { .. } => {}
             }

@@ -34,7 +34,6 @@ pub(in crate::definition) struct Layout {
     by_name: [u16; SLOTS],
     /// For an `undo` node that does not name its step, the step according to a [`Note::Undoes`].
     undone: [u16; LONGEST_BODY],
-    notes: &'static [Note],
     /// The calls that come after a call of another step with the same name.
     pub(super) name_clashes: NodeSet,
     pub(super) forks: NodeSet,
@@ -58,7 +57,6 @@ impl Layout {
             next_same_name: none,
             by_name: [NONE; SLOTS],
             undone: none,
-            notes: &[],
             name_clashes: NodeSet::NONE,
             forks: NodeSet::NONE,
             races: NodeSet::NONE,
@@ -109,7 +107,6 @@ impl Layout {
     }
 
     pub(super) const fn add_notes(&mut self, definition: &Definition, mut notes: &'static [Note]) {
-        self.notes = notes;
         while let [note, others @ ..] = notes {
             match *note {
                 Note::DefersRequirements => self.has_requirements = false,
@@ -127,17 +124,12 @@ impl Layout {
     pub(super) const fn consumed_by(&self, definition: &Definition, mut steps: NodeSet) -> NodeSet {
         let mut consumed = NodeSet::NONE;
         while let Some(step) = steps.pop() {
-            let mut notes = self.notes;
-            while let [note, others @ ..] = notes {
-                if let Note::Consumes(call, mut names) = *note
-                    && self.step[call as usize] as usize == step
-                {
-                    while let [name, rest @ ..] = names {
-                        let new = self.steps_named(definition, name).without(consumed);
-                        (steps, consumed, names) = (steps.or(new), consumed.or(new), rest);
-                    }
-                }
-                notes = others;
+            let mut index = 0;
+            while let NodeKind::Step(contract) = definition.nodes[step].kind
+                && let Some(name) = contract.consumed(index)
+            {
+                let new = self.steps_named(definition, name).without(consumed);
+                (steps, consumed, index) = (steps.or(new), consumed.or(new), index + 1);
             }
         }
         consumed
