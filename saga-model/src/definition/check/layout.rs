@@ -76,7 +76,7 @@ impl Layout {
             match kind {
                 NodeKind::Step(contract) | NodeKind::Child { contract, .. } => {
                     layout.add_call(definition, index, contract.id());
-                    layout.has_requirements |= !matches!(contract.requires, []);
+                    layout.has_requirements |= contract.requirement(0).is_some();
                     if contract.is_irreversible() {
                         layout.pivots = layout.pivots.with(index);
                     }

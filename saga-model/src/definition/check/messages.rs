@@ -14,7 +14,7 @@ const OK_UNDOES_NOTHING: &str = "\nnote: a saga that returns `Ok` undoes nothing
 
 impl Checked {
     /// Appends the source line of a node, if `lines` has it.
-    const fn at_line(&self, text: Text, node: usize, lines: &[u32]) -> Text {
+    pub(super) const fn at_line(&self, text: Text, node: usize, lines: &[u32]) -> Text {
         let mut index = 0;
         while self.node_range(index).1 < node {
             index += 1;
@@ -93,8 +93,13 @@ impl Checked {
                 "`\nnote: the journal could not tell them apart\nhelp: rename one",
             ]),
             Violation::Unmet { requirement } => match kind.contract() {
-                Some(contract) => self.unmet(node, contract.requires[requirement], lines),
-                None => Text::of(&[]),
+                Some(contract) if let Some([step]) = contract.requirement(requirement) => {
+                    self.unmet(node, *step, lines)
+                }
+                Some(contract) if let Some(steps) = contract.requirement(requirement) => {
+                    self.all_unmet(node, steps, lines)
+                }
+                _ => Text::of(&[]),
             },
             Violation::UndoTooLate => Text::of(&[
                 "`",
@@ -247,13 +252,28 @@ impl Checked {
         }])
     }
 
+    const fn all_unmet(&self, call: usize, steps: &[StepName], lines: &[u32]) -> Text {
+        let (mut text, mut places) = (Text::of(&["`", self.definition.name_at(call), "` requires `"]), Text::of(&[]));
+        let mut rest = steps;
+        while let [step, others @ ..] = rest {
+            text = text
+                .and(&[step.name, if others.is_empty() { "`, but a path to it has none of them" } else { "` or `" }]);
+            if let Some(first) = self.analysis.layout.find_step(self.definition, *step) {
+                places = self.called_at(places, first, lines);
+            }
+            rest = others;
+        }
+        text.and(&[places.as_str(), "\nhelp: return an error if all of them are skipped, refused or undone"])
+    }
+
     const fn unmet(&self, call: usize, id: StepName, lines: &[u32]) -> Text {
         let (definition, layout, step) = (self.definition, &self.analysis.layout, id.name);
         let text = Text::of(&["`", definition.name_at(call), "` requires `"]);
         let has_name_clash =
             layout.find_step(definition, id).is_none() && !layout.steps_named(definition, step).is_empty();
         let text = if has_name_clash { text.and(&[id.module, "::", step, "`, "]) } else { text.and(&[step, "`, "]) };
-        let (cause, node) = Missing::of(definition, layout, &self.analysis.pivots).cause(definition, layout, call, id);
+        let (cause, node) =
+            Missing::of(definition, layout, &self.analysis.pivots, NodeSet::NONE).cause(definition, layout, call, id);
         let (text, help) = match cause {
             Cause::NeverCalled => return text.and(&["which this saga never calls\nhelp: call it first"]),
             Cause::InChild(child) => (

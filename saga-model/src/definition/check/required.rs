@@ -8,7 +8,8 @@ use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On};
 
 /// For each node, the steps that some path to it has not completed. A step is identified by the node of its first call.
-pub(super) struct Missing([NodeSet; LONGEST_BODY]);
+/// The second field has the steps that stand in for each other, because one requirement has them as alternatives.
+pub(super) struct Missing([NodeSet; LONGEST_BODY], NodeSet);
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Cause {
@@ -33,7 +34,12 @@ pub(super) enum Cause {
 }
 
 impl Missing {
-    pub(super) const fn of(definition: &Definition, layout: &Layout, pivots: &Pivots) -> Missing {
+    pub(super) const fn of(
+        definition: &Definition,
+        layout: &Layout,
+        pivots: &Pivots,
+        alternatives: NodeSet,
+    ) -> Missing {
         let (nodes, count) = (definition.nodes, definition.nodes.len());
         let mut missing = [NodeSet::NONE; LONGEST_BODY];
         missing[0] = NodeSet::ALL;
@@ -54,7 +60,7 @@ impl Missing {
                 }
             }
         }
-        let mut missing = Missing(missing);
+        let mut missing = Missing(missing, alternatives);
         let mut changed = true;
         while changed {
             changed = false;
@@ -83,7 +89,8 @@ impl Missing {
                 NodeSet::NONE
             }
             (NodeKind::Step(_) | NodeKind::Child { .. }, On::Done) => {
-                before.without(NodeSet::one(layout.step_at(from)))
+                let step = layout.step_at(from);
+                before.without(if self.1.has(step) { self.1 } else { NodeSet::one(step) })
             }
             // All branches have run, so it is enough that one of them completes a step.
             (NodeKind::BranchEnd, _) if let Some(fork) = layout.scope_of(from) => {
@@ -107,17 +114,27 @@ impl Missing {
     }
 
     /// Returns the index of the call's first requirement that is not met on every path.
-    pub(super) const fn unmet(&self, definition: &Definition, layout: &Layout, call: usize) -> Option<usize> {
+    pub(super) const fn unmet(
+        &self,
+        definition: &Definition,
+        layout: &Layout,
+        pivots: &Pivots,
+        call: usize,
+    ) -> Option<usize> {
         let Some(contract) = definition.nodes[call].kind.contract() else { return None };
         let mut number = 0;
-        while number < contract.requires.len() {
-            let required = contract.requires[number];
-            let is_missing = match layout.find_step(definition, required) {
+        while let Some(mut alternatives) = contract.requirement(number) {
+            let (mut steps, mut is_missing) = (NodeSet::NONE, !self.0[call].is_empty());
+            while let [required, others @ ..] = alternatives {
+                if let Some(step) = layout.find_step(definition, *required) {
+                    steps = steps.with(step);
+                }
                 // An empty name is not a step, which is already reported at the `requires(..)`.
-                _ if required.name.is_empty() => false,
-                Some(step) => self.0[call].has(step),
-                None => !self.0[call].is_empty(),
-            };
+                (is_missing, alternatives) = (is_missing && !required.name.is_empty(), others);
+            }
+            let is_missing = is_missing
+                && self.0[call].covers(steps)
+                && (steps.len() < 2 || Missing::of(definition, layout, pivots, steps).0[call].meets(steps));
             if is_missing {
                 return Some(number);
             }
