@@ -15,8 +15,8 @@ async fn unlock(cx: &UndoCx<FakeRemote>, _room: u32, _made: Made<'_, u64>) -> Re
 
 #[saga(version = 1, owner = "support")]
 async fn clean(cx: &mut Saga, unlocks: bool) -> Result<(), StepError<RemoteError>> {
-    let locked = lock(cx, 12).await?;
-    if unlocks {
+    let locked = lock(cx, 12).await.ok();
+    if let Some(locked) = locked.filter(|_| unlocks) {
         undo(cx, locked).await?;
     }
     Ok(())

@@ -108,6 +108,14 @@ impl Order {
         }
     }
 
+    /// Fails the build if a name in `keeps(..)` has no effect.
+    #[track_caller]
+    pub const fn kept(self, name: &str, needs_undo: bool) {
+        if let Order(Some(checked), _) = self {
+            checked.kept(name, needs_undo);
+        }
+    }
+
     /// Fails the build if the turn that ends at node `index` may leave an effect that still needs its undo.
     #[track_caller]
     pub const fn turn_ends(self, index: usize) {
@@ -198,7 +206,7 @@ const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> 
     let (mut step, mut pivots) = (0, 0);
     while step < steps.len() {
         let [class, _, requires, name @ ..] = steps[step].as_bytes() else { return false };
-        // The step requires other steps, or its undo expires.
+        // The step requires other steps, is provisional, or its undo expires.
         if *requires != b'-' {
             return false;
         }

@@ -1,6 +1,5 @@
 //! Generates `saga_core::__private::notes`: facts about a body that its graph does not contain.
 
-use super::inputs::journal_name;
 use crate::model::{CallInputs, Extent, Graph, Inputs, Kind, SagaModel, Source};
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
@@ -38,8 +37,8 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     notes.extend(graph.giving_up.iter().map(|place| format!("GivesUp({})", place.node)));
     notes.extend(graph.returned.iter().map(|(source, field)| format!("Returns({}, {field:?})", calls(source))));
     notes.extend(graph.undone_calls.iter().map(|(undo, source)| format!("Undoes({undo}, {})", calls(source))));
-    let kept = saga.settings.keeps("keeps").into_iter().flatten().filter_map(|keep| keep.step.segments.last());
-    notes.extend(kept.map(|step| format!("Keeps({:?})", journal_name(&step.ident))));
+    let name = &saga.item.signature.ident;
+    notes.extend(saga.settings.has("keeps").then(|| format!("Keeps(<{name} as ::saga_core::SagaType>::KEEPS)")));
     notes.extend(graph.defers_requirements.then(|| "DefersRequirements".to_owned()));
     notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()

@@ -124,6 +124,7 @@ fn is_always_walked(saga: &SagaModel) -> bool {
         || saga.graph.has_races()
         || saga.graph.has_undos()
         || !saga.parts().is_empty()
+        || saga.settings.has("keeps")
         || saga.settings.has("labels")
 }
 
@@ -348,8 +349,24 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
         let names = names.iter().map(|name| name.strip_prefix("r#").unwrap_or(name));
         check(&value, "label_of", quote!(&[#(#names),*]))
     });
-    let (name, checks) = (assertion_name(saga), node_assertions.chain(distinct_signal_names(graph)).chain(labels));
+    let (name, checks) = (
+        assertion_name(saga),
+        node_assertions.chain(distinct_signal_names(graph)).chain(labels).chain(kept_names(saga)),
+    );
     checks.map(|check| quote!({ const #name: () = #check; })).collect()
+}
+
+/// Asserts that each name in `keeps(..)` has an effect. An endless saga may name anything without a condition.
+fn kept_names(saga: &SagaModel) -> impl Iterator<Item = TokenStream> {
+    let keeps = saga.settings.keeps("keeps").into_iter().flatten();
+    let paths = keeps.filter(|keep| !keep.conditions.is_empty() || !saga.graph.is_endless()).flat_map(|keep| {
+        let conditions = keep.conditions.iter().map(|condition| (condition, false));
+        [(&keep.step, !keep.conditions.is_empty())].into_iter().chain(conditions)
+    });
+    paths.filter_map(|(path, needs_undo)| {
+        let name = inputs::journal_name(&path.segments.last()?.ident);
+        Some(check(&path.to_token_stream(), "kept", quote!(#name, #needs_undo)))
+    })
 }
 
 /// Asserts that no two signal types have the same name. Different spellings can be assumed to be different types,

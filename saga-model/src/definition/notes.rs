@@ -31,8 +31,8 @@ pub enum Note {
     /// One argument of the part that is called at this node.
     #[allow(missing_docs)]
     Argument { call: u16, position: u16, inputs: Inputs },
-    /// The effect of this step may stay at the end of a turn.
-    Keeps(&'static str),
+    /// The items of the saga's `keeps(..)`.
+    Keeps(&'static [crate::contract::Keep]),
     /// The graph is too coarse for `requires`, so only the engine checks it.
     DefersRequirements,
     /// The body has an error that is already reported, and its definition is too incomplete to check.

@@ -58,11 +58,11 @@ async fn a_refused_undo_of_a_leftover_opens_another_review() {
 }
 
 #[saga(version = 1, owner = "shop", keeps(charge if ship))]
-pub async fn subscription(cx: &mut Saga, in_stock: Vec<bool>) -> Result<(), Failed> {
-    let Some((ships, later)) = in_stock.split_first() else { return Ok(()) };
+pub async fn subscription(cx: &mut Saga, months: Vec<u32>) -> Result<(), Failed> {
+    let Some((parcels, later)) = months.split_first() else { return Ok(()) };
     charge(cx, later.len() as u32).await?;
-    if *ships {
-        ship(cx).await?;
+    for _ in 0..*parcels {
+        ship(cx).await.ok();
     }
     again(cx, subscription(later.to_vec())).await
 }
@@ -72,7 +72,7 @@ async fn the_next_turn_waits_for_the_undo_of_an_effect_whose_condition_is_not_me
     let harness = Harness::new();
     harness.remote.script("refund", &[Act::Busy]);
     let engine = harness.worker().saga::<subscription>().start().await.unwrap();
-    let run = engine.start(subscription(vec![false, true])).await.unwrap();
+    let run = engine.start(subscription(vec![0, 1])).await.unwrap();
     let review = harness.violation(run.run(), LEFT_OVER).await;
     assert!(review.last.message.contains("`charge` may remain only together with `ship`"), "{review:?}");
     harness.settle(&review, Decision::Compensate).await;
@@ -86,10 +86,10 @@ pub async fn secure(cx: &mut Saga) -> Result<u64, Failed> {
 }
 
 #[saga(version = 1, owner = "shop", keeps(secure if ship))]
-pub async fn secured_order(cx: &mut Saga, ships: bool) -> Result<(), PlainFailure> {
+pub async fn secured_order(cx: &mut Saga, parcels: u32) -> Result<(), PlainFailure> {
     child(cx, secure()).await.map_err(to_refusal)?;
-    if ships {
-        ship(cx).await.map_err(to_refusal)?;
+    for _ in 0..parcels {
+        ship(cx).await.ok();
     }
     Ok(())
 }
@@ -98,7 +98,7 @@ pub async fn secured_order(cx: &mut Saga, ships: bool) -> Result<(), PlainFailur
 async fn a_child_that_is_left_over_undoes_its_effects() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<secure>().saga::<secured_order>().start().await.unwrap();
-    let run = engine.start(secured_order(false)).await.unwrap();
+    let run = engine.start(secured_order(0)).await.unwrap();
     harness.settle(&harness.violation(run.run(), LEFT_OVER).await, Decision::Compensate).await;
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
     assert_eq!(harness.remote.sent(), ["hold", "void"]);
@@ -106,8 +106,8 @@ async fn a_child_that_is_left_over_undoes_its_effects() {
 
 #[saga(version = 1, owner = "shop")]
 pub async fn locked_work(cx: &mut Saga, unlocks: bool) -> Result<(), Failed> {
-    let lock = hold(cx).await?;
-    if unlocks {
+    let lock = hold(cx).await.ok();
+    if let Some(lock) = lock.filter(|_| unlocks) {
         undo(cx, lock).await?;
     }
     Ok(())
@@ -139,8 +139,8 @@ mod fixed {
 
     #[saga(version = 1, owner = "shop", keeps(hold))]
     pub async fn locked_work(cx: &mut Saga, unlocks: bool) -> Result<(), Failed> {
-        let lock = hold(cx).await?;
-        if unlocks {
+        let lock = hold(cx).await.ok();
+        if let Some(lock) = lock.filter(|_| unlocks) {
             undo(cx, lock).await?;
         }
         Ok(())

@@ -8,6 +8,7 @@ mod layout;
 mod messages;
 mod open;
 mod pivots;
+mod provisional;
 mod required;
 mod rules;
 mod warnings;
@@ -23,7 +24,7 @@ use super::node_set::{NodeSet, nodes_where};
 use super::notes::Note;
 use super::parts::Offsets;
 use super::{Definition, NodeKind};
-use crate::contract::StepName;
+use crate::contract::{Keep, StepName};
 use open::Search;
 
 /// A definition with the results of its flow analysis, computed once at compile time. Used by generated code.
@@ -38,6 +39,9 @@ pub struct Checked {
     violating: NodeSet,
     /// The `again` nodes at which an effect may still need an undo, which the next turn could not perform.
     open_turns: NodeSet,
+    keeps: &'static [Keep],
+    /// The calls whose effects may remain only if `keeps` allows it.
+    provisional: NodeSet,
     /// Whether an earlier error has left the definition too incomplete to check.
     is_incomplete: bool,
 }
@@ -51,8 +55,11 @@ impl Checked {
     /// Analyzes a definition with the macro's notes about its body.
     #[doc(hidden)]
     pub const fn with_notes(definition: &'static Definition, notes: &'static [Note]) -> Checked {
-        let (mut is_incomplete, mut rest) = (false, notes);
+        let (mut is_incomplete, mut keeps, mut rest) = (false, [].as_slice(), notes);
         while let [note, others @ ..] = rest {
+            if let Note::Keeps(items) = note {
+                keeps = items;
+            }
             (is_incomplete, rest) = (is_incomplete || matches!(note, Note::Incomplete), others);
         }
         let analysis = Analysis::of(definition, notes);
@@ -66,8 +73,18 @@ impl Checked {
             }
             node += 1;
         }
-        let mut checked =
-            Checked { definition, notes, written: None, analysis, violating, open_turns: NodeSet::NONE, is_incomplete };
+        let mut checked = Checked {
+            definition,
+            notes,
+            written: None,
+            analysis,
+            violating,
+            open_turns: NodeSet::NONE,
+            keeps,
+            provisional: NodeSet::NONE,
+            is_incomplete,
+        };
+        checked.provisional = checked.provisional_calls();
         if !turns.is_empty() {
             let (search, mut open_turns) = (Search::of_turn(&checked), NodeSet::NONE);
             while let Some(end) = turns.pop() {
@@ -111,7 +128,7 @@ impl Checked {
     }
 
     /// Returns whether no rule is violated and all signal waits have distinct names. This is conservative: it also
-    /// returns `false` for two waits on the same signal type, which are legal.
+    /// returns `false` for two waits on the same signal type, and for any provisional step.
     pub const fn is_sound(&self) -> bool {
         let mut signals = nodes_where!(self.definition, NodeKind::Signal { name, .. } if !name.is_empty());
         while let Some(signal) = signals.pop() {
@@ -122,7 +139,7 @@ impl Checked {
                 }
             }
         }
-        self.violating.is_empty()
+        self.violating.is_empty() && self.provisional.is_empty()
     }
 
     /// Fails compilation if node `index` violates a rule. `source` is the user's source text at this node.
@@ -136,6 +153,9 @@ impl Checked {
     #[doc(hidden)]
     pub const fn at_with_lines(&self, index: usize, source: &str, lines: &[u32]) {
         if self.violating.is_empty() {
+            if !self.provisional.is_empty() && self.open_turns.is_empty() && !self.is_incomplete {
+                self.check_provisional(self.provisional.and(self.nodes(index)), lines);
+            }
             return;
         }
         let mut violating = self.violating.and(self.nodes(index));

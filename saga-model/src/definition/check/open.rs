@@ -6,7 +6,7 @@
 use super::Checked;
 use super::layout::Layout;
 use super::required::failed_block;
-use crate::contract::StepContract;
+use crate::contract::{Keep, StepContract};
 use crate::definition::markers::AGAIN;
 use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::{Calls, Note};
@@ -66,6 +66,7 @@ pub(super) struct Search<'a> {
     definition: &'a Definition,
     layout: &'a Layout,
     notes: &'a [Note],
+    keeps: &'a [Keep],
     /// The nodes that are the `from` of a [`Note::Settles`].
     noted: NodeSet,
     mode: Mode,
@@ -83,7 +84,16 @@ impl<'a> Search<'a> {
             }
             rest = others;
         }
-        Search { definition, layout, notes, noted, mode, reached: NodeSet::NONE, open: [Open::NONE; LONGEST_BODY] }
+        Search {
+            definition,
+            layout,
+            notes,
+            keeps: checked.keeps,
+            noted,
+            mode,
+            reached: NodeSet::NONE,
+            open: [Open::NONE; LONGEST_BODY],
+        }
     }
 
     pub(super) const fn of_turn(checked: &'a Checked) -> Search<'a> {
@@ -100,12 +110,9 @@ impl<'a> Search<'a> {
 
     /// Returns the calls whose effects may still need an undo at `end`, except calls of the steps in `keeps(..)`.
     pub(super) const fn open_undos(&self, end: usize) -> NodeSet {
-        let (mut kept, mut notes, open) = (NodeSet::NONE, self.notes, self.open[end].any);
-        while let [note, others @ ..] = notes {
-            if let Note::Keeps(name) = note {
-                kept = kept.or(self.layout.steps_named(self.definition, name));
-            }
-            notes = others;
+        let (mut kept, mut keeps, open) = (NodeSet::NONE, self.keeps, self.open[end].any);
+        while let [keep, others @ ..] = keeps {
+            (kept, keeps) = (kept.or(self.layout.steps_named(self.definition, keep.step)), others);
         }
         open.without(self.layout.calls_of(kept, open))
     }

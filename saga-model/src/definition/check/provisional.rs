@@ -1,0 +1,221 @@
+//! Finds the provisional effects that a body certainly leaves behind.
+//!
+//! The graph has no values, so many of its paths cannot be taken: `if let Some(held) = held` has a path that skips the
+//! capture of a hold. The search therefore reports only what holds for all values, unless code is dead. `decide`
+//! enforces the rule itself.
+
+use super::Checked;
+use super::required::failed_block;
+use crate::contract::Keep;
+use crate::definition::NodeKind::{self, Return};
+use crate::definition::Returned;
+use crate::definition::const_str::{Text, same_text};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
+
+/// The most calls that are checked for one part, to stay within the budget of constant evaluation.
+const MAX_CALLS: u32 = 8;
+
+/// The way in which a body succeeds with a provisional effect.
+#[derive(Clone, Copy)]
+enum Leak {
+    /// No call can settle the effect.
+    Always,
+    /// A path from this node skips all calls that settle the effect.
+    After(usize),
+    /// This call would settle the effect, and its refusal is ignored.
+    Refusal(usize),
+}
+
+impl Checked {
+    pub(super) const fn provisional_calls(&self) -> NodeSet {
+        nodes_where!(self.definition, kind @ (NodeKind::Step(_) | NodeKind::Child { .. }) if kind.is_provisional(self.keeps))
+    }
+
+    /// Fails compilation if the body leaves the effect of one of these calls behind.
+    #[track_caller]
+    pub(super) const fn check_provisional(&self, mut calls: NodeSet, lines: &[u32]) {
+        let unchecked = calls.len().saturating_sub(MAX_CALLS);
+        while calls.len() > unchecked
+            && let Some(call) = calls.pop()
+        {
+            if let Some(leak) = self.leak(call) {
+                self.leak_message(call, leak, lines).report()
+            }
+        }
+    }
+
+    /// Fails compilation if a name in `keeps(..)` has no effect. `needs_undo` is set for the name before an `if`.
+    #[track_caller]
+    #[doc(hidden)]
+    pub const fn kept(&self, name: &str, needs_undo: bool) {
+        let (problem, help) = match self.calls_named(name).first() {
+            _ if self.is_incomplete => return,
+            None => ("` is not a step or child of this saga", "write the name that its function is declared with"),
+            Some(call) if needs_undo && !self.provisional.has(call) => {
+                ("` has no undo, so its effect always remains", "declare `requires(..)` on it instead")
+            }
+            Some(_) if self.provisional.is_empty() && !self.has_conditions() => (
+                "` remains without `keeps`\nnote: this saga has no `provisional` step, and never calls `again`",
+                "declare the step `provisional`, or remove `keeps`",
+            ),
+            Some(_) => return,
+        };
+        Text::of(&["`", name, problem, "\nhelp: ", help]).report()
+    }
+
+    const fn has_conditions(&self) -> bool {
+        let mut keeps = self.keeps;
+        while let [Keep { condition: None, .. }, others @ ..] = keeps {
+            keeps = others;
+        }
+        !keeps.is_empty()
+    }
+
+    const fn calls_named(&self, name: &str) -> NodeSet {
+        nodes_where!(self.definition, kind @ (NodeKind::Step(contract) | NodeKind::Child { contract, .. })
+            if same_text(contract.name, name) && !kind.is_detached())
+    }
+
+    /// Returns the calls after which `keeps(..)` allows the step's effects, or `None` if it always allows them.
+    const fn conditions(&self, step: &str) -> Option<NodeSet> {
+        let (mut calls, mut keeps) = (NodeSet::NONE, self.keeps);
+        while let [keep, others @ ..] = keeps {
+            match keep.condition {
+                _ if !same_text(keep.step, step) => {}
+                Some(condition) if !self.calls_named(condition).is_empty() => {
+                    calls = calls.or(self.calls_named(condition))
+                }
+                // An unknown condition is reported at its name.
+                _ => return None,
+            }
+            keeps = others;
+        }
+        Some(calls)
+    }
+
+    /// Returns the nodes that may consume or undo an effect of the call's step.
+    const fn settling(&self, call: usize) -> NodeSet {
+        let (definition, layout, mut found) = (self.definition, &self.analysis.layout, NodeSet::NONE);
+        let NodeKind::Step(step) = definition.nodes[call].kind else { return found };
+        let mut nodes = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Value(_));
+        while let Some(node) = nodes.pop() {
+            let settles = match &definition.nodes[node].kind {
+                NodeKind::Step(_) => {
+                    layout.consumed_by(definition, NodeSet::one(layout.step_at(node))).has(layout.step_at(call))
+                }
+                _ if let Some(undone) = layout.noted_step(node) => undone == layout.step_at(call),
+                kind => {
+                    matches!(kind.undoes(), Some(name) if same_text(name, step.name) || same_text(name, NodeKind::UNKNOWN_STEP))
+                }
+            };
+            if settles {
+                found = found.with(node);
+            }
+        }
+        found
+    }
+
+    const fn leak(&self, call: usize) -> Option<Leak> {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let Some(conditions) = self.conditions(definition.name_at(call)) else { return None };
+        let may_lose = !layout.concurrent_with(call, layout.races).is_empty();
+        let is_allowed = definition.after(conditions, Follow::Done).has(call);
+        if may_lose || is_allowed || !self.analysis.pivots.is_reached(call) {
+            return None;
+        }
+        let (settling, later) =
+            (self.settling(call).or(conditions), definition.after(NodeSet::one(call), Follow::Done));
+        if later.or(layout.concurrent_with(call, layout.forks)).meets(settling) {
+            return self.skipping_path(call, later, settling);
+        }
+        let (mut marks, mut failed_blocks) = (nodes_where!(definition, NodeKind::Value(_)), NodeSet::NONE);
+        while let Some(mark) = marks.pop() {
+            if failed_block(layout, mark).is_some() {
+                failed_blocks = failed_blocks.with(mark);
+            }
+        }
+        let standing = definition.reach(definition.successors(call, Follow::Done), failed_blocks, Follow::Possible);
+        if standing.meets(nodes_where!(definition, Return(Returned::Ok | Returned::Either))) {
+            Some(Leak::Always)
+        } else {
+            None
+        }
+    }
+
+    /// Finds a path from the call to `Ok` that has none of the `settling` nodes. `later` has the nodes after the call.
+    const fn skipping_path(&self, call: usize, later: NodeSet, settling: NodeSet) -> Option<Leak> {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let mut involved = settling.with(call);
+        while let Some(node) = involved.pop() {
+            if layout.scope_of(node).is_some() {
+                return None;
+            }
+        }
+        // If the effect may be absent before a settling node, a path that skips that node may depend on this.
+        let absent = definition.reach(self.after_refusal(call).with(0), NodeSet::one(call), Follow::Possible);
+        let absent = absent.or(definition.after(settling, Follow::Done));
+        if later.has(call) || absent.meets(settling) {
+            return None;
+        }
+        let errors = nodes_where!(definition, Return(Returned::Err | Returned::Either));
+        let succeeding = definition
+            .leading_to(nodes_where!(definition, Return(Returned::Ok)), later, Follow::Done)
+            .without(definition.leading_to(settling, later, Follow::Possible))
+            .without(definition.leading_to(errors, later, Follow::Done));
+        let mut open = later.without(absent).with(call);
+        while let Some(node) = open.pop() {
+            if settling.has(node) {
+                let refused = self.after_refusal(node);
+                if !refused.is_empty() && succeeding.covers(refused) {
+                    return Some(Leak::Refusal(node));
+                }
+            } else if definition
+                .successors(node, if node == call { Follow::Done } else { Follow::Possible })
+                .meets(succeeding)
+            {
+                return Some(Leak::After(node));
+            }
+        }
+        None
+    }
+
+    const fn after_refusal(&self, node: usize) -> NodeSet {
+        match self.definition.nodes[node].kind.can_be_refused() {
+            true => self.definition.successors(node, Follow::Refused),
+            false => NodeSet::NONE,
+        }
+    }
+
+    const fn leak_message(&self, call: usize, leak: Leak, lines: &[u32]) -> Text {
+        let (name, is_child) =
+            (self.definition.name_at(call), matches!(self.definition.nodes[call].kind, NodeKind::Child { .. }));
+        let condition = match self.conditions(name) {
+            Some(calls) if let Some(first) = calls.first() => Some(self.definition.name_at(first)),
+            _ => None,
+        };
+        let text = match (condition, leak) {
+            (Some(condition), _) => Text::of(&["the saga can succeed with `", name, "` but without `", condition, "`"]),
+            _ if is_child => Text::of(&["the child `", name, "` keeps a provisional effect"]),
+            (None, Leak::Always) => Text::of(&["the provisional `", name, "` is never consumed or undone"]),
+            (None, _) => Text::of(&["the provisional `", name, "` is not consumed or undone on every path"]),
+        };
+        let text = match leak {
+            Leak::Always if is_child => text,
+            Leak::Always => {
+                text.and(&["\nhelp: pass its result to `undo`, or to a step that takes `Done<", name, ">`"])
+            }
+            Leak::After(node) => self
+                .at_line(text.and(&["\nnote: that path branches off after the code"]), node, lines)
+                .and(&["\nhelp: return an error on that path", if is_child { "" } else { ", or `undo` the effect" }]),
+            Leak::Refusal(node) => {
+                let text =
+                    text.and(&["\nnote: the saga continues if `", self.definition.name_at(node), "` is refused"]);
+                self.at_line(text, node, lines).and(&["\nhelp: return that error, or make the call `retriable`"])
+            }
+        };
+        match condition {
+            Some(_) => text,
+            None => text.and(&["\nhelp: if the effect is meant to stay, add `keeps(", name, ")` to `#[saga(..)]`"]),
+        }
+    }
+}

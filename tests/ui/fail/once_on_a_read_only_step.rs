@@ -1,0 +1,8 @@
+use saga_tests::prelude::*;
+
+#[step(read_only, idempotent, once(id))]
+pub async fn hold(_cx: &StepCx<Gateway>, id: u64) -> Result<u64, Refused> {
+    Ok(id)
+}
+
+fn main() {}
