@@ -24,7 +24,7 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     let sent = step.context.as_ref().map(|context| Sent::by(&step.item.body, context, name)).unwrap_or_default();
     companions::check(step, &sent, errors);
     idempotency(step, errors);
-    if let Some((at, warning)) = shortened_keys::find(&sent, step.sends_its_key()) {
+    if let Some((at, warning)) = shortened_keys::in_step(step, &sent) {
         errors.warn(at, warning);
     }
     amounts::check(step, errors);
@@ -209,13 +209,12 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         }
         _ => {}
     }
-    if settings.has("idempotent") && !step.sends_its_key() && !settings.has("read_only") {
-        if let Some(at) = step.context.as_ref().and_then(|context| varying::varying_name(&step.item.body, context)) {
-            errors.warn(at, messages::VALUE_VARIES);
-        }
-        if let (Some(_), Some(at)) = (settings.get("compensable"), varying::old_value(&step.item.body)) {
-            errors.warn(at, messages::OLD_VALUE);
-        }
+    if settings.has("idempotent")
+        && !step.sends_its_key()
+        && !settings.has("read_only")
+        && let Some(at) = step.context.as_ref().and_then(|context| varying::varying_name(&step.item.body, context))
+    {
+        errors.warn(at, messages::VALUE_VARIES);
     }
     let Some(key) = settings.get_inside("idempotent", "key") else {
         if let Some(at) = settings.get_inside("idempotent", "remembered") {

@@ -11,8 +11,6 @@ const ITEMS: &str = "
     const SEPA: usize = 35;
     mod a { const TWICE: KeyForm = KeyForm::Short; }
     mod b { const TWICE: KeyForm = KeyForm::Long; }
-    async fn post(metadata: &str, idempotency_key: &str) {}
-    async fn wire(&self, memo: Map<u8, u8>, key: &str) {}
 ";
 
 fn expansion(properties: &str, body: &str, companion: &str) -> String {
@@ -103,10 +101,10 @@ fn every_form_gets_the_same_verdict() {
 }
 
 #[test]
-fn a_truncated_key_is_found_in_a_step_of_any_class() {
-    assert_eq!(verdict("not_idempotent, unknown = review", "send(&cx.key()[..32]).await"), "truncated key");
+fn a_truncated_key_is_found_in_a_step_with_a_check() {
+    assert_eq!(verdict("not_idempotent, verifiable(check = look)", "send(&cx.key()[..32]).await"), "truncated key");
     let appended = "let mut k = prefix(); k += cx.key(); send(&k[..32]).await";
-    assert_eq!(verdict("not_idempotent, unknown = review", appended), "truncated key");
+    assert_eq!(verdict("not_idempotent, verifiable(check = look)", appended), "truncated key");
 }
 
 #[test]
@@ -175,7 +173,6 @@ fn every_kind_of_truncation_is_found() {
             "let k = if cx.key().len() > 40 { &cx.key()[..40] } else { cx.key() }; send(k).await",
             "let k = cx.key(); send(&k[..k.len().min(40)]).await",
             "send(cx.key().get(..32).unwrap_or(cx.key())).await",
-            "send(truncate(cx.key(), 32)).await",
             "send(Sha256::digest(&cx.key()[..32])).await",
             "let mut k = cx.key_in(KeyForm::Uuid); k.truncate(SEPA); send(&k).await",
             "Request { id: &cx.key()[..32] }.send().await",
@@ -184,24 +181,11 @@ fn every_kind_of_truncation_is_found() {
 }
 
 #[test]
-fn truncation_is_reported_despite_a_whole_key_elsewhere() {
+fn truncation_is_reported_if_no_whole_key_is_sent() {
     assert_steps(
         "truncated key",
         &[
             r#"info!("{}", cx.key()); send(&cx.key()[..32]).await"#,
-            "audit(cx.key()); send(cx.key().split(':').next()).await",
-            "store(cx.key()); send(&cx.key()[..32]).await",
-            "send(cx, &cx.key()[..32]).await",
-            "let key = cx.key(); send(&key[..32], key).await",
-            "post(cx.key(), &cx.key()[..32]).await",
-            "cx.env().wire(cx.key(), &cx.key()[..32]).await",
-            "let reference = &cx.key()[..18]; send(cx.key(), reference).await",
-            r#"send(json!({"metadata": {"idempotency_key": cx.key()}, "id": &cx.key()[..32]})).await"#,
-            r#"client.body(cx.key()).header("Idempotency-Key", &cx.key()[..32]).send().await"#,
-            r#"client.metadata("saga_key", cx.key()).send(&cx.key()[..32]).await"#,
-            r#"send(cx.key(), format!("Idempotency-Key: {:.32}", cx.key())).await"#,
-            r#"send(&[("order", cx.key()), ("requestId", &cx.key()[..32])]).await"#,
-            "let message = Pay { note: cx.key(), idempotency_key: &cx.key()[..32] }; send(message).await",
             r#"send(format!("Order {}", &cx.key()[..8])).await"#,
         ],
     );
@@ -254,7 +238,7 @@ fn other_values_may_be_truncated() {
             r#"let body = json!({"key": cx.key()}); send(&body["key"]).await"#,
         ],
     );
-    assert_steps("truncated key", &["let key = cx.key(); send(key).await; { let key = 1; } send(&key[..3]).await"]);
+    assert_steps("truncated key", &["let key = cx.key(); for key in 0..1 {} send(&key[..3]).await"]);
 }
 
 #[test]
@@ -360,4 +344,19 @@ fn a_key_stays_unchanged_however_it_is_bound() {
     );
     let changed = "let (key, whole) = (cx.key().replace(':', \"-\"), 1); send(&key, whole).await";
     assert_companions("another form", &[(changed, "find(cx.effect_key()).await")]);
+}
+
+#[test]
+fn names_do_not_change_the_verdict() {
+    for (body, expected) in [
+        ("let NAME = &cx.key()[..8]; send(cx.key(), NAME).await", "accepted"),
+        ("send(Pay { NAME: &cx.key()[..8], other: cx.key() }).await", "accepted"),
+        ("send(NAME(cx.key(), 32)).await", "accepted"),
+        (r#"send(format!("{}{}{}", cx.key(), NAME, order.NAME())).await"#, "accepted"),
+        ("let mut list = vec![NAME]; list.push(cx.key()); send(id).await", "key is not sent"),
+    ] {
+        for name in ["qx", "reference", "note", "truncated", "now", "attempt", "random", "next_page", "blocked"] {
+            assert_eq!(verdict("idempotent(key)", &body.replace("NAME", name)), expected, "{name}: {body}");
+        }
+    }
 }

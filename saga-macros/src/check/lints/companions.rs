@@ -1,7 +1,7 @@
 //! Lints for the companions of a step: its undo and its check. They apply only to functions in the same file as the
 //! step.
 
-use super::key_flow::{Form, Origin, Role, Sent};
+use super::key_flow::{Form, Origin, Sent};
 use super::key_usage::{self, Key};
 use super::shortened_keys;
 use crate::errors::Errors;
@@ -9,12 +9,12 @@ use crate::lint::Warning;
 use crate::messages;
 use crate::model::{StepModel, arguments, names};
 use crate::source;
-use crate::syntax::{as_ident, as_path, last_ident, mentions, mentions_any, typed_inputs};
+use crate::syntax::{Nodes, as_ident, as_path, is_call_of, last_ident, mentions, mentions_any, typed_inputs};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprAwait, FnArg, Ident, ItemFn, Local, Pat, Path, Type};
+use syn::{Block, Expr, ExprAwait, FnArg, Ident, ItemFn, Local, Pat, Path, Stmt, Type};
 
 /// Warns about a missing `.await`, and about a companion that identifies the wrong effect or causes one itself.
 pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors) {
@@ -87,7 +87,7 @@ impl Companion {
         {
             return Some(messages::NOT_ROLLED_BACK);
         }
-        if !is_undo && here.repeats(&in_step) {
+        if !is_undo && only_awaits(body) && here.repeats(&in_step) {
             return Some(messages::CHECK_THAT_SENDS);
         }
         if is_undo && self.sends_the_key_of_the_step(text) {
@@ -96,7 +96,7 @@ impl Companion {
             return Some(messages::undo_with_the_key_of_the_step(&call));
         }
         let has_other_id = self.uses_other_parameters();
-        if let Some((_, warning)) = shortened_keys::find(&self.sent, !has_other_id) {
+        if let Some((_, warning)) = shortened_keys::find(&self.sent, |key| !has_other_id || !key.may_describe()) {
             return Some(warning);
         }
         if matches!(forms, Forms::Differ) {
@@ -114,7 +114,7 @@ impl Companion {
         let uses_whole_key = key_usage::is_sent_unchanged(&self.function.block, &self.context);
         match key_usage::analyse(&step.item.body, context) {
             // The step already gets a warning for its shortened key.
-            _ if shortened_keys::find(sent, step.sends_its_key()).is_some() => None,
+            _ if shortened_keys::in_step(step, sent).is_some() => None,
             Key::Sent if uses_whole_key && !key_usage::is_sent_unchanged(body, context) => {
                 Some(messages::KEY_IN_ANOTHER_FORM)
             }
@@ -136,14 +136,14 @@ impl Companion {
     /// Matches `request.header("Idempotency-Key", cx.effect_key())`, which reuses the key of the step's request.
     fn sends_the_key_of_the_step(&self, text: &str) -> bool {
         let (text, key) = (text.to_lowercase().replace('&', ""), format!("{}.effect_key", self.context).to_lowercase());
-        ["idempotency-key\",", "idempotency_key("].iter().any(|name| text.contains(&format!("{name}{key}")))
+        text.contains(&format!("idempotency-key\",{key}"))
     }
 
-    /// Returns the key forms by which the companion identifies the effect. A key that is sent in a description counts
+    /// Returns the key forms by which the companion identifies the effect. A key that may be a description counts
     /// only if no other parameter identifies the effect.
     fn forms(&self) -> Vec<&Form> {
-        let keys = self.sent.whole().map(|sent| &sent.key).filter(|key| key.origin != Origin::Own);
-        keys.filter(|key| key.role >= Role::Unknown || !self.uses_other_parameters()).map(|key| &key.form).collect()
+        let keys = self.sent.whole().filter(|key| key.origin != Origin::Own);
+        keys.filter(|key| !key.may_describe() || !self.uses_other_parameters()).map(|key| &key.form).collect()
     }
 }
 
@@ -171,7 +171,7 @@ impl Forms {
         }
         let krate = &step.krate;
         let mut conditions = Vec::new();
-        for form in sent.whole().map(|sent| &sent.key.form) {
+        for form in sent.whole().map(|key| &key.form) {
             match form {
                 Form::Constant(path) if is_visible_outside(step, path) => {
                     conditions.push(quote!(!::core::matches!(#path, #(#krate::KeyForm::#variants)|*)));
@@ -189,6 +189,13 @@ fn is_visible_outside(step: &StepModel, path: &Path) -> bool {
     let declares =
         mentions_any(step.item.body.clone(), &["cfg", "const", "enum", "impl", "mod", "static", "type", "use"]);
     !declares && !step.inputs.iter().any(|input| path.is_ident(&input.name))
+}
+
+/// Returns whether each statement awaits something or only wraps a value in `Ok`. Any other may be the step's effect.
+fn only_awaits(body: &Block) -> bool {
+    let is_a_call = |expr: &&Expr| matches!(expr, Expr::Call(_) | Expr::MethodCall(_)) && !is_call_of(expr, "Ok");
+    let is_inert = |statement: &Stmt| matches!(statement, Stmt::Expr(tail, None) if !Nodes::in_expr(tail).exprs.iter().any(is_a_call));
+    body.stmts.iter().all(|statement| mentions(statement, "await") || is_inert(statement))
 }
 
 struct Call {
@@ -217,12 +224,6 @@ impl Call {
             _ => None,
         }
     }
-
-    fn is_read(&self) -> bool {
-        let name = self.name.to_string();
-        let prefixes = ["fetch", "find", "get", "is_", "list", "look", "query", "sleep", "status"];
-        prefixes.iter().any(|prefix| name.starts_with(prefix))
-    }
 }
 
 #[derive(Default)]
@@ -248,11 +249,11 @@ impl Calls {
         self.dropped.iter().find(is_here).filter(|_| is_async)
     }
 
-    /// Returns whether the step awaits only writes, and this function repeats each of them verbatim.
+    /// Returns whether this function repeats verbatim each call that the step awaits.
     fn repeats(&self, step: &Calls) -> bool {
         let is_repeated = |call: &Call| {
             let uses_a_local = step.bound.iter().any(|name| call.args.iter().any(|part| mentions(part, name)));
-            self.awaited.iter().any(|here| here.text == call.text) && !call.is_read() && !uses_a_local
+            self.awaited.iter().any(|here| here.text == call.text) && call.name != "sleep" && !uses_a_local
         };
         !step.awaited.is_empty() && step.awaited.iter().all(is_repeated)
     }

@@ -9,7 +9,7 @@ use crate::messages;
 use crate::model::names;
 use crate::syntax::{
     MacroKind, Nodes, as_ident, as_path, ends_in, is_call_of, is_capitalized, is_named, is_one_of, last_ident,
-    mentions, mentions_any, tail_expr,
+    mentions, tail_expr,
 };
 use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::ToTokens;
@@ -73,9 +73,9 @@ pub(in crate::check) enum Key {
 }
 
 pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
-    let uses_the_environment = mentions(body.clone(), "env");
     let Ok(body) = syn::parse2::<Block>(body.clone()) else { return Key::Sent };
-    let has_another_effect = uses_the_environment || awaits_a_call(&body);
+    let is_env = |expr: &&Expr| matches!(expr, Expr::MethodCall(call) if call.method == "env");
+    let has_another_effect = Nodes::in_block(&body).exprs.iter().any(is_env) || awaits_a_call(&body);
     let mut finder = Finder { prints_are_logs: has_another_effect, ..Finder::default() };
     // In a loop, a variable may be used before the statement that fills it, so repeat until a fixed point.
     loop {
@@ -217,6 +217,12 @@ impl Finder {
         patterns.iter().zip(values).flat_map(|(pattern, value)| self.bound_to_the_key(pattern, value)).collect()
     }
 
+    fn varies(&self, tokens: &TokenStream) -> bool {
+        let text = messages::written(tokens);
+        self.varying.occurs_in(tokens)
+            || PER_ATTEMPT.iter().any(|method| text.contains(&format!("{}.{method}(", self.context)))
+    }
+
     fn is_context(&self, expr: &Expr) -> bool {
         matches!(expr, Expr::Path(path) if path.path.is_ident(&self.context))
     }
@@ -259,6 +265,16 @@ impl Finder {
     }
 }
 
+/// Returns whether the value is new, rather than a guard of or a reference to something shared.
+fn is_built_here(value: &Expr) -> bool {
+    match value {
+        Expr::Macro(call) => ends_in(&call.mac.path, WRAPPING_MACROS),
+        Expr::Call(call) => is_named(&call.func, &["default", "from", "new", "with_capacity"]),
+        Expr::MethodCall(call) => is_one_of(&call.method, &["collect", "to_owned", "to_string", "to_vec"]),
+        _ => false,
+    }
+}
+
 /// Inside a step, `effect_key` is the same as `key`.
 fn is_key(method: &Ident) -> bool {
     is_own_key(method) || method == "effect_key" || method == "effect_key_in"
@@ -298,13 +314,10 @@ impl Visit<'_> for Finder {
             names(&local.pat).iter().for_each(|name| _ = self.holders.remove(name));
             names(&local.pat).iter().for_each(|name| _ = self.whole.remove(name));
         }
-        let text = init.expr.to_token_stream().to_string();
-        if !mentions(&init.expr, &self.context)
-            && !["lock", "write", "borrow", "mut"].iter().any(|word| text.contains(word))
-        {
+        if !mentions(&init.expr, &self.context) && is_built_here(&init.expr) {
             self.locals.extend(names(&local.pat));
         }
-        if self.varying.occurs_in(&init.expr.to_token_stream(), PER_ATTEMPT) && !self.holds(&init.expr) {
+        if self.varies(&init.expr.to_token_stream()) && !self.holds(&init.expr) {
             self.varying.insert(&local.pat);
         }
         self.whole.extend(self.bound_to_the_key(&local.pat, &init.expr));
@@ -368,11 +381,11 @@ impl Visit<'_> for Finder {
         if let Expr::Array(parts) = &*call.receiver
             && (call.method == "join" || call.method == "concat")
             && receives
-            && self.varying.occurs_in(&parts.to_token_stream(), PER_ATTEMPT)
+            && self.varies(&parts.to_token_stream())
         {
             self.problem.get_or_insert(Key::VariesByAttempt(parts.span()));
         }
-        if passes_key && mentions_any(&call.receiver, &["RandomState", "random"]) {
+        if passes_key && mentions(&call.receiver, "RandomState") {
             self.problem.get_or_insert(Key::VariesByAttempt(call.method.span()));
         }
         if passes_key
@@ -395,10 +408,7 @@ impl Visit<'_> for Finder {
 
     fn visit_macro(&mut self, mac: &Macro) {
         self.sent_unchanged |= !ends_in(&mac.path, &["format"]) && self.names(mac.tokens.clone());
-        if ends_in(&mac.path, &["format"])
-            && self.names(mac.tokens.clone())
-            && self.varying.occurs_in(&mac.tokens, PER_ATTEMPT)
-        {
+        if ends_in(&mac.path, &["format"]) && self.names(mac.tokens.clone()) && self.varies(&mac.tokens) {
             self.problem.get_or_insert(Key::VariesByAttempt(mac.path.span()));
         }
         // A macro argument may itself send the key: `format!("{}", send(cx.key()))`.

@@ -1,35 +1,24 @@
 //! Lint for a step, an undo or a check that identifies its request by a truncated or hashed key.
 
-use super::key_flow::{Origin, Role, Sent, Use};
+use super::key_flow::{Key, Sent};
 use crate::lint::Warning;
 use crate::messages;
+use crate::model::StepModel;
 use proc_macro2::Span;
 
-/// Returns the warning for a function that shortens its key. A hash is accepted if the whole key is sent too, because
-/// it may be a signature.
+/// Returns the warning for a function that shortens its key, and sends no whole key. Beside a whole key, a hash may be
+/// a signature, and a truncated key a description.
 ///
-/// `needs_key` means that nothing else identifies the request. A truncated key is then reported even if it is only sent
-/// in a description.
-pub(in crate::check) fn find(sent: &Sent, needs_key: bool) -> Option<(Span, Warning)> {
-    let truncated = sent.uses.iter().find_map(|used| {
-        let cut = used.key.cut?;
-        let is_harmless = match used.key.role {
-            Role::Identity => false,
-            Role::Metadata | Role::Description if !needs_key => true,
-            _ => sent.whole().any(|whole| is_the_key(whole, used, cut.part.is_some())),
-        };
-        (!is_harmless).then_some((cut.at, messages::KEY_TRUNCATED))
-    });
-    truncated.or(sent.hashed.filter(|_| sent.whole().next().is_none()).map(|at| (at, messages::KEY_HASHED)))
+/// `identifies` tells whether the request or its effect is identified by a key.
+pub(in crate::check) fn find(sent: &Sent, identifies: impl Fn(&Key) -> bool) -> Option<(Span, Warning)> {
+    if sent.whole().next().is_some() {
+        return None;
+    }
+    let truncated = sent.keys.iter().filter(|key| identifies(key)).find_map(|key| key.cut);
+    truncated.map(|cut| (cut.at, messages::KEY_TRUNCATED)).or(sent.hashed.map(|at| (at, messages::KEY_HASHED)))
 }
 
-/// Returns whether `whole`, rather than `cut`, identifies the request.
-///
-/// The key with the greater role wins. `whole` wins a tie if it is an earlier argument of the same call. It also wins a
-/// tie if `cut` is a segment of a split key with no known role, because a segment such as the run ID has other uses.
-fn is_the_key(whole: &Use, cut: &Use, is_part: bool) -> bool {
-    let is_earlier = whole.call == cut.call && whole.argument < cut.argument;
-
-    let wins_a_tie = whole.key.origin != Origin::Context && (is_earlier || is_part && cut.key.role == Role::Unknown);
-    whole.key.role >= Role::Unknown && (whole.key.role > cut.key.role || whole.key.role == cut.key.role && wins_a_tie)
+/// Like [`find`], for the body of a step.
+pub(in crate::check) fn in_step(step: &StepModel, sent: &Sent) -> Option<(Span, Warning)> {
+    find(sent, |key| step.sends_its_key() || step.settings.has("verifiable") && !key.may_describe())
 }

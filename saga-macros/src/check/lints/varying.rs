@@ -1,20 +1,28 @@
 //! Values that change between the attempts of a step: timestamps, random values and the attempt number.
 
 use crate::model::names;
-use crate::syntax::{as_ident, ends_in, mentions, mentions_any, tail_expr, uses};
+use crate::syntax::{ends_in, mentions, mentions_any, uses};
 use proc_macro2::{Span, TokenStream};
 use quote::ToTokens;
 use std::collections::HashSet;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprCall, ExprMethodCall, Ident, Local, Macro, Pat, Stmt};
+use syn::{Block, Expr, ExprCall, ExprMethodCall, Ident, Local, Macro, Pat};
 
-/// Functions and types that produce a timestamp, a random value or the next value of a counter.
-const VARYING_SOURCES: &[&str] =
-    &["fetch_add", "new_v4", "now", "now_v7", "random", "rng", "thread_rng", "RandomState"];
-
-/// Calls whose result depends on the process, and so differs on another worker or after a restart.
-const PROCESS_DEPENDENT: &[&str] = &[".next_", "env::var(", "process::id(", "thread::current("];
+/// The calls of std and of well-known crates whose result differs between attempts, or between workers.
+const VARYING_CALLS: &[&str] = &[
+    ".fetch_add(",
+    "::new_v4(",
+    "::now(",
+    "::now_v7(",
+    "RandomState::",
+    "env::var(",
+    "process::id(",
+    "rand::random",
+    "rand::rng(",
+    "thread::current(",
+    "thread_rng(",
+];
 
 const UUID_CONSTRUCTORS: &[&str] = &["new_v4", "now_v7"];
 
@@ -22,12 +30,10 @@ const UUID_CONSTRUCTORS: &[&str] = &["new_v4", "now_v7"];
 pub(super) struct Varying(HashSet<String>);
 
 impl Varying {
-    /// Returns whether the tokens contain a varying value, or one of the additional `words`.
-    pub(super) fn occurs_in(&self, tokens: &TokenStream, words: &[&str]) -> bool {
+    /// Returns whether the tokens contain a varying value.
+    pub(super) fn occurs_in(&self, tokens: &TokenStream) -> bool {
         let text = tokens.to_string().replace(' ', "");
-        mentions_any(tokens.clone(), &[VARYING_SOURCES, words].concat())
-            || PROCESS_DEPENDENT.iter().any(|call| text.contains(call))
-            || self.has_variable_in(tokens)
+        VARYING_CALLS.iter().any(|call| text.contains(call)) || self.has_variable_in(tokens)
     }
 
     fn has_variable_in(&self, tokens: &TokenStream) -> bool {
@@ -45,30 +51,6 @@ pub(in crate::check) fn varying_name(body: &TokenStream, context: &Ident) -> Opt
     let mut finder = Finder { attempt: format!("{context}.attempt()"), ..Finder::default() };
     finder.visit_block(&syn::parse2::<Block>(body.clone()).ok()?);
     finder.at
-}
-
-/// Finds `let old = api.plan(id).await?; api.set_plan(id, new).await?; Ok(old)`, where a second attempt would read the
-/// value that the first one wrote.
-pub(in crate::check) fn old_value(body: &TokenStream) -> Option<Span> {
-    let body = syn::parse2::<Block>(body.clone()).ok()?;
-    let Expr::Call(ok) = tail_expr(&body)? else { return None };
-    let returned = as_ident(ok.args.first()?)?.to_string();
-    let reads = |statement: &Stmt| match statement {
-        Stmt::Local(local) => {
-            matches!(&local.pat, Pat::Ident(name) if name.ident == returned)
-                && local.init.as_ref().is_some_and(|init| mentions(&init.expr, "await"))
-        }
-        _ => false,
-    };
-    let index = body.stmts.iter().position(reads)?;
-    let is_old = ["before", "current", "existing", "former", "old", "original", "prev"]
-        .iter()
-        .any(|word| returned.starts_with(word));
-    let writes = |statement: &Stmt| {
-        let tokens = statement.to_token_stream();
-        mentions(tokens.clone(), "await") && !mentions(tokens, &returned)
-    };
-    (is_old && body.stmts[index + 1..].iter().any(writes)).then(|| body.stmts[index].span())
 }
 
 #[derive(Default)]
@@ -98,7 +80,7 @@ impl Visit<'_> for Finder {
         let tokens = init.expr.to_token_stream();
         // An awaited value is a response of the remote service, not a name that the step has made up.
         if !mentions(tokens.clone(), "await") {
-            if self.varying.occurs_in(&tokens, &[]) {
+            if self.varying.occurs_in(&tokens) {
                 self.varying.insert(&local.pat);
             }
             if mentions_any(tokens.clone(), UUID_CONSTRUCTORS) {
@@ -119,7 +101,7 @@ impl Visit<'_> for Finder {
 
     fn visit_macro(&mut self, mac: &Macro) {
         let counts = mac.tokens.to_string().replace(' ', "").contains(&self.attempt);
-        if ends_in(&mac.path, &["format"]) && (counts || self.varying.occurs_in(&mac.tokens, &[])) {
+        if ends_in(&mac.path, &["format"]) && (counts || self.varying.occurs_in(&mac.tokens)) {
             self.at.get_or_insert(mac.path.span());
         }
     }

@@ -74,10 +74,6 @@ pub(crate) const VALUE_VARIES: Warning = VariesByAttempt.message(
     "this value differs from attempt to attempt, so the step is not `idempotent`: derive it from `cx.key()`, or pass it \
      in from the saga, which can use `new_uuid(cx).await`",
 );
-pub(crate) const OLD_VALUE: Warning = VariesByAttempt.message(
-    "after a lost reply, a retry reads the value that the first attempt wrote, so the undo would not get the old \
-     value: read the old value in an earlier `read_only` step, and pass it in",
-);
 pub(crate) const CHECK_THAT_SENDS: Warning = CheckWithEffect
     .message("this check makes the same call as the step, so each lookup repeats the effect: only look the effect up");
 

@@ -1,13 +1,12 @@
-//! Guesses from its name what a function or method does with the keys that it receives.
+//! What the functions and methods of std and of well-known crates do with the keys that they receive.
 
-use super::role::Role;
 use super::value::{Shape, Value};
-use super::{KEYS, Reader, file, is_full_range};
+use super::{KEYS, Reader, is_full_range};
 use crate::syntax::{as_path, last_ident, mentions, mentions_any};
 use proc_macro2::Span;
 use syn::spanned::Spanned;
 use syn::visit::Visit;
-use syn::{Expr, ExprCall, ExprMethodCall, Ident, LitChar};
+use syn::{Expr, ExprCall, ExprMethodCall, LitChar};
 
 /// Methods that return the whole key, and do not make it longer.
 const PRESERVING: &[&str] = &[
@@ -123,12 +122,8 @@ impl Reader {
             "new" | "with_capacity" if mentions(&call.func, "String") => Value::literal(String::new()),
             "Err" | "drop" => Value::default(),
             name if CONVERTING.contains(&name) && arguments.len() == 1 => arguments.remove(0),
-            name if name.starts_with("truncate") => {
-                Value::any(arguments).cut(function.span(), call.args.iter().find_map(|limit| self.number(limit)))
-            }
             name if name == "new" || name.starts_with(char::is_uppercase) => Value::any(arguments).packed(),
             _ => {
-                let arguments = self.named(arguments, function, None);
                 self.send(arguments);
                 closure
             }
@@ -169,7 +164,7 @@ impl Reader {
             }
             "push" | "extend" | "extend_from_slice" if self.variable(&call.receiver).is_some() => {
                 // A known length implies a `String`. Any other collection may be an outbox, so the item counts as sent.
-                let item = Value::concat(arguments).placed(Role::named_by(&call.receiver).min(Role::Unknown));
+                let item = Value::concat(arguments);
                 if receiver.len.is_some() {
                     self.append(&call.receiver, item);
                 } else {
@@ -198,7 +193,7 @@ impl Reader {
                 return receiver;
             }
             _ => {
-                let mut arguments = self.named(arguments, &call.method, Some(&call.receiver));
+                let mut arguments = arguments;
                 if !INSPECTING.contains(&method) {
                     arguments.insert(0, receiver);
                 }
@@ -266,22 +261,6 @@ impl Reader {
         });
         let mapped = Value::either(values);
         if mapped.keys.is_empty() { Value::any([receiver]) } else { mapped }
-    }
-
-    /// Gives arguments the roles that the names of the parameters, the function and the receiver suggest.
-    fn named(&self, arguments: Vec<Value>, function: &Ident, receiver: Option<&Expr>) -> Vec<Value> {
-        if arguments.iter().all(|argument| argument.keys.is_empty()) {
-            return arguments;
-        }
-        let file = self.file.as_ref().filter(|_| self.reads_signatures);
-        let parameters = file.and_then(|file| file::parameters(file, function, receiver.is_some()));
-        let parameters = parameters.filter(|parameters| parameters.len() == arguments.len()).unwrap_or_default();
-        let role = receiver.map_or(Role::Unknown, Role::named_by).around(Role::of(&function.to_string()));
-        // The function's name describes the argument of `description(text)`, but not those of
-        // `post_comment(key, text)`.
-        let role = if arguments.len() == 1 { role } else { role.around(Role::Unknown) };
-        let of_parameter = |index: usize| parameters.get(index).map_or(Role::Unknown, |name| Role::of(name));
-        arguments.into_iter().enumerate().map(|(index, value)| value.placed(of_parameter(index)).placed(role)).collect()
     }
 
     /// Records that the arguments are hashed. A hashed key counts as sent in two cases only: it is truncated, which

@@ -1,7 +1,6 @@
 //! Follows keys through `format!` and through macros of unknown syntax.
 
 use super::Reader;
-use super::role::Role;
 use super::value::Value;
 use crate::syntax::{MacroKind, as_path, ends_in, uses};
 use proc_macro2::{TokenStream, TokenTree};
@@ -44,12 +43,10 @@ impl Reader {
         Value::default()
     }
 
-    /// Evaluates all expressions in tokens of unknown syntax. In `name: value` and `name => value`, the name sets the
-    /// role.
+    /// Evaluates all expressions in tokens of unknown syntax, except the name in `name: value` and `name => value`.
     fn entries(&mut self, tokens: TokenStream) -> Vec<Value> {
         let mut entries = Vec::new();
         let read = |input: ParseStream<'_>| {
-            let mut role = Role::Unknown;
             while !input.is_empty() {
                 let ahead = input.fork();
                 let value = if let Ok(expr) = ahead.parse::<Expr>() {
@@ -59,7 +56,6 @@ impl Reader {
                         _ => self.value(&expr),
                     };
                     if input.peek(Token![:]) || input.peek(Token![=>]) {
-                        role = Role::named_by(&expr);
                         continue;
                     }
                     value
@@ -68,7 +64,7 @@ impl Reader {
                 } else {
                     continue;
                 };
-                entries.push(value.placed(std::mem::replace(&mut role, Role::Unknown)));
+                entries.push(value);
             }
             Ok(())
         };

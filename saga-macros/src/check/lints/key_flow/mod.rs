@@ -6,10 +6,8 @@
 mod calls;
 mod file;
 mod macros;
-mod role;
 mod value;
 
-pub(super) use role::Role;
 pub(super) use value::{Form, Key, Origin};
 
 use crate::model::names;
@@ -30,16 +28,9 @@ const LONG_KEY_WITHOUT_NAME: usize = 36 + 10 + 2 + 5;
 /// The keys that a function sends or hashes.
 #[derive(Default)]
 pub(in crate::check) struct Sent {
-    pub(super) uses: Vec<Use>,
+    pub(super) keys: Vec<Key>,
     /// The first place that hashes a whole key.
     pub(super) hashed: Option<Span>,
-}
-
-pub(super) struct Use {
-    pub(super) key: Key,
-    /// The ID of the call that sends the key. All arguments of a call share it.
-    pub(super) call: usize,
-    pub(super) argument: usize,
 }
 
 impl Sent {
@@ -49,26 +40,17 @@ impl Sent {
             return Sent::default();
         }
         let Ok(body) = syn::parse2::<Block>(body.clone()) else { return Sent::default() };
-        let read = |reads_signatures| {
-            let mut reader = Reader {
-                file: source::around(step),
-                long_key: LONG_KEY_WITHOUT_NAME + step.to_string().len(),
-                reads_signatures,
-                ..Reader::default()
-            };
-            let keys = vec![Key::new(Origin::Context, Form::Unknown, None)];
-            reader.declare(context.to_string(), Value { keys, is_context: true, ..Value::default() });
-            reader.block(&body);
-            reader.sent
-        };
-        // Looking up a callee's parameter names searches the file, so do that only if a key is truncated.
-        let sent = read(false);
-        if sent.uses.iter().any(|sent| sent.key.cut.is_some()) { read(true) } else { sent }
+        let long_key = LONG_KEY_WITHOUT_NAME + step.to_string().len();
+        let mut reader = Reader { file: source::around(step), long_key, ..Reader::default() };
+        let keys = vec![Key::new(Origin::Context, Form::Unknown, None)];
+        reader.declare(context.to_string(), Value { keys, is_context: true, ..Value::default() });
+        reader.block(&body);
+        reader.sent
     }
 
     /// Returns the keys that are sent untruncated.
-    pub(super) fn whole(&self) -> impl Iterator<Item = &Use> {
-        self.uses.iter().filter(|sent| sent.key.cut.is_none())
+    pub(super) fn whole(&self) -> impl Iterator<Item = &Key> {
+        self.keys.iter().filter(|key| key.cut.is_none())
     }
 }
 
@@ -88,14 +70,13 @@ struct Variable {
 struct Reader {
     file: Option<Rc<File>>,
     long_key: usize,
-    reads_signatures: bool,
     /// The variables in scope, the innermost last.
     variables: Vec<Variable>,
     /// `Some` inside a loop that may shorten a string, with the final length if it is known.
     shortens_to: Option<Option<usize>>,
     /// The number of variables declared before that loop. Later variables are reinitialized in each iteration.
     outside_the_loop: usize,
-    /// The source of IDs for calls, and for the parts of split keys.
+    /// The source of IDs for the parts of split keys.
     counter: usize,
     sent: Sent,
 }
@@ -124,7 +105,7 @@ impl Reader {
             Expr::Struct(literal) => {
                 let mut fields: Vec<Value> = literal.rest.iter().map(|rest| self.value(rest)).collect();
                 for field in &literal.fields {
-                    fields.push(self.value(&field.expr).placed(Role::of_member(&field.member)));
+                    fields.push(self.value(&field.expr));
                 }
                 Value::any(fields).packed()
             }
@@ -292,7 +273,7 @@ impl Reader {
     }
 
     fn declare(&mut self, name: String, value: Value) {
-        self.variables.push(Variable { value: value.stored(&name), name, constant: None });
+        self.variables.push(Variable { value: value.capped(), name, constant: None });
     }
 
     /// Returns the index in `variables` of the variable that an expression names.
@@ -314,10 +295,10 @@ impl Reader {
         match self.variable(place) {
             Some(at) => {
                 let variable = &mut self.variables[at];
-                variable.value = combine(std::mem::take(&mut variable.value), value).stored(&variable.name);
+                variable.value = combine(std::mem::take(&mut variable.value), value).capped();
             }
             None if matches!(place, Expr::Infer(_)) => {}
-            None => self.send(vec![value.placed(Role::named_by(place))]),
+            None => self.send(vec![value]),
         }
     }
 
@@ -329,29 +310,17 @@ impl Reader {
     fn part(&mut self, mut value: Value, at: Span) -> Value {
         self.counter += 1;
         let cut = Cut { at, part: Some(self.counter) };
-        value.keys.iter_mut().filter(|key| key.shape == Shape::Parts).for_each(|key| key.truncate(cut));
+        value.keys.iter_mut().filter(|key| key.shape == Shape::Parts).for_each(|key| key.cut = key.cut.or(Some(cut)));
         Value::any([value]).reshaped(Shape::Parts, Shape::Text)
     }
 
     /// Records the keys in the arguments of one call as sent.
     fn send(&mut self, arguments: Vec<Value>) {
-        self.counter += 1;
-        for (argument, value) in arguments.into_iter().enumerate() {
-            self.sent.uses.extend(value.keys.into_iter().map(|key| Use { key, call: self.counter, argument }));
-        }
+        self.sent.keys.extend(Value::any(arguments).keys);
     }
 
-    /// Evaluates a list. A literal or a constant sets the role of the next value, as in `("Idempotency-Key", key)`.
     fn arguments<'a>(&mut self, list: impl IntoIterator<Item = &'a Expr>) -> Vec<Value> {
-        let mut name = None;
-        let mut values = Vec::new();
-        for expr in list {
-            let value = self.value(expr);
-            let role = name.filter(|_| !value.keys.is_empty()).map_or(Role::Unknown, Role::named_by);
-            let is_name = matches!(expr, Expr::Lit(_)) || matches!(self.constant(expr), Some(Constant::Path(_)));
-            name = is_name.then_some(expr);
-            values.push(value.placed(role));
-        }
+        let mut values: Vec<Value> = list.into_iter().map(|expr| self.value(expr)).collect();
         value::rejoin(&mut values);
         values
     }

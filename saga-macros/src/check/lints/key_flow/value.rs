@@ -1,6 +1,5 @@
 //! Abstract values: the keys that an expression contains, and how they were transformed.
 
-use super::role::Role;
 use proc_macro2::Span;
 use syn::Path;
 
@@ -61,9 +60,8 @@ pub(in crate::check) struct Key {
     pub(in crate::check) origin: Origin,
     pub(in crate::check) form: Form,
     pub(in crate::check) cut: Option<Cut>,
-    pub(in crate::check) role: Role,
-    /// Whether the role comes from a field or a parameter. A role from a variable name or a string is provisional.
-    pub(super) is_placed: bool,
+    /// Whether the key is part of a text with spaces.
+    is_in_prose: bool,
     pub(super) shape: Shape,
     /// An upper bound for the offset at which the key ends in the string.
     pub(super) end: Option<usize>,
@@ -72,14 +70,12 @@ pub(in crate::check) struct Key {
 impl Key {
     pub(super) fn new(origin: Origin, form: Form, end: Option<usize>) -> Key {
         let shape = if origin == Origin::Context { Shape::Packed } else { Shape::Text };
-        Key { origin, form, cut: None, role: Role::Unknown, is_placed: false, shape, end }
+        Key { origin, form, cut: None, is_in_prose: false, shape, end }
     }
 
-    /// Marks the key as truncated. It loses the role `Key` or `Identity`, because part of a reference is not that
-    /// reference.
-    pub(super) fn truncate(&mut self, cut: Cut) {
-        self.cut.get_or_insert(cut);
-        self.role = self.role.min(Role::Unknown);
+    /// Returns whether the key is inside a sentence or a structure, where it may only describe the request.
+    pub(in crate::check) fn may_describe(&self) -> bool {
+        self.is_in_prose || self.shape == Shape::Packed
     }
 }
 
@@ -113,25 +109,21 @@ impl Value {
         value
     }
 
-    /// Concatenates strings. A literal such as `?reference=` suggests the role of the key that follows it.
+    /// Concatenates strings.
     pub(super) fn concat(mut values: Vec<Value>) -> Value {
         rejoin(&mut values);
         let literals: String = values.iter().filter_map(|value| value.literal.as_deref()).collect();
         let is_prose = literals.contains(' ') && !literals.contains(['"', '=']);
         let mut text = Value { len: Some(0), ..Value::default() };
-        let mut before = None;
         for mut value in values {
-            let named = before.as_deref().filter(|_| !value.keys.is_empty()).and_then(name_at_end).map(Role::of);
-            let role = named.filter(|role| *role != Role::Unknown).or(is_prose.then_some(Role::Description));
-            value.guess(role.unwrap_or(Role::Unknown));
+            value.keys.iter_mut().for_each(|key| key.is_in_prose |= is_prose);
             value.keys.iter_mut().for_each(|key| key.end = sum(text.len, key.end));
             text.keys.append(&mut value.keys);
             text.len = sum(text.len, value.len);
-            before = value.literal;
         }
         // A string with a whole key is unique, even if it also contains a part of the key.
-        if text.keys.iter().any(|key| key.shape == Shape::Text && key.cut.is_none() && key.role != Role::Metadata) {
-            text.keys.retain(|key| key.cut.is_none() || key.role > Role::Unknown);
+        if text.keys.iter().any(|key| key.shape == Shape::Text && key.cut.is_none()) {
+            text.keys.retain(|key| key.cut.is_none());
         }
         text.reshaped(Shape::Parts, Shape::Text)
     }
@@ -160,38 +152,16 @@ impl Value {
         for key in &mut self.keys {
             let fits = key.shape == Shape::Text && key.end.zip(kept).is_some_and(|(end, kept)| end <= kept);
             if key.shape != Shape::Packed && !fits {
-                key.truncate(Cut { at, part: None });
+                key.cut.get_or_insert(Cut { at, part: None });
             }
         }
         Value { len: self.len.into_iter().chain(kept).min(), ..Value::any([self]) }
     }
 
-    /// Applies the role of the field or parameter that receives this value.
-    pub(super) fn placed(mut self, role: Role) -> Value {
-        self.guess(role);
-        self.keys.iter_mut().for_each(|key| key.is_placed |= role != Role::Unknown);
-        self
-    }
-
-    /// Applies the role that the variable's name suggests. A name such as `key` is ignored unless a key is truncated.
-    pub(super) fn stored(mut self, variable: &str) -> Value {
-        // Cap the number of keys, which would otherwise double with each `text = text + &text`.
+    /// Caps the number of keys, which would otherwise double with each `text = text + &text`.
+    pub(super) fn capped(mut self) -> Value {
         self.keys.truncate(64);
-        if !self.keys.is_empty() {
-            let role = Role::of(variable);
-            if role != Role::Key || self.keys.iter().any(|key| key.cut.is_some()) {
-                self.guess(role);
-            }
-        }
         self
-    }
-
-    fn guess(&mut self, role: Role) {
-        for key in &mut self.keys {
-            if role == Role::Metadata || role != Role::Unknown && !key.is_placed {
-                key.role = role;
-            }
-        }
     }
 }
 
@@ -203,12 +173,6 @@ pub(super) fn rejoin(values: &mut [Value]) {
         let keys = values.iter_mut().flat_map(|value| &mut value.keys);
         keys.filter(|key| part(key).is_some()).for_each(|key| key.cut = None);
     }
-}
-
-/// Extracts `reference` from a string that ends in `?reference=`, `Reference: ` or `{"reference": "`.
-fn name_at_end(text: &str) -> Option<&str> {
-    let name = text.trim_end_matches([' ', '"', '\'']).strip_suffix([':', '='])?.trim_end_matches([' ', '"']);
-    name.rsplit([' ', '"', '&', '?', '/', '\n']).next()
 }
 
 fn sum(left: Option<usize>, right: Option<usize>) -> Option<usize> {
