@@ -14,8 +14,6 @@ pub(crate) struct Errors {
     placed: Vec<String>,
     /// The code that emits the warnings.
     warnings: TokenStream,
-    /// The lint and the condition of each entry of `warnings`.
-    warned: Vec<(Lint, TokenStream)>,
     /// The `#[cfg]` and `#[allow]` attributes of the item.
     levels: Vec<syn::Attribute>,
     /// Warnings whose conditions use the flow analysis, and so must be emitted next to the generated assertions.
@@ -60,12 +58,6 @@ impl Errors {
     pub(crate) fn warn_if(&mut self, at: Span, condition: &TokenStream, warning: impl Borrow<Warning>) {
         let code = self.warning(at, condition, warning.borrow());
         self.warnings.extend(code);
-        self.warned.push((warning.borrow().lint, condition.clone()));
-    }
-
-    /// Returns the conditions of all warnings of `lint` that were passed to [`Errors::warn_if`].
-    pub(crate) fn conditions_of(&self, lint: Lint) -> Vec<TokenStream> {
-        self.warned.iter().filter(|(of, _)| *of == lint).map(|(_, condition)| condition.clone()).collect()
     }
 
     /// Like [`Errors::warn_if`], but emits the warning where `__ORDER` and the aliases of awaited paths are in scope.

@@ -85,20 +85,13 @@ pub struct Is<T>(PhantomData<fn() -> T>);
 
 /// The defaults for types that lack a property.
 pub trait IsNot {
-    const BOOL: bool = false;
     const FAILURE: bool = false;
     const SIGNAL: bool = false;
-    const MAY_SAY_NO: bool = false;
     const REQUEST: bool = false;
-    const GIVES_A_BOOL: bool = false;
-    const GIVES_A_SIGNAL: bool = false;
+    const READS_A_VALUE: bool = false;
 }
 
 impl<T> IsNot for Is<T> {}
-
-impl Is<bool> {
-    pub const BOOL: bool = true;
-}
 
 impl<T: Failure> Is<T> {
     pub const FAILURE: bool = true;
@@ -106,19 +99,14 @@ impl<T: Failure> Is<T> {
 
 impl<T: Signal> Is<T> {
     pub const SIGNAL: bool = true;
-    pub const MAY_SAY_NO: bool = T::MAY_SAY_NO;
 }
 
 impl<T: Request> Is<T> {
     pub const REQUEST: bool = true;
 }
 
-impl<S: SagaType<Output = bool>> Is<S> {
-    pub const GIVES_A_BOOL: bool = true;
-}
-
-impl<S: SagaType<Output: Signal>> Is<S> {
-    pub const GIVES_A_SIGNAL: bool = true;
+impl<S: Step> Is<S> {
+    pub const READS_A_VALUE: bool = S::CONTRACT.is_read_only() && size_of::<S::Output>() > 0;
 }
 
 /// Returns the largest number, or 0.

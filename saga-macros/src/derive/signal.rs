@@ -4,7 +4,6 @@ use super::{allowed, krate, named_field, text};
 use crate::errors::Errors;
 use crate::library::Library;
 use crate::messages;
-use crate::model::{names_a_failure, names_a_verdict};
 use crate::syntax::mentions_any;
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -69,34 +68,14 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         .map(|(_, ty)| quote!(impl #generics #krate::Matching for #name #types #clause { type Field = #ty; }));
     let request =
         answer.map(|ty| quote!(impl #generics #krate::Request for #name #types #clause { type Answer = #ty; }));
-    let may_reject = may_reject(&input.data).then(|| {
-        quote!(
-            const MAY_SAY_NO: bool = true;
-        )
-    });
     quote! {
         #request
         impl #generics #krate::Signal for #name #types #clause {
             const NAME: &'static str = #signal_name;
-            #may_reject
             #form
             #chosen_by
         }
         #matching
-    }
-}
-
-/// Guesses from names whether the signal can carry a rejection: one of several variants has a name that suggests
-/// failure, or a `bool` field is unnamed or has a name like `approved`.
-fn may_reject(data: &Data) -> bool {
-    match data {
-        Data::Enum(data) => {
-            data.variants.len() > 1 && data.variants.iter().any(|variant| names_a_failure(&variant.ident.to_string()))
-        }
-        Data::Struct(data) => data.fields.iter().any(|field| {
-            field.ty == parse_quote!(bool) && field.ident.as_ref().is_none_or(|name| names_a_verdict(&name.to_string()))
-        }),
-        Data::Union(_) => false,
     }
 }
 

@@ -167,7 +167,9 @@ impl Finder<'_> {
     fn match_arms(&mut self, choice: &syn::ExprMatch) -> Option<Carrier> {
         let (mut left, mut value) = (self.value(&choice.expr), None);
         for arm in &choice.arms {
-            self.bind(&arm.pat, left.clone());
+            // The `_` of a two-armed `match` is the `else` of an `if let`, and gets the same verdict.
+            let is_else = matches!((&choice.arms[..], &arm.pat), ([first, _], Pat::Wild(_)) if !matches!(first.pat, Pat::Guard(_) | Pat::Or(_)));
+            self.bind(&arm.pat, left.clone().filter(|_| !is_else));
             // A later `_` drops only the variants that earlier arms have not matched.
             left = match left {
                 _ if matches!(arm.pat, Pat::Guard(_)) => left,

@@ -46,33 +46,6 @@ pub(crate) const WAITS_AFTER_A_FAILURE: Warning = EndlessBranch.message(
      signal: wait with `.within(..)`, or after the `join!`; use `first!` if only one branch has to end",
 );
 
-pub(crate) fn gives_up(handle: &Ident) -> Warning {
-    EffectLeftBehind.formatted(format!(
-        "this reports a failure but returns `Ok`, so the effects of the earlier steps stay (only an error undoes them): return an \
-         error, or write `undo({handle}, ..).await?` for them first"
-    ))
-}
-
-pub(crate) fn declines_a_request(handle: &Ident) -> Warning {
-    EffectLeftBehind.formatted(format!(
-        "this tells the caller that its request has failed, but the steps already called for the request are not \
-         undone: call them in one `undo_on_error!({handle}, {{ .. }})`, and answer with the block's result"
-    ))
-}
-
-pub(crate) fn falls_back(callee: &impl ToTokens, handle: &Ident) -> Warning {
-    let callee = written(callee);
-    EffectLeftBehind.formatted(format!(
-        "the fallback for `{callee}` can also run when `{callee}` has completed, and both effects then stay: put the call \
-         and its conditions into one `undo_on_error!({handle}, {{ .. }})` that returns an error for the fallback"
-    ))
-}
-
-pub(crate) const TURN_REPEATED: Warning = RepeatedEffect.message(
-    "another `again` advances a counter, but this one does not, so the next turn repeats an effect: advance the \
-     counter here too, or handle this case in a loop within the turn",
-);
-
 pub(crate) fn moved_to_the_end(version: u32) -> Warning {
     RepeatedEffect.formatted(format!(
         "open runs of this earlier version make both the old calls inside `if !since(..)` and the new calls at the end \

@@ -94,6 +94,14 @@ pub(crate) fn never_runs(method: &Ident) -> Warning {
     MissingAwait.formatted(format!("`.{method}(..)` never runs: add `.await`"))
 }
 
+pub(crate) fn consumes_without_undo(evidence: &syn::Type) -> Warning {
+    let evidence = written(evidence);
+    EffectLeftBehind.formatted(format!(
+        "this step consumes `{evidence}` and has no undo, so the earlier step is not undone if the saga is refused \
+         later: take `&{evidence}`, or add `may_stay` if the effects of both steps may stay"
+    ))
+}
+
 // ---- derives
 
 pub(crate) const SIGNAL_FIELD_SKIPPED: Warning = SkippedField

@@ -3,11 +3,9 @@
 mod answers;
 mod branches;
 mod declarations;
-mod evidence;
-mod repetition;
+mod waits;
 
 pub(crate) use answers::*;
 pub(crate) use branches::*;
 pub(crate) use declarations::*;
-pub(crate) use evidence::*;
-pub(crate) use repetition::*;
+pub(crate) use waits::*;

@@ -59,10 +59,7 @@ impl Checked {
     /// Returns whether the `undo_on_error!` block at `index` never undoes anything: no path fails the block after one
     /// of its steps has completed, although a later step in the block can be refused.
     pub const fn never_undoes(&self, index: usize) -> bool {
-        self.hides_a_refusal(self.node_range(index).0)
-    }
-
-    pub(super) const fn hides_a_refusal(&self, block: usize) -> bool {
+        let block = self.node_range(index).0;
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let inside = layout.inside(block);
         let refusable = nodes_where!(definition, kind if kind.can_be_refused() && kind.has_an_undo()).and(inside);

@@ -5,16 +5,14 @@
 //! nodes of that part.
 
 mod failures;
-mod giving_up;
-mod repeats;
-mod same_inputs;
 mod summary;
+mod turns;
 mod waits;
 
 pub use summary::PartSummary;
 
 use crate::definition::check::Checked;
-use crate::definition::node_set::{Follow, NodeSet, nodes_where};
+use crate::definition::node_set::{NodeSet, nodes_where};
 
 #[doc(hidden)]
 impl Checked {
@@ -36,21 +34,4 @@ impl Checked {
     pub const fn can_be_undone(&self, index: usize) -> bool {
         !self.stays(index)
     }
-
-    /// Returns the nodes that a run can reach if no call is refused.
-    const fn without_refusals(&self) -> NodeSet {
-        let (definition, start) = (self.definition, NodeSet::one(0));
-        // There is one `Joined` for each combination of branch outcomes.
-        let ends = self.analysis.layout.branch_ends.without(definition.reach(start, NodeSet::NONE, Follow::Done));
-        let joined = definition.successors_of(ends, Follow::Done);
-        definition.reach(start, joined, Follow::Done).without(joined)
-    }
-}
-
-/// Returns the last 8 of these calls. Checking a call costs a pass over the definition, and a warning needs only one.
-const fn latest(mut calls: NodeSet) -> NodeSet {
-    while calls.len() > 8 {
-        calls.pop();
-    }
-    calls
 }

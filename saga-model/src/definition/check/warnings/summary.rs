@@ -1,6 +1,6 @@
 //! The summary of a part, for the warnings that otherwise inspect a step's contract.
 
-use crate::contract::{DEFAULT_TIMEOUT, Idempotency, Reversibility, StepContract};
+use crate::contract::{DEFAULT_TIMEOUT, StepContract};
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, NodeKind, Returned};
 
@@ -9,10 +9,6 @@ use crate::definition::{Definition, NodeKind, Returned};
 pub struct PartSummary {
     /// Whether the part calls a compensable or irreversible step.
     pub has_an_effect: bool,
-    /// Whether the part calls an irreversible step.
-    pub has_a_pivot: bool,
-    /// Whether the part calls a step whose effect may exist although the step has failed.
-    pub may_be_there_twice: bool,
     /// Whether the part calls only `read_only` steps, and never waits.
     pub only_reads: bool,
     /// Whether the part may return an error.
@@ -32,7 +28,6 @@ impl PartSummary {
     /// Summarizes the definition of a part.
     pub const fn of(part: &Definition) -> PartSummary {
         let effects = nodes_where!(part, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable() || call.is_irreversible());
-        let unknown = nodes_where!(part, NodeKind::Step(step) if matches!((step.reversibility, step.idempotency), (Reversibility::Kept, Idempotency::NotIdempotent)));
         let reads = nodes_where!(part, NodeKind::Step(step) if step.is_read_only());
         let calls =
             nodes_where!(part, NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Sleep);
@@ -48,8 +43,6 @@ impl PartSummary {
         PartSummary {
             longest_timeout,
             has_an_effect: !effects.is_empty(),
-            has_a_pivot: part.has_pivot(),
-            may_be_there_twice: !unknown.is_empty(),
             only_reads: reads.covers(calls) && !reads.is_empty(),
             can_fail: part.reach(NodeSet::one(0), NodeSet::NONE, Follow::Possible).meets(errors),
             awaits_a_signal: !nodes_where!(part, NodeKind::Signal { .. }).is_empty(),

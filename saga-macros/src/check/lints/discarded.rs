@@ -1,0 +1,166 @@
+//! Lints for what a statement discards: the `Result` of a call, the value of a wait or a `read_only` step, and evidence
+//! that a later `undo` would need. `let _ =` says that this is intended.
+
+use super::callees::Callees;
+use super::waits::signal_wait;
+use crate::errors::Errors;
+use crate::messages;
+use crate::model::{answers_with_a_result, branch_blocks, called, step_called};
+use crate::syntax::{Nodes, as_ident, ends_in, is_named, tail_expr, uses};
+use quote::quote;
+use syn::spanned::Spanned;
+use syn::visit::{self, Visit};
+use syn::{Block, Expr, ExprAwait, Ident, Macro, Pat, Stmt, UnOp};
+
+pub(super) fn check(callees: Callees<'_>, handle: &Ident, body: &Block, errors: &mut Errors) {
+    Finder { callees, handle, errors }.visit_block(body);
+}
+
+struct Finder<'a> {
+    callees: Callees<'a>,
+    handle: &'a Ident,
+    errors: &'a mut Errors,
+}
+
+/// A call whose value is part of the value of an expression.
+struct Source {
+    wait: ExprAwait,
+    /// Whether its error has been propagated.
+    is_tried: bool,
+}
+
+impl Finder<'_> {
+    /// Returns the calls whose values the expression passes on without inspecting them.
+    fn sources(&self, expr: &Expr, is_tried: bool) -> Vec<Source> {
+        match expr {
+            Expr::Await(wait) if let Expr::Macro(fork) = &*wait.base => {
+                branch_blocks(&fork.mac, self.handle).iter().flat_map(|block| self.of_block(block, true)).collect()
+            }
+            Expr::Await(wait) => vec![Source { wait: wait.clone(), is_tried }],
+            Expr::Try(inner) => self.sources(&inner.expr, true),
+            Expr::Paren(inner) => self.sources(&inner.expr, is_tried),
+            Expr::Group(inner) => self.sources(&inner.expr, is_tried),
+            Expr::Unary(inner) if matches!(inner.op, UnOp::Deref(_)) => self.sources(&inner.expr, is_tried),
+            Expr::MethodCall(call) if call.method == "into_inner" || call.method == "map_err" => {
+                self.sources(&call.receiver, is_tried)
+            }
+            Expr::Call(call) if is_named(&call.func, &["Ok", "Some"]) => {
+                call.args.iter().flat_map(|value| self.sources(value, false)).collect()
+            }
+            Expr::Tuple(tuple) => tuple.elems.iter().flat_map(|value| self.sources(value, false)).collect(),
+            Expr::Block(inner) => self.of_block(&inner.block, is_tried),
+            Expr::Match(choice) => choice.arms.iter().flat_map(|arm| self.sources(&arm.body, is_tried)).collect(),
+            Expr::If(choice) => {
+                let otherwise = choice.else_branch.iter().flat_map(|(_, otherwise)| self.sources(otherwise, is_tried));
+                self.of_block(&choice.then_branch, is_tried).into_iter().chain(otherwise).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn of_block(&self, block: &Block, is_tried: bool) -> Vec<Source> {
+        let Some(tail) = tail_expr(block) else { return Vec::new() };
+        // In `let vote = ..; Ok(vote)`, the variable only passes the value on.
+        if let Expr::Call(ok) = tail
+            && let Some(name) = ok.args.first().and_then(as_ident).filter(|_| is_named(&ok.func, &["Ok"]))
+            && let Some(Stmt::Local(local)) = block.stmts.iter().rev().skip(1).find(|it| uses(it, &name.to_string()))
+            && let (Pat::Ident(bound), Some(init)) = (&local.pat, &local.init)
+            && bound.ident == *name
+        {
+            return self.sources(&init.expr, false);
+        }
+        self.sources(tail, is_tried)
+    }
+
+    fn check_value(&mut self, Source { wait, is_tried }: &Source) {
+        if let Some((limit, signal)) = signal_wait(wait) {
+            if limit.method == "forever" {
+                let has_a_value = quote!(::core::mem::size_of #signal() > 0);
+                self.errors.warn_if(limit.method.span(), &has_a_value, messages::SIGNAL_UNUSED);
+            } else {
+                self.errors.warn(limit.method.span(), messages::WAIT_UNUSED);
+            }
+        } else if let Some((callee, _)) = step_called(wait, self.handle).filter(|_| *is_tried)
+            && let Some(reads_a_value) = self.callees.reads_a_value(callee)
+        {
+            self.errors.warn_of_flow(callee.span(), &reads_a_value, &messages::value_unused(callee));
+        }
+    }
+
+    fn check_result(&mut self, wait: &ExprAwait, is_a_statement: bool) {
+        let Some(name) = answers_with_a_result(wait, self.handle) else { return };
+        let Some((callee, _)) = step_called(wait, self.handle) else {
+            return self.errors.warn(name.span(), messages::refusal_dropped(name));
+        };
+        let can_fail = self.callees.can_fail(callee);
+        self.errors.warn_if(name.span(), &can_fail, messages::refusal_dropped(name));
+        if is_a_statement && !self.callees.is_part(callee) {
+            self.errors.warn_if(name.span(), &quote!(!#can_fail), messages::RETRIABLE_DROPPED);
+        }
+    }
+
+    /// Warns if the `later` statements undo evidence that this call borrows. The call's own evidence is discarded, so
+    /// it cannot have been undone first.
+    fn check_dependency(&mut self, wait: &ExprAwait, later: &[Stmt]) {
+        let Some((step, call)) = step_called(wait, self.handle) else { return };
+        for argument in call.args.iter().filter(|_| !self.callees.is_part(step)) {
+            if let Expr::Reference(borrowed) = argument
+                && let Some(undone) = as_ident(&borrowed.expr).and_then(|name| undo_of(name, later))
+            {
+                let krate = self.callees.krate;
+                let has_an_undo = quote!(<#step as #krate::Step>::CONTRACT.is_compensable());
+                self.errors.warn_if(
+                    undone.span(),
+                    &has_an_undo,
+                    messages::depends_on_undone(step, undone, self.handle),
+                );
+            }
+        }
+    }
+}
+
+/// Finds the argument of `undo(cx, name).await`, unless the variable may have a new value by then.
+fn undo_of<'a>(name: &Ident, statements: &'a [Stmt]) -> Option<&'a Ident> {
+    for statement in statements {
+        let mut nodes = Nodes::default();
+        nodes.visit_stmt(statement);
+        if nodes.bindings.iter().any(|bound| bound.ident == *name) {
+            return None;
+        }
+        for expr in nodes.exprs {
+            if matches!(expr, Expr::Assign(assign) if as_ident(&assign.left) == Some(name)) {
+                return None;
+            }
+            if let Expr::Await(wait) = expr
+                && let Some((_, undo)) = called(wait).filter(|(path, _)| ends_in(path, &["undo"]))
+                && let Some(undone) = undo.args.last().and_then(as_ident).filter(|undone| *undone == name)
+            {
+                return Some(undone);
+            }
+        }
+    }
+    None
+}
+
+impl Visit<'_> for Finder<'_> {
+    fn visit_block(&mut self, block: &Block) {
+        for (index, statement) in block.stmts.iter().enumerate() {
+            if let Stmt::Expr(expr, Some(_)) = statement {
+                for source in self.sources(expr, false) {
+                    self.check_value(&source);
+                    self.check_dependency(&source.wait, &block.stmts[index + 1..]);
+                    if !source.is_tried {
+                        self.check_result(&source.wait, matches!(expr, Expr::Await(_)));
+                    }
+                }
+            }
+            visit::visit_stmt(self, statement);
+        }
+    }
+
+    fn visit_macro(&mut self, mac: &Macro) {
+        branch_blocks(mac, self.handle).iter().for_each(|block| self.visit_block(block));
+    }
+
+    fn visit_item(&mut self, _: &syn::Item) {}
+}

@@ -1,0 +1,140 @@
+//! Warnings that depend on the flow analysis in `saga-model`. The generated constant `__ORDER` holds that analysis of
+//! the definition, with parts inlined. A warning's condition calls `const fn`s on `__ORDER`, and rustc evaluates it.
+//!
+//! Each condition adds to the user's compile time, so this module emits one only where it may be true.
+
+use crate::errors::Errors;
+use crate::lint::Warning;
+use crate::messages;
+use crate::model::{Fork, Graph, GraphNode, Kind, NextInput, Returned, SagaModel, Site};
+use crate::syntax::place_of;
+use proc_macro2::{Span, TokenStream};
+use quote::quote;
+use syn::Ident;
+use syn::spanned::Spanned;
+
+/// Receives the user's tokens at which to warn, a condition on `__ORDER`, and the warning.
+type Emit<'a> = &'a mut dyn FnMut(&TokenStream, TokenStream, &Warning);
+
+/// Emits the warnings. `checks_replies` is false if a dropped reply has already been reported.
+pub(super) fn check(saga: &SagaModel, handle: &Ident, checks_replies: bool, errors: &mut Errors) {
+    // One call may have several nodes. Combine their conditions, so that the call gets only one warning.
+    let mut places: Vec<(String, Span, Warning, Vec<TokenStream>)> = Vec::new();
+    conditions(saga, handle, checks_replies, &mut |at, condition, warning| {
+        let place = place_of(at) + &warning.text;
+        match places.iter_mut().find(|(known, ..)| *known == place) {
+            Some((.., conditions)) => conditions.push(condition),
+            None => places.push((place, at.span(), warning.clone(), vec![condition])),
+        }
+    });
+    for (_, at, warning, conditions) in places {
+        errors.warn_of_flow(at, &quote!(#(__ORDER.#conditions)||*), &warning);
+    }
+}
+
+fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit<'_>) {
+    let graph = saga.checked();
+    for compound in graph.compounds.iter().filter(|compound| !compound.is_propagated) {
+        let (node, repeats) = (compound.node, compound.repeats);
+        let is_half_done = quote!(__ORDER.is_half_done(#node, #repeats));
+        emit(&compound.at, quote!(can_be_undone(#node) && #is_half_done), &messages::half_done(&compound.name, handle));
+        emit(&compound.at, quote!(stays(#node) && #is_half_done), &messages::half_done_irreversibly(&compound.name));
+    }
+    for join in graph.compounds.iter().filter(|compound| may_never_join(graph, compound.node)) {
+        let node = join.node;
+        emit(&join.at, quote!(never_joins(#node)), &messages::NEVER_JOINS);
+    }
+    // Skip parts, because a part cannot know whether its caller's deadline or race ends the wait.
+    let has_no_end = !saga.is_part && !saga.settings.has("deadline");
+    for compound in graph.compounds.iter().filter(|compound| has_no_end && may_wait_forever(graph, compound.node)) {
+        let node = compound.node;
+        emit(&compound.at, quote!(waits_after_a_failure(#node)), &messages::WAITS_AFTER_A_FAILURE);
+        emit(&compound.at, quote!(waits_after_a_rejection(#node)), &messages::WAITS_AFTER_A_REJECTION);
+    }
+    // Skip parts, because a part cannot know whether its caller may fail later.
+    let returns_an_error = graph.nodes.iter().any(|node| matches!(node.kind, Kind::Return(Returned::Err)));
+    let can_fail = !saga.is_part && (returns_an_error || saga.settings.has("deadline"));
+    let answers = graph.sites().any(|(_, site)| graph.is_call_of(site, "answer_request"));
+    let may_undo = graph.sites().any(|(_, site)| site.is_part || graph.is_call_of(site, "undo"));
+    let is_endless = graph.is_endless();
+    for (index, node) in graph.nodes.iter().enumerate() {
+        let site = match &node.kind {
+            Kind::Site(site) => site,
+            Kind::Again { inputs } => {
+                let has_same_input = inputs.iter().all(|input| *input == NextInput::Same);
+                emit(&node.at, quote!(spins(#index, #has_same_input)), &messages::SPINS);
+                continue;
+            }
+            Kind::Block => {
+                emit(&node.at, quote!(never_undoes(#index)), &messages::NEVER_UNDOES);
+                if may_undo {
+                    emit(&node.at, quote!(undoes_an_outer_effect(#index)), &messages::UNDOES_AN_OUTER_EFFECT);
+                }
+                continue;
+            }
+            _ => continue,
+        };
+        if can_fail && (site.is_part || site.child.is_some() && !node.next.is_empty()) {
+            emit(&node.at, quote!(detaches_too_early(#index)), &messages::DETACHED_PIVOT);
+        }
+        if site.is_alike_for_all_items && (site.is_part || site.matches) {
+            emit(&node.at, quote!(matches_a_value(#index)), &messages::SAME_MATCH_FOR_EACH_ITEM);
+        }
+        if is_endless && (site.is_part || graph.is_call_of(site, "start_detached")) {
+            emit(&node.at, quote!(detaches_in_each_turn(#index)), &messages::DETACHED_IN_EACH_TURN);
+        }
+        if !saga.is_part && checks_replies && (site.is_part || graph.is_request(site) && !answers) {
+            emit(&node.at, quote!(never_answers(#index)), &messages::NEVER_ANSWERED);
+        }
+        if !may_wait(site) {
+            continue;
+        }
+        if may_share_a_signal(graph, index, site) {
+            let warning = match &site.generics {
+                Some(signal) => messages::shared_signal(&signal.args),
+                None => messages::shared_signal_in_a_part(&node.at.to_string().replace(' ', "")),
+            };
+            emit(&node.at, quote!(shares_a_signal(#index)), &warning);
+        }
+        let is_in_a_race = graph.forks.iter().any(|fork| fork.is_first && fork.nodes.contains(&index));
+        if site.is_part || is_in_a_race && has_successor(graph, node) {
+            emit(&node.at, quote!(may_lose_a_signal(#index)), &messages::LOST_SIGNAL);
+        }
+    }
+}
+
+/// Returns whether the node is a `join!` with a branch that calls a part or has an unreachable end.
+fn may_never_join(graph: &Graph, node: usize) -> bool {
+    let is_join = |fork: &&Fork| fork.nodes.start == node + 1 && !fork.is_first && !fork.is_per_item;
+    let is_reached = |end: usize| graph.nodes[node..end].iter().flat_map(|from| &from.next).any(|edge| edge.to == end);
+    graph.forks.iter().filter(is_join).flat_map(|fork| fork.nodes.clone()).any(|inner| match &graph.nodes[inner].kind {
+        Kind::Site(site) => site.is_part,
+        Kind::BranchEnd => !is_reached(inner),
+        _ => false,
+    })
+}
+
+/// Returns whether the node calls a part, or is a `join!` or `all!` that contains a part or a `.forever()` wait.
+fn may_wait_forever(graph: &Graph, node: usize) -> bool {
+    let joins = graph.forks.iter().filter(|fork| fork.nodes.start == node + 1 && !fork.is_first);
+    let mut nodes = joins.flat_map(|fork| fork.nodes.clone()).chain([node]);
+    nodes.any(|node| graph.site(node).is_some_and(|site| site.is_part || site.is_forever))
+}
+
+fn may_wait(site: &Site) -> bool {
+    site.is_part || site.generics.is_some()
+}
+
+fn may_share_a_signal(graph: &Graph, index: usize, site: &Site) -> bool {
+    let is_competitor = |node: &GraphNode| matches!(&node.kind, Kind::Site(other) if may_wait(other) && (site.is_part || other.is_part || other.generics == site.generics));
+    let mut enclosing = graph.forks.iter().filter(|fork| fork.nodes.contains(&index));
+    enclosing
+        .any(|fork| fork.is_per_item && !site.chooses || graph.nodes[fork.nodes.start..index].iter().any(is_competitor))
+}
+
+/// Returns whether the branch continues after this node.
+fn has_successor(graph: &Graph, node: &GraphNode) -> bool {
+    node.next
+        .iter()
+        .any(|edge| matches!(graph.nodes[edge.to].kind, Kind::Site(_) | Kind::Branch(_) | Kind::Fork | Kind::Block))
+}

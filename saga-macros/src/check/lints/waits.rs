@@ -1,0 +1,81 @@
+//! Recognizes waits, and compares waits and timeouts with the saga's deadline.
+
+use super::callees::Callees;
+use crate::errors::Errors;
+use crate::messages;
+use crate::model::{called, step_called};
+use crate::parse::Settings;
+use crate::syntax::{as_int, as_path, ends_in, is_named};
+use quote::quote;
+use syn::spanned::Spanned;
+use syn::{Expr, ExprAwait, ExprMethodCall, Ident, Path, PathArguments};
+
+/// To save compile time, step timeouts are only compared with deadlines up to this length. Longer timeouts are rare.
+const LONGEST_ATTEMPT_MICROS: u64 = 3_600_000_000;
+
+pub(super) struct Waits<'a> {
+    callees: Callees<'a>,
+    /// The property `deadline`, and its value in microseconds.
+    deadline: Option<(&'a Ident, u64)>,
+    /// The steps whose `timeout` has been compared with the deadline.
+    compared: Vec<Path>,
+    /// The longest wait whose length is a literal, in microseconds.
+    pub(super) longest: u64,
+}
+
+impl<'a> Waits<'a> {
+    pub(super) fn new(callees: Callees<'a>, settings: &'a Settings) -> Waits<'a> {
+        let deadline = settings.get("deadline").zip(settings.micros("deadline").copied());
+        Waits { callees, deadline, compared: Vec::new(), longest: 0 }
+    }
+
+    pub(super) fn check(&mut self, handle: &Ident, expr: &Expr, errors: &mut Errors) {
+        let Expr::Await(wait) = expr else { return };
+        if let Some((step, _)) = step_called(wait, handle) {
+            return self.check_timeout(step, errors);
+        }
+        let sleep = called(wait).filter(|(path, _)| ends_in(path, &["sleep"])).and_then(|(_, call)| call.args.get(1));
+        let duration = sleep.or_else(|| signal_wait(wait)?.0.args.first());
+        let Some((duration, micros)) = duration.zip(duration.and_then(micros)) else { return };
+        self.longest = self.longest.max(micros);
+        if let Some((_property, _)) = self.deadline.filter(|(_, deadline)| micros >= *deadline) {
+            errors.warn(duration.span(), messages::OUTLASTS_THE_DEADLINE);
+        }
+    }
+
+    /// Warns if one attempt of a step, or a wait in a part, may last until the deadline. Only a declared `timeout`
+    /// counts, not the default.
+    fn check_timeout(&mut self, step: &Path, errors: &mut Errors) {
+        let Some((_property, deadline)) = self.deadline.filter(|_| !self.compared.contains(step)) else { return };
+        self.compared.push(step.clone());
+        let krate = self.callees.krate;
+        if self.callees.is_part(step) {
+            let lasts = quote!(<#step as #krate::__private::Part>::LONGEST_WAIT >= #deadline);
+            errors.warn_if(step.span(), &lasts, messages::PART_OUTLASTS_THE_DEADLINE);
+        }
+        if deadline <= LONGEST_ATTEMPT_MICROS {
+            let (timeout, deadline) = (self.callees.declared_timeout(step), u128::from(deadline));
+            errors.warn_if(step.span(), &quote!(#timeout >= #deadline), messages::ATTEMPT_OUTLASTS_THE_DEADLINE);
+        }
+    }
+}
+
+/// Returns the call of `within` and the `::<Vote>` in `signal::<Vote>(cx).any().within(days(2)).await`.
+pub(super) fn signal_wait(wait: &ExprAwait) -> Option<(&ExprMethodCall, &PathArguments)> {
+    let Expr::MethodCall(limit) = &*wait.base else { return None };
+    let mut receiver = &*limit.receiver;
+    while let Expr::MethodCall(earlier) = receiver {
+        receiver = &earlier.receiver;
+    }
+    let Expr::Call(call) = receiver else { return None };
+    let function = as_path(&call.func)?.segments.last().filter(|function| function.ident == "signal")?;
+    Some((limit, &function.arguments))
+}
+
+/// Evaluates a literal duration such as `days(3)`, in microseconds.
+fn micros(duration: &Expr) -> Option<u64> {
+    let Expr::Call(call) = duration else { return None };
+    let unit = [("days", 86_400_000_000), ("hours", 3_600_000_000), ("minutes", 60_000_000), ("seconds", 1_000_000)];
+    let (_, unit) = unit.into_iter().find(|(name, _)| is_named(&call.func, &[name]))?;
+    as_int(call.args.first()?)?.base10_parse::<u64>().ok()?.checked_mul(unit)
+}

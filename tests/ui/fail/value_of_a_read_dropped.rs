@@ -1,0 +1,12 @@
+#![deny(deprecated)]
+
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    look(cx).await?;
+    publish(cx, 1).await?;
+    Ok(())
+}
+
+fn main() {}
