@@ -3,8 +3,10 @@
 use crate::lint::{Lint, Warning};
 use crate::messages;
 use proc_macro2::{Ident, Span, TokenStream};
-use quote::{ToTokens, quote_spanned};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
 use std::borrow::Borrow;
+use std::cell::Cell;
+use std::collections::BTreeSet;
 
 #[derive(Debug, Default)]
 pub(crate) struct Errors {
@@ -12,20 +14,33 @@ pub(crate) struct Errors {
     all: Vec<syn::Error>,
     /// The messages of errors that the generated code already contains.
     placed: Vec<String>,
-    /// The code that emits the warnings.
-    warnings: TokenStream,
+    warnings: Vec<Conditional>,
+    /// The name of the item.
+    item: Option<Ident>,
     /// The `#[cfg]` and `#[allow]` attributes of the item.
     levels: Vec<syn::Attribute>,
-    /// Warnings whose conditions use the flow analysis, and so must be emitted next to the generated assertions.
+    /// The conditions that use the flow analysis, and so must be evaluated next to the generated assertions.
     flow_warnings: TokenStream,
+    /// Whether the generated code contains `flow_warnings`. That of an invalid item does not.
+    has_flow_warnings: Cell<bool>,
     /// The name of the attribute that takes `allow(..)`.
     attribute: &'static str,
     allowed: Vec<Lint>,
 }
 
+/// A warning that applies if a constant expression is true.
+#[derive(Debug)]
+struct Conditional {
+    at: Span,
+    condition: TokenStream,
+    warning: Warning,
+    is_of_flow: bool,
+}
+
 impl Errors {
-    /// Applies the `#[allow]` and `#[cfg]` attributes of the item to its warnings.
-    pub(crate) fn under(&mut self, attributes: &[syn::Attribute]) {
+    /// Applies the name and the `#[allow]` and `#[cfg]` attributes of the item to its warnings.
+    pub(crate) fn under(&mut self, item: &Ident, attributes: &[syn::Attribute]) {
+        self.item = Some(item.clone());
         let applies = |attribute: &&syn::Attribute| ["allow", "cfg"].iter().any(|name| attribute.path().is_ident(name));
         self.levels = attributes.iter().filter(applies).cloned().collect();
     }
@@ -56,42 +71,65 @@ impl Errors {
 
     /// Warns if this constant expression is true.
     pub(crate) fn warn_if(&mut self, at: Span, condition: &TokenStream, warning: impl Borrow<Warning>) {
-        let code = self.warning(at, condition, warning.borrow());
-        self.warnings.extend(code);
+        let (condition, warning) = (condition.clone(), warning.borrow().clone());
+        if !self.is_allowed(warning.lint) {
+            self.warnings.push(Conditional { at, condition, warning, is_of_flow: false });
+        }
     }
 
-    /// Like [`Errors::warn_if`], but emits the warning where `__ORDER` and the aliases of awaited paths are in scope.
+    /// Like [`Errors::warn_if`], but evaluates the condition where `__ORDER` and the aliases of awaited paths are in
+    /// scope. The result is a constant of the item's marker type.
     pub(crate) fn warn_of_flow(&mut self, at: Span, condition: &TokenStream, warning: &Warning) {
-        let code = self.warning(at, condition, warning);
-        self.flow_warnings.extend(code);
+        if self.is_allowed(warning.lint) {
+            return;
+        }
+        let (item, constant) = (&self.item, format_ident!("__WARNS_{}", self.warnings.len()));
+        self.flow_warnings
+            .extend(quote!(#[allow(unused_parens, clippy::all)] impl #item { const #constant: bool = #condition; }));
+        let condition = quote!(#item::#constant);
+        self.warnings.push(Conditional { at, condition, warning: warning.clone(), is_of_flow: true });
     }
 
+    /// Returns the conditions of [`Errors::warn_of_flow`], which the caller must emit.
     pub(crate) fn flow_warnings(&self) -> &TokenStream {
+        self.has_flow_warnings.set(true);
         &self.flow_warnings
     }
 
-    /// Generates a warning. A macro cannot warn on stable Rust, so the code uses a deprecated constant that is named
-    /// after the lint. The path resolves to that constant only if the condition is true.
-    fn warning(&self, at: Span, condition: &TokenStream, warning: &Warning) -> Option<TokenStream> {
-        let (levels, lint) = (&self.levels, warning.lint.name());
-        let (name, note) = (Ident::new(lint, at), messages::how_to_allow(&warning.text, self.attribute, lint));
-        (!self.is_allowed(warning.lint)).then(|| {
-            quote_spanned!(at=> #(#levels)* #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)] const _: () = {
-                // Evaluated outside the inner block, where `Warning` would shadow a user's type of that name.
-                const __IS: bool = #condition;
+    /// Generates the warnings. A macro cannot warn on stable Rust, so the code reads a field that is named after the
+    /// lint. The condition selects between a struct in which that field is deprecated, and one in which it is not.
+    ///
+    /// rustc prints the field's whole path, so the code is in a function of its own and not in a `const _`.
+    fn warning_function(&self) -> Option<TokenStream> {
+        let (item, levels, attribute) = (self.item.as_ref()?, &self.levels, self.attribute);
+        let warnings = self.warnings.iter().filter(|it| !it.is_of_flow || self.has_flow_warnings.get());
+        let lints: BTreeSet<Ident> = warnings.clone().map(|it| format_ident!("{}", it.warning.lint.name())).collect();
+        let uses = warnings.map(|Conditional { at, condition, warning, .. }| {
+            let lint = Ident::new(warning.lint.name(), *at);
+            let note = format!("\n{}\nhelp: to allow this, write `#[{attribute}(allow({lint}))]`", warning.text);
+            quote_spanned!(*at=> {
+                // Evaluated outside the inner block, where `warning` would shadow a user's step of that name.
+                type __If = [(); (#condition) as usize];
                 {
-                struct __If<const IS: bool>;
-                trait Warning {
-                    #[deprecated(note = #note)]
-                    const #name: () = ();
+                    struct warning { #[deprecated(note = #note)] #lint: () }
+                    __select::<__If, warning>().#lint
                 }
-                impl Warning for __If<true> {}
-                impl __If<false> {
-                    const #name: () = ();
-                }
-                __If::<__IS>::#name
-                }
-            };)
+            })
+        });
+        // A type can derive both `Signal` and `Failure`.
+        let suffix = if attribute == "failure" { "_failure" } else { "" };
+        let function = format_ident!("__{}{suffix}", item, span = Span::call_site());
+        (!lints.is_empty()).then(|| quote! {
+            #(#levels)*
+            #[allow(dead_code, nonstandard_style, unused_parens, clippy::all, clippy::pedantic, clippy::as_conversions)]
+            fn #function() {
+                struct __Silent { #(#lints: ()),* }
+                trait __Select<W> { type Type; }
+                impl<W> __Select<W> for [(); 0] { type Type = __Silent; }
+                impl<W> __Select<W> for [(); 1] { type Type = W; }
+                fn __select<C: __Select<W>, W>() -> C::Type { loop {} }
+                #(#uses)*
+            }
         })
     }
 
@@ -126,7 +164,7 @@ impl Errors {
 
     /// Returns one `compile_error!` for each error, followed by the warnings.
     pub(crate) fn into_tokens(self) -> TokenStream {
-        self.all.iter().map(syn::Error::to_compile_error).chain([self.warnings]).collect()
+        self.all.iter().map(syn::Error::to_compile_error).chain(self.warning_function()).collect()
     }
 
     /// Appends the errors and warnings to the generated `code`.

@@ -89,6 +89,7 @@ pub trait IsNot {
     const SIGNAL: bool = false;
     const REQUEST: bool = false;
     const READS_A_VALUE: bool = false;
+    const MATCHED_SIZE: usize = 0;
 }
 
 impl<T> IsNot for Is<T> {}
@@ -99,6 +100,10 @@ impl<T: Failure> Is<T> {
 
 impl<T: Signal> Is<T> {
     pub const SIGNAL: bool = true;
+}
+
+impl<T: super::signals::Matching> Is<T> {
+    pub const MATCHED_SIZE: usize = size_of::<T::Field>();
 }
 
 impl<T: Request> Is<T> {

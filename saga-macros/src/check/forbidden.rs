@@ -6,7 +6,7 @@
 //! because the receiver's type is unknown.
 
 use crate::errors::Errors;
-use crate::messages::{self, ENVIRONMENT, ORDER, TIME};
+use crate::messages::{self, ORDER, TIME};
 use crate::model::{all_names, names};
 use crate::source::{Imports, segments, substitute};
 use crate::syntax::{as_ident, as_path, ends_in, is_one_of, last_ident, type_ident, typed_inputs};
@@ -71,8 +71,7 @@ impl Visit<'_> for Finder<'_> {
             self.errors.at(call, messages::forbidden(&quote::quote!(#receiver.elapsed()), &TIME));
         }
         if is_counter_update(call) {
-            let message = messages::forbidden(&quote::quote!(#receiver.#method(..)), &ENVIRONMENT);
-            self.errors.warn(call.method.span(), crate::lint::Lint::Nondeterministic.formatted(message));
+            self.errors.warn(call.method.span(), messages::COUNTER_READ);
         }
         visit::visit_expr_method_call(self, call);
     }

@@ -7,6 +7,7 @@ mod amounts;
 pub(crate) mod forbidden;
 mod intent;
 mod lints;
+mod places;
 mod replies;
 mod saga;
 mod since;

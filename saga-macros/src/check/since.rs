@@ -17,9 +17,11 @@ pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
         return;
     };
     if !saga.graph.removing.is_empty() || !saga.parts().is_empty() {
+        let first = saga.graph.since.iter().find(|(since, _)| *since == version).map(|(_, at)| *at);
+        let warning = messages::moved_to_the_end(version).with_place("the first `since` of this version is", first);
         let saga = quote!(<#name as #krate::SagaType>);
         let is_moved = quote!(#saga::SINCE.removes_in(#version) && #saga::DEFINITION.appends_to(__EARLIER.0));
-        errors.warn_of_flow(earlier.span(), &is_moved, &messages::moved_to_the_end(version));
+        errors.warn_of_flow(earlier.span(), &is_moved, &warning);
     }
     let is_stale = |calls: TokenStream| quote!(#calls.has_a_stale_one(&<#name as #krate::SagaType>::SINCE, &__EARLIER.3, __EARLIER.0.version));
     for &(since, at) in &saga.graph.since {

@@ -231,7 +231,9 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         Key::NotSent => errors.at(key, messages::key_unused(step.context.as_ref())),
         Key::Discarded(at) => errors.warn(at, messages::KEY_DISCARDED),
         Key::VariesByAttempt(at) => errors.warn(at, messages::KEY_VARIES),
-        Key::MissingOnAPath(at) => errors.warn(at, messages::KEY_ON_ONE_PATH),
+        Key::MissingOnAPath { with, without } => {
+            errors.warn(without, messages::KEY_ON_ONE_PATH.with_place("another path sends the key", with))
+        }
     }
 }
 

@@ -22,7 +22,7 @@ pub(crate) fn run(
     let mut errors = Errors::default();
     match syn::parse2::<DeriveInput>(tokens) {
         Ok(input) => {
-            errors.under(&input.attrs);
+            errors.under(&input.ident, &input.attrs);
             let code = derive(&input, library, &mut errors);
             let errors = errors.into_tokens();
             quote!(#code #errors)

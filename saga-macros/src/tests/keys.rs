@@ -318,7 +318,7 @@ fn an_unresolved_form_constant_is_compared_by_rustc() {
     for constant in ["FORM", "bank::SHORT", "TWICE"] {
         let expansion = with_undo(&format!("send(cx.key_in({constant})).await"), "find(cx.effect_key()).await");
         let expansion = expansion.replace(' ', "");
-        let condition = format!("const__IS:bool=!::core::matches!({constant},::saga_core::KeyForm::Long);");
+        let condition = format!("(!::core::matches!({constant},::saga_core::KeyForm::Long))");
         assert!(expansion.contains(&condition), "{constant}");
     }
 }

@@ -142,6 +142,22 @@ fn no_golden_points_into_std_or_warns() {
 }
 
 #[test]
+fn a_warning_has_a_short_headline_and_a_remedy() {
+    for name in files("stderr") {
+        let golden = golden(&name);
+        let Some((_, warning)) = golden.split_once("error: use of deprecated ").filter(|_| golden.contains("(allow("))
+        else {
+            continue;
+        };
+        let lines: Vec<&str> = warning.lines().map(str::trim).take_while(|line| !line.starts_with("-->")).collect();
+        assert!(lines[0].ends_with("`:") && !lines[0].contains("_::"), "{name}: {}", lines[0]);
+        assert!(lines[1].len() <= 80, "{name}: the headline is too long");
+        assert!(lines[2..].iter().all(|line| line.starts_with("note: ") || line.starts_with("help: ")), "{name}");
+        assert!(lines.iter().filter(|line| line.starts_with("help: ")).count() > 1, "{name}: no remedy");
+    }
+}
+
+#[test]
 fn cases_are_short() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("ui/fail");
     for name in files("rs") {

@@ -5,7 +5,7 @@ use saga_tests::prelude::*;
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
     join!(cx, { Ok(signal::<Decision>(cx).within(days(3)).await) }, {
-        look(cx).await?;
+        let _ = look(cx).await?;
         Ok(())
     })
     .await?;

@@ -5,7 +5,7 @@ use typed_sagas::part;
 #[part]
 async fn settle(cx: &mut Saga) -> Result<(), Refusal> {
     publish(cx, 1).await?;
-    look(cx).await?;
+    let _ = look(cx).await?;
     Ok(())
 }
 

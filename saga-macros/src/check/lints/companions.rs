@@ -29,10 +29,11 @@ pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors
             && let Some(companion) = Companion::of(path, step)
         {
             let forms = Forms::compare(step, sent, &companion.forms());
+            let defined = format!("`{}` is defined", companion.function.sig.ident);
             if let Some(warning) = companion.first_warning(step, &body, sent, &forms, name == "undo") {
-                errors.warn(path.span(), &warning);
+                errors.warn(path.span(), warning.with_line(&defined, companion.line));
             } else if let Forms::DifferIf(condition) = forms {
-                errors.warn_if(path.span(), &condition, messages::KEY_FORMS_DIFFER);
+                errors.warn_if(path.span(), &condition, messages::KEY_FORMS_DIFFER.with_line(&defined, companion.line));
             }
         }
     }
@@ -40,7 +41,9 @@ pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors
 
 /// An undo or a check.
 struct Companion {
+    /// Parsed from the text of the file, so a warning cannot point into it.
     function: ItemFn,
+    line: usize,
     context: Ident,
     /// Whether it takes a `StepCx`. In an undo, `StepCx::key` returns the undo's own key, not the step's.
     takes_step_cx: bool,
@@ -51,13 +54,15 @@ struct Companion {
 impl Companion {
     fn of(path: &Path, step: &StepModel) -> Option<Companion> {
         let name = path.get_ident()?;
-        let function = source::around(name).and_then(|file| file.function(name, "Cx"))?;
+        let file = source::around(name)?;
+        let (function, head) = (file.function(name, "Cx")?, format!("async fn {name}("));
+        let line = file.text.lines().position(|line| line.contains(&head))? + 1;
         let Some(FnArg::Typed(first)) = function.sig.inputs.first() else { return None };
         let (Type::Reference(borrowed), Pat::Ident(context)) = (&*first.ty, &*first.pat) else { return None };
         let (context, takes_step_cx) = (context.ident.clone(), arguments(&borrowed.elem, "StepCx").is_some());
         let body = function.block.to_token_stream();
         let (sent, text) = (Sent::by(&body, &context, &step.item.signature.ident), body.to_string().replace(' ', ""));
-        Some(Companion { function, context, takes_step_cx, sent, text })
+        Some(Companion { function, line, context, takes_step_cx, sent, text })
     }
 
     fn first_warning(

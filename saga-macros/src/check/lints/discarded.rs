@@ -3,6 +3,7 @@
 
 use super::callees::Callees;
 use super::waits::signal_wait;
+use crate::check::is;
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{answers_with_a_result, branch_blocks, called, step_called};
@@ -75,7 +76,10 @@ impl Finder<'_> {
     fn check_value(&mut self, Source { wait, is_tried }: &Source) {
         if let Some((limit, signal)) = signal_wait(wait) {
             if limit.method == "forever" {
-                let has_a_value = quote!(::core::mem::size_of #signal() > 0);
+                // The body already knows the field that it has matched.
+                let is_matched = matches!(&*limit.receiver, Expr::MethodCall(call) if call.method == "matching");
+                let known = if is_matched { is(self.callees.krate, signal, &quote!(MATCHED_SIZE)) } else { quote!(0) };
+                let has_a_value = quote!(::core::mem::size_of::<#signal>() > #known);
                 self.errors.warn_if(limit.method.span(), &has_a_value, messages::SIGNAL_UNUSED);
             } else {
                 self.errors.warn(limit.method.span(), messages::WAIT_UNUSED);
@@ -107,12 +111,13 @@ impl Finder<'_> {
             if let Expr::Reference(borrowed) = argument
                 && let Some(undone) = as_ident(&borrowed.expr).and_then(|name| undo_of(name, later))
             {
+                let warning = messages::depends_on_undone(step, undone, self.handle);
                 let krate = self.callees.krate;
                 let has_an_undo = quote!(<#step as #krate::Step>::CONTRACT.is_compensable());
                 self.errors.warn_if(
                     undone.span(),
                     &has_an_undo,
-                    messages::depends_on_undone(step, undone, self.handle),
+                    warning.with_place("the evidence is borrowed", argument.span()),
                 );
             }
         }

@@ -21,7 +21,7 @@ pub(super) fn check(saga: &SagaModel, handle: &Ident, checks_replies: bool, erro
     // One call may have several nodes. Combine their conditions, so that the call gets only one warning.
     let mut places: Vec<(String, Span, Warning, Vec<TokenStream>)> = Vec::new();
     conditions(saga, handle, checks_replies, &mut |at, condition, warning| {
-        let place = place_of(at) + &warning.text;
+        let place = place_of(at) + warning.text.lines().next().unwrap_or_default();
         match places.iter_mut().find(|(known, ..)| *known == place) {
             Some((.., conditions)) => conditions.push(condition),
             None => places.push((place, at.span(), warning.clone(), vec![condition])),
@@ -46,16 +46,20 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
     }
     // Skip parts, because a part cannot know whether its caller's deadline or race ends the wait.
     let has_no_end = !saga.is_part && !saga.settings.has("deadline");
-    for compound in graph.compounds.iter().filter(|compound| has_no_end && may_wait_forever(graph, compound.node)) {
+    for compound in
+        graph.compounds.iter().filter(|compound| has_no_end && !endless_waits(graph, compound.node).is_empty())
+    {
         let node = compound.node;
-        emit(&compound.at, quote!(waits_after_a_failure(#node)), &messages::WAITS_AFTER_A_FAILURE);
-        emit(&compound.at, quote!(waits_after_a_rejection(#node)), &messages::WAITS_AFTER_A_REJECTION);
+        let wait = only_place(graph, endless_waits(graph, node).into_iter().filter(|wait| *wait != node));
+        let with_wait = |warning: Warning| warning.with_place("the wait without a limit is", wait);
+        emit(&compound.at, quote!(waits_after_a_failure(#node)), &with_wait(messages::WAITS_AFTER_A_FAILURE));
+        emit(&compound.at, quote!(waits_after_a_rejection(#node)), &with_wait(messages::WAITS_AFTER_A_REJECTION));
     }
     // Skip parts, because a part cannot know whether its caller may fail later.
     let returns_an_error = graph.nodes.iter().any(|node| matches!(node.kind, Kind::Return(Returned::Err)));
     let can_fail = !saga.is_part && (returns_an_error || saga.settings.has("deadline"));
     let answers = graph.sites().any(|(_, site)| graph.is_call_of(site, "answer_request"));
-    let may_undo = graph.sites().any(|(_, site)| site.is_part || graph.is_call_of(site, "undo"));
+    let may_undo = |site: &Site| site.is_part || graph.is_call_of(site, "undo");
     let is_endless = graph.is_endless();
     for (index, node) in graph.nodes.iter().enumerate() {
         let site = match &node.kind {
@@ -67,8 +71,17 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
             }
             Kind::Block => {
                 emit(&node.at, quote!(never_undoes(#index)), &messages::NEVER_UNDOES);
-                if may_undo {
-                    emit(&node.at, quote!(undoes_an_outer_effect(#index)), &messages::UNDOES_AN_OUTER_EFFECT);
+                if let Some((first, site)) = graph.sites().find(|(later, site)| *later > index && may_undo(site)) {
+                    let (condition, warning) =
+                        (quote!(undoes_an_outer_effect(#index)), messages::UNDOES_AN_OUTER_EFFECT);
+                    match site.is_part {
+                        true => emit(&node.at, condition, &warning),
+                        false => emit(
+                            &graph.nodes[first].at,
+                            condition,
+                            &warning.with_place("the block starts", node.at.span()),
+                        ),
+                    }
                 }
                 continue;
             }
@@ -89,12 +102,14 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
         if !may_wait(site) {
             continue;
         }
-        if may_share_a_signal(graph, index, site) {
+        let competitors = competitors(graph, index, site);
+        if !competitors.is_empty() {
             let warning = match &site.generics {
                 Some(signal) => messages::shared_signal(&signal.args),
                 None => messages::shared_signal_in_a_part(&node.at.to_string().replace(' ', "")),
             };
-            emit(&node.at, quote!(shares_a_signal(#index)), &warning);
+            let other = only_place(graph, competitors.iter().copied()).filter(|_| !competitors.contains(&index));
+            emit(&node.at, quote!(shares_a_signal(#index)), &warning.with_place("the other branch waits", other));
         }
         let is_in_a_race = graph.forks.iter().any(|fork| fork.is_first && fork.nodes.contains(&index));
         if site.is_part || is_in_a_race && has_successor(graph, node) {
@@ -114,22 +129,30 @@ fn may_never_join(graph: &Graph, node: usize) -> bool {
     })
 }
 
-/// Returns whether the node calls a part, or is a `join!` or `all!` that contains a part or a `.forever()` wait.
-fn may_wait_forever(graph: &Graph, node: usize) -> bool {
+/// Returns the calls of parts and the `.forever()` waits at this node, or in the `join!` or `all!` that it starts.
+fn endless_waits(graph: &Graph, node: usize) -> Vec<usize> {
     let joins = graph.forks.iter().filter(|fork| fork.nodes.start == node + 1 && !fork.is_first);
-    let mut nodes = joins.flat_map(|fork| fork.nodes.clone()).chain([node]);
-    nodes.any(|node| graph.site(node).is_some_and(|site| site.is_part || site.is_forever))
+    let nodes = joins.flat_map(|fork| fork.nodes.clone()).chain([node]);
+    nodes.filter(|node| graph.site(*node).is_some_and(|site| site.is_part || site.is_forever)).collect()
 }
 
 fn may_wait(site: &Site) -> bool {
     site.is_part || site.generics.is_some()
 }
 
-fn may_share_a_signal(graph: &Graph, index: usize, site: &Site) -> bool {
-    let is_competitor = |node: &GraphNode| matches!(&node.kind, Kind::Site(other) if may_wait(other) && (site.is_part || other.is_part || other.generics == site.generics));
-    let mut enclosing = graph.forks.iter().filter(|fork| fork.nodes.contains(&index));
-    enclosing
-        .any(|fork| fork.is_per_item && !site.chooses || graph.nodes[fork.nodes.start..index].iter().any(is_competitor))
+/// Returns the waits up to `index` that may take its signal. A wait in a per-item branch competes with itself.
+fn competitors(graph: &Graph, index: usize, site: &Site) -> Vec<usize> {
+    let competes = |other: &Site| may_wait(other) && (site.is_part || other.is_part || other.generics == site.generics);
+    let enclosing = graph.forks.iter().filter(|fork| fork.nodes.contains(&index));
+    let nodes = enclosing.flat_map(|fork| fork.nodes.start..index + usize::from(fork.is_per_item && !site.chooses));
+    nodes.filter(|node| graph.site(*node).is_some_and(competes)).collect()
+}
+
+/// Returns the place of these nodes if they share one. Otherwise only rustc knows which of them a warning is about.
+fn only_place(graph: &Graph, nodes: impl Iterator<Item = usize>) -> Option<Span> {
+    let mut places = nodes.map(|node| &graph.nodes[node].at);
+    let first = places.next()?;
+    places.all(|other| place_of(other) == place_of(first)).then(|| first.span())
 }
 
 /// Returns whether the branch continues after this node.

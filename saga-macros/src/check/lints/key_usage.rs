@@ -68,8 +68,8 @@ pub(in crate::check) enum Key {
     Discarded(Span),
     /// The body combines the key with a value that differs between attempts.
     VariesByAttempt(Span),
-    /// One path sends the key, but the path at this span sends a request without it.
-    MissingOnAPath(Span),
+    /// One path sends the key, but another sends a request without it.
+    MissingOnAPath { with: Span, without: Span },
 }
 
 pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
@@ -147,8 +147,8 @@ impl Finder {
             .iter()
             .filter(|path| mentions((*path).clone(), "await"))
             .partition(|path| self.names((*path).clone()));
-        if let (false, Some(path)) = (with.is_empty(), without.first()) {
-            self.problem.get_or_insert(Key::MissingOnAPath(path.span()));
+        if let (Some(with), Some(without)) = (with.first(), without.first()) {
+            self.problem.get_or_insert(Key::MissingOnAPath { with: with.span(), without: without.span() });
         }
     }
 

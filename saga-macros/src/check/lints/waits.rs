@@ -8,10 +8,12 @@ use crate::parse::Settings;
 use crate::syntax::{as_int, as_path, ends_in, is_named};
 use quote::quote;
 use syn::spanned::Spanned;
-use syn::{Expr, ExprAwait, ExprMethodCall, Ident, Path, PathArguments};
+use syn::{Expr, ExprAwait, ExprMethodCall, GenericArgument, Ident, Path, PathArguments};
 
 /// To save compile time, step timeouts are only compared with deadlines up to this length. Longer timeouts are rare.
 const LONGEST_ATTEMPT_MICROS: u64 = 3_600_000_000;
+
+const DEADLINE: &str = "the `deadline` is set";
 
 pub(super) struct Waits<'a> {
     callees: Callees<'a>,
@@ -38,30 +40,38 @@ impl<'a> Waits<'a> {
         let duration = sleep.or_else(|| signal_wait(wait)?.0.args.first());
         let Some((duration, micros)) = duration.zip(duration.and_then(micros)) else { return };
         self.longest = self.longest.max(micros);
-        if let Some((_property, _)) = self.deadline.filter(|(_, deadline)| micros >= *deadline) {
-            errors.warn(duration.span(), messages::OUTLASTS_THE_DEADLINE);
+        if let Some((property, _)) = self.deadline.filter(|(_, deadline)| micros >= *deadline) {
+            errors.warn(duration.span(), messages::OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()));
         }
     }
 
     /// Warns if one attempt of a step, or a wait in a part, may last until the deadline. Only a declared `timeout`
     /// counts, not the default.
     fn check_timeout(&mut self, step: &Path, errors: &mut Errors) {
-        let Some((_property, deadline)) = self.deadline.filter(|_| !self.compared.contains(step)) else { return };
+        let Some((property, deadline)) = self.deadline.filter(|_| !self.compared.contains(step)) else { return };
         self.compared.push(step.clone());
         let krate = self.callees.krate;
         if self.callees.is_part(step) {
             let lasts = quote!(<#step as #krate::__private::Part>::LONGEST_WAIT >= #deadline);
-            errors.warn_if(step.span(), &lasts, messages::PART_OUTLASTS_THE_DEADLINE);
+            errors.warn_if(
+                step.span(),
+                &lasts,
+                messages::PART_OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
+            );
         }
         if deadline <= LONGEST_ATTEMPT_MICROS {
             let (timeout, deadline) = (self.callees.declared_timeout(step), u128::from(deadline));
-            errors.warn_if(step.span(), &quote!(#timeout >= #deadline), messages::ATTEMPT_OUTLASTS_THE_DEADLINE);
+            errors.warn_if(
+                step.span(),
+                &quote!(#timeout >= #deadline),
+                messages::ATTEMPT_OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
+            );
         }
     }
 }
 
-/// Returns the call of `within` and the `::<Vote>` in `signal::<Vote>(cx).any().within(days(2)).await`.
-pub(super) fn signal_wait(wait: &ExprAwait) -> Option<(&ExprMethodCall, &PathArguments)> {
+/// Returns the call of `within` and the `Vote` in `signal::<Vote>(cx).any().within(days(2)).await`.
+pub(super) fn signal_wait(wait: &ExprAwait) -> Option<(&ExprMethodCall, &GenericArgument)> {
     let Expr::MethodCall(limit) = &*wait.base else { return None };
     let mut receiver = &*limit.receiver;
     while let Expr::MethodCall(earlier) = receiver {
@@ -69,7 +79,8 @@ pub(super) fn signal_wait(wait: &ExprAwait) -> Option<(&ExprMethodCall, &PathArg
     }
     let Expr::Call(call) = receiver else { return None };
     let function = as_path(&call.func)?.segments.last().filter(|function| function.ident == "signal")?;
-    Some((limit, &function.arguments))
+    let PathArguments::AngleBracketed(generics) = &function.arguments else { return None };
+    Some((limit, generics.args.first()?))
 }
 
 /// Evaluates a literal duration such as `days(3)`, in microseconds.

@@ -1,4 +1,4 @@
-//! The texts of all warnings, grouped by subject.
+//! The texts of all warnings, grouped by subject. Each is a short headline, then `note:` and `help:` lines.
 
 mod answers;
 mod branches;
