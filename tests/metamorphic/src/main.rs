@@ -7,12 +7,14 @@ mod extract;
 mod limits;
 mod outline;
 mod package;
+mod rename;
 mod respell;
 mod syntax;
 mod types;
 mod verdict;
 
 use package::Package;
+use rename::{Renaming, Style};
 use std::collections::BTreeMap;
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -29,6 +31,7 @@ const REGIONS_PER_BODY: usize = 2;
 /// The minimum numbers of comparisons. Fewer mean that a rewrite is broken, or that the programs no longer compile.
 const MIN_EXTRACTIONS: usize = 900;
 const MIN_RESPELLINGS: usize = 150;
+const MIN_RENAMINGS: usize = 1000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rewrite {
@@ -38,6 +41,7 @@ enum Rewrite {
     MethodAsIfLet,
     SumAsAddAssign,
     AddAssignAsSum,
+    Rename(Style),
 }
 
 struct Program {
@@ -57,12 +61,29 @@ fn main() -> ExitCode {
 }
 
 fn run(root: &Path, folder: &Path, target: &Path, seed: &str) -> Outcome<()> {
-    let mut programs = read(&root.join("tests/ui/fail"), false, seed)?;
-    programs.extend(read(&folder.join("bodies"), true, seed)?);
-    let total = programs.len();
-    programs.retain(|program| !program.mutants.is_empty());
+    let (mut programs, mut preludes) = (Vec::new(), Vec::new());
+    for (inputs, is_generated, module, prelude) in [
+        (root.join("tests/ui/fail"), false, "prelude", "tests/ui/support/prelude.rs"),
+        (folder.join("bodies"), true, "bodies", "tests/bodies/prelude.rs"),
+    ] {
+        let (mut batch, prelude) = (read(&inputs, is_generated, seed)?, fs::read_to_string(root.join(prelude))?);
+        for style in Style::ALL {
+            let (renaming, module) =
+                (Renaming::of_prelude(&prelude, style, seed), format!("{module}_{style:?}").to_lowercase());
+            let import = if is_generated { "super::prelude" } else { "saga_tests::prelude" };
+            for program in &mut batch {
+                let renamed = renaming.with_program(&program.source, style, seed).apply(&program.source);
+                program
+                    .mutants
+                    .push((Rewrite::Rename(style), renamed.replace(import, &format!("saga_tests::{module}"))));
+            }
+            preludes.push((module, renaming.apply(&prelude)));
+        }
+        preludes.push((module.to_owned(), prelude));
+        programs.extend(batch);
+    }
 
-    let package = Package::create(root, folder, target)?;
+    let package = Package::create(root, folder, target, &preludes)?;
     let sources: Vec<&str> = programs.iter().map(|program| program.source.as_str()).collect();
     let mut originals: Vec<(&Program, Verdict)> =
         programs.iter().zip(package.verdicts("original", &sources)?).collect();
@@ -70,9 +91,8 @@ fn run(root: &Path, folder: &Path, target: &Path, seed: &str) -> Outcome<()> {
     // their expected verdict.
     originals.retain(|(program, verdict)| !program.is_generated || verdict.rustc_errors.is_empty());
     println!(
-        "  seed {seed}: {} of {total} programs compared; {} have no rewrite, and {} generated bodies are invalid Rust",
+        "  seed {seed}: {} programs compared; {} generated bodies are invalid Rust",
         originals.len(),
-        total - programs.len(),
         programs.len() - originals.len(),
     );
     compare(&package, &originals)
@@ -108,10 +128,14 @@ fn compare(package: &Package, originals: &[(&Program, Verdict)]) -> Outcome<()> 
         println!("  {count} verdicts differ because of a known limit: {reason}");
     }
     let extractions = compared.get(&Rewrite::Extract).copied().unwrap_or(0);
+    let renamings: usize = Style::ALL.iter().filter_map(|style| compared.get(&Rewrite::Rename(*style))).sum();
     if findings > 0 {
         Err(format!("{findings} rewrites changed the verdict; they are printed above").into())
-    } else if extractions < MIN_EXTRACTIONS || total - extractions < MIN_RESPELLINGS {
-        Err(format!("expected at least {MIN_EXTRACTIONS} extractions and {MIN_RESPELLINGS} respellings").into())
+    } else if extractions < MIN_EXTRACTIONS
+        || renamings < MIN_RENAMINGS
+        || total - extractions - renamings < MIN_RESPELLINGS
+    {
+        Err(format!("expected at least {MIN_EXTRACTIONS} extractions, {MIN_RENAMINGS} renamings and {MIN_RESPELLINGS} respellings").into())
     } else {
         Ok(())
     }

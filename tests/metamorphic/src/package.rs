@@ -20,15 +20,18 @@ const CANARIES: [&str; 3] = [
     "fn twice(text: String) -> [String; 2] { [text, text] }",
 ];
 
+/// The number of programs in one crate. The time that rustc takes for a program grows with the size of its crate.
+const BATCH: usize = 100;
+
 pub(crate) struct Package {
     folder: PathBuf,
     target: PathBuf,
 }
 
 impl Package {
-    /// Writes the manifest, and a library with the preludes. That library replaces `saga-tests`, to avoid building
-    /// SQLite.
-    pub(crate) fn create(root: &Path, folder: &Path, target: &Path) -> Outcome<Package> {
+    /// Writes the manifest, and a library with the preludes, each given by its module name and source. That library
+    /// replaces `saga-tests`, to avoid building SQLite.
+    pub(crate) fn create(root: &Path, folder: &Path, target: &Path, preludes: &[(String, String)]) -> Outcome<Package> {
         let package = Package { folder: folder.to_owned(), target: target.to_owned() };
         fs::create_dir_all(folder.join("src"))?;
         let manifest = format!(
@@ -42,14 +45,22 @@ impl Package {
         );
         fs::write(folder.join("Cargo.toml"), manifest)?;
         fs::copy(root.join("Cargo.lock"), folder.join("Cargo.lock"))?;
-        let (cases, bodies) = (root.join("tests/ui/support/prelude.rs"), root.join("tests/bodies/prelude.rs"));
-        let library = format!("#[path = {cases:?}]\npub mod prelude;\n#[path = {bodies:?}]\npub mod bodies;\n");
+        for (module, source) in preludes {
+            fs::write(folder.join(format!("src/{module}.rs")), source)?;
+        }
+        let library: String = preludes.iter().map(|(module, _)| format!("pub mod {module};\n")).collect();
         fs::write(folder.join("src/lib.rs"), library)?;
         Ok(package)
     }
 
     /// Returns the verdict on each program. `prefix` distinguishes the files of one call from those of another.
     pub(crate) fn verdicts(&self, prefix: &str, programs: &[&str]) -> Outcome<Vec<Verdict>> {
+        let batches =
+            programs.chunks(BATCH).enumerate().map(|(number, batch)| self.batch(&format!("{prefix}{number}_"), batch));
+        Ok(batches.collect::<Outcome<Vec<_>>>()?.concat())
+    }
+
+    fn batch(&self, prefix: &str, programs: &[&str]) -> Outcome<Vec<Verdict>> {
         for (index, program) in programs.iter().chain(&CANARIES).enumerate() {
             fs::write(self.folder.join(format!("src/{prefix}{index}.rs")), program)?;
         }

@@ -27,7 +27,7 @@ impl Verdict {
             self.error.get_or_insert_with(|| text.to_owned());
             let code = diagnostic["code"]["code"].as_str().filter(|code| *code != FLOW_ERROR);
             self.rustc_errors.extend(code.map(str::to_owned));
-        } else if let Some((name, _)) = text.split_once("Warning::").and_then(|(_, rest)| rest.split_once('`')) {
+        } else if let Some((name, _)) = text.split_once("::warning::").and_then(|(_, rest)| rest.split_once('`')) {
             self.warnings.insert(name.to_owned());
         }
     }
@@ -48,7 +48,7 @@ impl Verdict {
         let (strict, lenient) = if rewrite == Rewrite::AddAssignAsSum { (rewritten, self) } else { (self, rewritten) };
         match (strict.is_refused(), lenient.is_refused()) {
             (true, true) => true,
-            (true, false) => !lenient.is_accepted(),
+            (true, false) => !lenient.is_accepted() && !matches!(rewrite, Rewrite::Rename(_)),
             (false, true) => false,
             (false, false) => strict.warnings == lenient.warnings,
         }
@@ -68,6 +68,7 @@ impl fmt::Display for Verdict {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::rename::Style;
     use serde_json::json;
 
     fn verdict(level: &str, code: &str, message: &str) -> Verdict {
@@ -77,7 +78,7 @@ mod tests {
     }
 
     fn warning(name: &str) -> Verdict {
-        verdict("warning", "deprecated", &format!("use of deprecated associated constant `_::Warning::{name}`: .."))
+        verdict("warning", "deprecated", &format!("use of deprecated field `__order::warning::{name}`: \n.."))
     }
 
     #[test]
@@ -88,6 +89,7 @@ mod tests {
                 let expected = row == column || (row == 3 && column > 0);
                 assert_eq!(original.agrees_with(rewritten, Rewrite::Extract), expected, "{original} -> {rewritten}");
                 assert_eq!(rewritten.agrees_with(original, Rewrite::AddAssignAsSum), expected);
+                assert_eq!(original.agrees_with(rewritten, Rewrite::Rename(Style::Neutral)), row == column);
             }
         }
     }
