@@ -23,8 +23,8 @@ pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), G
 }
 
 #[step(read_only, idempotent)]
-pub async fn screen(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().query("screen").await
+pub async fn screen(cx: &StepCx<Gateway>) -> Result<(), GatewayError> {
+    cx.env().query("screen").await.map(drop)
 }
 
 #[step(irreversible, idempotent(key))]

@@ -38,7 +38,7 @@ async fn scan(cx: &StepCx, pages: usize) -> Result<Option<Blob>, BlobError> {
 
 #[saga(version = 1, owner = "support")]
 async fn contract(cx: &mut Saga, text: String, pages: usize) -> Result<usize, StepError<BlobError>> {
-    scan(cx, pages).await?;
+    let _ = scan(cx, pages).await?;
     Ok(text.len())
 }
 

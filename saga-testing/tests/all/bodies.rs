@@ -150,7 +150,7 @@ async fn ping(_cx: &StepCx) -> Result<bool, GatewayError> {
 
 #[part]
 async fn prepare(cx: &mut Saga, to: Address) -> Result<(), PlainFailure> {
-    ping(cx).await?;
+    let _ = ping(cx).await?;
     label(cx, &to, &[1, 2], to.clone()).await?;
     Ok(())
 }
@@ -229,7 +229,7 @@ async fn shipment(cx: &mut Saga, parcel: u32) -> Result<u64, PlainFailure> {
 
 #[saga(version = 1, owner = "shop")]
 async fn apology(cx: &mut Saga, _parcels: usize) -> Result<(), PlainFailure> {
-    ping(cx).await?;
+    let _ = ping(cx).await?;
     Ok(())
 }
 

@@ -25,7 +25,7 @@ pub async fn quote(_cx: &StepCx<World>) -> Result<u64, ServiceError> {
 /// One branch waits for a rate limit while the other branch's timer expires.
 #[saga(version = 1, owner = "shop")]
 pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
-    quote(cx).await?;
+    let _ = quote(cx).await?;
     first!(cx, { Ok(*quote(cx).await?) }, {
         sleep(cx, minutes(10)).await;
         Ok(0)
@@ -47,7 +47,7 @@ pub async fn payout(cx: &mut Saga) -> Result<u64, SagaError> {
 
 /// If a signal arrives while the branches start, the store rejects the write that records the transfer's attempt, and
 /// the worker has to write it again.
-#[saga(version = 1, owner = "shop", allow(dropped_answer))]
+#[saga(version = 1, owner = "shop")]
 pub async fn timed_payout(cx: &mut Saga) -> Result<u64, SagaError> {
     sleep(cx, hours(1)).await;
     let (paid, _) = join!(cx, { Ok::<_, SagaError>(*transfer(cx).await?) }, {
@@ -58,7 +58,7 @@ pub async fn timed_payout(cx: &mut Saga) -> Result<u64, SagaError> {
 }
 
 /// After a rewind to `pack`, the body could use a reservation that it has released.
-#[saga(version = 1, owner = "shop", allow(dropped_answer))]
+#[saga(version = 1, owner = "shop")]
 pub async fn released(cx: &mut Saga) -> Result<u64, SagaError> {
     let slot = reserve(cx).await?;
     pack(cx).await?;

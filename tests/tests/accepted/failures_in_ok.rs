@@ -195,7 +195,7 @@ pub struct Warning {
 #[saga(version = 1, owner = "me")]
 pub async fn matched_by_a_format_string(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
     all!(cx, id in ids => {
-        signal::<Warning>(cx).matching(&format!("parcel-{id}")).forever().await;
+        let _ = signal::<Warning>(cx).matching(&format!("parcel-{id}")).forever().await;
         Ok(())
     })
     .await?;

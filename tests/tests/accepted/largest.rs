@@ -28,7 +28,7 @@ macro_rules! sagas {
             #[saga(version = 1, owner = "me")]
             pub async fn arms(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
                 match id {
-                    $($number => { look(cx).await?; reserve(cx, $number).await?; })*
+                    $($number => { let _ = look(cx).await?; reserve(cx, $number).await?; })*
                     _ => {}
                 }
                 Ok(())
@@ -38,10 +38,10 @@ macro_rules! sagas {
         #[saga(version = 2, owner = "me", continues = v1::arms)]
         pub async fn arms(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
             if since(cx, 2).await {
-                look(cx).await?;
+                let _ = look(cx).await?;
             }
             match id {
-                $($number => { look(cx).await?; reserve(cx, $number).await?; })*
+                $($number => { let _ = look(cx).await?; reserve(cx, $number).await?; })*
                 _ => {}
             }
             Ok(())

@@ -22,6 +22,7 @@ pub mod best_effort;
 pub mod children;
 pub mod concurrent_branches;
 pub mod conditionals;
+pub mod discarded_values;
 pub mod early_return;
 pub mod endless;
 pub mod every_input_form;

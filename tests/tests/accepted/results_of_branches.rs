@@ -22,8 +22,8 @@ pub async fn either_refused(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Needs the `allow`: in the second arm one of the two `?` always returns, but the flow analysis cannot tell.
-#[saga(version = 1, owner = "me", allow(effect_left_behind))]
+/// In the second arm one of the two `?` always returns, but the flow analysis cannot tell.
+#[saga(version = 1, owner = "me")]
 pub async fn matched_together(cx: &mut Saga) -> Result<bool, Refusal> {
     let (first, second) = join!(cx, { Ok(reserve(cx, 1).await) }, { Ok(look(cx).await) }).await?;
     match (first, second) {

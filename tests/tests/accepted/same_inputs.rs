@@ -46,7 +46,7 @@ pub async fn early_or_late(cx: &mut Saga, number: u64, is_early: bool) -> Result
     if is_early {
         reserve(cx, number).await?;
     }
-    look(cx).await?;
+    let _ = look(cx).await?;
     if !is_early {
         reserve(cx, number).await?;
     }

@@ -75,7 +75,7 @@ fn flow_analysis_does_not_change_the_fingerprinted_graph() {
 }
 
 /// A pattern may shadow the variable that holds the result.
-#[saga(version = 1, owner = "me", allow(effect_left_behind))]
+#[saga(version = 1, owner = "me")]
 pub async fn shadowed_by_match(cx: &mut Saga, quick: bool) -> Result<(), Refusal> {
     let slot = reserve(cx, 1).await;
     match slot {

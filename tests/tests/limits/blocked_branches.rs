@@ -35,7 +35,7 @@ pub async fn text(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
 
 #[saga(version = 1, owner = "payments")]
 pub async fn occupant(cx: &mut Saga) -> Result<(), Failed> {
-    occupy(cx).await?;
+    let _ = occupy(cx).await?;
     Ok(())
 }
 
@@ -47,7 +47,7 @@ pub async fn visit(cx: &mut Saga) -> Result<(), Failed> {
 
 #[saga(version = 1, owner = "payments")]
 pub async fn message(cx: &mut Saga) -> Result<(), Failed> {
-    text(cx).await?;
+    let _ = text(cx).await?;
     Ok(())
 }
 
