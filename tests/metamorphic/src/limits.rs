@@ -34,7 +34,7 @@ const LIMITS: &[Limit] = &[
     },
     Limit {
         cases: &[],
-        after: "also gets here if",
+        after: "the saga also gets here",
         reason: "a step's `Result` is not tracked into or out of a part, so `requires(..)` counts as unmet",
     },
 ];
