@@ -236,8 +236,9 @@ const _: () = {
             () => {};
         }
         #[allow(unreachable_patterns, unused_variables)]
-        const __ORDER: ::saga_core::__private::Order = ::saga_core::__private::Order::read::<
-            __Reading,
+        const __ORDER: ::saga_core::__private::Order = ::saga_core::__private::Order::of::<
+            order,
+            (__s0, __s1, __s2, __s4, __s5),
         >(
                 match (1u8, 1u8, 1u8, 1u8, 1u8) {
                     (__s0, __s1, __s2, __s3, __s5) => true,
@@ -251,100 +252,57 @@ const _: () = {
             reserve as __s0, check_stock as __s1, pay as __s2, signal as __s3,
             shipping::ship as __s4, notify as __s5,
         };
-        #[allow(unreachable_pub, missing_docs, missing_debug_implementations)]
-        pub struct __Reading;
-        impl ::saga_core::__private::Reading for __Reading {
-            const OUTLINE: &'static str = "....!\u{1f}order\u{1f}3\u{1f}604800000000\u{1f}^1s0:2e0b2b2s1:2s2:2w2e0s3:2s4:2o0\u{1f}1.2-3+4.6.5.'6.2-3+2-'7+'8.'9.'2-'10+11+2-\u{1f}for line in &order.lines\nrush && line.rare\nelse\nErr(refused)\nOk(payment)\nSome(Decision::Cancel) | None\nSome(Decision::Ship)\nelse\u{1f}sales";
-            const STEPS: ::saga_core::__private::outline::Chain<
-                ::saga_core::definition::NodeKind,
-            > = <order as ::saga_core::SagaType>::STEPS;
-            const WAITS: &'static [::saga_core::definition::NodeKind] = &[
-                <__s3<Decision>>::NODE,
-            ];
-            type Machine = ::saga_core::__private::Machine<12, 17>;
+        const _: () = __ORDER.at(1usize, "reserve");
+        const _: () = __ORDER.at(5usize, "check_stock");
+        const _: () = __ORDER.at(6usize, "pay");
+        const _: () = __ORDER.at(7usize, "signal::<Decision>");
+        const _: () = __ORDER.at(8usize, "returnErr(Refusal::Expired)");
+        const _: () = __ORDER.at(9usize, "shipping::ship");
+        const _: () = __ORDER.at(10usize, "notify");
+        #[allow(unused_parens, clippy::all)]
+        impl order {
+            const __WARNS_0: bool = {
+                #[allow(unused_imports)]
+                use ::saga_core::__private::generated::IsNot as _;
+                <::saga_core::__private::generated::Is<__s1>>::READS_A_VALUE
+            };
         }
-        {
-            const order: () = __ORDER.at(1usize, "reserve");
-        }
-        {
-            const order: () = __ORDER.at(5usize, "check_stock");
-        }
-        {
-            const order: () = __ORDER.at(6usize, "pay");
-        }
-        {
-            const order: () = __ORDER.at(7usize, "signal::<Decision>");
-        }
-        {
-            const order: () = __ORDER.at(8usize, "returnErr(Refusal::Expired)");
-        }
-        {
-            const order: () = __ORDER.at(9usize, "shipping::ship");
-        }
-        {
-            const order: () = __ORDER.at(10usize, "notify");
-        }
-        #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
-        const _: () = {
-            const __IS: bool = (__ORDER.can_be_undone(5usize)
-                && __ORDER.is_retried_after_completion(5usize, false));
-            {
-                struct __If<const IS: bool>;
-                trait Warning {
-                    #[deprecated(
-                        note = "each retry of this loop calls `check_stock` again although it has completed: call it before the loop, or put it into one `undo_on_error!(cx, { .. })` that returns an error when the loop has to retry [to allow it: `#[saga(allow(repeated_effect))]`]"
-                    )]
-                    const repeated_effect: () = ();
-                }
-                impl Warning for __If<true> {}
-                impl __If<false> {
-                    const repeated_effect: () = ();
-                }
-                __If::<__IS>::repeated_effect
-            }
-        };
-        #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
-        const _: () = {
-            const __IS: bool = (__ORDER.stays(5usize)
-                && __ORDER.is_retried_after_completion(5usize, false));
-            {
-                struct __If<const IS: bool>;
-                trait Warning {
-                    #[deprecated(
-                        note = "each retry of this loop repeats `check_stock`, whose effect cannot be undone: move it out of the loop, and retry only the call that can fail [to allow it: `#[saga(allow(repeated_effect))]`]"
-                    )]
-                    const repeated_effect: () = ();
-                }
-                impl Warning for __If<true> {}
-                impl __If<false> {
-                    const repeated_effect: () = ();
-                }
-                __If::<__IS>::repeated_effect
-            }
-        };
     }
 };
-#[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
-const _: () = {
-    const __IS: bool = {
-        #[allow(unused_imports)]
-        use ::saga_core::__private::generated::IsNot as _;
-        <::saga_core::__private::generated::Is<
-            <check_stock as ::saga_core::Step>::Output,
-        >>::BOOL
-    };
+#[allow(
+    dead_code,
+    nonstandard_style,
+    unused_parens,
+    clippy::all,
+    clippy::pedantic,
+    clippy::as_conversions
+)]
+fn __order() {
+    struct __Silent {
+        dropped_answer: (),
+    }
+    trait __Select<W> {
+        type Type;
+    }
+    impl<W> __Select<W> for [(); 0] {
+        type Type = __Silent;
+    }
+    impl<W> __Select<W> for [(); 1] {
+        type Type = W;
+    }
+    fn __select<C: __Select<W>, W>() -> C::Type {
+        loop {}
+    }
     {
-        struct __If<const IS: bool>;
-        trait Warning {
-            #[deprecated(
-                note = "the answer of `check_stock` is dropped, so the saga continues regardless of the answer: check it, or write `let _ =` if that is intended [to allow it: `#[saga(allow(dropped_answer))]`]"
-            )]
-            const dropped_answer: () = ();
+        type __If = [(); (order::__WARNS_0) as usize];
+        {
+            struct warning {
+                #[deprecated(
+                    note = "\nthe value of `check_stock` is unused\nnote: `?` handles only the error, and the saga continues in the same way with any value\nhelp: use the value, or write `let _ =` if any value will do\nhelp: to allow this, write `#[saga(allow(dropped_answer))]`"
+                )]
+                dropped_answer: (),
+            }
+            __select::<__If, warning>().dropped_answer
         }
-        impl Warning for __If<true> {}
-        impl __If<false> {
-            const dropped_answer: () = ();
-        }
-        __If::<__IS>::dropped_answer
     }
-};
+}

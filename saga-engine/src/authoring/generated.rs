@@ -10,7 +10,7 @@ use super::evidence::Done;
 use super::inputs::{Input, InputReader};
 use super::requests::Request;
 use super::saga_type::{Begun, Body, SagaType, Start};
-use super::signals::Signal;
+use super::signals::Matching;
 use super::step::Step;
 use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
@@ -86,7 +86,6 @@ pub struct Is<T>(PhantomData<fn() -> T>);
 /// The defaults for types that lack a property.
 pub trait IsNot {
     const FAILURE: bool = false;
-    const SIGNAL: bool = false;
     const REQUEST: bool = false;
     const READS_A_VALUE: bool = false;
     const MATCHED_SIZE: usize = 0;
@@ -98,11 +97,7 @@ impl<T: Failure> Is<T> {
     pub const FAILURE: bool = true;
 }
 
-impl<T: Signal> Is<T> {
-    pub const SIGNAL: bool = true;
-}
-
-impl<T: super::signals::Matching> Is<T> {
+impl<T: Matching> Is<T> {
     pub const MATCHED_SIZE: usize = size_of::<T::Field>();
 }
 

@@ -29,10 +29,8 @@ pub trait Part {
     const RETURNS_EVIDENCE: bool = false;
     /// If the part returns exactly `Result<Done<S>, _>`, the name of `S`.
     const EVIDENCE: &'static str = "";
-    /// Whether it returns a value that its caller must inspect, such as a `bool` or an `Option`.
+    /// Whether it only reads or waits, and returns a value other than a unit.
     const RETURNS_AN_ANSWER: bool = false;
-    /// Whether it returns `Ok` after a rejection or a timeout, just as after an approval.
-    const IGNORES_A_REJECTION: bool = false;
     /// Its longest wait with a literal duration, in microseconds.
     const LONGEST_WAIT: u64 = 0;
     /// Its calls of `since`.

@@ -1,6 +1,6 @@
 //! Generates `saga_core::__private::notes`: facts about a body that its graph does not contain.
 
-use crate::model::{CallInputs, Extent, Graph, Inputs, Kind, SagaModel, Source};
+use crate::model::{Extent, Graph, Kind, SagaModel, Source};
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 
@@ -21,20 +21,9 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
             notes.extend(graph.is_request(site).then(|| format!("Request({from})")));
         }
     }
-    for (call, CallInputs { inputs, is_unused, .. }) in &graph.inputs {
-        for (position, Inputs { terms, is_invariant }) in inputs.iter().enumerate() {
-            let inputs =
-                format!("::saga_core::__private::notes::Inputs {{ terms: {terms:?}, is_invariant: {is_invariant} }}");
-            notes.push(match graph.is_part(*call) {
-                true => format!("Argument {{ call: {call}, position: {position}, inputs: {inputs} }}"),
-                false => format!("Call {{ call: {call}, inputs: {inputs}, is_unused: {is_unused} }}"),
-            });
-        }
-    }
     let forks = graph.forks.iter().filter(|fork| !fork.is_first).map(|fork| fork.nodes.start - 1);
     let failing_fast = forks.filter(|fork| matches!(graph.nodes[fork - 1].kind, Kind::Race));
     notes.extend(failing_fast.map(|fork| format!("FailsFast({fork})")));
-    notes.extend(graph.giving_up.iter().map(|place| format!("GivesUp({})", place.node)));
     notes.extend(graph.returned.iter().map(|(source, field)| format!("Returns({}, {field:?})", calls(source))));
     notes.extend(graph.undone_calls.iter().map(|(undo, source)| format!("Undoes({undo}, {})", calls(source))));
     let name = &saga.item.signature.ident;

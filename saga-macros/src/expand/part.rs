@@ -4,10 +4,9 @@ use super::saga::{
     assertions, fallback, imports, order, placeholder_macros, reading, registration, shapes, signals_of_parts, steps,
 };
 use super::{notes, outline, text};
-use crate::check::is;
 use crate::errors::Errors;
 use crate::model::{Graph, SagaModel, arguments, evidence_in};
-use crate::syntax::mentions;
+use crate::syntax::mentions_any;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::{ReturnType, Type};
@@ -62,7 +61,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
 
 /// Generates the constants that the lints in a part's callers evaluate.
 fn facts(part: &SagaModel) -> TokenStream {
-    let (krate, rejections) = (&part.krate, &part.facts.ignores_a_rejection);
+    let krate = &part.krate;
     let ReturnType::Type(_, result) = &part.item.signature.output else { return TokenStream::new() };
     let steps = evidence_in(result);
     let evidence = (!steps.is_empty())
@@ -72,28 +71,18 @@ fn facts(part: &SagaModel) -> TokenStream {
     let whole = whole.map(|step| quote!(const EVIDENCE: &'static str = <#step as #krate::Step>::CONTRACT.name;));
     let answer = output.filter(|_| steps.is_empty()).and_then(|output| is_answer(krate, &output));
     let answer = answer.map(|is_answer| quote!(const RETURNS_AN_ANSWER: bool = #is_answer;));
-    let rejection = (!rejections.is_empty())
-        .then(|| quote!(#[allow(unused_parens, clippy::all)] const IGNORES_A_REJECTION: bool = #((#rejections))||*;));
     let (own, parts) = (part.facts.longest_wait, part.parts());
     let wait = (own > 0 || !parts.is_empty())
         .then(|| quote!(const LONGEST_WAIT: u64 = #krate::__private::generated::longest(&[#own #(, <#parts as #krate::__private::Part>::LONGEST_WAIT)*]);));
-    quote!(#evidence #whole #answer #rejection #wait)
+    quote!(#evidence #whole #answer #wait)
 }
 
-/// Generates the condition under which the output is an answer. That is true for a `bool`, an `Option` or a signal, and
-/// for any output of a part that waits for a signal and has no effect.
+/// Generates the condition under which the part only reads or waits, and its output is not a unit.
 fn is_answer(krate: &syn::Path, output: &Type) -> Option<TokenStream> {
     let tokens = output.to_token_stream();
-    match output {
-        Type::Tuple(unit) if unit.elems.is_empty() => None,
-        _ if mentions(tokens.clone(), "Reply") => None,
-        _ if arguments(output, "bool").or_else(|| arguments(output, "Option")).is_some() => Some(quote!(true)),
-        _ => {
-            let summary = quote!(<Self as #krate::__private::Part>::SUMMARY);
-            // A type with a lifetime cannot be named in a constant.
-            let is_signal =
-                (!tokens.to_string().contains(['&', '\''])).then(|| is(krate, output, &quote!(SIGNAL))).into_iter();
-            Some(quote!(#summary.awaits_a_signal && !#summary.has_an_effect #(|| #is_signal)*))
-        }
-    }
+    // A dropped `Reply` has its own warning. A type with a lifetime or `impl` cannot be named in a constant.
+    let is_skipped = mentions_any(&tokens, &["Reply", "impl"]) || tokens.to_string().contains(['&', '\'']);
+    let summary = quote!(<Self as #krate::__private::Part>::SUMMARY);
+    let has_no_effect = quote!(#summary.only_reads || #summary.awaits_a_signal && !#summary.has_an_effect);
+    (!is_skipped).then(|| quote!(::core::mem::size_of::<#output>() > 0 && (#has_no_effect)))
 }

@@ -69,7 +69,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let begin = quote_spanned!(span=> #begun::__private::generated::#begin(__saga, __inputs, #inner, #forms));
     let (checked, since) = (saga.checked(), notes::since(saga));
     let warnings = sound.then(|| errors.flow_warnings()).filter(|warnings| !warnings.is_empty());
-    let is_always_walked = is_always_walked(saga) || warnings.is_some();
+    let is_always_walked = is_always_walked(saga) || warnings.is_some_and(|it| crate::syntax::mentions(it, "__ORDER"));
     let assertions = if sound { assertions(saga, checked, "at") } else { Vec::new() };
     let of = if is_always_walked { "read::<__Reading>".to_owned() } else { format!("of::<{name}, {steps}>") };
     let order = if assertions.is_empty() && warnings.is_none() { String::new() } else { order(saga, &of) };

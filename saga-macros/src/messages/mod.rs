@@ -88,10 +88,6 @@ pub(crate) fn unknown_lint(name: &Ident) -> String {
     )
 }
 
-pub(crate) fn how_to_allow(text: &str, attribute: &str, lint: &str) -> String {
-    format!("{text} [to allow it: `#[{attribute}(allow({lint}))]`]")
-}
-
 pub(crate) fn one_attribute(name: &str) -> String {
     format!("a function takes only one `#[{name}(..)]`\nhelp: merge the properties into one attribute")
 }

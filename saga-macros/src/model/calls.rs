@@ -1,6 +1,6 @@
 //! Syntactic tests on awaited calls: the callee, the saga handle argument, and whether the value is a `Result`.
 
-use crate::syntax::{as_ident, as_int, as_path, ends_in, is_capitalized, is_one_of, last_ident, mentions};
+use crate::syntax::{as_ident, as_int, as_path, ends_in, is_capitalized, is_one_of, mentions};
 use syn::{Expr, ExprAwait, ExprCall};
 
 /// The built-in calls that do not return a `Result`. If a user's step has one of these names, the only consequence is
@@ -12,13 +12,6 @@ pub(super) const WAITS: &[&str] =
 pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {
     let Expr::Call(call) = &*wait.base else { return None };
     Some((as_path(&call.func)?, call))
-}
-
-/// Returns the path and name of the saga in `child(cx, saga(..)).await`.
-pub(crate) fn child_called(wait: &ExprAwait) -> Option<(&syn::Path, &syn::Ident)> {
-    let (name, call) = called(wait)?;
-    let saga = started_saga(call).filter(|_| ends_in(name, &["child"]))?;
-    Some((saga, last_ident(saga)?))
 }
 
 /// Returns the callee's name if the awaited call returns a `Result`. Steps, parts, `child` and `undo` do; waits do not.
@@ -118,9 +111,4 @@ pub(super) fn since_number(condition: &Expr) -> Option<u32> {
     let Expr::Await(wait) = plain(condition) else { return None };
     let (_, call) = called(wait).filter(|(path, _)| ends_in(path, &["since"]))?;
     as_int(call.args.get(1)?)?.base10_parse().ok()
-}
-
-/// Returns whether the method only converts or copies its receiver.
-pub(super) fn is_conversion(call: &syn::ExprMethodCall) -> bool {
-    is_one_of(&call.method, &["as_ref", "as_str", "clone", "into", "to_owned", "to_string", "to_vec"])
 }

@@ -1,6 +1,5 @@
 //! The control-flow graph of a body, and the unconnected edges that the `walk` module holds while it builds the graph.
 
-use super::hashes::CallInputs;
 use crate::syntax::{ends_in, place_of};
 use proc_macro2::{Span, TokenStream};
 use std::collections::BTreeMap;
@@ -18,13 +17,6 @@ pub(crate) struct Graph {
     /// The calls of parts and branching macros, innermost first.
     pub(crate) compounds: Vec<Compound>,
     pub(crate) forks: Vec<Fork>,
-    /// The head of each `for` loop, with the exit taken when its items run out.
-    pub(crate) loop_ends: Vec<(usize, Exit)>,
-    /// The heads of the `for` loops over a list that use no `mut` variable, and so accumulate nothing.
-    pub(crate) stateless_loops: Vec<usize>,
-    /// The places that may report a failure without an error. Includes calls of parts whose result is returned
-    /// unchanged.
-    pub(crate) giving_up: Vec<GivingUp>,
     /// The evidence that a part returns, each with the field that holds it, or `""`.
     pub(crate) returned: Vec<(Source, String)>,
     /// The node of each `undo` that does not name its step, with a call that its evidence may come from.
@@ -35,8 +27,6 @@ pub(crate) struct Graph {
     pub(crate) since: Vec<(u32, Span)>,
     /// The version in each `if !since(..)` without an `else`. Such an `if` marks code that the version removes.
     pub(crate) removing: Vec<u32>,
-    /// The node and inputs of each call that may duplicate another.
-    pub(crate) inputs: Vec<(usize, CallInputs)>,
     /// Whether a loop assigns a result of `join!`. The graph then cannot tell if a retried step has completed.
     pub(crate) defers_requirements: bool,
     /// Whether this is the placeholder for a body with errors.
@@ -53,24 +43,6 @@ pub(crate) struct Compound {
     pub(crate) is_propagated: bool,
     /// Whether it does the same work in each iteration of the loops around it.
     pub(crate) repeats: bool,
-}
-
-/// A place at which the body may report a failure without an error.
-pub(crate) struct GivingUp {
-    pub(crate) node: usize,
-    pub(crate) at: TokenStream,
-    pub(crate) report: Report,
-}
-
-/// How a body reports that it gives up.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Report {
-    /// By returning `Ok` with a value that describes a failure, such as `Ok(None)`.
-    Returned,
-    /// By returning `Ok` with a constant that carries no information, such as `Ok(())`.
-    Neutral,
-    /// By answering a request with a value that describes a failure.
-    Answered,
 }
 
 /// The branches of one macro.
@@ -152,8 +124,6 @@ pub(crate) enum Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NextInput {
     Same,
-    /// The parameter plus or minus something.
-    Advanced,
     Other,
 }
 
@@ -178,8 +148,6 @@ pub(crate) struct Site {
     /// Whether it is a wait with `.forever()`.
     pub(crate) is_forever: bool,
     pub(crate) is_part: bool,
-    /// Whether its arguments use no variable of the enclosing loops.
-    pub(crate) repeats: bool,
 }
 
 impl Site {
@@ -384,17 +352,6 @@ impl Graph {
         let site = Site { path, child, bounded: true, ..Site::default() };
         let from = Exit { label: "after an undo".to_owned(), ..Exit::new(0, On::Any) };
         self.place(Kind::Site(site), quote::ToTokens::to_token_stream(saga), vec![from]);
-    }
-
-    /// Returns whether the body may continue when the call at this node is refused.
-    pub(crate) fn handles_a_refusal(&self, node: usize) -> bool {
-        let is_handled = |edge: &GraphEdge| edge.on != On::Done && !matches!(self.nodes[edge.to].kind, Kind::Return(_));
-        self.nodes[node].next.iter().any(is_handled)
-    }
-
-    /// Returns whether both nodes call the same step, saga or part.
-    pub(crate) fn calls_the_same(&self, one: usize, other: usize) -> bool {
-        matches!((self.site(one), self.site(other)), (Some(one), Some(other)) if (one.path, one.child) == (other.path, other.child))
     }
 
     pub(crate) fn site(&self, node: usize) -> Option<&Site> {

@@ -42,8 +42,6 @@ pub(crate) struct SagaModel {
 /// The results of checking a part that its callers need.
 #[derive(Default)]
 pub(crate) struct PartFacts {
-    /// The conditions under which the part ignores a rejection, so that its caller continues.
-    pub(crate) ignores_a_rejection: Vec<TokenStream>,
     /// The longest wait whose length is a literal, in microseconds.
     pub(crate) longest_wait: u64,
 }

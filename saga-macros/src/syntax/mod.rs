@@ -8,7 +8,7 @@ pub(crate) use macros::{FlowEffect, MacroKind, bound_by, flow_effect, parse_matc
 pub(crate) use nodes::Nodes;
 pub(crate) use tokens::{mentions, mentions_any, place_of, uses, words};
 
-use syn::{Block, Expr, ExprAwait, ExprLit, FnArg, Ident, Lit, LitInt, Pat, PatType, Path, Signature, Stmt, Type};
+use syn::{Block, Expr, ExprLit, FnArg, Ident, Lit, LitInt, Pat, PatType, Path, Signature, Stmt, Type};
 
 pub(crate) fn is_one_of(name: &Ident, names: &[&str]) -> bool {
     names.contains(&name.to_string().as_str())
@@ -50,12 +50,6 @@ pub(crate) fn as_ident(expr: &Expr) -> Option<&Ident> {
 
 pub(crate) fn as_int(expr: &Expr) -> Option<&LitInt> {
     if let Expr::Lit(ExprLit { lit: Lit::Int(number), .. }) = expr { Some(number) } else { None }
-}
-
-/// Returns the `.await` in `future.await?`.
-pub(crate) fn as_tried_await(expr: &Expr) -> Option<&ExprAwait> {
-    let Expr::Try(try_expr) = expr else { return None };
-    if let Expr::Await(wait) = &*try_expr.expr { Some(wait) } else { None }
 }
 
 pub(crate) fn tail_expr(block: &Block) -> Option<&Expr> {

@@ -18,19 +18,10 @@ pub enum Note {
     Matches(u16),
     /// The wait at this node has no timeout.
     Forever(u16),
-    /// The body reports a failure at this node without returning an error. If the node calls a part, the note instead
-    /// means that the caller returns the part's result.
-    GivesUp(u16),
     /// The `undo` at this node does not name its step, but gets evidence of the same step as these calls.
     Undoes(u16, Calls),
     /// The race at this fork comes from `fail fast`, not from `first!`.
     FailsFast(u16),
-    /// The inputs of the step or child at this node. `is_unused` is whether its result is discarded.
-    #[allow(missing_docs)]
-    Call { call: u16, inputs: Inputs, is_unused: bool },
-    /// One argument of the part that is called at this node.
-    #[allow(missing_docs)]
-    Argument { call: u16, position: u16, inputs: Inputs },
     /// The items of the saga's `keeps(..)`.
     Keeps(&'static [crate::contract::Keep]),
     /// The graph is too coarse for `requires`, so only the engine checks it.
@@ -53,61 +44,6 @@ macro_rules! noted {
     }};
 }
 pub(super) use noted;
-
-/// A hash of a call's inputs, as a linear combination of the body's parameters. A part's caller can therefore
-/// substitute the hashes of its arguments for the part's parameters.
-#[derive(Debug, Clone, Copy)]
-pub struct Inputs {
-    /// The coefficients: a constant, one weight for all local variables, and one for each of the first six parameters.
-    pub terms: [u32; 8],
-    /// Whether the values are the same for each item of the innermost loop. Outside a loop, whether they depend only on
-    /// the parameters.
-    pub is_invariant: bool,
-}
-
-impl Inputs {
-    const LOCALS: usize = 1;
-    const FIRST_PARAMETER: usize = 2;
-
-    pub(super) const fn is(&self, other: &Inputs) -> bool {
-        let mut index = 0;
-        while index < self.terms.len() && self.terms[index] == other.terms[index] {
-            index += 1;
-        }
-        index == self.terms.len()
-    }
-
-    pub(super) const fn has_a_variable(&self) -> bool {
-        !matches!(self.terms, [_, 0, 0, 0, 0, 0, 0, 0])
-    }
-
-    /// Substitutes the arguments that the caller passes to the part at node `call`. Returns `None` if one has no note.
-    pub(super) const fn in_caller(&self, call: usize, mut notes: &[Note]) -> Option<Inputs> {
-        let (mut result, mut missing) = (Inputs { terms: [0; 8], is_invariant: self.is_invariant }, self.terms);
-        (result.terms[0], result.terms[Inputs::LOCALS]) = (self.terms[0], self.terms[Inputs::LOCALS]);
-        while let [note, others @ ..] = notes {
-            if let Note::Argument { call: at, position, inputs } = note
-                && *at as usize == call
-            {
-                // A local variable of the part may depend on any argument.
-                let mut weight =
-                    self.terms[Inputs::LOCALS].wrapping_mul(0x9E37_79B9_u32.wrapping_pow(*position as u32 + 1));
-                let parameter = Inputs::FIRST_PARAMETER + *position as usize;
-                if parameter < missing.len() && missing[parameter] != 0 {
-                    weight = weight.wrapping_add(missing[parameter]);
-                    (missing[parameter], result.is_invariant) = (0, result.is_invariant && inputs.is_invariant);
-                }
-                let mut index = 0;
-                while index < missing.len() {
-                    result.terms[index] = result.terms[index].wrapping_add(inputs.terms[index].wrapping_mul(weight));
-                    index += 1;
-                }
-            }
-            notes = others;
-        }
-        if matches!(missing, [_, _, 0, 0, 0, 0, 0, 0]) { Some(result) } else { None }
-    }
-}
 
 /// The calls that a piece of evidence may come from.
 #[derive(Debug, Clone, Copy)]

@@ -5,7 +5,7 @@
 
 use super::const_str::same_text;
 use super::node_set::{Follow, NodeSet, nodes_where};
-use super::notes::{Calls, Inputs, Note, noted};
+use super::notes::{Calls, Note};
 use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
 
@@ -156,24 +156,20 @@ const MAX_NOTES: usize = 2 * LONGEST_BODY;
 
 /// Fixed-capacity storage for the notes of a definition with its parts inlined.
 pub struct SplicedNotes {
-    /// The extra `LONGEST_BODY` slots hold one [`Note::Call`] for each node.
-    notes: [Note; MAX_NOTES + LONGEST_BODY],
+    notes: [Note; MAX_NOTES],
     count: usize,
-    calls: usize,
 }
 
 impl SplicedNotes {
     /// Merges the notes. `of_parts` has the notes for each call of a part, in node order.
     pub const fn of(written: &Definition, mut own: &[Note], mut of_parts: &[&'static [Note]]) -> SplicedNotes {
-        let mut spliced = SplicedNotes { notes: [Note::Incomplete; MAX_NOTES + LONGEST_BODY], count: 0, calls: 0 };
+        let mut spliced = SplicedNotes { notes: [Note::Incomplete; MAX_NOTES], count: 0 };
         let offsets = Offsets::of(written);
         let (mut of_node, mut index): ([&[Note]; LONGEST_BODY], _) = ([&[]; LONGEST_BODY], 0);
-        let giving_up = noted!(own, Note::GivesUp);
         while let [notes, others @ ..] = of_parts {
             if written.part_at(index).is_some() {
                 of_node[index] = notes;
-                spliced.add_part_notes(notes, offsets.0[index], giving_up.has(index));
-                spliced.add_calls_of_part(notes, offsets.0[index], index, own);
+                spliced.add_part_notes(notes, offsets.0[index]);
                 of_parts = others;
             }
             index += 1;
@@ -208,8 +204,6 @@ impl SplicedNotes {
                 Note::Chooses(wait) => spliced.add(Note::Chooses(offsets.0[wait as usize])),
                 Note::Matches(wait) => spliced.add(Note::Matches(offsets.0[wait as usize])),
                 Note::Forever(wait) => spliced.add(Note::Forever(offsets.0[wait as usize])),
-                Note::GivesUp(call) if written.part_at(call as usize).is_some() => {}
-                Note::GivesUp(place) => spliced.add(Note::GivesUp(offsets.0[place as usize])),
                 Note::Request(wait) => spliced.add(Note::Request(offsets.0[wait as usize])),
                 Note::FailsFast(fork) => spliced.add(Note::FailsFast(offsets.0[fork as usize])),
                 Note::Undoes(undo, calls) => {
@@ -220,8 +214,6 @@ impl SplicedNotes {
                     };
                     spliced.add(Note::Undoes(offsets.0[undo as usize], calls));
                 }
-                Note::Call { call, inputs, is_unused } => spliced.add_call(offsets.0[call as usize], inputs, is_unused),
-                Note::Argument { .. } => {}
                 Note::Keeps(_) | Note::DefersRequirements | Note::Incomplete => spliced.add(*note),
             }
             own = others;
@@ -235,8 +227,7 @@ impl SplicedNotes {
     }
 
     /// Adds the notes of a part that begins at node `first`.
-    /// `is_tail` is whether the caller returns the part's result.
-    const fn add_part_notes(&mut self, mut notes: &[Note], first: u16, is_tail: bool) {
+    const fn add_part_notes(&mut self, mut notes: &[Note], first: u16) {
         while let [note, others @ ..] = notes {
             match *note {
                 Note::Settles { from, to, calls, all } => {
@@ -246,35 +237,14 @@ impl SplicedNotes {
                 Note::Chooses(wait) => self.add(Note::Chooses(first + wait)),
                 Note::Matches(wait) => self.add(Note::Matches(first + wait)),
                 Note::Forever(wait) => self.add(Note::Forever(first + wait)),
-                Note::GivesUp(place) if is_tail => self.add(Note::GivesUp(first + place)),
                 Note::Request(wait) => self.add(Note::Request(first + wait)),
                 Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
                 Note::Undoes(undo, Calls::At(call)) => self.add(Note::Undoes(first + undo, Calls::At(first + call))),
                 Note::Undoes(undo, calls) => self.add(Note::Undoes(first + undo, calls)),
                 Note::DefersRequirements | Note::Incomplete => self.add(*note),
-                Note::Returns(..) | Note::Keeps(_) | Note::GivesUp(_) | Note::Call { .. } | Note::Argument { .. } => {}
+                Note::Returns(..) | Note::Keeps(_) => {}
             }
             notes = others;
-        }
-    }
-
-    /// Adds the inputs of the calls in a part, with the arguments that the written node `index` passes to it.
-    const fn add_calls_of_part(&mut self, mut notes: &[Note], first: u16, index: usize, of_caller: &[Note]) {
-        while let [note, others @ ..] = notes {
-            if let Note::Call { call, inputs, is_unused } = note
-                && let Some(inputs) = inputs.in_caller(index, of_caller)
-            {
-                self.add_call(first + *call, inputs, *is_unused);
-            }
-            notes = others;
-        }
-    }
-
-    const fn add_call(&mut self, call: u16, inputs: Inputs, is_unused: bool) {
-        // `Spliced` reports a definition that is too long.
-        if (call as usize) < LONGEST_BODY {
-            self.notes[self.count] = Note::Call { call, inputs, is_unused };
-            (self.count, self.calls) = (self.count + 1, self.calls + 1);
         }
     }
 
@@ -282,7 +252,7 @@ impl SplicedNotes {
     /// because the analysis then only treats an effect as open for longer.
     const fn add(&mut self, note: Note) {
         let capacity = if matches!(note, Note::Settles { .. }) { MAX_NOTES / 2 } else { MAX_NOTES };
-        if self.count - self.calls < capacity {
+        if self.count < capacity {
             self.notes[self.count] = note;
             self.count += 1;
         }

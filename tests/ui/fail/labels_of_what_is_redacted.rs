@@ -7,7 +7,7 @@ pub async fn examine(_cx: &StepCx<Gateway>, card: u64) -> Result<u64, Refused> {
 
 #[saga(version = 1, owner = "me", labels(number: u64 = card))]
 pub async fn order(cx: &mut Saga, card: u64) -> Result<(), Refusal> {
-    examine(cx, card).await?;
+    let _ = examine(cx, card).await?;
     Ok(())
 }
 

@@ -34,7 +34,7 @@ pub(super) fn check_body(saga: &SagaModel, handle: &Ident, body: &Block, errors:
     expressions.visit_block(body);
     let longest_wait = expressions.waits.longest;
     flow::check(saga, handle, !drops_a_reply, errors);
-    PartFacts { longest_wait, ..PartFacts::default() }
+    PartFacts { longest_wait }
 }
 
 /// Runs the lints that examine one expression at a time.

@@ -207,10 +207,7 @@ impl Walk<'_> {
         let scopes = std::mem::take(&mut self.scopes);
         self.branch_ends.push(Outcome::default());
         let first_value = self.values.len();
-        let outer = std::mem::replace(&mut self.scope_start, self.graph.nodes.len());
         let tail = self.block(block, vec![exit(fork)]);
-        self.scope_start = outer;
-        self.record_returned_parts(&tail);
         let ended = self.branch_ends.pop().unwrap_or_default();
         // An early `Ok` may omit evidence that the tail would return.
         let holds =

@@ -22,9 +22,6 @@ impl Walk<'_> {
         if let (Expr::Unary(not), None) = (&*if_expr.cond, &if_expr.else_branch) {
             self.graph.removing.extend(since_number(&not.expr));
         }
-        if let (Expr::Path(flag), None) = (&*if_expr.cond, &if_expr.else_branch) {
-            self.flags.extend(flag.path.get_ident().cloned());
-        }
         let first_new = self.graph.nodes.len();
         let leaves = jumps::in_block(&if_expr.then_branch, 0)
             || if_expr.else_branch.as_ref().is_some_and(|(_, else_branch)| jumps::in_expr(else_branch));
@@ -247,10 +244,6 @@ impl Walk<'_> {
             if runs_at_least_once && self.reading == Reading::Precise { end.clone() } else { vec![exit(head)] };
         self.graph.connect(end, head);
         settle(&mut ends, &self.drained(&list, head, head));
-        if !matches!(*loop_expr.expr, Expr::Range(_)) && !self.uses_mutable(&loop_expr.body) {
-            self.graph.stateless_loops.push(head);
-        }
-        self.graph.loop_ends.extend(ends.iter().map(|end| (head, end.clone())));
         let mut outcome = self.exit_scope();
         outcome.other.extend(ends);
         outcome

@@ -7,7 +7,7 @@ use crate::model::calls::{called, is_handle, plain};
 use crate::model::graph::{Exit, Frontier, Kind, NextInput, On, Outcome, Returned, Source};
 use crate::syntax::{as_ident, ends_in};
 use quote::{ToTokens, quote};
-use syn::{BinOp, Expr};
+use syn::Expr;
 
 impl Walk<'_> {
     pub(super) fn try_operator(&mut self, try_expr: &syn::ExprTry, from: Frontier) -> Outcome {
@@ -33,9 +33,6 @@ impl Walk<'_> {
             let is_parameter = |value: &Expr| parameter.is_some() && as_ident(plain(value)) == parameter.as_ref();
             match plain(argument) {
                 Expr::MethodCall(call) if call.method == "clone" && is_parameter(&call.receiver) => NextInput::Same,
-                Expr::Binary(sum) if matches!(sum.op, BinOp::Add(_) | BinOp::Sub(_)) && is_parameter(&sum.left) => {
-                    NextInput::Advanced
-                }
                 value if is_parameter(value) => NextInput::Same,
                 _ => NextInput::Other,
             }
@@ -78,7 +75,6 @@ impl Walk<'_> {
 
     /// Ends the body or branch with this value.
     pub(super) fn returns(&mut self, value: Outcome, at: &proc_macro2::TokenStream) {
-        self.record_returned_parts(&value);
         let Outcome { ok, err, other } = value;
         self.leave(Returned::Ok, at.clone(), ok);
         self.leave(Returned::Err, at.clone(), err);

@@ -124,7 +124,7 @@ impl Walk<'_> {
     }
 
     fn expr_by_kind(&mut self, expr: &Expr, from: Frontier) -> Outcome {
-        if let Some(outcome) = self.giving_up(expr, &from).or_else(|| self.precise_expr(expr, &from)) {
+        if let Some(outcome) = self.precise_expr(expr, &from) {
             return outcome;
         }
         match expr {

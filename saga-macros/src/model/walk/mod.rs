@@ -12,7 +12,6 @@ mod control;
 mod ends;
 mod evidence;
 mod expressions;
-mod giving_up;
 mod macros;
 mod non_empty;
 mod races;
@@ -25,10 +24,10 @@ mod values;
 
 use super::graph::{Exit, Frontier, Graph, Kind, On, Outcome};
 use super::inline_errors::InlineErrors;
-use super::{bindings, conditional, inputs};
+use super::{bindings, conditional};
 use crate::errors::Errors;
 use crate::model::arguments;
-use crate::syntax::{mentions, place_of, tail_expr, typed_inputs, words};
+use crate::syntax::{mentions, tail_expr, typed_inputs, words};
 use evidence::{Holds, Slot};
 use quote::{ToTokens, quote};
 use std::collections::{HashMap, HashSet};
@@ -80,19 +79,10 @@ pub(super) struct Walk<'a> {
     has_refined_macros: bool,
     /// Whether the precise reading may give a different graph.
     needs_precise: bool,
-    /// Whether to add a node wherever the body may give up without an error.
-    marks_giving_up: bool,
-    may_give_up: bool,
     errors: &'a mut Errors,
     scopes: Vec<Scope>,
     /// For each enclosing branch, the exits that leave it through `?` or `return`. The innermost branch is last.
     branch_ends: Vec<Outcome>,
-    /// The first node of the innermost branch, or else of the body.
-    scope_start: usize,
-    /// The addresses of the expressions that name a failure in the current value. They count as `Err`.
-    failures: Vec<usize>,
-    /// The variables that are the whole condition of an `if` without an `else`.
-    flags: Vec<Ident>,
     known: Bindings,
     /// Precise reading only: for each `Joined` node of a `join!`, whether each branch's result is `Ok`, if known.
     branch_sides: HashMap<usize, Vec<Option<bool>>>,
@@ -160,30 +150,19 @@ impl<'a> Walk<'a> {
         walk.inline_errors = inline_errors;
         walk.function_body(body);
         let needs_second = walk.needs_precise || walk.has_refined_macros;
-        let Walk { mut graph, inline_errors, needs_precise, may_give_up, needs_desugaring, has_syntax_error, .. } =
-            walk;
-        let read_again = |marks_giving_up: bool| {
+        let Walk { graph, inline_errors, needs_precise, needs_desugaring, has_syntax_error, .. } = walk;
+        let read_again = || {
             // The first walk has already reported any errors.
             let mut errors = Errors::default();
-            // If this walk only marks where the body gives up, keep the recorded reading, so that the order rules get
-            // no stricter.
+            // If this walk only refines macros, keep the recorded reading, so that the order rules get no stricter.
             let reading = if needs_precise { Reading::Precise } else { Reading::Recorded };
-            let mut walk = Walk { marks_giving_up, ..Walk::new(reading, context, body, &mut errors) };
+            let mut walk = Walk::new(reading, context, body, &mut errors);
             walk.refines_macros = true;
             walk.graph.paths.clone_from(&graph.paths);
             walk.function_body(body);
             Some(walk.graph).filter(|graph| graph.nodes.len() <= MAX_NODES)
         };
-        let marked = (needs_second || may_give_up).then(|| read_again(true)).flatten();
-        let precise = marked.or_else(|| needs_second.then(|| read_again(false)).flatten());
-        let mut precise = precise.filter(|precise| !precise.has_same_structure(&graph));
-        let inputs = inputs::hash_calls(context.signature, body, context.handle, &graph, context.is_part);
-        if !inputs.is_empty() {
-            let checked = precise.as_mut().unwrap_or(&mut graph);
-            let inputs_at =
-                |(node, _): (usize, _)| Some((node, inputs.get(&place_of(&checked.nodes[node].at))?.clone()));
-            checked.inputs = checked.sites().filter_map(inputs_at).collect();
-        }
+        let precise = needs_second.then(read_again).flatten().filter(|precise| !precise.has_same_structure(&graph));
         Walked { graph, precise, inline_errors, needs_desugaring, has_syntax_error }
     }
 
@@ -207,14 +186,9 @@ impl<'a> Walk<'a> {
             refines_macros: false,
             has_refined_macros: false,
             needs_precise: false,
-            marks_giving_up: false,
-            may_give_up: false,
             errors,
             scopes: Vec::new(),
             branch_ends: Vec::new(),
-            scope_start: 0,
-            failures: Vec::new(),
-            flags: Vec::new(),
             known: Bindings::default(),
             branch_sides: HashMap::new(),
             reassigned_count: 0,

@@ -7,7 +7,7 @@ use crate::model::branches::{Branches, has_syntax_error, is_block};
 use crate::model::calls::{
     WAITS, chain_root, has_closure_with, is_constructor, is_handle, plain, result_variant, started_saga, takes_handle,
 };
-use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Report, Site, Source};
+use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Site, Source};
 use crate::model::jumps;
 use crate::source;
 use crate::syntax::{as_ident, as_int, ends_in, is_one_of, mentions, uses};
@@ -125,13 +125,8 @@ impl Walk<'_> {
             self.errors.at(function, messages::CALLED_BY_VALUE);
             return Outcome::unknown(from);
         }
-        let answers = ends_in(&function.path, &["answer_request"]);
-        for (number, argument) in
-            call.args.iter().chain(chained.iter().rev().flat_map(|call| &call.args)).enumerate().skip(1)
-        {
-            let reported =
-                if answers && number == 2 { self.reported(argument, &from, argument, Report::Answered) } else { None };
-            from = reported.unwrap_or_else(|| self.expr(argument, from).all());
+        for argument in call.args.iter().chain(chained.iter().rev().flat_map(|call| &call.args)).skip(1) {
+            from = self.expr(argument, from).all();
         }
         let mut path = function.path.clone();
         let mut generics = path.segments.last_mut().and_then(|last| match std::mem::take(&mut last.arguments) {
@@ -188,7 +183,6 @@ impl Walk<'_> {
         let path = self.graph.path(&path);
         let undone: Vec<Option<usize>> =
             undone.iter().map(|step| step.as_ref().map(|step| self.graph.path(step))).collect();
-        let repeats = self.repeats(call);
         let site = |undone| Site {
             path,
             bounded,
@@ -200,7 +194,6 @@ impl Walk<'_> {
             child,
             undone,
             is_part,
-            repeats,
         };
         let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
         *result_node = (!value_is_plain).then_some(node);

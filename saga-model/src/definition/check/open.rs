@@ -103,11 +103,6 @@ impl<'a> Search<'a> {
         search
     }
 
-    /// Returns the calls whose effects may exist at a node.
-    pub(super) const fn open_effects(&self, node: usize) -> NodeSet {
-        self.open[node].any
-    }
-
     /// Returns the calls whose effects may still need an undo at `end`, except calls of the steps in `keeps(..)`.
     pub(super) const fn open_undos(&self, end: usize) -> NodeSet {
         let (mut kept, mut keeps, open) = (NodeSet::NONE, self.keeps, self.open[end].any);
@@ -141,17 +136,6 @@ impl<'a> Search<'a> {
         }
         after.run(0, definition.nodes.len() - 1);
         after.keeps_or_repeats(compound.first, repeats)
-    }
-
-    /// Returns the nodes, from `first` on, at which the effect of a completed call may still exist.
-    pub(super) const fn lasting(checked: &'a Checked, call: usize, first: usize) -> NodeSet {
-        let mut search = Search::new(checked, Mode::AfterFailure(call));
-        let mut next = checked.definition.successors(call, Follow::Done);
-        while let Some(node) = next.pop() {
-            search.add(node, Open { any: NodeSet::one(call), several: NodeSet::NONE });
-        }
-        search.run(first, checked.definition.nodes.len() - 1);
-        search.reached
     }
 
     const fn keeps_or_repeats(&self, compound: usize, repeats: bool) -> bool {
