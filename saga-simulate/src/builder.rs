@@ -273,6 +273,13 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
+    /// Accepts the reviews `once_conflict` and `effect_left_over`, to test the engine with sagas that have mistakes.
+    #[doc(hidden)]
+    pub fn allow_violation_reviews(mut self) -> Self {
+        self.setup.allows_violation_reviews = true;
+        self
+    }
+
     /// Repeats each random or replayed schedule on another store, and fails if the final states or effects differ from
     /// those on the memory store. Intended for store authors.
     ///

@@ -57,6 +57,8 @@ pub(crate) struct Context {
     /// Whether events and their invariants are enabled.
     pub(crate) has_events: bool,
     pub(crate) is_scheduled: bool,
+    pub(crate) has_mocks: bool,
+    pub(crate) allows_violation_reviews: bool,
     /// The run's start delay, from `Explore::after`.
     pub(crate) delay: Option<Duration>,
     pub(crate) operators: OperatorClient,
@@ -231,6 +233,11 @@ impl Context {
     /// Returns the declarations of the saga version that new workers use for this run.
     pub(crate) fn declarations(&self, run: &Run) -> Option<&Declarations> {
         self.sagas.declarations.iter().find(|declared| declared.runs(&run.saga, run.version))
+    }
+
+    /// Returns the declarations that old workers use for this run.
+    pub(crate) fn old_declarations(&self, run: &Run) -> Option<&Declarations> {
+        self.sagas.old_declarations.iter().find(|declared| declared.runs(&run.saga, run.version))
     }
 
     pub(crate) fn limit_of(&self, run: &Run, step: &str) -> Option<Limit> {

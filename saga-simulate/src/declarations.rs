@@ -1,9 +1,9 @@
-//! Type-erased declarations that are not in a saga's definition: its `alone` key, limits and human-answered signals.
+//! Type-erased declarations that are not in a saga's definition: its keys, limits and human-answered signals.
 
-use saga_engine::authoring::{Alone, Extras, RunsOn, SignalShape, StepTable};
+use saga_engine::authoring::{Alone, Extras, Once, RunsOn, SignalShape, StepTable};
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::{asked, definition_of, signals_of};
-use saga_model::contract::Limit;
+use saga_model::contract::{Keep, Limit};
 use saga_model::definition::Definition;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
@@ -17,6 +17,9 @@ pub(crate) struct Declarations {
     /// The earlier versions whose open runs this version takes over.
     pub(crate) continues: Vec<u32>,
     pub(crate) alone: Option<Alone>,
+    pub(crate) keeps: &'static [Keep],
+    /// The business keys, by step name.
+    pub(crate) once: BTreeMap<&'static str, Once>,
     /// The limits, by step name.
     pub(crate) limits: BTreeMap<&'static str, Limit>,
     /// The largest amount that an operator can act on without a second person's approval, by step name.
@@ -33,7 +36,7 @@ impl Declarations {
         S::register(&mut steps);
         let definition = definition_of::<S>();
         let body = (S::HAS_PARTS || definition.has_branches()).then_some(Body::of::<S> as BuildBody);
-        Declarations::new(definition, &S::continued(), S::ALONE, &steps.extras, &signals_of::<S>(), body)
+        Declarations::new(definition, &S::continued(), S::ALONE, S::KEEPS, &steps.extras, &signals_of::<S>(), body)
     }
 
     /// Not generic, so that it is not compiled for each saga.
@@ -41,6 +44,7 @@ impl Declarations {
         definition: &'static Definition,
         continued: &[&Definition],
         alone: Option<Alone>,
+        keeps: &'static [Keep],
         steps: &BTreeMap<&'static str, Extras>,
         signals: &[SignalShape],
         body_with_compounds: Option<BuildBody>,
@@ -50,6 +54,8 @@ impl Declarations {
             definition,
             continues: continued.iter().map(|old| old.version).collect(),
             alone,
+            keeps,
+            once: steps.iter().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),
             limits: steps.iter().filter_map(|(step, extras)| Some((*step, extras.limit?))).collect(),
             two_people_above: thresholds.collect(),
             asked: asked(signals).iter().map(|signal| signal.name).collect(),

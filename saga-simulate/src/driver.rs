@@ -168,6 +168,8 @@ impl<'a> Driver<'a> {
             turns: setup.turns,
             encoding,
             has_events: setup.events.is_some(),
+            has_mocks: !setup.mocks.is_empty(),
+            allows_violation_reviews: setup.allows_violation_reviews,
             is_scheduled: !setup.starter.is_program(),
             delay: if let Starter::Caller(delay) = setup.starter { delay } else { None },
             operators,
@@ -382,7 +384,9 @@ impl<'a> Driver<'a> {
         let end = base::build_end(context, &runs, &reviews)?;
         let mut violation = base::check_end(context, &end, &runs, &reviews)
             .or_else(|| base::check_unprovoked_reviews(context, &end))
-            .or_else(|| invariants::compounds::check(context, &runs));
+            .or_else(|| invariants::compounds::check(context, &runs))
+            .or_else(|| invariants::declarations::check_leftovers(context, &runs))
+            .or_else(|| invariants::once::check(context, &runs));
         if violation.is_none() && context.has_events {
             violation = invariants::at_end(context, &runs).await;
         }

@@ -5,7 +5,7 @@
 use super::choice::Choice;
 use super::context::Context;
 use super::events::{self, reports};
-use super::invariants::{backoff, base, keys, limits};
+use super::invariants::{backoff, base, keys, limits, once};
 use super::local_error;
 use super::long_retries::MAX_ATTEMPTS;
 use super::network::link::{arrive_late, finish_arrivals, keep_in_progress, late_delay, may_be_late};
@@ -91,6 +91,9 @@ impl FaultInjector {
         let label = format!("worker {worker} {verb} {} ({}), attempt {}", contract.name, cx.call, cx.attempt);
         if let Some(violation) = self.check_start(phase, &cx).await {
             context.chooser.report_violation(format!("{label}: {violation}"));
+        }
+        if (phase, self.generation) == (Phase::Forward, Generation::Old) {
+            once::note_old_request(&context, (cx.run, cx.call), contract.name).await;
         }
         let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
         finish_arrivals(&context, &cx).await;
@@ -332,6 +335,7 @@ impl FaultInjector {
         let (call, key) = ((cx.run, cx.call), cx.effect_key.clone());
         let attempted = self.take_effect(phase, cx, input, has_faults).await?;
         self.note_request(phase, call, &key, Some(&attempted.outcome));
+        once::after_effect(&self.context).await;
         Ok(attempted)
     }
 
@@ -430,8 +434,13 @@ impl FaultInjector {
             Phase::Undo => world.revert_any_form(&key),
             _ => world.add(&key),
         };
-        let commit: Commit =
-            Box::new(move |append| Box::pin(async move { store.commit_append(append, None, &effect).await }));
+        let commit: Commit = Box::new(move |append| {
+            Box::pin(async move {
+                let result = store.commit_append(append, None, &effect).await;
+                once::after_effect(&store.context).await;
+                result
+            })
+        });
         Ok(AttemptResult { commit: Some(commit), ..outcome.into() })
     }
 }

@@ -1,6 +1,7 @@
 //! The workers of one execution. A worker that dies, stalls or stops is replaced. The newest worker starts the run.
 
 use super::context::Context;
+use super::events::reports::LATENCY;
 use super::fault_injector::{FaultInjector, FirstSenders};
 use super::network::real_io::BlockingThreads;
 use super::real_step::Outside;
@@ -81,6 +82,10 @@ impl<'a> Fleet<'a> {
             let prepared = context.sagas.prepare_run(generation, context.now(), None);
             let prepared = prepared.map_err(|error| format!("the saga cannot be started: {error}"))?;
             self.starting = Some(tokio::spawn(async move {
+                // Let a competitor take the `once` claim first, so that faults also hit the run that loses.
+                if context.sagas.has_once() && !context.record().competitors.is_empty() {
+                    tokio::time::sleep(LATENCY).await;
+                }
                 let started = worker.begin(prepared).await;
                 context.chooser.wake_driver.notify_one();
                 matches!(started, Ok(CreateResult::Created | CreateResult::Existing(_)))

@@ -33,6 +33,13 @@ pub(crate) struct Record {
     pub(crate) needs_review: Vec<(Call, &'static str)>,
     /// Calls with a report that the engine may legitimately treat as a discrepancy.
     pub(crate) ambiguous: BTreeSet<Call>,
+    /// Calls that were adopted, or sent by code without `once`, and that their key does not cover yet.
+    pub(crate) unclaimed: BTreeSet<Call>,
+    /// Effects that do not count for their `once` key: an operator has reversed them outside their run, or has let them
+    /// stand for the holder's effect. The world has them nevertheless, so that it agrees with their journals.
+    pub(crate) uncounted: BTreeSet<Call>,
+    /// The provisional effects that an operator has chosen to keep.
+    pub(crate) kept: BTreeSet<Call>,
     /// The inbox items of accepted actions, each with the name of its event.
     pub(crate) accepted: Vec<(RunId, u64, &'static str)>,
     pub(crate) pauses: Vec<Pause>,
@@ -223,6 +230,9 @@ impl Record {
             parts.push(hash(("missing", position(run), call, self.only_disputed.contains(missing))));
         }
         parts.extend(self.needs_review.iter().map(|((run, call), _)| hash(("review", position(run), call))));
+        for (name, calls) in [("unclaimed", &self.unclaimed), ("uncounted", &self.uncounted), ("kept", &self.kept)] {
+            parts.extend(calls.iter().map(|(run, call)| hash((name, position(run), call))));
+        }
         for Pause { run, is_effective, is_handled, is_cancelled, .. } in &self.pauses {
             parts.push(hash(("pause", position(run), is_effective, is_handled, is_cancelled)));
         }

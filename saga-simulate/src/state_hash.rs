@@ -7,16 +7,21 @@ use super::context::Context;
 use super::record::{Call, Killed};
 use saga_engine::authoring::{FailureReport, Found, StepErrorRecord};
 use saga_model::decide::Outcome;
+use saga_model::decide::once::ClaimRecord;
 use saga_model::journal::{
-    Attempts, CallState, Cause, End, Entry, Phase, ReviewKind, Run, RunPhase, StepState, StepStatus, ValueKind,
-    WaitKind,
+    Attempts, CallState, Cause, ClaimStatus, End, Entry, Holder, Phase, ReviewKind, Run, RunPhase, StepState,
+    StepStatus, ValueKind, WaitKind,
 };
 use saga_model::key::UsedForms;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::limits::LONGEST_BATCH;
 use saga_store::{InboxItem, NewEntry};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
+
+/// The start of the names of the registers of `once` claims.
+pub(crate) const CLAIM_PREFIX: &str = "once ";
 
 impl Context {
     /// Hashes the whole simulation when `run` reaches a choice point, or returns 0 if no hash is needed. `pending`
@@ -50,6 +55,9 @@ impl Context {
                 non_blocking.map(|review| (ids.iter().position(|id| *id == review.run), review.review)).collect();
             non_blocking.sort_unstable();
             state.add(non_blocking);
+        }
+        if let Some(registers) = self.store.registers().filter(|_| self.sagas.has_once()) {
+            state.claim_registers(&registers.registers_from(CLAIM_PREFIX, LONGEST_BATCH).await.unwrap_or_default());
         }
         state.provider_faults();
         state.add((self.chooser.frozen_work(), self.chooser.was_cancelled()));
@@ -105,6 +113,32 @@ impl StateHasher<'_> {
             self.add((position(stored.call), stored.phase, stored.class, stored.is_marked));
         }
         record.faults.forgotten.iter().for_each(|(call, phase, _)| self.add(("forgotten", position(*call), phase)));
+    }
+
+    fn holder(&self, holder: Holder) -> (Option<usize>, CallNumber) {
+        (self.run_ids.iter().position(|id| *id == holder.run.to_string()), holder.call)
+    }
+
+    /// Omits the names, which can depend on run IDs. The holder determines the name.
+    fn claim_registers(&mut self, registers: &[(String, String)]) {
+        let records = registers.iter().filter_map(|(_, text)| serde_json::from_str::<ClaimRecord>(text).ok());
+        let mut claims = Vec::from_iter(records.map(|record| (self.holder(record.holder), record.until <= self.now)));
+        claims.sort_unstable();
+        self.add(claims);
+    }
+
+    fn claim(&mut self, run: &Run, call: CallNumber, step: &StepState) {
+        let Some(claim) = run.claim(call) else { return };
+        self.add((discriminant(&claim.status), run.is_void(call)));
+        match claim.status {
+            ClaimStatus::Requested { released } => {
+                self.add(released.map(|holder| self.holder(holder)));
+                // The wait for a holder is limited.
+                self.since(Some(step.intended));
+            }
+            ClaimStatus::Denied { holder, in_progress } => self.add((self.holder(holder), in_progress)),
+            ClaimStatus::Taken | ClaimStatus::Released => {}
+        }
     }
 
     fn text(&mut self, bytes: &[u8]) {
@@ -174,6 +208,7 @@ impl StateHasher<'_> {
     fn forward(&mut self, run: &Run) {
         self.add((run.cancel.is_some(), run.calls.len()));
         self.until(run.deadline);
+        run.open_undos().for_each(|(call, _)| self.add(call));
         // Replay delivers results in this order.
         let mut settled: Vec<(u64, usize)> =
             run.calls.iter().enumerate().filter_map(|(number, call)| Some((call.settled()?, number))).collect();
@@ -218,7 +253,8 @@ impl StateHasher<'_> {
         let is_settled = step.undone.is_some() || step.consumed_by.is_some() || step.kept;
         self.add((&step.step, step.consumed_by, step.undone.is_some(), step.kept, step.neutralise));
         self.add(step.child.map(|child| (child.recalled, child.gone)));
-        self.add(run.has_lost(call));
+        self.add((run.has_lost(call), run.is_kept_by_operator(call)));
+        self.claim(run, call, step);
         let forward = run.phase == RunPhase::Forward;
         match &step.status {
             StepStatus::Done { .. } if is_settled && !forward => {}

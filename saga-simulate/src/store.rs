@@ -1,6 +1,8 @@
 //! The store as one simulated worker sees it.
 //!
-//! Each commit is a choice point at which the worker can die or freeze, the store can fail, or an event can occur.
+//! Each commit is a choice point at which the worker can die or freeze, the store can fail, or an event can occur. The
+//! same faults can hit a write to the register of a `once` claim.
+//!
 //! Requests are then forwarded to the store that all workers share.
 
 use super::choice::Choice;
@@ -9,9 +11,11 @@ use super::events::{self, deploys};
 use super::invariants::{self, Commit};
 use super::record::{Generation, Killed, Rollout};
 use super::reduction;
+use super::state_hash::CLAIM_PREFIX;
 use saga_model::decide::State;
+use saga_model::decide::once::ClaimRecord;
 use saga_model::definition::Definition;
-use saga_model::journal::Reason;
+use saga_model::journal::{Holder, Reason};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Operation, OperationStore, Outcome};
 use saga_store::{
@@ -23,6 +27,9 @@ use saga_store::{
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+
+/// The delay of a late write to a register. It lets another run write the register first.
+const LATE_SWAP: Duration = Duration::from_millis(20);
 
 type CommitResults = Result<Vec<Result<Outcome, Refused>>, StoreError>;
 
@@ -161,6 +168,11 @@ impl SimulatedStore {
                 Write::Append(append) => context.pace().appended(append, context.now()),
                 _ => context.change(),
             }
+            if let Write::Append(append) = write
+                && let Some(violation) = invariants::after_append(context, append, self.generation).await
+            {
+                context.chooser.report_violation(violation);
+            }
         }
         context.changed.notify_waiters();
         let written = results.first().cloned().map(|result| result.and_then(Outcome::into_written));
@@ -241,6 +253,45 @@ impl SimulatedStore {
             taken.for_each(|claimed| claimed.due = *lease_end);
         }
         Ok(claimed)
+    }
+
+    async fn swap_with_faults(
+        &self,
+        verb: &str,
+        holder: Holder,
+        swap: impl Future<Output = Result<bool, StoreError>>,
+    ) -> Result<bool, StoreError> {
+        let (context, description) = (&self.context, format!("{verb} the `once` claim of call {}", holder.call));
+        let options = vec![
+            Choice::Go,
+            Choice::Late,
+            Choice::DieBefore,
+            Choice::DieAfter,
+            Choice::StoreFails,
+            Choice::ReplyLost,
+            Choice::Freeze,
+        ];
+        let state = context.state_hash(holder.run, &description, &[]).await;
+        let choice = context.chooser.at(format!("worker {} {description}", self.worker), options, state).await;
+        // After a store error, too, the run waits until its lease ends.
+        if !matches!(choice, Choice::Go | Choice::Late) {
+            context.excuse_lost_worker();
+        }
+        let unavailable = Err(StoreError::Unavailable("simulated".to_owned()));
+        match choice {
+            Choice::Late => tokio::time::sleep(LATE_SWAP).await,
+            Choice::DieBefore => return context.chooser.die(self.worker).await,
+            Choice::StoreFails => return unavailable,
+            Choice::Freeze => context.chooser.freeze(self.worker, context.lease * 3, state),
+            _ => {}
+        }
+        context.chooser.gate(self.worker).await;
+        let swapped = swap.await;
+        match choice {
+            Choice::DieAfter => context.chooser.die(self.worker).await,
+            Choice::ReplyLost => unavailable,
+            _ => swapped,
+        }
     }
 
     fn register_store(&self) -> Result<&dyn RegisterStore, StoreError> {
@@ -455,7 +506,7 @@ impl RegisterStore for SimulatedStore {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
         let (context, from) = (&self.context, from.to_owned());
         Box::pin(async move {
-            let delay = context.pace().throttle(context.now());
+            let delay = context.pace().throttle(context.now()).filter(|_| !from.starts_with(CLAIM_PREFIX));
             if let Some(delay) = delay {
                 let _ = tokio::time::timeout(delay, context.changed.notified()).await;
             }
@@ -468,7 +519,14 @@ impl RegisterStore for SimulatedStore {
         let name = name.to_owned();
         Box::pin(async move {
             self.context.chooser.gate(self.worker).await;
-            self.register_store()?.swap_register(&name, expected, value).await
+            let text = value.as_ref().or(expected.as_ref()).filter(|_| name.starts_with(CLAIM_PREFIX));
+            let claim = text.and_then(|text| serde_json::from_str::<ClaimRecord>(text).ok());
+            let verb = if value.is_some() { "takes" } else { "releases" };
+            let swap = async { self.register_store()?.swap_register(&name, expected, value).await };
+            match claim.filter(|claim| events::is_explored(&self.context, claim.holder.run)) {
+                Some(claim) => self.swap_with_faults(verb, claim.holder, swap).await,
+                None => swap.await,
+            }
         })
     }
 }

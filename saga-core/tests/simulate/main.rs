@@ -9,6 +9,7 @@ mod branches;
 mod broken;
 mod children;
 mod dead_ends;
+mod declarations;
 mod events;
 mod keys;
 mod partial_failures;

@@ -55,6 +55,8 @@ pub(crate) enum Kind {
     Archive,
     DirectClaims,
     SeparateClaims,
+    Keep,
+    ReleaseClaim,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -99,6 +101,8 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::Archive, "archive", 0, COUNTED),
     (Kind::DirectClaims, "direct-claims", 0, COUNTED),
     (Kind::SeparateClaims, "separate-claims", 0, COUNTED),
+    (Kind::Keep, "keep", 1, FREE),
+    (Kind::ReleaseClaim, "release-claim", 1, FREE),
 ];
 
 impl Kind {

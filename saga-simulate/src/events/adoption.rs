@@ -49,6 +49,7 @@ impl Adoptable {
         }
         let Ok(Some(row)) = context.store.find("", KEY).await else { return };
         for (call, _, output) in steps().filter(|(_, step, _)| !step.is_read_only()) {
+            context.record().unclaimed.extend(context.sagas.has_once().then_some((row.run, *call)));
             context.world.apply(&context.world.sent_as(&key(*call)));
             context.record().provider.entry((row.run, *call)).or_default().applied =
                 Some((context.now(), output.clone()));

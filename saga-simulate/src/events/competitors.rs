@@ -1,4 +1,4 @@
-//! Extra runs of the explored saga, with the same input, that compete for its limits and `alone` keys.
+//! Extra runs with the same saga and input that compete for its limits, and its `alone` and `once` keys.
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
@@ -21,7 +21,7 @@ fn width(limit: Limit) -> Option<u32> {
     limit.at_once.into_iter().chain(limit.rate.map(|(attempts, _)| attempts)).min()
 }
 
-/// Returns how many competitors saturate the lowest limit, or 1 if there is only an `alone` key.
+/// Returns how many competitors saturate the lowest limit, or 1 if there is no limit.
 fn count(sagas: &SagaSet) -> u32 {
     sagas.limits().filter_map(width).min().unwrap_or(1).min(MAX_COMPETITORS)
 }

@@ -140,9 +140,13 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
     match event.kind {
         Kind::Pause | Kind::Resume | Kind::Cancel | Kind::PauseSaga => pauses::perform(context, run, event.kind).await,
         Kind::Rewind => rewinds::perform(context, runs, run, event.call()).await,
-        Kind::Mark | Kind::Retry | Kind::Verify | Kind::Compensate | Kind::Abandon => {
-            reviews::decide(context, runs, run, event.kind).await
-        }
+        Kind::Mark
+        | Kind::Retry
+        | Kind::Verify
+        | Kind::Compensate
+        | Kind::Abandon
+        | Kind::Keep
+        | Kind::ReleaseClaim => reviews::decide(context, runs, run, event.kind).await,
         Kind::Correct => reviews::correct(context, runs, run, event.call()).await,
         Kind::Answer | Kind::AnswerLate => messages::answer(context, run, event).await,
         Kind::Resend => messages::resend(context, run).await,

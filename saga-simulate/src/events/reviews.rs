@@ -4,11 +4,12 @@ use super::{pauses, reports};
 use crate::choice::Choice;
 use crate::choice::event::Kind;
 use crate::context::Context;
-use crate::invariants::approvals;
+use crate::invariants::{approvals, violations};
 use crate::record::Topic;
 use crate::runs::{RunSnapshot, Runs};
 use saga_engine::ClientError;
 use saga_model::journal::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason};
+use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
 use saga_operator::Answer;
 use saga_store::ReviewRow;
@@ -32,8 +33,9 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
         events.extend(review.call.map(|call| run.event(Kind::Correct).at(call)));
         events.extend(runs.lineage(run.id).last().filter(|root| root.is_open()).map(|root| root.event(Kind::Cancel)));
     } else {
-        let kinds = [Kind::Mark, Kind::Retry, Kind::Verify, Kind::Compensate, Kind::Abandon];
-        let is_possible = |kind: &Kind| decision(context, run, review, *kind).is_some();
+        let kinds =
+            [Kind::Mark, Kind::Retry, Kind::Verify, Kind::Compensate, Kind::Abandon, Kind::Keep, Kind::ReleaseClaim];
+        let is_possible = |kind: &Kind| decision(context, runs, run, review, *kind).is_some();
         events.extend(kinds.into_iter().filter(is_possible).map(|kind| run.event(kind)));
         if let Some(call) = review.call.filter(|call| run.key_target(*call).is_some()) {
             events.extend(reports::truthful(context, run, call, Kind::SettleApplied, Kind::SettleFailed));
@@ -49,16 +51,25 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
     Some((run.id, format!("a review is open: {}{about}", review.reason.name()), options))
 }
 
-fn decision(context: &Context, run: &RunSnapshot, review: &ReviewRow, kind: Kind) -> Option<Decision> {
+fn decision(context: &Context, runs: &Runs, run: &RunSnapshot, review: &ReviewRow, kind: Kind) -> Option<Decision> {
+    let holder = violations::holder(run).map(|(holder, _)| holder);
     let decision = match kind {
         Kind::Retry => Decision::Retry,
         Kind::Verify => Decision::Verify,
         Kind::Compensate => Decision::Compensate,
         Kind::Abandon => Decision::Abandon,
+        Kind::Keep if run.reviews_a_leftover() => Decision::MarkApplied { output: Payload::from_bytes(*b"null") },
+        Kind::Keep => {
+            let (other, call) = (runs.by_id(holder?.run)?, holder?.call);
+            let exists = context.has_effect(other, call) && !context.record().uncounted.contains(&(other.id, call));
+            Decision::MarkApplied { output: other.step(call)?.output().filter(|_| exists)?.clone() }
+        }
+        // The operator cannot reverse an effect in a mock.
+        Kind::ReleaseClaim => holder.filter(|_| !context.has_mocks).map(|_| Decision::MarkUndone)?,
         _ => {
             // Marks are tried only for steps, because no single mark describes an abandoned child correctly.
             let call = review.call.filter(|call| context.contract(run, *call).is_some())?;
-            if review.actions.contains(&Action::MarkUndone) {
+            if review.actions.contains(&Action::MarkUndone) && holder.is_none() {
                 Decision::MarkUndone
             } else if context.has_effect(run, call) {
                 let (_, output) = context.record().provider.get(&(run.id, call))?.applied.clone()?;
@@ -77,8 +88,13 @@ pub(super) async fn decide(context: &Context, runs: &Runs, run: &RunSnapshot, ki
     let Some(review) = reviews.iter().find(|review| review.run == run.id && Some(review.review) == number) else {
         return Ok(());
     };
-    let Some(decision) = decision(context, run, review, kind) else { return Ok(()) };
-    if let (Decision::MarkUndone, Some(call)) = (&decision, review.call) {
+    let Some(decision) = decision(context, runs, run, review, kind) else { return Ok(()) };
+    if kind == Kind::Keep && run.reviews_a_leftover() {
+        context.record().kept.extend(review.call.map(|call| (run.id, call)));
+    }
+    if kind == Kind::ReleaseClaim {
+        context.record().uncounted.extend(violations::holder(run).map(|(holder, _)| (holder.run, holder.call)));
+    } else if let (Decision::MarkUndone, Some(call)) = (&decision, review.call) {
         context.world.revert_any_form(&context.world_key(run, call));
     }
     if let (Decision::MarkNotApplied, Some(call)) = (&decision, review.call) {

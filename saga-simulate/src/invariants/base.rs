@@ -1,6 +1,6 @@
 //! The basic invariants, which compare the journals with the world before each attempt and at the end of a schedule.
 
-use super::liveness;
+use super::{declarations, liveness, violations};
 use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, detached_by, effect_key};
 use crate::world::World;
@@ -38,7 +38,11 @@ pub(crate) async fn check_attempt(
     cx: &AttemptCx,
 ) -> Option<String> {
     let row = context.store.run(cx.run).await.ok().flatten()?;
-    let violation = context.with_run(cx.run, |run| attempt_violation(context, run, &row, contract, phase, cx)).await;
+    let check = |run: &Run| {
+        attempt_violation(context, run, &row, contract, phase, cx)
+            .or_else(|| declarations::check_attempt(context, run, contract, phase, cx))
+    };
+    let violation = context.with_run(cx.run, check).await;
     violation.unwrap_or_else(|error| Some(format!("the journal cannot be read: {error}")))
 }
 
@@ -139,6 +143,10 @@ pub(crate) fn check_unprovoked_reviews(context: &Context, end: &End) -> Option<S
             return unrecordable;
         }
         let review = end.review.as_ref().filter(|review| review.reason != Reason::AnswerWanted)?;
+        // `violations::check` has accepted this review when it was opened.
+        if violations::under_review(&end.run).is_some() {
+            return None;
+        }
         let (saga, message) = (&review.saga, &review.last.message);
         let code = review.last.code.as_deref().unwrap_or_default();
         if code == "body_stuck" {

@@ -20,7 +20,8 @@ const CALLS: &[&str] = &[
 ];
 
 /// The kinds of entries that neither start a call nor give the body a result. All remaining kinds are *outcomes*.
-const NEUTRAL: &[&str] = &["valued", "labelled", "traced", "step_queued", "attempt_started", "taken_over"];
+const NEUTRAL: &[&str] =
+    &["valued", "labelled", "traced", "step_queued", "claim_requested", "attempt_started", "taken_over"];
 
 #[derive(Debug)]
 pub(crate) struct Commit {

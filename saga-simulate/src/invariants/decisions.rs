@@ -2,7 +2,7 @@
 
 use super::commit::Commit;
 use crate::context::Context;
-use saga_model::journal::{Entry, Run};
+use saga_model::journal::{Decision, Entry, Run};
 
 /// Finds a decision whose only result is the same review again.
 pub(super) async fn check(context: &Context, run: &Run, commit: &Commit) -> Option<String> {
@@ -16,6 +16,8 @@ pub(super) async fn check(context: &Context, run: &Run, commit: &Commit) -> Opti
     }
     let entries = context.entries(run.id, run.length.saturating_sub(commit.entries.len() as u64 + 1)).await;
     entries.windows(2).find_map(|pair| match pair {
+        // This retry is for use after a deploy has corrected the saga.
+        [Entry::ReviewSettled { decision: Decision::Retry, .. }, _] if run.reviews_a_leftover() => None,
         [Entry::ReviewSettled { decision, .. }, Entry::ReviewOpened { .. }] => Some(format!(
             "a review of `{}` offers `{}`, which only opens the same review again: {}",
             run.saga,

@@ -1,8 +1,8 @@
 //! The invariants, and when each is checked.
 //!
 //! They compare the journals with the world and the simulator's own record, and return a message on a violation.
-//! `base`, `backoff` and `compounds` apply to every exploration, and the others need
-//! [`Explore::everything`](super::Explore::everything).
+//! `base`, `backoff`, `compounds`, `declarations`, `once` and `violations` apply to every exploration, and the others
+//! need [`Explore::everything`](super::Explore::everything).
 
 mod accepted;
 pub(super) mod alone;
@@ -12,9 +12,11 @@ pub(super) mod base;
 mod commit;
 pub(super) mod compounds;
 mod decisions;
+pub(super) mod declarations;
 pub(super) mod keys;
 pub(super) mod limits;
 pub(super) mod liveness;
+pub(super) mod once;
 pub(super) mod pauses;
 mod pivots;
 mod reviews;
@@ -23,11 +25,24 @@ mod takeovers;
 mod timers;
 mod turns;
 mod versions;
+pub(super) mod violations;
 
 pub(super) use commit::Commit;
 
 use super::context::Context;
+use super::record::Generation;
 use super::runs::Runs;
+use saga_store::Append;
+
+/// Checks an accepted append in any exploration, and updates the record.
+pub(super) async fn after_append(context: &Context, append: &Append, generation: Generation) -> Option<String> {
+    if context.has_events && context.sagas.has_once() {
+        context.with_run(append.run, |run| once::note_append(context, run, append, generation)).await.ok()?;
+    }
+    append.entries.iter().find(|entry| entry.kind == "review_opened")?;
+    let runs = context.runs().await;
+    violations::check(context, &runs, runs.by_id(append.run)?)
+}
 
 /// Checks a commit that the store has accepted, and updates the record.
 pub(super) async fn after_commit(context: &Context, commit: &Commit) -> Option<String> {

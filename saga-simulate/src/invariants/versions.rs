@@ -12,7 +12,7 @@ pub(super) fn check(context: &Context, run: &RunSnapshot, commit: &Commit) -> Op
     if commit.generation != Generation::Old || !has_returned {
         return None;
     }
-    let old = context.sagas.old_declarations.iter().find(|old| old.runs(&run.saga, run.version))?.definition;
+    let old = context.old_declarations(run)?.definition;
     let unknown = run.steps().find(|(call, step)| !run.has_lost(*call) && old.step(&step.step).is_none());
     let call = unknown.map(|(call, _)| call).or(run.open_waits().next().map(|(call, _)| call))?;
     Some(format!("an old worker completes `{}`, whose call {call} only the new version makes", run.saga))
