@@ -5,10 +5,12 @@
 #![allow(clippy::print_stdout, reason = "the result is the program's output")]
 
 mod combined;
+mod declared;
 mod providers;
 mod sagas;
 
 use combined::{deposit, deposits, expiring, payout, prepaid, released, throttled, timed_payout, v1};
+use declared::{bill, bills, forgetful, mailed_bill, order, refunded, reminders, tracked, unshipped};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
 use saga_core::simulate::{Counterexample, Summary, World, explore};
 use sagas::{
@@ -51,6 +53,17 @@ const EXPLORATIONS: &[Exploration] = &[
     ("payouts", || explore(payouts).environment(World::clone).events(0).run()),
     ("funded_payout", || explore(funded_payout).environment(World::clone).everything().faults(1).run()),
     ("rental", || explore(rental).environment(World::clone).events(0).faults(1).run()),
+    ("tracked", || explore(tracked).environment(World::clone).faults(1).run()),
+    ("order", || explore(order).environment(World::clone).faults(1).run()),
+    ("forgetful", || explore(|| forgetful(false)).environment(World::clone).allow_violation_reviews().faults(0).run()),
+    ("unshipped", || explore(|| unshipped(false)).environment(World::clone).allow_violation_reviews().faults(0).run()),
+    ("reminders", || explore(reminders).environment(World::clone).allow_violation_reviews().faults(1).run()),
+    ("bill", || explore(bill).environment(World::clone).events(2).faults(0).run()),
+    ("refunded", || explore(refunded).environment(World::clone).everything().faults(1).run()),
+    ("bills", || {
+        let setup = explore(bills).environment(World::clone).child::<mailed_bill>().allow_violation_reviews();
+        setup.faults(1).run()
+    }),
 ];
 
 fn main() -> ExitCode {

@@ -28,7 +28,7 @@ pub enum SagaError {
 #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
 pub struct Decision(pub bool);
 
-fn apply(cx: &StepCx<World>) -> Result<u64, ServiceError> {
+pub fn apply(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().apply(cx.key());
     Ok(1)
 }

@@ -1,0 +1,113 @@
+//! Sagas with `once`, `provisional`, `keeps` and `requires`. Some have a mistake, which the engine must stop.
+#![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
+
+use crate::sagas::{SagaError, ServiceError, announce, apply, board, pay, remember, reserve, take_back};
+use saga_core::simulate::World;
+use saga_core::{Done, Saga, StepCx, join, saga, start_detached, step, undo};
+
+#[step(compensable(undo = untrack), idempotent(key), retriable)]
+pub async fn track(cx: &StepCx<World>, _parcel: Done<announce>) -> Result<u64, ServiceError> {
+    apply(cx)
+}
+
+pub async fn untrack(cx: &StepCx<World>, _parcel: Done<announce>, output: Option<&u64>) -> Result<(), ServiceError> {
+    take_back(cx, output).await
+}
+
+/// Consumes the evidence of its pivot.
+#[saga(version = 1, owner = "shop", deadline = "7d")]
+pub async fn tracked(cx: &mut Saga) -> Result<(), SagaError> {
+    reserve(cx).await?;
+    let parcel = announce(cx).await?;
+    track(cx, parcel).await?;
+    remember(cx).await?;
+    Ok(())
+}
+
+#[step(irreversible, idempotent(key), requires(pay | board))]
+pub async fn deliver(cx: &StepCx<World>) -> Result<u64, ServiceError> {
+    apply(cx)
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn order(cx: &mut Saga) -> Result<(), SagaError> {
+    if pay(cx).await.is_err() {
+        board(cx).await?;
+    }
+    deliver(cx).await?;
+    Ok(())
+}
+
+#[step(compensable(undo = take_back), idempotent(key), provisional)]
+pub async fn lock(cx: &StepCx<World>) -> Result<u64, ServiceError> {
+    apply(cx)
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn forgetful(cx: &mut Saga, unlocks: bool) -> Result<(), SagaError> {
+    let locked = lock(cx).await?;
+    if unlocks {
+        undo(cx, locked).await?;
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop", keeps(pay if announce))]
+pub async fn unshipped(cx: &mut Saga, ships: bool) -> Result<(), SagaError> {
+    pay(cx).await?;
+    if ships {
+        announce(cx).await?;
+    }
+    Ok(())
+}
+
+#[step(may_stay, idempotent(key), retry(times = 1), once(reminder = 7))]
+pub async fn mail(cx: &StepCx<World>) -> Result<u64, ServiceError> {
+    apply(cx)
+}
+
+#[step(may_stay, idempotent(key), once(reminder = 7))]
+pub async fn text(cx: &StepCx<World>) -> Result<u64, ServiceError> {
+    apply(cx)
+}
+
+/// The error of a `may_stay` step does not prove that it has no effect.
+#[saga(version = 1, owner = "shop")]
+pub async fn reminders(cx: &mut Saga) -> Result<(), SagaError> {
+    if mail(cx).await.is_err() {
+        text(cx).await?;
+    }
+    Ok(())
+}
+
+#[step(compensable(undo = take_back), idempotent(key), once(payment = 7))]
+pub async fn charge(cx: &StepCx<World>) -> Result<u64, ServiceError> {
+    apply(cx)
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn bill(cx: &mut Saga) -> Result<(), SagaError> {
+    charge(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn refunded(cx: &mut Saga) -> Result<(), SagaError> {
+    charge(cx).await?;
+    Err(SagaError::Declined)
+}
+
+/// Its two claims cannot share a commit, so each is written to its register separately.
+#[saga(version = 1, owner = "shop")]
+pub async fn mailed_bill(cx: &mut Saga) -> Result<(u64, u64), SagaError> {
+    join!(cx, { Ok(*charge(cx).await?) }, { Ok(*mail(cx).await?) }).await
+}
+
+/// Two runs request the same claims at the same time.
+#[saga(version = 1, owner = "shop")]
+pub async fn bills(cx: &mut Saga) -> Result<(), SagaError> {
+    for _ in 0..2 {
+        start_detached(cx, mailed_bill()).await;
+    }
+    Ok(())
+}
