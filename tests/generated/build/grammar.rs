@@ -5,10 +5,12 @@
 //!
 //! - An error from a part or from concurrent branches always ends the body or an `undo_on_error!` block.
 //! - All runs acquire their `alone` keys in the same order.
+//!
+//! The exceptions are duplicate `once` keys and leftover effects, which the engine must stop with a review.
 
 use crate::random::Random;
 use crate::source::{Family, Function, Kind, Lines, Versions};
-use crate::steps::{Class, Step, Takes};
+use crate::steps::{CAPTURE, CHARGE, Class, DEBIT, DELIVER, HOLD, ORDINARY, Step, Takes};
 
 /// Once a family has this many statements, only steps and waits are added. A random schedule rarely reaches the end of
 /// a longer family.
@@ -233,6 +235,9 @@ impl Writer<'_> {
 
     fn statement(&mut self, body: &mut Body, context: Context) {
         self.statements += 1;
+        if !context.past_pivot && !context.can_lose {
+            self.related_steps(body);
+        }
         if context.may_differ && self.random.one_in(4) {
             return self.change(body, context);
         }
@@ -277,6 +282,25 @@ impl Writer<'_> {
         }
     }
 
+    /// Sometimes writes calls that leave an effect over, depending on a value that the compiler cannot see.
+    fn related_steps(&self, body: &mut Body) {
+        let mut random = self.random.fork();
+        let [hold, capture, charge, debit, deliver] =
+            [HOLD, CAPTURE, CHARGE, DEBIT, DELIVER].map(|index| &self.pool[index].name);
+        let held = format!("let held = {hold}(cx, 600).await?;");
+        let (first, second) = match random.below(20) {
+            0 => (held, format!("{capture}(cx, 5_000, held)")),
+            1 => (held, "undo(cx, held)".to_owned()),
+            2 => (
+                format!("if {charge}(cx, 600).await.is_err() {{ {debit}(cx, 600).await?; }}"),
+                format!("{deliver}(cx, 5_000)"),
+            ),
+            _ => return,
+        };
+        body.line(&first);
+        body.line(&format!("if {} {{ {second}.await?; }}", random.pick(&["turn == 1", "turn > 1"])));
+    }
+
     /// Writes a difference between the two versions.
     fn change(&mut self, body: &mut Body, context: Context) {
         let inside = Context { may_differ: false, ..context };
@@ -319,7 +343,7 @@ impl Writer<'_> {
                 step.takes.is_none_or(|takes| !context.past_pivot || find_evidence(body, takes).is_some());
             has_evidence && !(context.can_lose && step.is_lasting) && (context.has_deadline || !step.needs_deadline)
         };
-        let choices = (0..self.pool.len()).filter(|&index| wanted(&self.pool[index]) && is_allowed(&self.pool[index]));
+        let choices = (0..ORDINARY).filter(|&index| wanted(&self.pool[index]) && is_allowed(&self.pool[index]));
         let index = self.random.pick(&choices.collect::<Vec<_>>());
         let step = &self.pool[index];
         let mut inputs = self.random.pick(&["600", "5_000"]).to_owned();

@@ -3,6 +3,11 @@
 pub(crate) struct Random(pub(crate) u64);
 
 impl Random {
+    /// Returns an independent generator, without advancing this one.
+    pub(crate) fn fork(&self) -> Random {
+        Random(!self.0)
+    }
+
     pub(crate) fn below(&mut self, count: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;

@@ -1,6 +1,6 @@
 //! Renders a generated family as Rust: its sagas in one or two versions, its parts, and the simulator's setup.
 
-use crate::steps::{Class, Step, Takes};
+use crate::steps::{CHARGE, Class, DELIVER, Step, Takes};
 
 /// The versions of a saga in which a line or a property appears.
 #[derive(Clone, Copy, PartialEq)]
@@ -115,12 +115,15 @@ impl Family<'_> {
         let mut properties = Vec::from_iter(first);
         properties.extend(select(&function.properties, version).map(str::to_owned));
         properties.extend(list("parts", self.parts_called_by(&code).map(|part| &part.name).collect()));
+        let (all, charge) = (self.with_parts(function, version), &self.pool[CHARGE].name);
+        let conditional = format!("{charge} if {}", self.pool[DELIVER].name);
+        let mut keeps = Vec::from_iter((attribute == "saga" && calls(&all, charge)).then_some(&conditional));
         if calls(&code, "again") {
-            let all = self.with_parts(function, version);
             let steps = self.pool.iter().filter(|step| step.class == Class::Compensable).map(|step| &step.name);
             let children = self.functions.iter().map(|other| &other.name).filter(|name| name.starts_with("child"));
-            properties.extend(list("keeps", steps.chain(children).filter(|name| calls(&all, name)).collect()));
+            keeps.extend(steps.chain(children).filter(|name| calls(&all, name) && *name != charge));
         }
+        properties.extend(list("keeps", keeps));
         let properties = if properties.is_empty() { String::new() } else { format!("({})", properties.join(", ")) };
         format!(
             "#[{attribute}{properties}]\n\

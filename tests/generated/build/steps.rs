@@ -60,21 +60,37 @@ const PATTERN: [(Class, bool); 12] = [
     (Class::Kept, true),
 ];
 
+/// The number of steps that any statement can call. The following ones relate to each other by their declarations.
+pub(crate) const ORDINARY: usize = 3 * PATTERN.len();
+/// A `provisional` step.
+pub(crate) const HOLD: usize = ORDINARY;
+/// Consumes [`HOLD`].
+pub(crate) const CAPTURE: usize = ORDINARY + 1;
+/// Sagas keep this step only together with [`DELIVER`].
+pub(crate) const CHARGE: usize = ORDINARY + 2;
+pub(crate) const DEBIT: usize = ORDINARY + 3;
+/// Requires [`CHARGE`] or [`DEBIT`].
+pub(crate) const DELIVER: usize = ORDINARY + 4;
+
 /// Generates the steps that a group of families shares. A third of them take evidence.
 pub(crate) fn pool(random: &mut Random) -> Vec<Step> {
     let mut pool = Vec::new();
-    for index in 0..3 * PATTERN.len() {
+    for index in 0..ORDINARY {
         let (class, source) = (PATTERN[index % PATTERN.len()].0, random.below(SOURCES));
         let can_consume = !matches!(class, Class::MayStay | Class::ReadOnly);
         let takes = if can_consume && random.below(3) > 0 { Takes::Consumed(source) } else { Takes::Borrowed(source) };
         pool.push(step(random, &pool, (index >= 2 * PATTERN.len()).then_some(takes)));
+    }
+    for index in ORDINARY..=DELIVER {
+        pool.push(step(random, &pool, (index == CAPTURE).then_some(Takes::Consumed(HOLD))));
     }
     pool
 }
 
 fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
     let index = earlier.len();
-    let (class, is_retriable) = PATTERN[index % PATTERN.len()];
+    let (class, is_retriable) =
+        if index < ORDINARY { PATTERN[index % PATTERN.len()] } else { (Class::Compensable, false) };
     let idempotency = match random.below(8) {
         0 if matches!(class, Class::Compensable | Class::Irreversible) => Idempotency::Transactional,
         0..3 => Idempotency::None,
@@ -88,7 +104,8 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
     let needs_review = idempotency == Idempotency::None && !is_verifiable && class != Class::MayStay;
     let is_reviewed = can_be_in_doubt && (needs_review || random.one_in(5));
     let needs_output = (is_verifiable || is_reviewed || is_transactional) && random.one_in(3);
-    let needs_deadline = class == Class::Compensable && index >= SOURCES && !is_retriable && random.one_in(4);
+    let needs_deadline =
+        class == Class::Compensable && (SOURCES..ORDINARY).contains(&index) && !is_retriable && random.one_in(4);
 
     let kind = match class {
         Class::Compensable => "reserve",
@@ -133,6 +150,15 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
         random.pick(&["limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "", "", "", "", "", ""]),
     ];
     properties.extend(others.map(str::to_owned));
+    properties.push(match random.fork().below(8) {
+        _ if class == Class::ReadOnly => String::new(),
+        0 => "once(payment = cents)".to_owned(),
+        1 => format!("once(item = ({index}, cents))"),
+        _ => String::new(),
+    });
+    properties.extend((index == HOLD).then(|| "provisional".to_owned()));
+    properties
+        .extend((index == DELIVER).then(|| format!("requires({} | {})", earlier[CHARGE].name, earlier[DEBIT].name)));
     properties.retain(|property| !property.is_empty());
 
     let inputs = match takes {

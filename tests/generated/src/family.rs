@@ -46,7 +46,7 @@ pub(crate) struct Request<'a> {
 
 impl Request<'_> {
     pub(crate) fn play<S: RunsOn<Services>>(self, exploration: Explore<S, Services>) -> SearchResult {
-        let mut exploration = exploration.everything().only_walks();
+        let mut exploration = exploration.everything().only_walks().allow_violation_reviews();
         if let Some(SecondStore { runtime, open }) = self.store.cloned() {
             exploration = exploration.also_on(runtime, move |clock| open(clock));
         }

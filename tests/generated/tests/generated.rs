@@ -20,6 +20,7 @@ const CONSTRUCTS: &[&str] = &[
     "step(irreversible", "step(read_only", ", idempotent,", "idempotent(key)", "remembered = ", "not_idempotent",
     "transactional", "unknown = review", "retriable", "within = ", "worth(", "approval(above", "approval = \"two\"",
     "until = ", "limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "evidence: &Done<", "evidence: Done<",
+    "once(payment", "once(item", "provisional", "requires(",
     // Bodies.
     "undo(cx, done", "sleep(cx", "sleep_until(cx", ".forever()", "signal::<Go>", "signal::<Verdict>",
     "signal::<Countersign>", ".matching(", "request::<", "show_state::<", "join!(", "all!(", "at most", "fail fast",
@@ -28,7 +29,7 @@ const CONSTRUCTS: &[&str] = &[
     "new_uuid(cx",
     // Sagas.
     "after_undo = ", "alone(account)", "alone(turn)", "deadline = ", "labels(", "keeps(", ".deploy_from(",
-    ".old_child::<",
+    ".old_child::<", "keeps(reserve_38 if ",
     // Starts and payloads.
     ".in_a_transaction()", ".after(", ".on_a_schedule(", ".blobs(",
 ];
@@ -67,6 +68,8 @@ fn no_random_schedule_breaks_an_invariant() {
         "compete",
         "deploy",
         "adopt",
+        "keep",
+        "release-claim",
     ];
     assert!(expected.iter().all(|event| events.contains(event)), "only these events occurred: {events:?}");
 }
