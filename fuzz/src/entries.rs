@@ -11,6 +11,7 @@ use saga_core::journal::{
     Action, By, Cause, ChildReport, Decision, End, Entry, Look, Parent, Phase, Reason, Run, WaitKind,
 };
 use saga_core::{CallNumber, FailureReport, Payload, RunId, StepErrorRecord, Timestamp};
+use serde_json::json;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -38,7 +39,12 @@ fn parent(bytes: &mut Bytes<'_>) -> Parent {
 
 /// Generates an entry that could plausibly follow `run`.
 pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
-    match bytes.below(KINDS) {
+    let byte = usize::from(bytes.byte());
+    // Use only the bytes after the last multiple of `KINDS`, so that most of the corpus keeps its meaning.
+    if byte >= 256 / KINDS * KINDS {
+        return claim(bytes, run);
+    }
+    match byte % KINDS {
         0 => intended(bytes, run),
         1 => {
             let (call, phase) = (call(bytes, run), phase(bytes));
@@ -110,6 +116,24 @@ pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
         23 => Entry::Released { request: bytes.number() },
         _ => started(bytes),
     }
+}
+
+/// Generates an entry of the `once` protocol. Other crates can only deserialize most of them.
+fn claim(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
+    let call = call(bytes, run);
+    let entry = match bytes.below(5) {
+        0 => return Entry::StepQueued { call },
+        1 => {
+            json!({"claim_requested": {"call": call, "name": bytes.text(), "key": bytes.text(), "remembered": bytes.number()}})
+        }
+        2 => json!({"claim_taken": {"call": call}}),
+        3 => json!({"claim_released": {"call": call}}),
+        _ => {
+            let holder = json!({"run": run.id, "call": self::call(bytes, run)});
+            json!({"claim_denied": {"call": call, "holder": holder, "in_progress": bytes.flag()}})
+        }
+    };
+    serde_json::from_value(entry).unwrap_or_else(|error| unreachable!("the entry is valid: {error}"))
 }
 
 fn intended(bytes: &mut Bytes<'_>, run: &Run) -> Entry {

@@ -3,7 +3,9 @@
 use super::super::{Next, Situation, children, forward, next};
 use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
 use crate::decide::RunSummary;
-use crate::journal::{Action, CallState, End, Entry, Phase, RetryCause, Run, RunPhase, StepState, StepStatus};
+use crate::journal::{
+    Action, CallState, ClaimStatus, End, Entry, Phase, RetryCause, Run, RunPhase, StepState, StepStatus,
+};
 use crate::run::CallNumber;
 
 /// Calls `next` and asserts the invariants of its decision.
@@ -183,6 +185,12 @@ pub fn consistent(run: &Run) {
     let is_recalled = |step: &StepState| step.child.is_some_and(|child| child.recalled && !child.gone);
     let recalled = run.steps().filter(|(_, step)| is_recalled(step) && step.is_unsettled()).map(|(call, _)| call);
     assert!(run.recalled_children().map(|(call, _)| call).eq(recalled));
+    let is_pending = |call: &CallNumber| match run.claim(*call).map(|claim| claim.status) {
+        Some(ClaimStatus::Requested { .. }) => true,
+        Some(ClaimStatus::Taken) => run.is_void(*call),
+        _ => false,
+    };
+    assert!(run.pending_claims().eq(run.steps().map(|(call, _)| call).filter(is_pending)));
     let mut settled = (0..).zip(&run.calls).filter(|(_, call)| call.settled().is_some());
     assert!(settled.all(|(call, _)| run.settled_calls().contains(&CallNumber(call))));
     assert!(run.inbox_taken.iter().all(|item| run.has_taken(*item)));
