@@ -48,8 +48,9 @@ impl Adoptable {
             return;
         }
         let Ok(Some(row)) = context.store.find("", KEY).await else { return };
+        let may_claim_later = context.sagas.has_once() && !row.state.is_terminal();
         for (call, _, output) in steps().filter(|(_, step, _)| !step.is_read_only()) {
-            context.record().unclaimed.extend(context.sagas.has_once().then_some((row.run, *call)));
+            context.record().unclaimed.extend(may_claim_later.then_some((row.run, *call)));
             context.world.apply(&context.world.sent_as(&key(*call)));
             context.record().provider.entry((row.run, *call)).or_default().applied =
                 Some((context.now(), output.clone()));
