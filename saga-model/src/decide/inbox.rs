@@ -119,6 +119,11 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     {
         return refused("the step has another result already: to keep its effect, give that result or `null`");
     }
+    if decision.action() == Action::MarkApplied && open.call.is_some_and(|call| would_override_cancel(at, call)) {
+        return refused(
+            "the run was cancelled before this irreversible step was sent: retry, so that the run is undone",
+        );
+    }
     if let Some(entries) = (*decision == Decision::Abandon).then(|| take_before_abandoning(at)).flatten() {
         return entries;
     }
@@ -127,6 +132,17 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     let mut entries = vec![settled];
     entries.extend(consequence(at, open, decision, by));
     entries
+}
+
+/// Returns whether a call that its `once` claim holds back would become the pivot of a run that has accepted a cancel.
+fn would_override_cancel(at: &Situation<'_>, call: CallNumber) -> bool {
+    let is_cancel = |item: &Item| {
+        matches!(item.command, Command::Cancel { .. })
+            || matches!(item.directive(), Some(Directive::CancelPaused { .. }))
+    };
+    at.run.denied_by(call).and(at.run.step(call)).is_some_and(|step| step.pivot)
+        && !at.run.past_pivot()
+        && (at.run.cancel.is_some() || at.inbox.iter().any(is_cancel))
 }
 
 /// Consumes the next inbox item that must not be lost when the run is abandoned. Otherwise a report would never be

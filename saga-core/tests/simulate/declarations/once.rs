@@ -31,6 +31,12 @@ fn a_competing_run_gets_a_review_whatever_fails() {
 }
 
 #[test]
+fn accepting_the_effect_of_the_holder_does_not_override_a_cancel() {
+    let summary = explore(|| payout(7)).everything().replay("v2 0=compete 5=keep-0 6=cancel").unwrap();
+    assert_reaches(&summary, &["keep"], &["review (forward_exhausted), there: nothing"]);
+}
+
+#[test]
 fn a_claim_survives_adoption_and_archiving() {
     assert_reaches(&explore(|| payout(7)).events(2).faults(0).prove(), &["archive", "adopt", "abandon"], &[]);
 }
@@ -111,6 +117,24 @@ pub async fn pair(cx: &mut Saga, one: u32, other: u32) -> Result<(u32, u32), Pla
 fn joined_branches_need_distinct_keys() {
     explore(|| pair(7, 8)).faults(1).prove();
     assert_opens(explore(|| pair(7, 7)).run(), "pair", "once_conflict");
+}
+
+#[step(may_stay, idempotent, once(reminder = invoice))]
+pub async fn remind(_cx: &StepCx, invoice: u32) -> Result<u32, PlainFailure> {
+    Ok(invoice)
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn dunning(cx: &mut Saga) -> Result<(), PlainFailure> {
+    remind(cx, 7).await?;
+    sleep(cx, hours(1)).await;
+    Ok(())
+}
+
+#[test]
+fn a_conflict_after_a_rewind_is_accepted() {
+    let summary = explore(dunning).everything().faults(0).prove();
+    assert_reaches(&summary, &["rewind"], &["review (forward_exhausted), there: remind"]);
 }
 
 pub mod before {
