@@ -203,7 +203,9 @@ fn valid_value(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
         Takes::Template => (" = \"https://a.example/{key}\"".to_owned(), None),
         Takes::Amount => (" = 100_000".to_owned(), None),
         Takes::Expression => (" = a.b".to_owned(), None),
-        Takes::Named => ("(a = b.c)".to_owned(), None),
+        Takes::Named(_) => ("(a = b.c)".to_owned(), None),
+        Takes::Requirements => ("(one, two | three)".to_owned(), None),
+        Takes::Keeps => ("(one, two if three | four)".to_owned(), None),
         Takes::Inside(place) | Takes::MaybeInside(place) => {
             let inner: Vec<&str> = table::names(place).collect();
             let name = bytes.pick(&inner);
