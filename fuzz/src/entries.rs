@@ -124,7 +124,8 @@ fn claim(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
     let entry = match bytes.below(5) {
         0 => return Entry::StepQueued { call },
         1 => {
-            json!({"claim_requested": {"call": call, "name": bytes.text(), "key": bytes.text(), "remembered": bytes.number()}})
+            let (name, key) = (bytes.text(), bytes.text());
+            json!({"claim_requested": {"call": call, "name": name, "key": key, "remembered": bytes.number()}})
         }
         2 => json!({"claim_taken": {"call": call}}),
         3 => json!({"claim_released": {"call": call}}),
