@@ -287,8 +287,9 @@ impl Writer<'_> {
         let mut random = self.random.fork();
         let [hold, capture, charge, debit, deliver] =
             [HOLD, CAPTURE, CHARGE, DEBIT, DELIVER].map(|index| &self.pool[index].name);
-        let held = format!("let held = {hold}(cx, 600).await?;");
-        let (first, second) = match random.below(20) {
+        let held = format!("let held = {hold}(cx, 600).await.ok();");
+        let variant = random.below(20);
+        let (first, second) = match variant {
             0 => (held, format!("{capture}(cx, 5_000, held)")),
             1 => (held, "undo(cx, held)".to_owned()),
             2 => (
@@ -298,7 +299,9 @@ impl Writer<'_> {
             _ => return,
         };
         body.line(&first);
-        body.line(&format!("if {} {{ {second}.await?; }}", random.pick(&["turn == 1", "turn > 1"])));
+        let condition = random.pick(&["turn == 1", "turn > 1"]);
+        let condition = if variant < 2 { &format!("let Some(held) = held.filter(|_| {condition})") } else { condition };
+        body.line(&format!("if {condition} {{ {second}.await?; }}"));
     }
 
     /// Writes a difference between the two versions.

@@ -43,10 +43,10 @@ pub async fn lock(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     apply(cx)
 }
 
-#[saga(version = 1, owner = "shop")]
+#[saga(version = 1, owner = "shop", allow(effect_left_behind))]
 pub async fn forgetful(cx: &mut Saga, unlocks: bool) -> Result<(), SagaError> {
-    let locked = lock(cx).await?;
-    if unlocks {
+    let locked = lock(cx).await.ok();
+    if let Some(locked) = locked.filter(|_| unlocks) {
         undo(cx, locked).await?;
     }
     Ok(())
@@ -54,7 +54,7 @@ pub async fn forgetful(cx: &mut Saga, unlocks: bool) -> Result<(), SagaError> {
 
 #[saga(version = 1, owner = "shop", keeps(pay if announce))]
 pub async fn unshipped(cx: &mut Saga, ships: bool) -> Result<(), SagaError> {
-    pay(cx).await?;
+    pay(cx).await.ok();
     if ships {
         announce(cx).await?;
     }

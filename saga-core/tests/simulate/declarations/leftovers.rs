@@ -29,11 +29,13 @@ pub async fn ship(_cx: &StepCx) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "shop", allow(effect_left_behind))]
 pub async fn purchase(cx: &mut Saga, releases: bool) -> Result<(), PlainFailure> {
     let is_screened = screen(cx).await.is_ok();
-    let held = hold(cx).await?;
-    if is_screened {
-        capture(cx, held).await?;
-    } else if releases {
-        undo(cx, held).await?;
+    let held = hold(cx).await.ok();
+    if let Some(held) = held.filter(|_| is_screened || releases) {
+        if is_screened {
+            capture(cx, held).await?;
+        } else {
+            undo(cx, held).await?;
+        }
     }
     Ok(())
 }
@@ -66,7 +68,7 @@ fn a_leftover_in_a_child_is_reported_although_an_operator_could_settle_it() {
 #[saga(version = 1, owner = "shop", keeps(hold if ship))]
 pub async fn subscription(cx: &mut Saga, stock: u32) -> Result<(), PlainFailure> {
     sleep(cx, hours(1)).await;
-    hold(cx).await?;
+    hold(cx).await.ok();
     if stock > 0 {
         ship(cx).await?;
     }
@@ -95,7 +97,7 @@ pub async fn deposit(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[saga(version = 1, owner = "shop", keeps(deposit if ship))]
 pub async fn rental(cx: &mut Saga, ships: bool) -> Result<(), PlainFailure> {
-    child(cx, deposit()).await?;
+    child(cx, deposit()).await.ok();
     if ships {
         ship(cx).await?;
     }
