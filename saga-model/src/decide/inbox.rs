@@ -14,6 +14,9 @@ const NOT_OFFERED: &str = "this review does not allow that action";
 
 /// Consumes the first pending cancel, decision, directive or release. Skips signals and child reports.
 pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
+    if let Some(entries) = cancel_conflict(at) {
+        return Some(Next::Write(entries));
+    }
     at.inbox.iter().find_map(|item| match &item.command {
         _ if item.is_directive() => take_directive(at, item.number, item.directive()).map(Next::Write),
         Command::Signal { .. } | Command::ChildReported { .. } => None,
@@ -119,11 +122,6 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     {
         return refused("the step has another result already: to keep its effect, give that result or `null`");
     }
-    if decision.action() == Action::MarkApplied && open.call.is_some_and(|call| would_override_cancel(at, call)) {
-        return refused(
-            "the run was cancelled before this irreversible step was sent: retry, so that the run is undone",
-        );
-    }
     if let Some(entries) = (*decision == Decision::Abandon).then(|| take_before_abandoning(at)).flatten() {
         return entries;
     }
@@ -134,15 +132,21 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     entries
 }
 
-/// Returns whether a call that its `once` claim holds back would become the pivot of a run that has accepted a cancel.
-fn would_override_cancel(at: &Situation<'_>, call: CallNumber) -> bool {
-    let is_cancel = |item: &Item| {
-        matches!(item.command, Command::Cancel { .. })
-            || matches!(item.directive(), Some(Directive::CancelPaused { .. }))
-    };
-    at.run.denied_by(call).and(at.run.step(call)).is_some_and(|step| step.pivot)
-        && !at.run.past_pivot()
-        && (at.run.cancel.is_some() || at.inbox.iter().any(is_cancel))
+/// Lets a cancel settle the review of a call that its `once` claim holds back. Nothing was sent, so nothing is left to
+/// decide. The cancel overtakes a pending decision, which could take the run past its pivot.
+fn cancel_conflict(at: &Situation<'_>) -> Option<Vec<Entry>> {
+    let review = at.run.open_review().filter(|_| !at.run.past_pivot())?;
+    at.run.denied_by(review.call.filter(|_| review.reason == Reason::ForwardExhausted)?)?;
+    let (request, by, reason) = at.inbox.iter().find_map(|item| match &item.command {
+        Command::Cancel { by, reason } => Some((item.number, by, reason)),
+        _ => None,
+    })?;
+    let decision =
+        if review.actions.contains(&Action::MarkNotApplied) { Decision::MarkNotApplied } else { Decision::Retry };
+    let note = "the run was cancelled before the step was sent".to_owned();
+    let mut entries = pauses::cancel(at.run, request, by, reason);
+    entries.push(Entry::ReviewSettled { review: review.number, request, decision, by: by.clone(), note });
+    Some(entries)
 }
 
 /// Consumes the next inbox item that must not be lost when the run is abandoned. Otherwise a report would never be

@@ -58,6 +58,18 @@ async fn steps_share_a_key_and_an_approval_covers_the_decisions() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_cancel_settles_a_conflict_and_undoes_the_earlier_steps() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<instalments>().start().await.unwrap();
+    let run = engine.start(instalments(1, 1)).await.unwrap();
+    harness.violation(run.run(), CONFLICT).await;
+    assert_done(harness.anna().cancel(run.run(), "a duplicate").await.unwrap());
+    assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
+    assert_eq!(harness.remote.sent(), ["charge", "hold", "void", "refund"]);
+    assert_eq!(harness.reviews(run.run()).await, []);
+}
+
+#[tokio::test(start_paused = true)]
 async fn releasing_one_claim_twice_sends_one_call() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<pay>().start().await.unwrap();

@@ -33,7 +33,7 @@ fn a_competing_run_gets_a_review_whatever_fails() {
 #[test]
 fn accepting_the_effect_of_the_holder_does_not_override_a_cancel() {
     let summary = explore(|| payout(7)).everything().replay("v2 0=compete 5=keep-0 6=cancel").unwrap();
-    assert_reaches(&summary, &["keep"], &["review (forward_exhausted), there: nothing"]);
+    assert_reaches(&summary, &["keep"], &["cancelled, there: nothing"]);
 }
 
 #[test]
