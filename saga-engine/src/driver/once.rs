@@ -171,7 +171,7 @@ impl RunDriver {
                 None => HolderRun::Purged,
             },
         };
-        Ok(once::contend(&self.run, call, record, holder, shared.clock.now()))
+        Ok(once::contend(&self.run, self.registered.definition, call, record, holder, shared.clock.now()))
     }
 }
 

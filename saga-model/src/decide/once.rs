@@ -8,6 +8,7 @@
 
 use super::{Blocker, Next, Situation};
 use crate::contract::{Class, StepContract};
+use crate::definition::Definition;
 use crate::exchange::FailureReport;
 use crate::journal::{Action, ClaimStatus, Discrepancy, Entry, Holder, Reason, Run, StepState, StepStatus, Violation};
 use crate::run::{CallNumber, Timestamp};
@@ -75,7 +76,14 @@ pub fn confirm(run: &Run, call: CallNumber) -> Entry {
 }
 
 /// Decides for a call whose register holds `record`. Read the holder's run after the register.
-pub fn contend(run: &Run, call: CallNumber, record: ClaimRecord, other: HolderRun<'_>, now: Timestamp) -> Contention {
+pub fn contend(
+    run: &Run,
+    definition: &Definition,
+    call: CallNumber,
+    record: ClaimRecord,
+    other: HolderRun<'_>,
+    now: Timestamp,
+) -> Contention {
     let holder = record.holder;
     let (in_progress, is_advancing) = match other {
         HolderRun::Purged if record.until <= now => return Contention::TakeOver,
@@ -85,8 +93,12 @@ pub fn contend(run: &Run, call: CallNumber, record: ClaimRecord, other: HolderRu
         HolderRun::Purged => (false, false),
     };
     let waited = run.step(call).map_or(MAX_WAIT, |step| now.since(step.intended));
+    // The holder's branch may still lose a race, or make this call lose.
+    let is_racing = holder.run == run.id
+        && definition.has_races()
+        && (run.open_waits().next().is_some() || run.open_steps().any(|(open, _)| run.missing_claim(open).is_none()));
     match run.missing_claim(call).map(|claim| claim.status) {
-        Some(_) if in_progress && is_advancing && waited < MAX_WAIT => {
+        Some(_) if (is_racing || in_progress && is_advancing) && waited < MAX_WAIT => {
             Contention::Wait(now.plus(waited.clamp(RECHECK.0, RECHECK.1)))
         }
         Some(ClaimStatus::Requested { released }) if released == Some(holder) && !in_progress => Contention::TakeOver,
@@ -99,7 +111,7 @@ fn is_in_progress(run: &Run, call: CallNumber) -> bool {
     run.ended().is_none()
         && run.step(call).is_some_and(|step| match step.status {
             StepStatus::Open => true,
-            StepStatus::Done { .. } => !step.kept && !(run.goes_forward(call) && run.stands(call)),
+            StepStatus::Done { .. } => !(step.kept || run.goes_forward(call) && run.stands(call)),
             StepStatus::Failed { .. } => false,
         })
 }
@@ -110,7 +122,7 @@ pub(super) fn hold_back(at: &Situation<'_>, call: CallNumber, step: &StepState) 
     let Some((Holder { run, call: other }, in_progress)) = at.run.denied_by(call) else {
         return Some(at.not_before(recheck(at, call), || Next::Suspend { until: None }));
     };
-    let state = if in_progress { "has not finished with" } else { "already has an effect for" };
+    let state = if in_progress { "has not finished with" } else { "holds the claim on" };
     let message = format!("`{}` was not sent: call {other} of run {run} {state} the same `{name}`", step.step);
     Some(at.review(Some(call), Reason::ForwardExhausted, Violation::Duplicate.report(message)))
 }

@@ -7,7 +7,7 @@ use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Answer, Role};
 use saga_core::store::{Page, RegisterStore, ReviewFilter, Store, StoreFuture, Write};
 use saga_core::time::{minutes, seconds};
-use saga_core::{Engine, PlainFailure, RunOutcome, Saga, StepCx, again, all, child, first, saga, step, undo};
+use saga_core::{Engine, PlainFailure, RunOutcome, Saga, StepCx, again, all, child, first, saga, sleep, step, undo};
 use saga_faults::intercept::{CommitFuture, FallbackCommits, InterceptedStore, Interceptor};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -140,7 +140,16 @@ async fn a_branch_gets_the_claim_of_a_refused_branch_but_not_of_a_paid_one() {
 
 #[saga(version = 1, owner = "billing")]
 pub async fn race_and_correct(cx: &mut Saga) -> Result<u64, Failed> {
-    let paid = first!(cx, { charge(cx, 1).await }, { charge(cx, 1).await }).await?;
+    let paid = first!(
+        cx,
+        {
+            let paid = charge(cx, 1).await?;
+            sleep(cx, minutes(1)).await;
+            Ok::<_, Failed>(paid)
+        },
+        { charge(cx, 1).await }
+    )
+    .await?;
     undo(cx, paid).await?;
     Ok(*charge(cx, 1).await?)
 }
