@@ -14,9 +14,11 @@ use saga_model::journal::{Entry, Reason};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::registers::{self, RegisterPage};
 use saga_store::{LeaseAction, RegisterChange, StoreError};
+use std::time::Duration;
 
 /// The start of the names of all claim registers. The digest of the key follows.
 const PREFIX: &str = "once ";
+const STORE_BACKOFF: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(super) struct ClaimState {
@@ -89,8 +91,14 @@ impl RunDriver {
         // A register may name only a durable call, and may be deleted only after a durable outcome.
         self.persist(shared, LeaseAction::Keep, true).await?;
         for call in calls {
-            if let Some(entry) = self.update_register(shared, call).await? {
-                self.write(shared, entry)?;
+            match self.update_register(shared, call).await {
+                Ok(Some(entry)) => drop(self.write(shared, entry)?),
+                Ok(None) => {}
+                // Giving the run up would lose the outcomes of these attempts.
+                Err(Stop::Store(_)) if self.attempts.has_any() => {
+                    return self.persist_and_wait(shared, Some(shared.clock.now().plus(STORE_BACKOFF))).await;
+                }
+                Err(stop) => return Err(stop),
             }
         }
         if self.attempts.has_any() { self.persist_and_wait(shared, Some(shared.clock.now())).await } else { Ok(()) }

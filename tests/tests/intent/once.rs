@@ -5,7 +5,7 @@ use crate::fixtures::{Act, FakeRemote, RemoteError, settings};
 use crate::harness::{Failed, Harness, assert_done, let_workers_run, outcome, to_refusal};
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Answer, Role};
-use saga_core::store::{Page, RegisterStore, ReviewFilter, Store, StoreFuture, Write};
+use saga_core::store::{Page, RegisterStore, ReviewFilter, Store, StoreError, StoreFuture, Write};
 use saga_core::time::{minutes, seconds};
 use saga_core::{Engine, PlainFailure, RunOutcome, Saga, StepCx, again, all, child, first, saga, sleep, step, undo};
 use saga_faults::intercept::{CommitFuture, FallbackCommits, InterceptedStore, Interceptor};
@@ -267,4 +267,33 @@ async fn a_run_that_is_created_with_its_exclusive_key_takes_its_claim_too() {
         assert_eq!(outcome!(engine.start(pay_alone(1, invoice)).await.unwrap()), RunOutcome::Completed(1));
     }
     harness.violation(engine.start(pay_alone(2, 2)).await.unwrap().run(), CONFLICT).await;
+}
+
+/// Fails the first release of a claim.
+#[derive(Default)]
+struct FailsOneRelease(AtomicUsize);
+
+impl Interceptor for FailsOneRelease {
+    fn swap<'a>(
+        &'a self,
+        registers: &'a dyn RegisterStore,
+        name: &str,
+        expected: Option<String>,
+        value: Option<String>,
+    ) -> StoreFuture<'a, bool> {
+        if name.starts_with("once") && value.is_none() && self.0.fetch_add(1, Ordering::Relaxed) == 0 {
+            return Box::pin(std::future::ready(Err(StoreError::Unavailable("a failover".to_owned()))));
+        }
+        registers.swap_register(name, expected, value)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_failed_release_does_not_interrupt_the_attempts_of_other_branches() {
+    let (harness, releases) = (Harness::new(), Arc::new(FailsOneRelease::default()));
+    harness.remote.script("charge", &[Act::Refuse, Act::Slow(seconds(5))]);
+    let store = Arc::new(InterceptedStore::new(harness.store.clone(), releases.clone()));
+    let engine = Engine::builder(store, harness.remote.clone()).saga::<batch>().start().await.unwrap();
+    assert_eq!(outcome!(engine.start(batch(vec![1, 2])).await.unwrap()), RunOutcome::Completed(1));
+    assert_eq!(releases.0.load(Ordering::Relaxed), 2);
 }
