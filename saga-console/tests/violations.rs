@@ -44,5 +44,7 @@ async fn an_operator_keeps_a_leftover_and_later_releases_its_claim() {
     let (_, page) = decide(true, &[("action", "mark_undone"), ("confirm", "undone")]).await;
     assert!(page.text.contains(&format!("/runs/{holder}\">the run that holds the claim")), "{}", page.text);
     assert!(page.text.contains("Release the claim and send it"), "{}", page.text);
+    let history = get(&shop.app, "anna operator", &format!("/runs/{holder}")).await.text;
+    assert!(history.contains("holds its claim") && !history.contains("sent for the first time"), "{history}");
     assert_eq!(remote.sent(), ["lock", "lock", "unlock"]);
 }

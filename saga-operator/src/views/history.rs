@@ -112,8 +112,14 @@ pub(crate) fn readable(payload: &Payload) -> String {
 }
 
 pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, filter: PayloadFilter<'_>) -> Vec<HistoryEntry> {
-    let describe = |stored: &StoredEntry| {
+    let describe = |(index, stored): (usize, &StoredEntry)| {
+        // An amount can come between an intent and its `step_queued`.
+        let is_queued =
+            || page[index..].iter().take(3).any(|next| next.kind == "step_queued" && next.call == stored.call);
         let (words, payload) = match codec::decode(stored, encoding) {
+            Ok(mut entry @ Entry::StepIntended { .. }) if is_queued() => {
+                ("is called".to_owned(), filter.payload_of(&mut entry))
+            }
             Ok(mut entry) => (describe::entry(&entry), filter.payload_of(&mut entry)),
             Err(broken) => (format!("cannot be read: {broken}"), None),
         };
@@ -122,7 +128,7 @@ pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, filter: Payload
         let step = step.filter(|_| kind != "labelled");
         HistoryEntry { sequence, at, kind, call, step, words, payload }
     };
-    page.iter().map(describe).collect()
+    page.iter().enumerate().map(describe).collect()
 }
 
 /// Returns the attempts of each call, in order.
