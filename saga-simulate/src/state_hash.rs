@@ -136,7 +136,9 @@ impl StateHasher<'_> {
                 // The wait for a holder is limited.
                 self.since(Some(step.intended));
             }
-            ClaimStatus::Denied { holder, in_progress } => self.add((self.holder(holder), in_progress)),
+            ClaimStatus::Denied { holder, in_progress, can_unwind } => {
+                self.add((self.holder(holder), in_progress, can_unwind))
+            }
             ClaimStatus::Taken | ClaimStatus::Released => {}
         }
     }

@@ -49,10 +49,9 @@ pub(super) fn available_actions(
     if run.is_leftover_review(call, reason) {
         return step.leftover_actions();
     }
-    if let Some((_, in_progress)) =
-        call.and_then(|call| run.denied_by(call)).filter(|_| reason == Reason::ForwardExhausted)
-    {
-        return super::once::actions(step, contract, in_progress);
+    let denied = call.filter(|call| run.denied_by(*call).is_some() && reason == Reason::ForwardExhausted);
+    if let Some(claim) = denied.and_then(|call| run.claim(call)) {
+        return super::once::actions(step, contract, claim.status);
     }
     if step.is_undo_under_review(reason) {
         // An abandoned child has ended, so its undo cannot be retried.

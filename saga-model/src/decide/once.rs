@@ -92,6 +92,7 @@ pub fn contend(
         HolderRun::Unreadable { has_ended } => (!has_ended, false),
         HolderRun::Purged => (false, false),
     };
+    let can_unwind = matches!(other, HolderRun::Loaded(other) if other.ended().is_none() && !other.past_pivot());
     let waited = run.step(call).map_or(MAX_WAIT, |step| now.since(step.intended));
     // The holder's branch may still lose a race, or make this call lose.
     let is_racing = holder.run == run.id
@@ -102,7 +103,7 @@ pub fn contend(
             Contention::Wait(now.plus(waited.clamp(RECHECK.0, RECHECK.1)))
         }
         Some(ClaimStatus::Requested { released }) if released == Some(holder) && !in_progress => Contention::TakeOver,
-        _ => Contention::Deny(Box::new(Entry::ClaimDenied { call, holder, in_progress })),
+        _ => Contention::Deny(Box::new(Entry::ClaimDenied { call, holder, in_progress, can_unwind })),
     }
 }
 
@@ -138,12 +139,13 @@ pub fn late_conflict(run: &Run, call: CallNumber, holder: Holder) -> Option<Fail
 }
 
 /// Returns the actions for a call whose claim was denied. `MarkUndone` is about the holder, and releases its claim.
-pub(super) fn actions(step: &StepState, contract: &StepContract, in_progress: bool) -> Vec<Action> {
+pub(super) fn actions(step: &StepState, contract: &StepContract, status: ClaimStatus) -> Vec<Action> {
+    let is_final = matches!(status, ClaimStatus::Denied { in_progress: false, can_unwind: false, .. });
     // A call that stands for the holder's effect must neither undo that effect nor settle others.
     let can_share = !contract.is_compensable() && !step.transactional && step.consumes.is_empty();
     let mut actions = vec![Action::MarkNotApplied, Action::Retry];
-    actions.extend((!in_progress && can_share).then_some(Action::MarkApplied));
-    actions.extend((!in_progress).then_some(Action::MarkUndone));
+    actions.extend((is_final && can_share).then_some(Action::MarkApplied));
+    actions.extend(is_final.then_some(Action::MarkUndone));
     actions.extend([Action::Escalate, Action::Abandon]);
     actions
 }

@@ -309,8 +309,8 @@ impl Run {
                 self.request_claim(*call, name, key, *remembered)?
             }
             Entry::ClaimTaken { call } => self.answer_claim(*call, ClaimStatus::Taken)?,
-            &Entry::ClaimDenied { call, holder, in_progress } => {
-                self.answer_claim(call, ClaimStatus::Denied { holder, in_progress })?
+            &Entry::ClaimDenied { call, holder, in_progress, can_unwind } => {
+                self.answer_claim(call, ClaimStatus::Denied { holder, in_progress, can_unwind })?
             }
             Entry::ClaimReleased { call } => self.release_claim(*call)?,
             Entry::DeadlineSet { until } => self.deadline = Some(*until),

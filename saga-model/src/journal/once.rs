@@ -40,7 +40,7 @@ impl Run {
     #[doc(hidden)]
     pub fn denied_by(&self, call: CallNumber) -> Option<(Holder, bool)> {
         match self.missing_claim(call)?.status {
-            ClaimStatus::Denied { holder, in_progress } => Some((holder, in_progress)),
+            ClaimStatus::Denied { holder, in_progress, .. } => Some((holder, in_progress)),
             _ => None,
         }
     }

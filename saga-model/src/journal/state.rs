@@ -481,6 +481,7 @@ pub enum ClaimStatus {
     Denied {
         holder: Holder,
         in_progress: bool,
+        can_unwind: bool,
     },
     Released,
 }

@@ -93,10 +93,9 @@ fn about_violation(violation: Violation, action: Action) -> Option<(&'static str
         (Violation::Duplicate, Action::Retry) => {
             ("Check again", "Sends the step only if the holder has failed or was undone in the meantime.")
         }
-        (Violation::Duplicate, Action::MarkApplied) => (
-            "Use the holder's effect",
-            "Sends nothing. The run continues with the result that you enter, even if the holder is undone later.",
-        ),
+        (Violation::Duplicate, Action::MarkApplied) => {
+            ("Use the holder's effect", "Sends nothing. The run continues with the result that you enter.")
+        }
         (Violation::Duplicate, Action::MarkUndone) => (
             "Release the claim and send it",
             "Takes the claim from the holder, and sends the step. The effect then exists twice, unless the holder's was undone by hand.",

@@ -62,7 +62,8 @@ async fn a_cancel_settles_a_conflict_and_undoes_the_earlier_steps() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<instalments>().start().await.unwrap();
     let run = engine.start(instalments(1, 1)).await.unwrap();
-    harness.violation(run.run(), CONFLICT).await;
+    let review = harness.violation(run.run(), CONFLICT).await;
+    assert!(!offers(&review).contains(&Action::MarkUndone), "the holder could still refund, or ship unpaid");
     assert_done(harness.anna().cancel(run.run(), "a duplicate").await.unwrap());
     assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
     assert_eq!(harness.remote.sent(), ["charge", "hold", "void", "refund"]);
