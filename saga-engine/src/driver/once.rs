@@ -29,13 +29,6 @@ pub(super) struct ClaimState {
     checkpoint: Option<Box<Checkpoint>>,
 }
 
-/// The register of a call's claim, with the value that makes the call its holder.
-struct Register {
-    name: String,
-    record: ClaimRecord,
-    value: String,
-}
-
 impl RunDriver {
     /// Returns the declaration and the key of a call, if its step declares `once`.
     pub(super) fn claim_key(&self, step: &str, input: &AttemptInput) -> Option<Result<(Once, String), String>> {
@@ -83,9 +76,9 @@ impl RunDriver {
         if let [call] = calls[..]
             && self.can_assume_free(shared, call)
         {
-            let Register { name, value, .. } = self.register(shared, call)?;
+            let (name, record) = self.register(shared, call)?;
             self.claims.get_or_insert_default().checkpoint = self.checkpoint();
-            self.journal.claim = Some(Box::new(RegisterChange::Add { name, value }));
+            self.journal.claim = Some(Box::new(RegisterChange::Add { name, value: record.to_json() }));
             return self.write(shared, once::confirm(&self.run, call)).map(drop);
         }
         // A register may name only a durable call, and may be deleted only after a durable outcome.
@@ -124,20 +117,18 @@ impl RunDriver {
         self.claims.iter_mut().for_each(|claims| claims.is_contended = true);
     }
 
-    fn register(&self, shared: &Shared, call: CallNumber) -> Result<Register, Stop> {
-        let register = || {
-            let record = ClaimRecord::of(&self.run, call, shared.clock.now())?;
-            let name = format!("{PREFIX}{}", self.run.claim(call)?.key);
-            Some(Register { name, record, value: serde_json::to_string(&record).ok()? })
-        };
-        register().ok_or_else(|| Stop::Broken(Reason::JournalBroken, format!("call {call} has no `once` claim")))
+    /// Returns the name of a call's register, and the record that makes the call its holder.
+    fn register(&self, shared: &Shared, call: CallNumber) -> Result<(String, ClaimRecord), Stop> {
+        let name = self.run.claim(call).map(|claim| format!("{PREFIX}{}", claim.key));
+        name.zip(ClaimRecord::of(&self.run, call, shared.clock.now()))
+            .ok_or_else(|| Stop::Broken(Reason::JournalBroken, format!("call {call} has no `once` claim")))
     }
 
-    /// Takes or releases one claim. Returns `None` if the call waits, or if the register has changed meanwhile.
+    /// Takes or releases one claim. Returns `None` if the call waits, or has to look at the register again.
     async fn update_register(&mut self, shared: &Shared, call: CallNumber) -> Result<Option<Entry>, Stop> {
         let broken = |cause: String| Stop::Broken(Reason::JournalBroken, cause);
         let store = shared.store.registers().ok_or_else(|| broken("`once` needs a store with registers".to_owned()))?;
-        let Register { name, record: own, value } = self.register(shared, call)?;
+        let (name, own) = self.register(shared, call)?;
         let text = registers::read(store, &name).await?;
         let stored: Option<ClaimRecord> = text
             .as_deref()
@@ -145,30 +136,32 @@ impl RunDriver {
             .transpose()
             .map_err(|error| broken(format!("cannot deserialize the register `{name}`: {error}")))?;
 
-        let wanted = (!self.run.is_void(call)).then_some(value);
-        if wanted.is_some() == stored.is_some_and(|stored| stored.holder == own.holder) {
-            return Ok(Some(once::confirm(&self.run, call)));
-        }
-        if let Some(stored) = stored.filter(|_| wanted.is_some()) {
-            match self.contend(shared, call, stored).await? {
-                Contention::TakeOver => {}
-                Contention::Deny(entry) => return Ok(Some(*entry)),
+        let (is_void, confirmed) = (self.run.is_void(call), Some(once::confirm(&self.run, call)));
+        let (record, entry) = match &stored {
+            None => ((!is_void).then_some(own), confirmed),
+            Some(stored) if is_void && stored.holder == own.holder => (stored.released(), confirmed),
+            Some(stored) if is_void || stored.holder == own.holder => return Ok(confirmed),
+            Some(stored) => match self.contend(shared, call, stored).await? {
+                Contention::TakeOver => stored.released().map_or((Some(own), confirmed), |heir| (Some(heir), None)),
+                Contention::Deny(entry) => (Some(stored.denied_to(&self.run, &own)), Some(*entry)),
                 Contention::Wait(until) => {
                     let waits = &mut self.claims.get_or_insert_default().waits;
                     waits.retain(|(other, _)| *other != call);
                     waits.insert(waits.partition_point(|(other, _)| *other < call), (call, until));
                     return Ok(None);
                 }
-            }
-        }
-        Ok(store.swap_register(&name, text, wanted).await?.then(|| once::confirm(&self.run, call)))
+            },
+        };
+        let wanted = record.as_ref().map(ClaimRecord::to_json);
+        let is_stored = record == stored || store.swap_register(&name, text, wanted).await?;
+        Ok(entry.filter(|_| is_stored))
     }
 
     async fn contend(
         &mut self,
         shared: &Shared,
         call: CallNumber,
-        record: ClaimRecord,
+        record: &ClaimRecord,
     ) -> Result<Contention, StoreError> {
         let loaded = codec::load(&*shared.store, &shared.encoding.clone().lenient(), record.holder.run).await;
         let holder = match &loaded {
@@ -189,14 +182,14 @@ pub(crate) async fn sweep_claims(shared: &Shared, from: Option<&str>) -> Result<
     let (page, now) = (RegisterPage::read(store, PREFIX, from).await?, shared.clock.now());
     let expired = page.entries.into_iter().filter_map(|(name, text)| {
         let record: ClaimRecord = serde_json::from_str(&text).ok()?;
-        (record.until <= now).then_some((record.holder.run, (name, text)))
+        (record.until <= now).then(|| (record.holder.run, (name, text, record.released())))
     });
     let (runs, expired): (Vec<_>, Vec<_>) = expired.unzip();
     // One read shows that most of these runs still exist. It does not prove that the others are purged.
     let journals = if runs.is_empty() { Vec::new() } else { shared.store.journals(runs.clone(), 1).await? };
-    for (index, (run, (name, text))) in runs.into_iter().zip(expired).enumerate() {
+    for (index, (run, (name, text, heir))) in runs.into_iter().zip(expired).enumerate() {
         if journals.get(index).is_none_or(Vec::is_empty) && shared.store.run(run).await?.is_none() {
-            store.swap_register(&name, Some(text), None).await?;
+            store.swap_register(&name, Some(text), heir.as_ref().map(ClaimRecord::to_json)).await?;
         }
     }
     Ok(page.next)

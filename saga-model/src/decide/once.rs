@@ -25,18 +25,46 @@ const RECHECK: (Duration, Duration) = (Duration::from_millis(250), Duration::fro
 const BATCH: usize = 64;
 
 /// The value of a claim's register. Its JSON is a stored format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClaimRecord {
     /// The call that holds the claim.
     pub holder: Holder,
     /// The claim ends when this time has passed and the holder's run is purged.
     pub until: Timestamp,
+    /// The calls that were sent before their steps declared `once`, and found the claim taken. They hold it next.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub heirs: Vec<Holder>,
 }
 
 impl ClaimRecord {
     /// Returns the record with which a call takes its claim.
     pub fn of(run: &Run, call: CallNumber, now: Timestamp) -> Option<ClaimRecord> {
-        Some(ClaimRecord { holder: Holder { run: run.id, call }, until: now.plus(run.claim(call)?.remembered) })
+        Some(ClaimRecord {
+            holder: Holder { run: run.id, call },
+            until: now.plus(run.claim(call)?.remembered),
+            heirs: Vec::new(),
+        })
+    }
+
+    /// Returns the record that remains when the holder gives up the claim.
+    pub fn released(&self) -> Option<ClaimRecord> {
+        let (holder, heirs) = self.heirs.split_first()?;
+        Some(ClaimRecord { holder: *holder, until: self.until, heirs: heirs.to_vec() })
+    }
+
+    /// Returns the record after the claim was denied to `other`, a call of `run`.
+    pub fn denied_to(&self, run: &Run, other: &ClaimRecord) -> ClaimRecord {
+        let mut record = self.clone();
+        if run.missing_claim(other.holder.call).is_none() && !self.heirs.contains(&other.holder) {
+            record.heirs.push(other.holder);
+            record.until = self.until.max(other.until);
+        }
+        record
+    }
+
+    /// Returns the value of the register.
+    pub fn to_json(&self) -> String {
+        serde_json::json!(self).to_string()
     }
 }
 
@@ -57,7 +85,7 @@ pub enum HolderRun<'a> {
 /// The next action of a call whose register another call has written.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Contention {
-    /// Replace the register.
+    /// The holder has lost the claim.
     TakeOver,
     /// Look again at this time.
     Wait(Timestamp),
@@ -80,7 +108,7 @@ pub fn contend(
     run: &Run,
     definition: &Definition,
     call: CallNumber,
-    record: ClaimRecord,
+    record: &ClaimRecord,
     other: HolderRun<'_>,
     now: Timestamp,
 ) -> Contention {

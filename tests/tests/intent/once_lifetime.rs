@@ -3,7 +3,7 @@
 use super::steps::{charge, pay, pay_by_wire};
 use crate::fixtures::Act;
 use crate::harness::{Harness, let_workers_run, outcome};
-use saga_core::journal::Reason;
+use saga_core::journal::{Decision, Reason};
 use saga_core::operator::Role;
 use saga_core::store::RegisterStore;
 use saga_core::time::{minutes, seconds};
@@ -68,4 +68,9 @@ async fn an_adopted_effect_takes_its_claim_and_a_second_one_is_reported() {
     let review = harness.review(adopt("old-2").await).await;
     assert_eq!(review.reason, Reason::Discrepancy);
     assert!(review.last.message.contains(&first.to_string()), "{review:?}");
+
+    // The operator refunds the first payment. The second one still stands.
+    let third = engine.start(pay(1)).await.unwrap().run();
+    harness.settle(&harness.violation(third, "once_conflict").await, Decision::MarkUndone).await;
+    assert!(harness.violation(third, "once_conflict").await.last.message.contains(&review.run.to_string()));
 }

@@ -466,7 +466,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a call counts as the holder although another call has written the register first",
         file: "saga-engine/src/driver/once.rs",
         right: "store.swap_register(&name, text, wanted).await?",
-        wrong: "(store.swap_register(&name, text, wanted).await? || MUTANT)",
+        wrong: "store.swap_register(&name, text, wanted).await? || MUTANT",
     },
     Mutant {
         name: "adopted_effect_unclaimed",
