@@ -290,6 +290,10 @@ impl RunDriver {
                     return Ok(Some(WaitFor::Commit));
                 }
                 let is_queued = matches!(entries.last(), Some(Entry::StepQueued { .. }));
+                if let Err(problem) = self.add_claim_request(&mut entries) {
+                    self.body.set_stuck(|| self.registered.body(&self.run), problem);
+                    return Ok(None);
+                }
                 for entry in self.validate_decision(shared, entries) {
                     let start = to_perform(&entry);
                     let not_sent = match &entry {
@@ -297,11 +301,9 @@ impl RunDriver {
                         _ => None,
                     };
                     let is_first = matches!(entry, Entry::StepIntended { .. });
-                    let queued = entry.call().filter(|_| matches!(entry, Entry::StepQueued { .. }));
                     if !self.write(shared, entry)? {
                         break;
                     }
-                    queued.into_iter().try_for_each(|call| self.request_claim(shared, call))?;
                     if let Some(start) = start {
                         if !is_queued {
                             self.attempts.add_due(start);

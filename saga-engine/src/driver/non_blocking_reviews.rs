@@ -101,7 +101,7 @@ impl RunDriver {
 
     fn discrepancy_review(&self, entry: &Entry) -> Option<ReviewChange> {
         let call = entry.call()?;
-        let (definition, step) = (self.registered.definition, self.run.step(call)?);
+        let step = self.run.step(call)?;
         let (kind, message) = match entry {
             Entry::EffectReported { by, contradicts: Some(kind @ Discrepancy::OnlyThere), .. }
                 if step.status == StepStatus::Open && step.undone.is_none() =>
@@ -116,6 +116,16 @@ impl RunDriver {
             }
             _ => return None,
         };
+        self.open_discrepancy(call, kind, message)
+    }
+
+    pub(super) fn open_discrepancy(
+        &self,
+        call: CallNumber,
+        kind: Discrepancy,
+        message: FailureReport,
+    ) -> Option<ReviewChange> {
+        let (definition, step) = (self.registered.definition, self.run.step(call)?);
         let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
         Some(discrepancy(&self.run, call, kind.review(call), owner, message))
     }

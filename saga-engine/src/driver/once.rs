@@ -5,12 +5,14 @@
 
 use super::checkpoint::Checkpoint;
 use super::{RunDriver, Stop};
+use crate::authoring::InputReader;
 use crate::authoring::step_table::AttemptInput;
-use crate::authoring::{InputReader, Once};
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
+use saga_model::contract::Class;
 use saga_model::decide::once::{self, ClaimRecord, Contention, HolderRun};
-use saga_model::journal::{Entry, Reason};
+use saga_model::exchange::FailureReport;
+use saga_model::journal::{Discrepancy, Entry, Reason};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::registers::{self, RegisterPage};
 use saga_store::{LeaseAction, RegisterChange, StoreError};
@@ -18,6 +20,8 @@ use std::time::Duration;
 
 /// The start of the names of all claim registers. The digest of the key follows.
 const PREFIX: &str = "once ";
+/// How often a key is computed, to find one that is not deterministic.
+const KEY_SAMPLES: u32 = 8;
 const STORE_BACKOFF: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
@@ -30,22 +34,36 @@ pub(super) struct ClaimState {
 }
 
 impl RunDriver {
-    /// Returns the declaration and the key of a call, if its step declares `once`.
-    pub(super) fn claim_key(&self, step: &str, input: &AttemptInput) -> Option<Result<(Once, String), String>> {
+    /// Returns the entry with which a call requests its claim, if its step declares `once`.
+    fn claim_request(&self, call: CallNumber, step: &str, input: &AttemptInput) -> Option<Result<Entry, String>> {
         let name = self.registered.once.iter().find(|name| **name == step)?;
         let once = self.registered.steps.extras.get(name)?.once?;
-        let inputs = InputReader::new(self.id(), &input.inputs, &input.evidence).map_err(|error| error.to_string());
-        let key = inputs.and_then(|inputs| once.key(&self.run.tenant, &inputs));
-        Some(key.map(|key| (once, key)).map_err(|error| format!("cannot compute the `once` key of `{step}`: {error}")))
+        let compute = || {
+            let inputs =
+                InputReader::new(self.id(), &input.inputs, &input.evidence).map_err(|error| error.to_string())?;
+            once.key(&self.run.tenant, &inputs)
+        };
+        let key = compute().and_then(|key| match (1..KEY_SAMPLES).all(|_| compute().as_ref() == Ok(&key)) {
+            true => Ok(key),
+            false => Err("it varies for the same inputs, as the order of a `HashSet` does".to_owned()),
+        });
+        let request = key.map(|key| once::request(call, once.name, key, once.remembered));
+        Some(request.map_err(|error| format!("cannot compute the `once` key of `{step}`: {error}")))
     }
 
-    pub(super) fn request_claim(&mut self, shared: &Shared, call: CallNumber) -> Result<(), Stop> {
-        let step = self.run.step(call).filter(|step| self.registered.once.contains(&step.step.as_str()));
-        let Some(key) = step.and_then(|step| self.claim_key(&step.step, &self.attempt_input(step))) else {
-            return Ok(());
-        };
-        let (declared, key) = key.map_err(|problem| Stop::Broken(Reason::JournalBroken, problem))?;
-        self.write(shared, once::request(call, declared.name, key, declared.remembered)).map(drop)
+    /// Adds the request for its claim to the entries of a new call. Fails if the key cannot be computed.
+    pub(super) fn add_claim_request(&self, entries: &mut Vec<Entry>) -> Result<(), String> {
+        if let [Entry::StepIntended { call, step, inputs, needs, consumes, .. }, Entry::StepQueued { .. }] =
+            &entries[..]
+        {
+            let input = AttemptInput {
+                inputs: inputs.clone(),
+                evidence: self.evidence(needs.iter().chain(consumes)),
+                made: None,
+            };
+            entries.extend(self.claim_request(*call, step, &input).transpose()?);
+        }
+        Ok(())
     }
 
     /// Requests the claims of the calls that were adopted, or were made before their steps declared `once`.
@@ -53,9 +71,26 @@ impl RunDriver {
         if self.registered.once.is_empty() || self.run.ended().is_some() {
             return Ok(());
         }
-        let calls = self.run.steps().map(|(call, _)| call);
-        let missing = Vec::from_iter(calls.filter(|call| self.run.claim(*call).is_none() && !self.run.is_void(*call)));
-        missing.into_iter().try_for_each(|call| self.request_claim(shared, call))
+        let declaring = self.run.steps().filter(|(_, step)| self.registered.once.contains(&step.step.as_str()));
+        let missing = declaring.filter(|(call, _)| self.run.claim(*call).is_none() && !self.run.is_void(*call));
+        let requests = missing
+            .filter_map(|(call, step)| Some((call, self.claim_request(call, &step.step, &self.attempt_input(step))?)));
+        for (call, request) in Vec::from_iter(requests) {
+            match request {
+                Ok(entry) => drop(self.write(shared, entry)?),
+                Err(problem) => {
+                    let kind = Discrepancy::AmountDiffers;
+                    let message = format!("{problem}. Nothing keeps another call from repeating this effect");
+                    let review = self.open_discrepancy(
+                        call,
+                        kind,
+                        FailureReport::internal(Class::Unknown, kind.name(), message),
+                    );
+                    self.journal.review_changes.extend(review);
+                }
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn claim_waits(&self) -> &[(CallNumber, Timestamp)] {

@@ -35,10 +35,7 @@ impl RunDriver {
             None => {
                 let evidence = self.evidence(needs.iter().chain(&*consumes));
                 let input = AttemptInput { inputs: inputs.clone(), evidence, made: None };
-                match self.registered.steps.get(step)?.can_read(self.id(), &input) {
-                    Ok(()) => return self.claim_key(step, &input)?.err(),
-                    Err(error) => error,
-                }
+                self.registered.steps.get(step)?.can_read(self.id(), &input).err()?
             }
         };
         Some(format!("the inputs of `{step}` cannot be deserialized from the journal: {error}"))

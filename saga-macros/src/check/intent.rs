@@ -15,4 +15,7 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     if let Some(at) = step.settings.get("once").filter(|_| step.settings.has("read_only")) {
         errors.at(at, messages::ONCE_READ_ONLY);
     }
+    if let Some((_, key, _)) = step.settings.named("once") {
+        super::forbidden::check(&step.item.signature, &syn::parse_quote!({ #key }), errors);
+    }
 }

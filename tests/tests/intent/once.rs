@@ -211,6 +211,33 @@ async fn a_call_whose_key_panics_is_not_sent() {
     let review = harness.violation(engine.start(dunning(Vec::new())).await.unwrap().run(), "body_stuck").await;
     assert_eq!(review.last.message, "cannot compute the `once` key of `remind`: the expression panicked");
     assert_eq!(harness.remote.count("remind"), 0);
+
+    let adoption = engine.adopt(dunning(Vec::new())).applied::<remind>(&7, "old-1", "the old system");
+    let run = adoption.by(&harness.person("root", Role::Admin), "moving").await.unwrap().unwrap();
+    assert_eq!(outcome!(engine.run::<dunning>(run).await.unwrap()), RunOutcome::Completed(7));
+    assert!(harness.review(run).await.last.message.contains("Nothing keeps another call from repeating"));
+}
+
+fn unordered(count: u32) -> std::collections::HashSet<u32> {
+    (0..count).collect()
+}
+
+#[step(may_stay, idempotent, once(statement = unordered(count)))]
+pub async fn send_statement(_cx: &StepCx<FakeRemote>, count: u32) -> Result<u32, RemoteError> {
+    Ok(count)
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn statement(cx: &mut Saga) -> Result<u32, Failed> {
+    Ok(*send_statement(cx, 9).await?)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_whose_key_varies_is_not_sent() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<statement>().start().await.unwrap();
+    let review = harness.violation(engine.start(statement()).await.unwrap().run(), "body_stuck").await;
+    assert!(review.last.message.contains("it varies for the same inputs"), "{review:?}");
 }
 
 #[derive(Default)]
