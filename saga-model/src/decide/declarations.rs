@@ -4,7 +4,7 @@ use super::{Next, Situation};
 use crate::contract::Keep;
 use crate::definition::NodeKind;
 use crate::exchange::RequestKind;
-use crate::journal::{Reason, Violation};
+use crate::journal::{Reason, StepState, Violation};
 use crate::run::CallNumber;
 
 /// Returns a review if the request would violate a declaration.
@@ -54,10 +54,14 @@ fn check_leftovers(at: &Situation<'_>, ending: &str, needs_keeps: impl Fn(&NodeK
     let names = selected.filter_map(|kind| Some(kind.contract()?.name));
     let forbidden: Vec<&str> = names.filter(|step| !keeps_of(*step).any(applies)).collect();
 
+    // A consumer that can be undone does not meet a condition: undoing it would also undo what it has consumed.
+    let unmet: Vec<&str> = forbidden.iter().copied().filter(|step| keeps_of(*step).next().is_some()).collect();
+
     let undecided = at.run.unsettled_steps().rev().filter(|(call, _)| !at.run.is_kept_by_operator(*call));
-    let mut leftovers = undecided
-        .filter(|(_, step)| step.output().is_some())
-        .filter_map(|(call, step)| Some((call, *forbidden.iter().find(|name| **name == step.step)?)));
+    let mut leftovers = undecided.filter(|(_, step)| step.output().is_some()).filter_map(|(call, step)| {
+        let own = forbidden.iter().copied().find(|name| *name == step.step);
+        Some((call, own.or_else(|| consumed_among(at, step, &unmet))?))
+    });
     let (call, step) = leftovers.next()?;
     let rule = match Vec::from_iter(keeps_of(step).filter_map(|keep| keep.condition)).join("` or `") {
         conditions if conditions.is_empty() => "is neither consumed, undone nor named in `keeps(..)`".to_owned(),
@@ -69,6 +73,16 @@ fn check_leftovers(at: &Situation<'_>, ending: &str, needs_keeps: impl Fn(&NodeK
     };
     let message = format!("the body {ending}, but the effect of `{step}` {rule}: undo it or keep it{others}");
     Some(at.review(Some(call), Reason::ForwardExhausted, Violation::Leftover.report(message)))
+}
+
+/// Returns one of `names` that an undo of this step would undo with it.
+fn consumed_among<'a>(at: &Situation<'_>, step: &StepState, names: &[&'a str]) -> Option<&'a str> {
+    if names.is_empty() || !at.definition.step(&step.step)?.is_compensable() {
+        return None;
+    }
+    step.consumes.iter().filter_map(|call| at.run.step(*call)).find_map(|consumed| {
+        names.iter().copied().find(|name| *name == consumed.step).or_else(|| consumed_among(at, consumed, names))
+    })
 }
 
 /// The compiler refuses these bodies, so the tests write their journals and requests by hand.
@@ -158,6 +172,19 @@ mod tests {
         assert_eq!(undo(&["note"]), Some(Violation::NoUndo));
         assert_eq!(undo(&["seat", "ride"]), Some(Violation::UndoAfterPivot));
         assert_eq!(undo(&["seat", "note"]), None);
+    }
+
+    #[test]
+    fn a_condition_needs_its_own_effect_even_if_that_has_lost_a_race() {
+        let keeps = [Keep { step: "seat", condition: Some("note") }, Keep { step: "perk", condition: None }];
+        let again =
+            |steps, later| violation(steps, later, &keeps, RequestKind::Again { inputs: Payload::from_bytes(*b"{}") });
+        assert_eq!(again(&["seat", "perk"], &[]), Some(Violation::Leftover));
+        assert_eq!(again(&["seat", "perk", "note"], &[]), None);
+        assert_eq!(
+            again(&["seat", "note"], &[r#"{"branches_lost":{"call":2,"lost":[1]}}"#, r#"{"kept":{"call":1}}"#]),
+            None
+        );
     }
 
     #[test]

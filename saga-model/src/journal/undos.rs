@@ -65,7 +65,7 @@ impl Run {
         };
         step.undone.is_none()
             && step.undo.started == 0
-            && !self.has_lost(call)
+            && (step.kept || !self.has_lost(call))
             && !self.index.undos.iter().any(is_requested)
     }
 
