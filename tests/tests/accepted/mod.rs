@@ -52,6 +52,7 @@ pub mod parallel_pivots;
 pub mod parts;
 pub mod people_and_money;
 pub mod private_steps;
+pub mod provisional;
 pub mod released_shapes;
 pub mod renamed_crate;
 pub mod renamed_imports;

@@ -12,7 +12,7 @@ use crate::definition::Returned;
 use crate::definition::const_str::{Text, same_text};
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 
-/// The most calls that are checked for one part, to stay within the budget of constant evaluation.
+/// The most calls that are checked for one part or one effect, to stay within the budget of constant evaluation.
 const MAX_CALLS: u32 = 8;
 
 /// The way in which a body succeeds with a provisional effect.
@@ -146,15 +146,20 @@ impl Checked {
     const fn skipping_path(&self, call: usize, later: NodeSet, settling: NodeSet) -> Option<Leak> {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let mut involved = settling.with(call);
+        if involved.len() > MAX_CALLS {
+            return None;
+        }
         while let Some(node) = involved.pop() {
-            if layout.scope_of(node).is_some() {
+            // A loop that retries the node has an exit that its last iteration may never take.
+            let is_repeated = definition.after(NodeSet::one(node), Follow::Possible).has(node);
+            if is_repeated || layout.scope_of(node).is_some() {
                 return None;
             }
         }
         // If the effect may be absent before a settling node, a path that skips that node may depend on this.
         let absent = definition.reach(self.after_refusal(call).with(0), NodeSet::one(call), Follow::Possible);
         let absent = absent.or(definition.after(settling, Follow::Done));
-        if later.has(call) || absent.meets(settling) {
+        if absent.meets(settling) {
             return None;
         }
         let errors = nodes_where!(definition, Return(Returned::Err | Returned::Either));
