@@ -51,6 +51,7 @@ lints! {
     OutsideTransaction "outside_transaction"
     MoneyMayStay "money_may_stay"
     SkippedField "skipped_field"
+    ShadowedStep "shadowed_step"
     OverriddenClass "overridden_class"
 }
 

@@ -83,12 +83,6 @@ pub(crate) fn hidden_by_a_variable(name: &Ident) -> String {
     )
 }
 
-pub(crate) fn plain_function(name: &Ident) -> String {
-    format!(
-        "`{name}` is a plain function of this module, not a step\nhelp: declare it with `#[step(..)]` if it has an effect, or with `#[part]` if it awaits steps"
-    )
-}
-
 pub(crate) fn imports_all(module: &Ident) -> String {
     format!(
         "`{module}::*` could shadow a step, and steps are resolved outside the body\nhelp: move this import out of the saga"

@@ -174,7 +174,7 @@ impl SagaModel {
         let walked = Walk::body(context, &body, errors);
         let steps = walked.graph.paths.iter().filter(|path| !parts.contains(path)).filter_map(Path::get_ident);
         for name in crate::source::plain_functions(&self.item, steps) {
-            errors.at(name, messages::plain_function(name));
+            errors.warn(name.span(), messages::plain_function(name));
         }
         if walked.inline_errors.insert_into(&mut body, errors) || was_hoisted {
             self.item.body = body.to_token_stream();

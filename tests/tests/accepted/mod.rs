@@ -73,3 +73,4 @@ pub mod undo_on_error;
 pub mod user_defined_now;
 pub mod versions;
 pub mod waits_and_values;
+pub mod wrapped_steps;

@@ -1,3 +1,4 @@
+#![deny(deprecated)]
 use saga_tests::prelude::*;
 
 async fn reserve(cx: &mut Saga, id: u64) -> Result<(), Refusal> {

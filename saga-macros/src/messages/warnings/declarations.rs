@@ -153,3 +153,9 @@ pub(crate) const OVERRIDDEN_CLASS: Warning = OverriddenClass.message(
     "this attribute overrides the class of the wrapped error\n\
      help: write `#[failure(inner)]` to keep that class",
 );
+
+pub(crate) fn plain_function(name: &Ident) -> Warning {
+    ShadowedStep.formatted(format!(
+        "`{name}` is a plain function that shadows a step\nnote: the compiler checks this call as if it always ran that step\nhelp: rename the function, and declare it with `#[part]`"
+    ))
+}
