@@ -19,6 +19,7 @@
 pub mod allowed_warnings;
 pub mod approval;
 pub mod best_effort;
+pub mod borrowed_lists;
 pub mod children;
 pub mod concurrent_branches;
 pub mod conditionals;

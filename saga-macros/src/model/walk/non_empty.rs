@@ -4,8 +4,8 @@
 //! Only the precise reading uses this. A list that may be mutated counts as possibly empty.
 
 use super::Walk;
-use crate::syntax::{MacroKind, as_ident, as_int, is_one_of};
-use proc_macro2::{Delimiter, Spacing, TokenStream, TokenTree};
+use crate::syntax::{as_ident, as_int, is_one_of};
+use proc_macro2::{Spacing, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::{Expr, Stmt, UnOp};
 
@@ -15,8 +15,7 @@ const GETTERS: &[&str] = &["contains", "first", "get", "is_empty", "last", "len"
 impl Walk<'_> {
     /// Forgets the lists that the statement may change. Call this first, because the statement may be a loop.
     pub(super) fn forget_changed_lists(&mut self, statement: &Stmt) {
-        let references = &self.known.mutable_references;
-        self.known.non_empty.retain(|list| !may_change(statement.to_token_stream(), list, references.contains(list)));
+        self.known.non_empty.retain(|list| !may_change(statement.to_token_stream(), list));
     }
 
     /// After `if items.is_empty() { return ..; }`, records that `items` is non-empty in the rest of the block.
@@ -62,25 +61,20 @@ fn number(expr: &Expr) -> Option<i128> {
 }
 
 /// Returns whether the tokens may remove items from the list. It searches tokens, so that it also sees into macros.
-fn may_change(tokens: TokenStream, list: &str, is_reference: bool) -> bool {
+///
+/// A helper that gets an existing `&mut` may only sort the list, so that case is left to the engine.
+fn may_change(tokens: TokenStream, list: &str) -> bool {
     use TokenTree::{Group, Ident, Punct};
     let trees: Vec<_> = tokens.into_iter().collect();
     trees.iter().enumerate().any(|(index, tree)| match (&trees[..index], tree, &trees[index + 1..]) {
-        ([.., Ident(name), Punct(bang)], Group(group), _) if bang.as_char() == '!' => {
-            may_change(group.stream(), list, is_reference && MacroKind::named(&name.to_string()) == MacroKind::Unknown)
-        }
-        (_, Group(group), _) => may_change(group.stream(), list, is_reference),
+        (_, Group(group), _) => may_change(group.stream(), list),
         (before, Ident(name), after) if name == list => match (before, after) {
             ([.., Ident(word)], _) if word == "mut" => true,
             (_, [Punct(dot), Ident(method), ..]) if dot.as_char() == '.' => {
                 !is_one_of(method, LENGTH_PRESERVING) && !is_one_of(method, GETTERS)
             }
             (_, [Punct(sign), ..]) if sign.as_char() == '=' => sign.spacing() == Spacing::Alone,
-            ([.., Ident(word)], _) if word == "in" => false,
-            ([.., Punct(sign)], _) if matches!(sign.as_char(), '&' | '.') => false,
-            ([.., Punct(sign), Punct(_)], _) if sign.as_char() == '&' => false,
-            (_, [Group(index), ..]) if index.delimiter() == Delimiter::Bracket => false,
-            _ => is_reference,
+            _ => false,
         },
         _ => false,
     })
