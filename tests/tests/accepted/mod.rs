@@ -20,6 +20,7 @@ pub mod allowed_warnings;
 pub mod approval;
 pub mod best_effort;
 pub mod borrowed_lists;
+pub mod changed_evidence_lists;
 pub mod children;
 pub mod concurrent_branches;
 pub mod conditionals;

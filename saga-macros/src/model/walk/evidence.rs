@@ -5,13 +5,14 @@
 
 use super::Walk;
 use super::races::variable;
+use super::taken::TAKING;
 use crate::messages::written;
 use crate::model::arguments;
 use crate::model::bindings::names;
 use crate::model::calls::{plain, result_variant};
 use crate::model::graph::{Extent, Frontier, Settle, Source};
 use crate::model::patterns::{cover, fit};
-use crate::syntax::{Nodes, as_ident, is_capitalized, is_one_of, mentions, place_of, tail_expr};
+use crate::syntax::{as_ident, is_capitalized, is_one_of, mentions, place_of, tail_expr};
 use quote::ToTokens;
 use syn::{Block, Expr, ExprMethodCall, Pat, Type};
 
@@ -53,15 +54,23 @@ pub(in crate::model) struct Slot {
 /// Methods that return all evidence of their receiver, in the same shape.
 const PASSING: &[&str] =
     &["collect", "drain", "inspect", "inspect_err", "into_iter", "map_err", "ok", "ok_or", "ok_or_else", "rev", "take"];
-/// Methods of the standard containers that remove nothing from a variable, unless they move all of it.
-const PRESERVING: &str = "\
-    and_then append as_deref as_mut as_ref as_slice back binary_search_by binary_search_by_key capacity chain chunks \
-    collect contains enumerate err expect extend filter filter_map first first_mut flatten front get get_mut insert \
-    inspect inspect_err into_inner into_iter is_empty is_err is_none is_none_or is_ok is_ok_and is_some is_some_and \
-    iter iter_mut last last_mut len make_contiguous map map_err map_or map_or_else ok ok_or ok_or_else or or_else \
-    partition push push_back push_front reserve reserve_exact rev reverse rotate_left rotate_right \
-    select_nth_unstable_by_key shrink_to_fit size_hint sort_by sort_by_cached_key sort_by_key sort_unstable_by \
-    sort_unstable_by_key split_at split_first split_last swap unwrap unwrap_or_default windows zip";
+/// Methods that may drop evidence from their receiver. Any other method may be harmless, and is left to the engine.
+const DROPPING: &[&str] = &[
+    "clear",
+    "dedup_by",
+    "dedup_by_key",
+    "extract_if",
+    "pop",
+    "pop_back",
+    "pop_front",
+    "remove",
+    "replace",
+    "retain",
+    "retain_mut",
+    "split_off",
+    "swap_remove",
+    "truncate",
+];
 
 impl Holds {
     pub(super) fn of_call(node: usize) -> Holds {
@@ -346,18 +355,6 @@ impl Walk<'_> {
     fn track_mutation(&mut self, expr: &Expr) {
         match expr {
             _ if let Some(slot) = self.emptied_by(expr) => self.slots[slot].holds = None,
-            Expr::Closure(_) => {
-                let Nodes { exprs, bindings, .. } = Nodes::in_expr(expr);
-                let assigned =
-                    |expr: &Expr| if let Expr::Assign(assign) = expr { self.slot(&assign.left) } else { None };
-                let is_shadowed = |slot: &usize| {
-                    bindings.iter().any(|name| self.known.holding.get(&name.ident.to_string()) == Some(slot))
-                };
-                let changed = exprs.into_iter().filter_map(|inner| self.emptied_by(inner).or_else(|| assigned(inner)));
-                for slot in changed.filter(|slot| !is_shadowed(slot)).collect::<Vec<_>>() {
-                    self.slots[slot].holds = None;
-                }
-            }
             Expr::MethodCall(call) if let Some(slot) = self.slot(&call.receiver) => {
                 let method = call.method.to_string();
                 if let (true, Some(added)) = (method == "push" || method == "push_back", call.args.first())
@@ -388,7 +385,7 @@ impl Walk<'_> {
     /// Returns the slot from which the expression may remove evidence in a way that the walk does not follow.
     fn emptied_by(&self, expr: &Expr) -> Option<usize> {
         let is_harmless = |call: &ExprMethodCall| {
-            PRESERVING.split(' ').any(|method| call.method == method)
+            !(is_one_of(&call.method, DROPPING) || is_one_of(&call.method, TAKING))
                 || self.handed_on.contains(&place_of(&call.method.to_token_stream()))
                 // These methods belong to the step's output, which is immutable.
                 || matches!(self.held(&call.receiver), Holds::Evidence { .. })

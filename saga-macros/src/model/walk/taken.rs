@@ -20,11 +20,10 @@ type Flow = (Option<Vec<String>>, Expr);
 /// Returns the [`place_of`] of the method name in each such call.
 pub(super) fn handed_on(body: &Block, Context { handle, is_part, .. }: Context<'_>) -> Vec<String> {
     let (mut flows, mut passed, mut calls) = (flows(body, handle), Vec::new(), Vec::new());
-    if is_part {
-        let returns = Nodes::in_block(body).exprs.into_iter().filter(|expr| matches!(expr, Expr::Return(_)));
-        flows.extend(returns.chain(tail_expr(body)).map(|value| (None, value.clone())));
-    }
+    flows.extend(tail_expr(body).filter(|_| is_part).map(|value| (None, value.clone())));
     flows.retain(|(_, value)| !matches!(value, Expr::Reference(_) | Expr::Unary(_)) && !mentions(value, "into_inner"));
+    // A path that returns does not reach the `again` below it.
+    flows.extend(Nodes::in_block(body).exprs.into_iter().filter_map(returning).map(|path| (None, path)));
     while let Some(index) = flows
         .iter()
         .position(|(names, _)| names.as_ref().is_none_or(|names| names.iter().any(|name| passed.contains(name))))
@@ -37,6 +36,17 @@ pub(super) fn handed_on(body: &Block, Context { handle, is_part, .. }: Context<'
         }));
     }
     calls
+}
+
+/// Returns the expression, or its `then` branch, if that ends with a `return`.
+fn returning(expr: &Expr) -> Option<Expr> {
+    match expr {
+        Expr::Return(_) => Some(expr.clone()),
+        Expr::Block(syn::ExprBlock { block, .. }) | Expr::If(syn::ExprIf { then_branch: block, .. }) => {
+            matches!(block.stmts.last()?, syn::Stmt::Expr(Expr::Return(_), _)).then(|| syn::parse_quote!(#block))
+        }
+        _ => None,
+    }
 }
 
 fn flows(block: &Block, handle: &str) -> Vec<Flow> {

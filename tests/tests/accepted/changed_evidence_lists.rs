@@ -1,0 +1,52 @@
+//! A turn may change a list of evidence, as long as it settles every item before `again`.
+
+use saga_tests::prelude::*;
+use typed_sagas::{again, undo};
+
+trait Shuffle {
+    fn shuffle(&mut self);
+}
+
+impl<T> Shuffle for Vec<T> {
+    fn shuffle(&mut self) {
+        self.reverse();
+    }
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn shuffled(cx: &mut Saga, day: u64) -> Result<(), Refusal> {
+    let mut slots = all!(cx, id in [day, day + 1] => { reserve(cx, id).await }).await?;
+    slots.shuffle();
+    for slot in slots {
+        undo(cx, slot).await?;
+    }
+    sleep(cx, days(1)).await;
+    again(cx, shuffled(day + 2)).await
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn taken_in_a_closure(cx: &mut Saga, day: u64) -> Result<(), Refusal> {
+    let mut slots = all!(cx, id in [day, day + 1] => { reserve(cx, id).await }).await?;
+    if let Some(slot) = day.checked_sub(9).and_then(|_| slots.pop()) {
+        hand_over(cx, slot).await?;
+    }
+    for slot in slots {
+        undo(cx, slot).await?;
+    }
+    sleep(cx, days(1)).await;
+    again(cx, taken_in_a_closure(day + 2)).await
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn taken_in_the_last_turn(cx: &mut Saga, day: u64) -> Result<Option<u64>, Refusal> {
+    let mut slots = all!(cx, id in [day, day + 1] => { reserve(cx, id).await }).await?.into_iter();
+    if day > 9 {
+        let best = slots.next();
+        return Ok(best.map(Done::into_inner));
+    }
+    for slot in slots {
+        undo(cx, slot).await?;
+    }
+    sleep(cx, days(1)).await;
+    again(cx, taken_in_the_last_turn(day + 2)).await
+}
