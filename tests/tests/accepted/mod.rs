@@ -72,6 +72,7 @@ pub mod twelve_inputs;
 pub mod undo_coercions;
 pub mod undo_context;
 pub mod undo_on_error;
+pub mod undone_consumers;
 pub mod user_defined_now;
 pub mod versions;
 pub mod waits_and_values;

@@ -257,10 +257,9 @@ const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> Nod
             let mut undone = layout.steps_named(definition, name);
             let mut consumed = layout.consumed_by(definition, undone);
             while let Some(step) = consumed.pop() {
-                // If the step has several effects, another one may meet a requirement. The engine checks that.
-                let before = definition.leading_to(NodeSet::one(undo), NodeSet::range(0, undo), Follow::Possible);
-                let calls = layout.calls_of(NodeSet::one(step), before);
-                if !definition.after(calls, Follow::Done).meets(calls) {
+                // Another effect of the step may meet a requirement, or a condition may skip it. The engine checks those.
+                if has_one_effect(definition, layout, step) && is_always_required_after(definition, layout, undo, step)
+                {
                     undone = undone.with(step);
                 }
             }
@@ -268,6 +267,35 @@ const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> Nod
         }
         None => NodeSet::NONE,
     }
+}
+
+const fn has_one_effect(definition: &Definition, layout: &Layout, step: usize) -> bool {
+    let calls = layout.calls_of(NodeSet::one(step), NodeSet::range(step, definition.nodes.len() - 1));
+    calls.len() == 1
+        && !definition.after(calls, Follow::Done).has(step)
+        && !layout.concurrent_with(step, layout.forks).has(step)
+}
+
+/// Returns whether a call that requires `step` follows `node`, with no condition between them.
+const fn is_always_required_after(definition: &Definition, layout: &Layout, mut node: usize, step: usize) -> bool {
+    while let successors = definition.successors(node, Follow::Done)
+        && let (1, Some(next)) = (successors.len(), successors.first())
+        && next > node
+    {
+        let mut number = 0;
+        while let Some(contract) = definition.nodes[next].kind.contract()
+            && let Some(alternatives) = contract.requirement(number)
+        {
+            if let [required] = alternatives
+                && layout.steps_named(definition, required.name).has(step)
+            {
+                return true;
+            }
+            number += 1;
+        }
+        node = next;
+    }
+    false
 }
 
 /// If this node is the error exit of an `undo_on_error!` block, returns the first node of that block.
