@@ -28,7 +28,6 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     notes.extend(graph.undone_calls.iter().map(|(undo, source)| format!("Undoes({undo}, {})", calls(source))));
     let name = &saga.item.signature.ident;
     notes.extend(saga.settings.has("keeps").then(|| format!("Keeps(<{name} as ::saga_core::SagaType>::KEEPS)")));
-    notes.extend(graph.defers_requirements.then(|| "DefersRequirements".to_owned()));
     notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()
 }

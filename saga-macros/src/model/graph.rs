@@ -27,8 +27,6 @@ pub(crate) struct Graph {
     pub(crate) since: Vec<(u32, Span)>,
     /// The version in each `if !since(..)` without an `else`. Such an `if` marks code that the version removes.
     pub(crate) removing: Vec<u32>,
-    /// Whether a loop assigns a result of `join!`. The graph then cannot tell if a retried step has completed.
-    pub(crate) defers_requirements: bool,
     /// Whether this is the placeholder for a body with errors.
     pub(crate) is_incomplete: bool,
 }
@@ -93,8 +91,8 @@ pub(crate) struct GraphNode {
     sides: Sides,
 }
 
-/// The side of each tracked `mut` variable, by its number. `None` means unknown.
-type Sides = BTreeMap<usize, Option<bool>>;
+/// The side of each tracked `mut` variable, by its number.
+type Sides = BTreeMap<usize, bool>;
 
 pub(crate) enum Kind {
     Start,

@@ -23,10 +23,6 @@ impl<'a> Nodes<'a> {
         Self::collect(|nodes| nodes.visit_block(block))
     }
 
-    pub(crate) fn in_statement(statement: &'a syn::Stmt) -> Self {
-        Self::collect(|nodes| nodes.visit_stmt(statement))
-    }
-
     pub(crate) fn in_expr(expr: &'a Expr) -> Self {
         Self::collect(|nodes| nodes.visit_expr(expr))
     }

@@ -24,8 +24,6 @@ pub enum Note {
     FailsFast(u16),
     /// The items of the saga's `keeps(..)`.
     Keeps(&'static [crate::contract::Keep]),
-    /// The graph is too coarse for `requires`, so only the engine checks it.
-    DefersRequirements,
     /// The body has an error that is already reported, and its definition is too incomplete to check.
     Incomplete,
 }

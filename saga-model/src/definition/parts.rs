@@ -214,7 +214,7 @@ impl SplicedNotes {
                     };
                     spliced.add(Note::Undoes(offsets.0[undo as usize], calls));
                 }
-                Note::Keeps(_) | Note::DefersRequirements | Note::Incomplete => spliced.add(*note),
+                Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
             }
             own = others;
         }
@@ -241,7 +241,7 @@ impl SplicedNotes {
                 Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
                 Note::Undoes(undo, Calls::At(call)) => self.add(Note::Undoes(first + undo, Calls::At(first + call))),
                 Note::Undoes(undo, calls) => self.add(Note::Undoes(first + undo, calls)),
-                Note::DefersRequirements | Note::Incomplete => self.add(*note),
+                Note::Incomplete => self.add(*note),
                 Note::Returns(..) | Note::Keeps(_) => {}
             }
             notes = others;

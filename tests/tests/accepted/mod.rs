@@ -55,6 +55,7 @@ pub mod parts;
 pub mod people_and_money;
 pub mod private_steps;
 pub mod provisional;
+pub mod rebuilt_results;
 pub mod released_shapes;
 pub mod renamed_crate;
 pub mod renamed_imports;

@@ -30,9 +30,7 @@ impl Walk<'_> {
             let may_split = self.reading == Reading::Precise && skipped.is_none();
             if may_split && let (Some((name, init)), Stmt::Local(local)) = (super::sides::named(statement), statement) {
                 let value = self.expr(init, before);
-                let is_join = self.is_join(init);
                 self.bind(&local.pat, init);
-                self.known.joins.extend(is_join.then(|| name.to_string()));
                 return self.walk_each_side(name, value, rest);
             }
             if may_split
@@ -40,9 +38,8 @@ impl Walk<'_> {
                 && init.diverge.is_none()
             {
                 let value = self.expr(&init.expr, before);
-                let is_join = self.is_join(&init.expr);
                 self.bind(pat, &init.expr);
-                if is_join && let Some(outcome) = self.walk_each_join_result(parts, &value, rest) {
+                if let Some(outcome) = self.walk_each_join_result(parts, &value, rest) {
                     return outcome;
                 }
                 outcome = Outcome::unknown(value.all());
@@ -98,13 +95,10 @@ impl Walk<'_> {
         }
     }
 
-    pub(super) fn expr(&mut self, expr: &Expr, mut from: Frontier) -> Outcome {
+    pub(super) fn expr(&mut self, expr: &Expr, from: Frontier) -> Outcome {
         let skipped = conditional::of_expr(expr).map(|_| from.clone());
         let (first_value, first) = (self.values.len(), self.graph.nodes.len());
         let is_loop = matches!(expr, Expr::Loop(_) | Expr::While(_) | Expr::ForLoop(_));
-        if is_loop {
-            self.forget_assigned_in(expr, &mut from);
-        }
         if is_loop || matches!(expr, Expr::If(_) | Expr::Match(_) | Expr::Break(_) | Expr::Continue(_)) {
             self.conditions += 1;
         }

@@ -5,13 +5,12 @@
 //! tested later thus stays tied to the path that produced it.
 
 use super::evidence::settle;
-use super::reassigned::is_only_assigned;
 use super::values::split_by_pattern;
 use super::{Reading, Walk};
 use crate::model::graph::{Exit, Frontier, Outcome, Returned};
 use crate::model::jumps;
 use crate::model::patterns::fit;
-use crate::syntax::{as_ident, ends_in, is_one_of, parse_matches_arguments, tail_expr};
+use crate::syntax::{ends_in, parse_matches_arguments, tail_expr};
 use quote::ToTokens;
 use syn::{Expr, ExprMacro, ExprMethodCall, ExprTuple, Ident, Lit, Pat, PatTuple, Stmt};
 
@@ -154,23 +153,6 @@ impl Walk<'_> {
         outcome
     }
 
-    /// Returns whether the value has the results of a `join!`, in the order of its branches.
-    pub(super) fn is_join(&self, value: &Expr) -> bool {
-        match value {
-            Expr::Await(_) => true,
-            Expr::Paren(syn::ExprParen { expr, .. }) | Expr::Try(syn::ExprTry { expr, .. }) => self.is_join(expr),
-            Expr::MethodCall(call) => {
-                is_one_of(&call.method, &["expect", "inspect", "inspect_err", "map_err", "unwrap"])
-                    && self.is_join(&call.receiver)
-            }
-            Expr::Match(choice) => {
-                self.is_join(&choice.expr)
-                    && choice.arms.iter().all(|arm| as_ident(&arm.body).is_some() || jumps::in_expr(&arm.body))
-            }
-            _ => as_ident(value).is_some_and(|name| self.known.joins.contains(&name.to_string())),
-        }
-    }
-
     /// Walks the rest of a block once per combination of branch results, after `let (slot, car) = join!(..).await?;`.
     pub(super) fn walk_each_join_result(
         &mut self,
@@ -203,10 +185,10 @@ impl Walk<'_> {
                     let Some(&Some(side)) = side else { continue };
                     if name.mutability.is_none() {
                         walk.known.sides.insert(name.ident.to_string(), side);
-                    } else if name.by_ref.is_none() && is_only_assigned(&name.ident, rest) {
+                    } else {
                         walk.reassigned_count += 1;
                         walk.known.reassigned.insert(name.ident.clone(), walk.reassigned_count);
-                        end.assigned.insert(walk.reassigned_count, Some(side));
+                        end.assigned.insert(walk.reassigned_count, side);
                     }
                 }
                 walk.statements(rest, vec![end])

@@ -21,8 +21,6 @@ pub(super) struct Bindings {
     pub(super) sides: HashMap<String, bool>,
     /// Precise reading only: the number of each `mut` variable whose side is tracked.
     pub(super) reassigned: BTreeMap<Ident, usize>,
-    /// Precise reading only: variables that hold the unchanged value of a `join!`.
-    pub(super) joins: HashSet<String>,
     /// For each variable that holds evidence, the steps that an `undo` of it would undo: its own step, and the steps
     /// whose evidence that step consumed. `None` stands for an unknown step.
     pub(super) evidence: HashMap<String, Vec<Option<syn::Path>>>,
@@ -69,7 +67,6 @@ impl Walk<'_> {
             self.known.results.remove(&name);
             self.known.sides.remove(&name);
             self.known.reassigned.retain(|known, _| *known != name);
-            self.known.joins.remove(&name);
             self.known.evidence.remove(&name);
             self.known.non_empty.remove(&name);
             self.known.mutable_references.remove(&name);

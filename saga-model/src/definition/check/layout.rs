@@ -109,7 +109,6 @@ impl Layout {
     pub(super) const fn add_notes(&mut self, definition: &Definition, mut notes: &'static [Note]) {
         while let [note, others @ ..] = notes {
             match *note {
-                Note::DefersRequirements => self.has_requirements = false,
                 Note::Undoes(undo, Calls::At(call)) => self.undone[undo as usize] = self.step[call as usize],
                 Note::Undoes(undo, Calls::Of(name)) if let Some(step) = self.steps_named(definition, name).first() => {
                     self.undone[undo as usize] = step as u16;
