@@ -8,7 +8,7 @@ use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, is_handle, result_variant};
 use crate::messages;
 use crate::syntax::{
-    FlowEffect, MacroKind, as_ident, ends_in, flow_effect, mentions, mentions_any, tail_expr, typed_inputs,
+    FlowEffect, MacroKind, as_ident, ends_in, flow_effect, is_one_of, mentions, mentions_any, tail_expr, typed_inputs,
 };
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -74,13 +74,65 @@ fn binds_by_ref_mut(pat: &Pat) -> bool {
     mentions(pat, "ref") && mentions(pat, "mut")
 }
 
-/// Returns whether the value may have a closure in its type, as a lazy iterator does.
-fn may_hold_a_closure(value: &Expr) -> bool {
+/// Methods whose result type contains the types of their receiver and arguments.
+const ADAPTERS: &str = "chain cloned copied enumerate filter filter_map flat_map flatten inspect map map_while \
+    peekable rev scan skip skip_while step_by take take_while zip";
+
+/// Returns whether the value may have a closure in its type, as a lazy iterator does. `holders` are such variables.
+fn may_hold_a_closure(value: &Expr, holders: &[String]) -> bool {
+    let holds = |inner| may_hold_a_closure(inner, holders);
     match value {
-        Expr::Call(syn::ExprCall { args, .. })
-        | Expr::MethodCall(syn::ExprMethodCall { args, .. })
-        | Expr::Tuple(syn::ExprTuple { elems: args, .. }) => args.iter().any(may_hold_a_closure),
-        _ => matches!(value, Expr::Closure(_)),
+        Expr::Async(_) | Expr::Closure(_) => true,
+        Expr::Block(inner) => tail_expr(&inner.block).is_some_and(holds),
+        Expr::Call(syn::ExprCall { args, .. }) | Expr::Tuple(syn::ExprTuple { elems: args, .. }) => {
+            args.iter().any(holds)
+        }
+        // In `option.map(|id| id.into())`, the copy needs the type of the original.
+        Expr::MethodCall(call) if call.args.iter().any(ends_in_a_conversion) => false,
+        Expr::MethodCall(call) if ADAPTERS.split(' ').any(|name| call.method == name) => {
+            holds(&call.receiver) || call.args.iter().any(holds)
+        }
+        Expr::MethodCall(call) => call.args.iter().any(|argument| matches!(argument, Expr::Closure(_))),
+        Expr::Struct(literal) => literal.fields.iter().any(|field| holds(&field.expr)),
+        _ => as_ident(value).is_some_and(|name| holders.contains(&name.to_string())),
+    }
+}
+
+fn ends_in_a_conversion(argument: &Expr) -> bool {
+    let Expr::Closure(closure) = argument else { return false };
+    matches!(&*closure.body, Expr::MethodCall(call) if call.turbofish.is_none() && is_one_of(&call.method, &["collect", "into", "parse", "sum", "try_into"]))
+}
+
+/// Drops the closures from the value of a copy, because the copy of a closure has another type than the original.
+fn drop_closures(block: &mut Block, holders: &mut Vec<String>) {
+    let count = block.stmts.len();
+    for (index, statement) in block.stmts.iter_mut().enumerate() {
+        match statement {
+            syn::Stmt::Local(syn::Local { pat, init: Some(init), .. }) if may_hold_a_closure(&init.expr, holders) => {
+                holders.extend(super::bindings::names(pat));
+            }
+            syn::Stmt::Expr(value, None) if index + 1 == count => drop_closures_in(value, holders),
+            _ => {}
+        }
+    }
+}
+
+fn drop_closures_in(value: &mut Expr, holders: &mut Vec<String>) {
+    match value {
+        Expr::Block(inner) => drop_closures(&mut inner.block, holders),
+        Expr::Call(call) if result_variant(&call.func).is_some() => {
+            call.args.iter_mut().for_each(|inner| drop_closures_in(inner, holders))
+        }
+        Expr::If(choice) => {
+            drop_closures(&mut choice.then_branch, holders);
+            choice.else_branch.iter_mut().for_each(|(_, inner)| drop_closures_in(inner, holders));
+        }
+        Expr::Match(choice) => choice.arms.iter_mut().for_each(|arm| drop_closures_in(&mut arm.body, holders)),
+        Expr::Tuple(tuple) => tuple.elems.iter_mut().for_each(|inner| drop_closures_in(inner, holders)),
+        _ if may_hold_a_closure(value, holders) => {
+            *value = parse_quote!(match #value { _ => loop {} });
+        }
+        _ => {}
     }
 }
 
@@ -148,9 +200,8 @@ impl Prober<'_> {
             quote_spanned!(at=> #level let mut #name = #support::probe(&#place).stand_in();)
         };
         let stand_ins: TokenStream = copy.receivers.iter().enumerate().map(declare).collect();
+        drop_closures(&mut block, &mut Vec::new());
         // The unreachable `return` gives the copy the type of the block, but is not borrow checked.
-        let same_type =
-            (!tail_expr(&block).is_some_and(may_hold_a_closure)).then(|| quote!(return #support::output_of(__copy);));
         Some(parse_quote! {
             #[allow(unreachable_code, unused_imports, unused_variables, clippy::all)]
             if false {
@@ -159,7 +210,7 @@ impl Prober<'_> {
                 #(let _ = &mut #macro_targets;)*
                 let __copy = #krate::undo_on_error!(#handle, #block);
                 #support::never();
-                #same_type
+                return #support::output_of(__copy);
             }
         })
     }

@@ -22,6 +22,7 @@ pub mod best_effort;
 pub mod borrowed_lists;
 pub mod changed_evidence_lists;
 pub mod children;
+pub mod closures_from_blocks;
 pub mod concurrent_branches;
 pub mod conditionals;
 pub mod discarded_values;
