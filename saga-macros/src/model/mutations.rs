@@ -6,26 +6,92 @@
 
 use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, is_handle, result_variant};
+use super::graph::{Graph, Kind, Returned};
 use crate::messages;
 use crate::syntax::{
     FlowEffect, MacroKind, as_ident, ends_in, flow_effect, is_one_of, mentions, mentions_any, tail_expr, typed_inputs,
+    uses,
 };
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::punctuated::Punctuated;
+use syn::visit::{self, Visit};
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, Ident, Macro, Pat, Path, Token, parse_quote};
 
 /// Adds the copies to a body, and returns whether there are any.
-pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, handle: &Ident) -> bool {
+pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, handle: &Ident, graph: &Graph) -> bool {
+    let mut reads = Reads { handle: context.handle, tokens: TokenStream::new() };
+    reads.visit_block(body);
+    let (reads, survives_blocks) = (reads.tokens, context.is_part || survives_a_failed_block(graph));
     let (krate, ends_the_run) = (context.krate, !context.is_part);
-    let mut prober = Prober { krate, handle, variables: Vec::new(), ends_the_run, copy: None, changed: false };
+    let mut prober = Prober {
+        krate,
+        handle,
+        variables: Vec::new(),
+        ends_the_run,
+        reads,
+        survives_blocks,
+        copy: None,
+        changed: false,
+    };
     for input in typed_inputs(context.signature).skip(1) {
         prober.bind(&input.pat, &input.ty);
+        // The caller may read through a reference.
+        prober.reads.extend(context.is_part.then(|| input.pat.to_token_stream()));
     }
     prober.visit_block_mut(body);
     prober.changed
 }
+
+fn survives_a_failed_block(graph: &Graph) -> bool {
+    let mut pending = Vec::from_iter(graph.nodes.iter().filter(|node| matches!(node.kind, Kind::BlockFailed)));
+    let mut seen = std::collections::HashSet::new();
+    while let Some(node) = pending.pop() {
+        if !matches!(node.kind, Kind::BlockFailed | Kind::Branch(_) | Kind::Return(Returned::Err)) {
+            return true;
+        }
+        pending.extend(node.next.iter().filter(|edge| seen.insert(edge.to)).map(|edge| &graph.nodes[edge.to]));
+    }
+    false
+}
+
+/// Collects the variables whose value may reach more than a log.
+struct Reads<'a> {
+    handle: &'a str,
+    tokens: TokenStream,
+}
+
+impl Visit<'_> for Reads<'_> {
+    fn visit_stmt(&mut self, statement: &syn::Stmt) {
+        match statement {
+            syn::Stmt::Expr(Expr::MethodCall(call), Some(_))
+                if root(&call.receiver).is_some() && !mentions(&call.args, "mut") =>
+            {
+                call.args.iter().for_each(|argument| self.visit_expr(argument));
+            }
+            _ => visit::visit_stmt(self, statement),
+        }
+    }
+
+    fn visit_expr_path(&mut self, path: &syn::ExprPath) {
+        path.to_tokens(&mut self.tokens);
+    }
+
+    fn visit_macro(&mut self, mac: &Macro) {
+        if let Some(Ok(branches)) = Branches::of(mac, self.handle) {
+            branches.blocks().iter().for_each(|block| self.visit_block(block));
+            if let Branches::All { items, .. } = &branches {
+                self.visit_expr(items);
+            }
+        } else if !matches!(MacroKind::of(mac), MacroKind::Log | MacroKind::Print) {
+            mac.tokens.to_tokens(&mut self.tokens);
+        }
+    }
+}
+
+/// Released versions refuse these methods even if the change is never read.
+const WRITERS: &[&str] = &["extend", "get_or_insert", "insert", "push", "push_back", "push_front", "replace"];
 
 struct Prober<'a> {
     krate: &'a Path,
@@ -34,6 +100,10 @@ struct Prober<'a> {
     variables: Vec<(String, bool)>,
     /// Whether a `?` at the current position ends the run.
     ends_the_run: bool,
+    /// The tokens that [`Reads`] has found.
+    reads: TokenStream,
+    /// Whether the run may continue after an `undo_on_error!` block has failed.
+    survives_blocks: bool,
     /// Set while the copy of a block is visited.
     copy: Option<BlockCopy>,
     changed: bool,
@@ -48,6 +118,8 @@ struct BlockCopy {
     revocable: usize,
     /// The stand-ins for the first arguments of unknown macros, which may change them as `write!` does.
     macro_targets: Vec<Expr>,
+    /// The variables on which one of the [`WRITERS`] is called.
+    written: Vec<Ident>,
     has_called_a_step: bool,
     is_in_step_arguments: bool,
 }
@@ -139,7 +211,10 @@ fn drop_closures_in(value: &mut Expr, holders: &mut Vec<String>) {
 impl Prober<'_> {
     fn bind(&mut self, pat: &Pat, source: &impl ToTokens) {
         let mutable = self.variables.iter().filter(|(_, is_mutable)| *is_mutable).map(|(name, _)| name.as_str());
-        let is_mutable = mentions(pat, "mut") || mentions_any(source, &mutable.chain(["mut"]).collect::<Vec<_>>());
+        let may_alias = mentions_any(source, &mutable.chain(["mut"]).collect::<Vec<_>>());
+        let is_mutable = may_alias || mentions(pat, "mut");
+        // The change of an alias can be read under another name.
+        self.reads.extend(may_alias.then(|| pat.to_token_stream()));
         self.variables.extend(super::bindings::names(pat).into_iter().map(|name| (name, is_mutable)));
     }
 
@@ -191,7 +266,8 @@ impl Prober<'_> {
         let declare = |(number, Receiver { variable, place, may_record_a_step }): (usize, &Receiver)| {
             let (at, reason) = (variable.span(), messages::changed_by_a_call(variable, is_race));
             let name = stand_in(number, at);
-            let deny = (*may_record_a_step && !is_propagated)
+            let may_be_read = (is_race || self.survives_blocks) && uses(&self.reads, &variable.to_string());
+            let deny = (*may_record_a_step && !is_propagated && (may_be_read || copy.written.contains(variable)))
                 .then(|| quote_spanned!(at=> #[deny(unfulfilled_lint_expectations)]));
             let level = match number < copy.revocable {
                 true => quote_spanned!(at=> #deny #[expect(unused_mut, reason = #reason)]),
@@ -331,7 +407,11 @@ impl VisitMut for Prober<'_> {
             // The walk reports these itself, unless the block also binds their variable's name.
             Expr::Assign(assign) => self.replace(&mut assign.left, true),
             Expr::Reference(borrowed) if borrowed.mutability.is_some() => self.replace(&mut borrowed.expr, true),
-            Expr::MethodCall(call) => self.replace(&mut call.receiver, !call.args.is_empty()),
+            Expr::MethodCall(call) => {
+                let written = super::walk::variable(&call.receiver).filter(|_| is_one_of(&call.method, WRITERS));
+                self.copy.iter_mut().for_each(|copy| copy.written.extend(written.clone()));
+                self.replace(&mut call.receiver, !call.args.is_empty());
+            }
             Expr::Call(call) => self.replace(&mut call.func, !call.args.is_empty()),
             Expr::Await(wait) => {
                 let is_step = answers_with_a_result(wait, self.handle).is_some();

@@ -75,6 +75,7 @@ pub mod undo_coercions;
 pub mod undo_context;
 pub mod undo_on_error;
 pub mod undone_consumers;
+pub mod unread_changes;
 pub mod user_defined_now;
 pub mod versions;
 pub mod waits_and_values;
