@@ -49,16 +49,19 @@ impl Retry {
     pub const fn check(self) {
         assert!(
             self.times > 0,
-            "this policy allows no attempt: `times` counts the first one too, so set it to 1 or more"
+            "this policy allows no attempt\nhelp: `times` counts the first one too, so set it to 1 or more"
         );
-        assert!(self.factor >= 1.0 && self.factor <= 1_000.0, "the `factor` of this policy is not between 1 and 1000");
+        assert!(
+            self.factor >= 1.0 && self.factor <= 1_000.0,
+            "the `factor` of this policy is out of range\nhelp: use a number from 1 to 1000"
+        );
         assert!(
             !self.base.is_zero(),
-            "the `base` of this policy is zero, so its attempts would follow each other without a pause"
+            "the `base` of this policy is zero\nhelp: set it above zero, so that there is a pause between attempts"
         );
         assert!(
             self.times == 1 || self.base.as_nanos() <= self.cap.as_nanos(),
-            "the `cap` of this policy is shorter than its `base`: set `cap` too"
+            "the `cap` of this policy is shorter than its `base`\nhelp: set `cap` too"
         );
     }
 
