@@ -50,3 +50,14 @@ pub async fn taken_in_the_last_turn(cx: &mut Saga, day: u64) -> Result<Option<u6
     sleep(cx, days(1)).await;
     again(cx, taken_in_the_last_turn(day + 2)).await
 }
+
+#[saga(version = 1, owner = "me")]
+pub async fn shuffled_in_a_tuple(cx: &mut Saga, day: u64) -> Result<(), Refusal> {
+    let mut booked = (all!(cx, id in [day, day + 1] => { reserve(cx, id).await }).await?, day);
+    Shuffle::shuffle(&mut booked.0);
+    for slot in booked.0 {
+        undo(cx, slot).await?;
+    }
+    sleep(cx, days(1)).await;
+    again(cx, shuffled_in_a_tuple(day + 2)).await
+}

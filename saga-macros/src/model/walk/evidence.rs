@@ -397,9 +397,11 @@ impl Walk<'_> {
             _ => return None,
         };
         let slot = *self.known.holding.get(&variable(place)?.to_string())?;
+        // Released versions accept a helper that borrows an element of a tuple.
+        let is_tuple = matches!(self.slots[slot].holds, Some(Holds::Tuple(_)));
         let may_empty = self.slots[slot].is_mutable
             && self.draining != Some(slot)
-            && (self.slot(place).is_some() || !self.held(place).settles().is_empty())
+            && (self.slot(place).is_some() || !is_tuple && !self.held(place).settles().is_empty())
             && !matches!(expr, Expr::MethodCall(call) if is_harmless(call));
         may_empty.then_some(slot)
     }
