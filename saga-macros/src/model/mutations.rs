@@ -176,32 +176,37 @@ fn ends_in_a_conversion(argument: &Expr) -> bool {
 }
 
 /// Drops the closures from the value of a copy, because the copy of a closure has another type than the original.
-fn drop_closures(block: &mut Block, holders: &mut Vec<String>) {
+fn drop_closures(block: &mut Block, holders: &mut Vec<String>, is_returned: bool) {
     let count = block.stmts.len();
     for (index, statement) in block.stmts.iter_mut().enumerate() {
         match statement {
             syn::Stmt::Local(syn::Local { pat, init: Some(init), .. }) if may_hold_a_closure(&init.expr, holders) => {
                 holders.extend(super::bindings::names(pat));
             }
-            syn::Stmt::Expr(value, None) if index + 1 == count => drop_closures_in(value, holders),
+            syn::Stmt::Expr(value, end) => {
+                drop_closures_in(value, holders, is_returned && end.is_none() && index + 1 == count)
+            }
             _ => {}
         }
     }
 }
 
-fn drop_closures_in(value: &mut Expr, holders: &mut Vec<String>) {
+fn drop_closures_in(value: &mut Expr, holders: &mut Vec<String>, is_returned: bool) {
     match value {
-        Expr::Block(inner) => drop_closures(&mut inner.block, holders),
+        Expr::Block(inner) => drop_closures(&mut inner.block, holders, is_returned),
         Expr::Call(call) if result_variant(&call.func).is_some() => {
-            call.args.iter_mut().for_each(|inner| drop_closures_in(inner, holders))
+            call.args.iter_mut().for_each(|inner| drop_closures_in(inner, holders, is_returned))
         }
         Expr::If(choice) => {
-            drop_closures(&mut choice.then_branch, holders);
-            choice.else_branch.iter_mut().for_each(|(_, inner)| drop_closures_in(inner, holders));
+            drop_closures(&mut choice.then_branch, holders, is_returned);
+            choice.else_branch.iter_mut().for_each(|(_, inner)| drop_closures_in(inner, holders, is_returned));
         }
-        Expr::Match(choice) => choice.arms.iter_mut().for_each(|arm| drop_closures_in(&mut arm.body, holders)),
-        Expr::Tuple(tuple) => tuple.elems.iter_mut().for_each(|inner| drop_closures_in(inner, holders)),
-        _ if may_hold_a_closure(value, holders) => {
+        Expr::Match(choice) => {
+            choice.arms.iter_mut().for_each(|arm| drop_closures_in(&mut arm.body, holders, is_returned))
+        }
+        Expr::Tuple(tuple) => tuple.elems.iter_mut().for_each(|inner| drop_closures_in(inner, holders, is_returned)),
+        Expr::Return(syn::ExprReturn { expr: Some(inner), .. }) => drop_closures_in(inner, holders, true),
+        _ if is_returned && may_hold_a_closure(value, holders) => {
             *value = parse_quote!(match #value { _ => loop {} });
         }
         _ => {}
@@ -276,7 +281,7 @@ impl Prober<'_> {
             quote_spanned!(at=> #level let mut #name = #support::probe(&#place).stand_in();)
         };
         let stand_ins: TokenStream = copy.receivers.iter().enumerate().map(declare).collect();
-        drop_closures(&mut block, &mut Vec::new());
+        drop_closures(&mut block, &mut Vec::new(), true);
         // The unreachable `return` gives the copy the type of the block, but is not borrow checked.
         Some(parse_quote! {
             #[allow(unreachable_code, unused_imports, unused_variables, clippy::all)]

@@ -9,6 +9,9 @@ pub async fn in_a_variable(cx: &mut Saga, mut ids: Vec<u64>) -> Result<u64, Refu
     let booked = undo_on_error!(cx, {
         let slot = *reserve(cx, ids.iter().sum()).await?;
         let price = move |count: u64| count * slot;
+        if slot == 0 {
+            return Ok(price);
+        }
         Ok(price)
     })
     .await;
