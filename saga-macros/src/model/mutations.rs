@@ -262,7 +262,10 @@ impl Prober<'_> {
         let mut block = block.clone();
         self.copy = Some(BlockCopy { outer, ..BlockCopy::default() });
         self.visit_block_mut(&mut block);
-        if !matches!(tail_expr(&block), Some(Expr::Call(end)) if result_variant(&end.func) == Some(true)) {
+        let writes_in_a_race = is_race && self.copy.as_ref().is_some_and(|copy| !copy.written.is_empty());
+        if writes_in_a_race
+            || !matches!(tail_expr(&block), Some(Expr::Call(end)) if result_variant(&end.func) == Some(true))
+        {
             self.mark_revocable();
         }
         let copy = self.copy.take().filter(|copy| copy.has_called_a_step && copy.revocable > 0)?;
