@@ -5,3 +5,4 @@ pub mod leftovers;
 pub mod once;
 pub mod once_lifetime;
 pub mod steps;
+pub mod unseen;
