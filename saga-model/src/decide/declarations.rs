@@ -143,7 +143,7 @@ mod tests {
             permits: Permits { limited: &["perk"], ..Permits::default() },
             retries: &RetryDefaults::BUILT_IN,
         });
-        match decision {
+        match &decision {
             Next::Write(entries) if let [Entry::ReviewOpened { last, .. }] = &entries[..] => Violation::of(last),
             Next::Write(_) => None,
             other => unreachable!("{other:?}"),

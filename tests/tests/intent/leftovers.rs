@@ -129,8 +129,8 @@ async fn an_effect_that_an_operator_kept_in_a_child_is_undone_with_the_parent() 
     let (_, child) = engine.inspect(run.run()).await.unwrap().live_children().next().unwrap();
     harness.settle(&harness.violation(child, LEFT_OVER).await, mark_applied("7")).await;
     assert_eq!(harness.remote.standing("hold"), 1);
-    run.cancel("anna", "not needed").await.unwrap();
-    outcome!(run);
+    assert_eq!(run.cancel("anna", "not needed").await.unwrap(), typed_sagas::CancelAnswer::Accepted);
+    assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
     assert_eq!(harness.remote.standing("hold"), 0);
 }
 

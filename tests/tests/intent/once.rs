@@ -45,7 +45,7 @@ async fn steps_share_a_key_and_an_approval_covers_the_decisions() {
     for (decision, wires) in [(Decision::MarkUndone, 1), (mark_applied("7"), 0)] {
         let harness = Harness::new();
         let engine = harness.worker().saga::<pay>().saga::<pay_by_wire>().start().await.unwrap();
-        outcome!(engine.start(pay(1)).await.unwrap());
+        assert!(matches!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Completed(_)));
         let run = engine.start(pay_by_wire("1".to_owned())).await.unwrap();
         let review = harness.violation(run.run(), CONFLICT).await.review;
         let answer = harness.anna().decide(run.run(), review, decision, "see the statement", None).await.unwrap();
@@ -74,7 +74,7 @@ async fn a_cancel_settles_a_conflict_and_undoes_the_earlier_steps() {
 async fn releasing_one_claim_twice_sends_one_call() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<pay>().start().await.unwrap();
-    outcome!(engine.start(pay(1)).await.unwrap());
+    assert!(matches!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Completed(_)));
     let mut reviews = Vec::new();
     for _ in 0..2 {
         reviews.push(harness.violation(engine.start(pay(1)).await.unwrap().run(), CONFLICT).await);
@@ -113,7 +113,7 @@ async fn a_call_waits_for_a_holder_in_flight_but_not_forever() {
         harness.store.run(second.run()).await.unwrap().unwrap().why.unwrap(),
         "waits for another call with the same `payment`"
     );
-    third.cancel("anna", "a duplicate").await.unwrap();
+    assert_eq!(third.cancel("anna", "a duplicate").await.unwrap(), typed_sagas::CancelAnswer::Accepted);
     assert!(matches!(outcome!(third), RunOutcome::Cancelled { .. }));
     tokio::time::sleep(minutes(20)).await;
     harness.violation(second.run(), CONFLICT).await;
@@ -273,7 +273,7 @@ async fn a_free_claim_shares_the_commit_of_its_intent() {
     let (harness, writes) = (Harness::new(), Arc::new(CountWrites::default()));
     let store = Arc::new(InterceptedStore::new(harness.store.clone(), writes.clone()));
     let engine = Engine::builder(store, harness.remote.clone()).saga::<instalments>().start().await.unwrap();
-    outcome!(engine.start(instalments(1, 2)).await.unwrap());
+    assert!(matches!(outcome!(engine.start(instalments(1, 2)).await.unwrap()), RunOutcome::Completed(_)));
     assert_eq!(writes.0.load(Ordering::Relaxed), 4, "one for each step, and one for the end");
 
     // The refused commit also had the outcome of `hold`, which must not be lost.

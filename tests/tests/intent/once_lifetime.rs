@@ -31,9 +31,9 @@ async fn a_claim_ends_only_when_its_time_has_passed_and_its_run_is_purged() {
     let engine =
         Engine::builder(harness.store.clone(), harness.remote.clone()).saga::<pay_by_wire>().start().await.unwrap();
     let start = async |invoice: &str| engine.start(pay_by_wire(invoice.to_owned())).await.unwrap();
-    outcome!(start("purged").await);
+    assert!(matches!(outcome!(start("purged").await), RunOutcome::Completed(_)));
     purge(&harness).await;
-    outcome!(start("stored").await);
+    assert!(matches!(outcome!(start("stored").await), RunOutcome::Completed(_)));
     tokio::time::sleep(minutes(8)).await;
     harness.violation(start("purged").await.run(), "once_conflict").await;
 
@@ -48,7 +48,7 @@ async fn a_refused_call_leaves_no_claim_after_a_purge() {
     let harness = Harness::new();
     harness.remote.script("charge", &[Act::Refuse]);
     let engine = harness.worker().saga::<pay>().start().await.unwrap();
-    outcome!(engine.start(pay(1)).await.unwrap());
+    assert!(matches!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Completed(_)));
     purge(&harness).await;
     assert_eq!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Completed(7));
 }
