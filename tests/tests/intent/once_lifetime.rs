@@ -48,7 +48,7 @@ async fn a_refused_call_leaves_no_claim_after_a_purge() {
     let harness = Harness::new();
     harness.remote.script("charge", &[Act::Refuse]);
     let engine = harness.worker().saga::<pay>().start().await.unwrap();
-    assert!(matches!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Completed(_)));
+    assert!(matches!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Refused(_)));
     purge(&harness).await;
     assert_eq!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Completed(7));
 }
