@@ -39,10 +39,8 @@ impl ::saga_core::Step for pay {
         owner: ::core::option::Option::Some("payments"),
         ..::saga_core::contract::StepContract::read(<Self as ::saga_core::Step>::OUTLINE)
             .with_declared_retries(true, true, false)
+            .with_consumed(&[<reserve as ::saga_core::Step>::OUTLINE])
     };
-    const CONSUMES: &'static [&'static str] = &[
-        <reserve as ::saga_core::Step>::CONTRACT.name,
-    ];
     type Env = Bank;
     type Lookup = ::saga_core::__private::ProvidedEnvironment;
     type Output = Payment;
@@ -252,13 +250,27 @@ const _: () = {
             reserve as __s0, check_stock as __s1, pay as __s2, signal as __s3,
             shipping::ship as __s4, notify as __s5,
         };
-        const _: () = __ORDER.at(1usize, "reserve");
-        const _: () = __ORDER.at(5usize, "check_stock");
-        const _: () = __ORDER.at(6usize, "pay");
-        const _: () = __ORDER.at(7usize, "signal::<Decision>");
-        const _: () = __ORDER.at(8usize, "returnErr(Refusal::Expired)");
-        const _: () = __ORDER.at(9usize, "shipping::ship");
-        const _: () = __ORDER.at(10usize, "notify");
+        {
+            const order: () = __ORDER.at(1usize, "reserve");
+        }
+        {
+            const order: () = __ORDER.at(5usize, "check_stock");
+        }
+        {
+            const order: () = __ORDER.at(6usize, "pay");
+        }
+        {
+            const order: () = __ORDER.at(7usize, "signal::<Decision>");
+        }
+        {
+            const order: () = __ORDER.at(8usize, "returnErr(Refusal::Expired)");
+        }
+        {
+            const order: () = __ORDER.at(9usize, "shipping::ship");
+        }
+        {
+            const order: () = __ORDER.at(10usize, "notify");
+        }
         #[allow(unused_parens, clippy::all)]
         impl order {
             const __WARNS_0: bool = {
