@@ -16,6 +16,11 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
         errors.at(at, messages::ONCE_READ_ONLY);
     }
     if let Some((_, key, _)) = step.settings.named("once") {
-        super::forbidden::check(&step.item.signature, &syn::parse_quote!({ #key }), errors);
+        // The remedies for a body, such as the journaled time, would still give each run its own key.
+        let mut found = Errors::default();
+        super::forbidden::check(&step.item.signature, &syn::parse_quote!({ #key }), &mut found);
+        if !found.is_empty() {
+            errors.at(key, messages::ONCE_KEY_VARIES);
+        }
     }
 }
