@@ -5,11 +5,12 @@
 
 use crate::support::Server;
 use saga_core::decide::State;
+use saga_core::journal::{Decision, QUARANTINE_REVIEW, Reason};
 use saga_core::store::{Page, Store};
 use saga_core::time::millis;
-use saga_core::{Client, Engine, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Client, Engine, Made, PlainFailure, RunId, Saga, StepCx, UndoCx, saga, step};
 use saga_crash::store::Address;
-use saga_faults::kills::{WORKER_STORE, WorkerProcess, retry_crash_loops, short_leases};
+use saga_faults::kills::{WORKER_STORE, WorkerProcess, short_leases};
 use saga_faults::{skip_unless, wait_until};
 use std::collections::VecDeque;
 use std::fs;
@@ -86,9 +87,9 @@ async fn check_payments(address: &str) {
         paid.sort_unstable();
         paid
     };
-    tokio::spawn(retry_crash_loops(client.clone()));
+    let mut operator = Operator { client: client.clone(), open: Vec::new(), completed: 0 };
     let start_worker = || WorkerProcess::start("once::worker", address);
-    let (mut workers, mut runs) = (VecDeque::from([start_worker(), start_worker(), start_worker()]), Vec::new());
+    let mut workers = VecDeque::from([start_worker(), start_worker(), start_worker()]);
 
     for invoice in 0..invoices {
         let mut starts = tokio::task::JoinSet::new();
@@ -98,25 +99,60 @@ async fn check_payments(address: &str) {
                 (client.clone(), pay(bank.path().to_str().unwrap().to_owned(), invoice, number % 10 == 0));
             starts.spawn(async move { client.start(start).await.unwrap().run() });
         }
-        runs.extend(starts.join_all().await);
+        operator.open.extend(starts.join_all().await);
         if invoice % 4 == 3 {
-            wait_until!(paid().len() > invoice - 3);
+            operator.work_until(|_| paid().len() > invoice - 3).await;
             workers.pop_front();
             workers.push_back(start_worker());
         }
     }
 
-    let (store, mut completed) = (client.store(), 0);
-    let state = async |run| store.run(run).await.unwrap().unwrap();
-    for run in runs {
-        wait_until!({
-            let row = state(run).await;
-            row.state.is_terminal()
-                || row.state == State::Review && row.why.is_some_and(|why| why.contains("same `payment`"))
-        });
-        completed += usize::from(state(run).await.state == State::Completed);
-    }
+    operator.work_until(<[RunId]>::is_empty).await;
     assert_eq!(paid(), Vec::from_iter(0..invoices));
-    assert_eq!(completed, invoices);
-    assert_eq!(store.quarantined(Page::first(1)).await.unwrap().len(), 0);
+    assert_eq!(operator.completed, invoices);
+    assert_eq!(client.store().quarantined(Page::first(1)).await.unwrap().len(), 0);
+}
+
+/// Retries the reviews that the kills cause: crash loops, and conflicts with a holder that is in one.
+struct Operator {
+    client: Client,
+    /// The runs that have neither ended nor found their invoice paid.
+    open: Vec<RunId>,
+    completed: usize,
+}
+
+impl Operator {
+    async fn work_until(&mut self, is_done: impl Fn(&[RunId]) -> bool) {
+        wait_until!(is_done(&self.open) || is_done(self.sweep().await), seconds = 120, "open: {:?}", self.open);
+    }
+
+    async fn sweep(&mut self) -> &[RunId] {
+        for run in std::mem::take(&mut self.open) {
+            let row = self.client.store().run(run).await.unwrap().unwrap();
+            self.completed += usize::from(row.state == State::Completed);
+            let is_paid = row.why.is_some_and(|why| why.contains("holds the claim"));
+            if row.state.is_terminal() || is_paid && row.quarantined.is_none() {
+                continue;
+            }
+            self.open.push(run);
+            let review = match &row.quarantined {
+                Some(cause) => {
+                    assert!(cause.contains("the worker was lost"), "{cause}");
+                    Some(QUARANTINE_REVIEW)
+                }
+                None if row.state == State::Review => {
+                    self.client.inspect(run).await.unwrap().open_review().map(|review| {
+                        let is_conflict = review.last.code.as_deref() == Some("once_conflict");
+                        assert!(is_conflict || review.reason == Reason::CrashLoop, "{review:?}");
+                        review.number
+                    })
+                }
+                None => None,
+            };
+            if let Some(review) = review {
+                drop(self.client.decide(run, review, Decision::Retry, "anna", "kills").await);
+            }
+        }
+        &self.open
+    }
 }
