@@ -79,11 +79,11 @@ async fn spans_contain_ids_and_errors_but_no_payloads() {
     let engine = Engine::builder(Arc::new(MemoryStore::default()), ()).saga::<sale>().saga::<unlucky>();
     let engine = engine.start().await.unwrap();
     assert!(matches!(engine.start(unlucky()).await.unwrap().outcome().await.unwrap(), RunOutcome::Refused(_)));
-    let run = engine.start(sale(Card { number: "4242-4242".to_owned() })).await.unwrap();
+    let run = engine.start(sale(Card { number: "secret-number".to_owned() })).await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(StepError::Failed(CardError::Declined { .. }))));
 
     let text = log.text();
-    assert!(!text.contains("4242"), "a payload in the log: {text}");
+    assert!(!text.contains("secret-number"), "a payload in the log: {text}");
     let charging = text.lines().find(|line| line.contains("charging")).unwrap();
     for field in [format!("run={}", run.run()), "saga=\"sale\"".into(), "step=\"charge\"".into(), "attempt=1".into()] {
         assert!(charging.contains(&field), "no {field} in: {charging}");
@@ -102,7 +102,7 @@ async fn spans_contain_ids_and_errors_but_no_payloads() {
         assert_eq!(closed.contains("otel.status_code=\"ERROR\""), error.is_some(), "{closed}");
         assert!(error.is_none_or(|error| closed.contains(&format!("error.type=\"{error}\""))), "{closed}");
     }
-    assert!(!format!("{:?}", engine.inspect(run.run()).await.unwrap()).contains("4242"), "a payload in Debug");
+    assert!(!format!("{:?}", engine.inspect(run.run()).await.unwrap()).contains("secret-number"), "a payload in Debug");
 
     // This comes last, because it affects the whole process.
     saga_core::trace::use_short_span_names();
