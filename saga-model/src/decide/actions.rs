@@ -49,7 +49,7 @@ pub(super) fn available_actions(
     if run.is_leftover_review(call, reason) {
         return step.leftover_actions();
     }
-    let denied = call.filter(|call| run.denied_by(*call).is_some() && reason == Reason::ForwardExhausted);
+    let denied = call.filter(|call| run.reviewed_conflict(*call, reason).is_some());
     if let Some(claim) = denied.and_then(|call| run.claim(call)) {
         return super::once::actions(step, contract, claim.status);
     }

@@ -6,7 +6,7 @@ use super::{Command, Item, Next, Situation, answers, effect_reports, pauses};
 use crate::contract::Idempotency;
 use crate::exchange::StepErrorRecord;
 use crate::journal::{
-    Action, By, Cause, Decision, End, Entry, PauseCause, Reason, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
+    Action, By, Cause, Decision, End, Entry, PauseCause, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
 };
 use crate::run::CallNumber;
 
@@ -136,7 +136,7 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
 /// decide. The cancel overtakes a pending decision, which could take the run past its pivot.
 fn cancel_conflict(at: &Situation<'_>) -> Option<Vec<Entry>> {
     let review = at.run.open_review().filter(|_| !at.run.past_pivot())?;
-    at.run.denied_by(review.call.filter(|_| review.reason == Reason::ForwardExhausted)?)?;
+    at.run.reviewed_conflict(review.call?, review.reason)?;
     let (request, by, reason) = at.inbox.iter().find_map(|item| match &item.command {
         Command::Cancel { by, reason } => Some((item.number, by, reason)),
         _ => None,
@@ -175,11 +175,7 @@ fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &st
             Some(Entry::StepDone { call, output: output.clone(), by: By::Person })
         }
         // The mark is about the holder's effect.
-        (Decision::MarkUndone, Some(call))
-            if review.reason == Reason::ForwardExhausted && at.run.denied_by(call).is_some() =>
-        {
-            None
-        }
+        (Decision::MarkUndone, Some(call)) if at.run.reviewed_conflict(call, review.reason).is_some() => None,
         (Decision::MarkUndone, Some(call)) => Some(Entry::Undone { call, by: By::Person }),
         (Decision::MarkNotApplied, Some(call)) if at.must_not_fail(call) => {
             let is_keyed = at.definition.step(&at.run.step(call)?.step)?.idempotency == Idempotency::ByKey;

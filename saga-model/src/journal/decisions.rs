@@ -30,7 +30,7 @@ impl Run {
             self.settle_leftover(call, decision);
             return Ok(());
         }
-        if let Some((holder, _)) = self.denied_by(call).filter(|_| reason == Reason::ForwardExhausted) {
+        if let Some(holder) = self.reviewed_conflict(call, reason) {
             self.settle_denial(call, holder, decision);
         }
         self.forget_postponements(call);

@@ -1,7 +1,7 @@
 //! Folds the claims of steps that declare `once`. `decide::once` explains the protocol.
 
 use super::entry_fields::Holder;
-use super::review::Decision;
+use super::review::{Decision, Reason};
 use super::state::{ClaimStatus, OnceClaim, Run, StepStatus};
 use crate::run::CallNumber;
 use std::time::Duration;
@@ -43,6 +43,11 @@ impl Run {
             ClaimStatus::Denied { holder, in_progress, .. } => Some((holder, in_progress)),
             _ => None,
         }
+    }
+
+    /// Returns the holder of the claim if a review with this call and reason is about a conflict.
+    pub(crate) fn reviewed_conflict(&self, call: CallNumber, reason: Reason) -> Option<Holder> {
+        self.denied_by(call).filter(|_| reason == Reason::ForwardExhausted).map(|(holder, _)| holder)
     }
 
     pub(super) fn request_claim(
