@@ -4,9 +4,12 @@
 //! which each outer receiver is replaced with a `mut` stand-in under `#[expect(unused_mut)]`. If the call changes its
 //! receiver, the expectation is unfulfilled, and rustc prints our message as the reason.
 
+mod closures;
+mod reads;
+
 use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, is_handle, result_variant};
-use super::graph::{Graph, Kind, Returned};
+use super::graph::Graph;
 use crate::messages;
 use crate::syntax::{
     FlowEffect, MacroKind, as_ident, ends_in, flow_effect, is_one_of, mentions, mentions_any, tail_expr, typed_inputs,
@@ -15,15 +18,13 @@ use crate::syntax::{
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::punctuated::Punctuated;
-use syn::visit::{self, Visit};
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, Ident, Macro, Pat, Path, Token, parse_quote};
 
 /// Adds the copies to a body, and returns whether there are any.
 pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, handle: &Ident, graph: &Graph) -> bool {
-    let mut reads = Reads { handle: context.handle, tokens: TokenStream::new() };
-    reads.visit_block(body);
-    let (reads, survives_blocks) = (reads.tokens, context.is_part || survives_a_failed_block(graph));
+    let reads = reads::read_variables(body, context.handle);
+    let survives_blocks = context.is_part || reads::survives_a_failed_block(graph);
     let (krate, ends_the_run) = (context.krate, !context.is_part);
     let mut prober = Prober {
         krate,
@@ -44,52 +45,6 @@ pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, ha
     prober.changed
 }
 
-fn survives_a_failed_block(graph: &Graph) -> bool {
-    let mut pending = Vec::from_iter(graph.nodes.iter().filter(|node| matches!(node.kind, Kind::BlockFailed)));
-    let mut seen = std::collections::HashSet::new();
-    while let Some(node) = pending.pop() {
-        if !matches!(node.kind, Kind::BlockFailed | Kind::Branch(_) | Kind::Return(Returned::Err)) {
-            return true;
-        }
-        pending.extend(node.next.iter().filter(|edge| seen.insert(edge.to)).map(|edge| &graph.nodes[edge.to]));
-    }
-    false
-}
-
-/// Collects the variables whose value may reach more than a log.
-struct Reads<'a> {
-    handle: &'a str,
-    tokens: TokenStream,
-}
-
-impl Visit<'_> for Reads<'_> {
-    fn visit_stmt(&mut self, statement: &syn::Stmt) {
-        match statement {
-            syn::Stmt::Expr(Expr::MethodCall(call), Some(_))
-                if root(&call.receiver).is_some() && !mentions(&call.args, "mut") =>
-            {
-                call.args.iter().for_each(|argument| self.visit_expr(argument));
-            }
-            _ => visit::visit_stmt(self, statement),
-        }
-    }
-
-    fn visit_expr_path(&mut self, path: &syn::ExprPath) {
-        path.to_tokens(&mut self.tokens);
-    }
-
-    fn visit_macro(&mut self, mac: &Macro) {
-        if let Some(Ok(branches)) = Branches::of(mac, self.handle) {
-            branches.blocks().iter().for_each(|block| self.visit_block(block));
-            if let Branches::All { items, .. } = &branches {
-                self.visit_expr(items);
-            }
-        } else if !matches!(MacroKind::of(mac), MacroKind::Log | MacroKind::Print) {
-            mac.tokens.to_tokens(&mut self.tokens);
-        }
-    }
-}
-
 /// Released versions refuse these methods even if the change is never read.
 const WRITERS: &[&str] = &["extend", "get_or_insert", "insert", "push", "push_back", "push_front", "replace"];
 
@@ -100,7 +55,7 @@ struct Prober<'a> {
     variables: Vec<(String, bool)>,
     /// Whether a `?` at the current position ends the run.
     ends_the_run: bool,
-    /// The tokens that [`Reads`] has found.
+    /// The variables whose value may reach more than a log.
     reads: TokenStream,
     /// Whether the run may continue after an `undo_on_error!` block has failed.
     survives_blocks: bool,
@@ -144,73 +99,6 @@ fn root(place: &Expr) -> Option<&Ident> {
 
 fn binds_by_ref_mut(pat: &Pat) -> bool {
     mentions(pat, "ref") && mentions(pat, "mut")
-}
-
-/// Methods whose result type contains the types of their receiver and arguments.
-const ADAPTERS: &str = "chain cloned copied enumerate filter filter_map flat_map flatten inspect map map_while \
-    peekable rev scan skip skip_while step_by take take_while zip";
-
-/// Returns whether the value may have a closure in its type, as a lazy iterator does. `holders` are such variables.
-fn may_hold_a_closure(value: &Expr, holders: &[String]) -> bool {
-    let holds = |inner| may_hold_a_closure(inner, holders);
-    match value {
-        Expr::Async(_) | Expr::Closure(_) => true,
-        Expr::Block(inner) => tail_expr(&inner.block).is_some_and(holds),
-        Expr::Call(syn::ExprCall { args, .. }) | Expr::Tuple(syn::ExprTuple { elems: args, .. }) => {
-            args.iter().any(holds)
-        }
-        // In `option.map(|id| id.into())`, the copy needs the type of the original.
-        Expr::MethodCall(call) if call.args.iter().any(ends_in_a_conversion) => false,
-        Expr::MethodCall(call) if ADAPTERS.split(' ').any(|name| call.method == name) => {
-            holds(&call.receiver) || call.args.iter().any(holds)
-        }
-        Expr::MethodCall(call) => call.args.iter().any(|argument| matches!(argument, Expr::Closure(_))),
-        Expr::Struct(literal) => literal.fields.iter().any(|field| holds(&field.expr)),
-        _ => as_ident(value).is_some_and(|name| holders.contains(&name.to_string())),
-    }
-}
-
-fn ends_in_a_conversion(argument: &Expr) -> bool {
-    let Expr::Closure(closure) = argument else { return false };
-    matches!(&*closure.body, Expr::MethodCall(call) if call.turbofish.is_none() && is_one_of(&call.method, &["collect", "into", "parse", "sum", "try_into"]))
-}
-
-/// Drops the closures from the value of a copy, because the copy of a closure has another type than the original.
-fn drop_closures(block: &mut Block, holders: &mut Vec<String>, is_returned: bool) {
-    let count = block.stmts.len();
-    for (index, statement) in block.stmts.iter_mut().enumerate() {
-        match statement {
-            syn::Stmt::Local(syn::Local { pat, init: Some(init), .. }) if may_hold_a_closure(&init.expr, holders) => {
-                holders.extend(super::bindings::names(pat));
-            }
-            syn::Stmt::Expr(value, end) => {
-                drop_closures_in(value, holders, is_returned && end.is_none() && index + 1 == count)
-            }
-            _ => {}
-        }
-    }
-}
-
-fn drop_closures_in(value: &mut Expr, holders: &mut Vec<String>, is_returned: bool) {
-    match value {
-        Expr::Block(inner) => drop_closures(&mut inner.block, holders, is_returned),
-        Expr::Call(call) if result_variant(&call.func).is_some() => {
-            call.args.iter_mut().for_each(|inner| drop_closures_in(inner, holders, is_returned))
-        }
-        Expr::If(choice) => {
-            drop_closures(&mut choice.then_branch, holders, is_returned);
-            choice.else_branch.iter_mut().for_each(|(_, inner)| drop_closures_in(inner, holders, is_returned));
-        }
-        Expr::Match(choice) => {
-            choice.arms.iter_mut().for_each(|arm| drop_closures_in(&mut arm.body, holders, is_returned))
-        }
-        Expr::Tuple(tuple) => tuple.elems.iter_mut().for_each(|inner| drop_closures_in(inner, holders, is_returned)),
-        Expr::Return(syn::ExprReturn { expr: Some(inner), .. }) => drop_closures_in(inner, holders, true),
-        _ if is_returned && may_hold_a_closure(value, holders) => {
-            *value = parse_quote!(match #value { _ => loop {} });
-        }
-        _ => {}
-    }
 }
 
 impl Prober<'_> {
@@ -284,7 +172,7 @@ impl Prober<'_> {
             quote_spanned!(at=> #level let mut #name = #support::probe(&#place).stand_in();)
         };
         let stand_ins: TokenStream = copy.receivers.iter().enumerate().map(declare).collect();
-        drop_closures(&mut block, &mut Vec::new(), true);
+        closures::drop_closures(&mut block, &mut Vec::new(), true);
         // The unreachable `return` gives the copy the type of the block, but is not borrow checked.
         Some(parse_quote! {
             #[allow(unreachable_code, unused_imports, unused_variables, clippy::all)]
