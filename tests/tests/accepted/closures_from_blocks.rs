@@ -48,3 +48,28 @@ pub async fn converted_by_a_closure(cx: &mut Saga, mut ids: Vec<u64>) -> Result<
             .await;
     booked?.ok_or(Refusal::No)
 }
+
+#[saga(version = 1, owner = "me")]
+pub async fn from_loops(cx: &mut Saga, mut ids: Vec<u64>) -> Result<u64, Refusal> {
+    ids.sort_unstable();
+    let returned = undo_on_error!(cx, {
+        for id in ids.iter() {
+            let slot = *reserve(cx, *id).await?;
+            if slot > 0 {
+                return Ok(move || slot);
+            }
+        }
+        Err(Refusal::No)
+    })
+    .await;
+    let listed = undo_on_error!(cx, {
+        loop {
+            let slot = *reserve(cx, ids.iter().sum()).await?;
+            if slot > 0 {
+                break Ok(vec![move || slot]);
+            }
+        }
+    })
+    .await;
+    Ok(returned?() + listed?[0]())
+}

@@ -5,8 +5,10 @@
 
 use crate::model::bindings;
 use crate::model::calls::result_variant;
-use crate::syntax::{as_ident, is_one_of, tail_expr};
-use syn::{Block, Expr, parse_quote};
+use crate::syntax::{Nodes, as_ident, ends_in, is_one_of, tail_expr};
+use syn::punctuated::Punctuated;
+use syn::visit_mut::{self, VisitMut};
+use syn::{Block, Expr, Token, parse_quote};
 
 /// Methods whose result type contains the types of their receiver and arguments.
 const ADAPTERS: &[&str] = &[
@@ -34,13 +36,22 @@ const ADAPTERS: &[&str] = &[
 
 /// Returns whether the value may have a closure in its type, as a lazy iterator does. `holders` are such variables.
 fn may_hold_a_closure(value: &Expr, holders: &[String]) -> bool {
-    let holds = |inner| may_hold_a_closure(inner, holders);
+    let holds = |inner: &Expr| may_hold_a_closure(inner, holders);
     match value {
         Expr::Async(_) | Expr::Closure(_) => true,
         Expr::Block(inner) => tail_expr(&inner.block).is_some_and(holds),
-        Expr::Call(syn::ExprCall { args, .. }) | Expr::Tuple(syn::ExprTuple { elems: args, .. }) => {
-            args.iter().any(holds)
-        }
+        Expr::Paren(inner) => holds(&inner.expr),
+        Expr::Loop(each) => Nodes::in_block(&each.body)
+            .exprs
+            .iter()
+            .any(|inner| matches!(inner, Expr::Break(end) if end.expr.as_deref().is_some_and(holds))),
+        Expr::Macro(list) if ends_in(&list.mac.path, &["vec"]) => list
+            .mac
+            .parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
+            .is_ok_and(|items| items.iter().any(holds)),
+        Expr::Array(syn::ExprArray { elems: args, .. })
+        | Expr::Call(syn::ExprCall { args, .. })
+        | Expr::Tuple(syn::ExprTuple { elems: args, .. }) => args.iter().any(holds),
         // In `option.map(|id| id.into())`, the copy needs the type of the original.
         Expr::MethodCall(call) if call.args.iter().any(ends_in_a_conversion) => false,
         Expr::MethodCall(call) if is_one_of(&call.method, ADAPTERS) => {
@@ -57,40 +68,64 @@ fn ends_in_a_conversion(argument: &Expr) -> bool {
     matches!(&*closure.body, Expr::MethodCall(call) if call.turbofish.is_none() && is_one_of(&call.method, &["collect", "into", "parse", "sum", "try_into"]))
 }
 
-/// Drops the closures from the value of a copy, because the copy of a closure has another type than the original.
-pub(super) fn drop_closures(block: &mut Block, holders: &mut Vec<String>, is_returned: bool) {
-    let count = block.stmts.len();
-    for (index, statement) in block.stmts.iter_mut().enumerate() {
-        match statement {
-            syn::Stmt::Local(syn::Local { pat, init: Some(init), .. }) if may_hold_a_closure(&init.expr, holders) => {
-                holders.extend(bindings::names(pat));
+/// Drops the closures from each value that the copy of a block may return.
+pub(super) fn drop_closures(block: &mut Block) {
+    let mut holders = Vec::new();
+    for local in Nodes::in_block(block).locals {
+        if local.init.as_ref().is_some_and(|init| may_hold_a_closure(&init.expr, &holders)) {
+            holders.extend(bindings::names(&local.pat));
+        }
+    }
+    let mut dropper = Dropper { holders, in_returned_loop: false };
+    dropper.visit_block_mut(block);
+    dropper.drop_from_tail(block);
+}
+
+struct Dropper {
+    holders: Vec<String>,
+    in_returned_loop: bool,
+}
+
+impl Dropper {
+    fn drop_from_tail(&mut self, block: &mut Block) {
+        if let Some(syn::Stmt::Expr(tail, None)) = block.stmts.last_mut() {
+            self.drop_from(tail);
+        }
+    }
+
+    fn drop_from(&mut self, value: &mut Expr) {
+        match value {
+            Expr::Block(inner) if inner.label.is_none() => self.drop_from_tail(&mut inner.block),
+            Expr::Block(syn::ExprBlock { block: body, .. }) | Expr::Loop(syn::ExprLoop { body, .. }) => {
+                let outside = std::mem::replace(&mut self.in_returned_loop, true);
+                self.visit_block_mut(body);
+                self.in_returned_loop = outside;
+                self.drop_from_tail(body);
             }
-            syn::Stmt::Expr(value, end) => {
-                drop_closures_in(value, holders, is_returned && end.is_none() && index + 1 == count)
+            Expr::Call(call) if result_variant(&call.func).is_some() => {
+                call.args.iter_mut().for_each(|inner| self.drop_from(inner));
             }
+            Expr::If(choice) => {
+                self.drop_from_tail(&mut choice.then_branch);
+                choice.else_branch.iter_mut().for_each(|(_, inner)| self.drop_from(inner));
+            }
+            Expr::Match(choice) => choice.arms.iter_mut().for_each(|arm| self.drop_from(&mut arm.body)),
+            Expr::Tuple(tuple) => tuple.elems.iter_mut().for_each(|inner| self.drop_from(inner)),
+            _ if may_hold_a_closure(value, &self.holders) => *value = parse_quote!(match (#value,) { _ => loop {} }),
             _ => {}
         }
     }
 }
 
-fn drop_closures_in(value: &mut Expr, holders: &mut Vec<String>, is_returned: bool) {
-    match value {
-        Expr::Block(inner) => drop_closures(&mut inner.block, holders, is_returned),
-        Expr::Call(call) if result_variant(&call.func).is_some() => {
-            call.args.iter_mut().for_each(|inner| drop_closures_in(inner, holders, is_returned))
+impl VisitMut for Dropper {
+    fn visit_expr_mut(&mut self, expr: &mut Expr) {
+        match expr {
+            Expr::Async(_) | Expr::Closure(_) => {}
+            Expr::Return(syn::ExprReturn { expr: Some(value), .. }) => self.drop_from(value),
+            Expr::Break(syn::ExprBreak { expr: Some(value), .. }) if self.in_returned_loop => self.drop_from(value),
+            _ => visit_mut::visit_expr_mut(self, expr),
         }
-        Expr::If(choice) => {
-            drop_closures(&mut choice.then_branch, holders, is_returned);
-            choice.else_branch.iter_mut().for_each(|(_, inner)| drop_closures_in(inner, holders, is_returned));
-        }
-        Expr::Match(choice) => {
-            choice.arms.iter_mut().for_each(|arm| drop_closures_in(&mut arm.body, holders, is_returned))
-        }
-        Expr::Tuple(tuple) => tuple.elems.iter_mut().for_each(|inner| drop_closures_in(inner, holders, is_returned)),
-        Expr::Return(syn::ExprReturn { expr: Some(inner), .. }) => drop_closures_in(inner, holders, true),
-        _ if is_returned && may_hold_a_closure(value, holders) => {
-            *value = parse_quote!(match #value { _ => loop {} });
-        }
-        _ => {}
     }
+
+    fn visit_item_mut(&mut self, _: &mut syn::Item) {}
 }

@@ -172,7 +172,7 @@ impl Prober<'_> {
             quote_spanned!(at=> #level let mut #name = #support::probe(&#place).stand_in();)
         };
         let stand_ins: TokenStream = copy.receivers.iter().enumerate().map(declare).collect();
-        closures::drop_closures(&mut block, &mut Vec::new(), true);
+        closures::drop_closures(&mut block);
         // The unreachable `return` gives the copy the type of the block, but is not borrow checked.
         Some(parse_quote! {
             #[allow(unreachable_code, unused_imports, unused_variables, clippy::all)]
