@@ -8,12 +8,11 @@ mod closures;
 mod reads;
 
 use super::branches::{Branches, is_block, is_first};
-use super::calls::{answers_with_a_result, is_handle, result_variant};
+use super::calls::{answers_with_a_result, result_variant, step_called};
 use super::graph::Graph;
 use crate::messages;
 use crate::syntax::{
-    FlowEffect, MacroKind, as_ident, ends_in, flow_effect, is_one_of, mentions, mentions_any, tail_expr, typed_inputs,
-    uses,
+    FlowEffect, MacroKind, as_ident, ends_in, flow_effect, mentions, mentions_any, tail_expr, typed_inputs, uses,
 };
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -37,7 +36,7 @@ pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, ha
         changed: false,
     };
     for input in typed_inputs(context.signature).skip(1) {
-        prober.bind(&input.pat, &input.ty);
+        prober.bind(&input.pat, &input.ty, Value::Independent);
         // The caller may read through a reference.
         prober.reads.extend(context.is_part.then(|| input.pat.to_token_stream()));
     }
@@ -45,14 +44,11 @@ pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, ha
     prober.changed
 }
 
-/// Released versions refuse these methods even if the change is never read.
-const WRITERS: &[&str] = &["extend", "get_or_insert", "insert", "push", "push_back", "push_front", "replace"];
-
 struct Prober<'a> {
     krate: &'a Path,
     handle: &'a Ident,
-    /// The variables in scope, innermost last, each with whether it may be `mut` or hold a `&mut`.
-    variables: Vec<(String, bool)>,
+    /// The variables in scope, innermost last.
+    variables: Vec<Variable>,
     /// Whether a `?` at the current position ends the run.
     ends_the_run: bool,
     /// The variables whose value may reach more than a log.
@@ -73,18 +69,32 @@ struct BlockCopy {
     revocable: usize,
     /// The stand-ins for the first arguments of unknown macros, which may change them as `write!` does.
     macro_targets: Vec<Expr>,
-    /// The variables on which one of the [`WRITERS`] is called.
-    written: Vec<Ident>,
     has_called_a_step: bool,
-    is_in_step_arguments: bool,
+}
+
+struct Variable {
+    name: String,
+    /// Whether it may be `mut` or hold a `&mut`.
+    is_mutable: bool,
+    value: Value,
+}
+
+/// The relation of a value to the steps of the block that is being copied.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Value {
+    /// Storing it is often correct, as in a count of attempts, and gets a warning.
+    Independent,
+    /// It is computed from a step's result. Storing it is an error if the run can read it after the undo.
+    Derived,
+    /// It is a step's evidence. Storing it is an error unless the undo ends the run.
+    Evidence,
 }
 
 struct Receiver {
     variable: Ident,
     place: Expr,
-    /// Whether the call gets a value after a step, and so may record that step. Other changes, such as taking the next
-    /// candidate from a list, are often correct, and only get a warning.
-    may_record_a_step: bool,
+    /// The value that the call may store in the receiver.
+    stored: Value,
 }
 
 fn stand_in(number: usize, at: Span) -> Ident {
@@ -102,13 +112,47 @@ fn binds_by_ref_mut(pat: &Pat) -> bool {
 }
 
 impl Prober<'_> {
-    fn bind(&mut self, pat: &Pat, source: &impl ToTokens) {
-        let mutable = self.variables.iter().filter(|(_, is_mutable)| *is_mutable).map(|(name, _)| name.as_str());
+    fn bind(&mut self, pat: &Pat, source: &impl ToTokens, value: Value) {
+        let mutable =
+            self.variables.iter().filter(|variable| variable.is_mutable).map(|variable| variable.name.as_str());
         let may_alias = mentions_any(source, &mutable.chain(["mut"]).collect::<Vec<_>>());
         let is_mutable = may_alias || mentions(pat, "mut");
         // The change of an alias can be read under another name.
         self.reads.extend(may_alias.then(|| pat.to_token_stream()));
-        self.variables.extend(super::bindings::names(pat).into_iter().map(|name| (name, is_mutable)));
+        self.variables.extend(super::bindings::names(pat).into_iter().map(|name| Variable { name, is_mutable, value }));
+    }
+
+    fn bind_to(&mut self, pat: &Pat, source: &Expr) {
+        self.bind(pat, source, self.value_of(source));
+    }
+
+    fn position(&self, name: &Ident) -> Option<usize> {
+        self.variables.iter().rposition(|variable| *name == variable.name)
+    }
+
+    fn value_of(&self, expr: &Expr) -> Value {
+        let Some(copy) = self.copy.as_ref().filter(|copy| copy.has_called_a_step) else { return Value::Independent };
+        // A mutable variable of the block may have received a result since it was bound.
+        let is_derived =
+            |local: &Variable| (local.is_mutable || local.value != Value::Independent) && uses(expr, &local.name);
+        let bound = as_ident(expr).and_then(|name| self.position(name)).map(|index| self.variables[index].value);
+        match expr {
+            Expr::Try(attempt) if matches!(&*attempt.expr, Expr::Await(wait) if step_called(wait, self.handle).is_some()) => {
+                Value::Evidence
+            }
+            _ if bound == Some(Value::Evidence) => Value::Evidence,
+            _ if mentions(expr, "await") || self.variables[copy.outer..].iter().any(is_derived) => Value::Derived,
+            _ => Value::Independent,
+        }
+    }
+
+    fn value_of_any(&self, arguments: &Punctuated<Expr, Token![,]>) -> Value {
+        arguments.iter().map(|argument| self.value_of(argument)).max().unwrap_or(Value::Independent)
+    }
+
+    /// Returns the value that may be stored through a `&mut` borrow, whose uses are not followed.
+    fn any_value(&self) -> Value {
+        if self.copy.as_ref().is_some_and(|copy| copy.has_called_a_step) { Value::Derived } else { Value::Independent }
     }
 
     fn scoped(&mut self, visit: impl FnOnce(&mut Self)) {
@@ -121,15 +165,14 @@ impl Prober<'_> {
         self.copy.iter_mut().for_each(|copy| copy.revocable = copy.receivers.len());
     }
 
-    fn replace(&mut self, receiver: &mut Expr, has_arguments: bool) {
+    fn replace(&mut self, receiver: &mut Expr, stored: Value) {
+        let binding = root(receiver).and_then(|variable| self.position(variable));
         let Some(copy) = &mut self.copy else { return };
         if let Some(variable) = root(receiver).cloned() {
-            let binding = self.variables.iter().rposition(|(name, _)| variable == name);
-            if binding.is_some_and(|index| index < copy.outer && self.variables[index].1) {
+            if binding.is_some_and(|index| index < copy.outer && self.variables[index].is_mutable) {
                 let name = stand_in(copy.receivers.len(), variable.span());
                 let place = std::mem::replace(receiver, parse_quote!((*#name)));
-                let may_record_a_step = has_arguments && copy.has_called_a_step && !copy.is_in_step_arguments;
-                copy.receivers.push(Receiver { variable, place, may_record_a_step });
+                copy.receivers.push(Receiver { variable, place, stored });
             }
         } else if let Expr::Field(syn::ExprField { base: expr, .. })
         | Expr::Group(syn::ExprGroup { expr, .. })
@@ -137,7 +180,7 @@ impl Prober<'_> {
         | Expr::Paren(syn::ExprParen { expr, .. })
         | Expr::Unary(syn::ExprUnary { expr, .. }) = receiver
         {
-            self.replace(expr, has_arguments);
+            self.replace(expr, stored);
         }
     }
 
@@ -150,8 +193,8 @@ impl Prober<'_> {
         let mut block = block.clone();
         self.copy = Some(BlockCopy { outer, ..BlockCopy::default() });
         self.visit_block_mut(&mut block);
-        let writes_in_a_race = is_race && self.copy.as_ref().is_some_and(|copy| !copy.written.is_empty());
-        if writes_in_a_race
+        let stores_evidence = |copy: &BlockCopy| copy.receivers.iter().any(|it| it.stored == Value::Evidence);
+        if is_race && self.copy.as_ref().is_some_and(stores_evidence)
             || !matches!(tail_expr(&block), Some(Expr::Call(end)) if result_variant(&end.func) == Some(true))
         {
             self.mark_revocable();
@@ -159,11 +202,11 @@ impl Prober<'_> {
         let copy = self.copy.take().filter(|copy| copy.has_called_a_step && copy.revocable > 0)?;
         let (krate, handle, macro_targets) = (self.krate, self.handle, &copy.macro_targets);
         let support = quote!(#krate::__private::generated);
-        let declare = |(number, Receiver { variable, place, may_record_a_step }): (usize, &Receiver)| {
+        let declare = |(number, Receiver { variable, place, stored }): (usize, &Receiver)| {
             let (at, reason) = (variable.span(), messages::changed_by_a_call(variable, is_race));
             let name = stand_in(number, at);
             let may_be_read = (is_race || self.survives_blocks) && uses(&self.reads, &variable.to_string());
-            let deny = (*may_record_a_step && !is_propagated && (may_be_read || copy.written.contains(variable)))
+            let deny = (!is_propagated && *stored >= if may_be_read { Value::Derived } else { Value::Evidence })
                 .then(|| quote_spanned!(at=> #[deny(unfulfilled_lint_expectations)]));
             let level = match number < copy.revocable {
                 true => quote_spanned!(at=> #deny #[expect(unused_mut, reason = #reason)]),
@@ -194,7 +237,7 @@ impl Prober<'_> {
         let (outer, ends_the_run) = (self.variables.len(), std::mem::take(&mut self.ends_the_run));
         let is_checked = self.copy.is_none() && (is_race || is_block(mac)) && !(is_propagated && ends_the_run);
         if let Branches::All { item, items, .. } = &branches {
-            self.bind(item, items);
+            self.bind_to(item, items);
         }
         for block in branches.blocks_mut() {
             let probe = is_checked.then(|| self.probe(block, outer, is_race, is_propagated)).flatten();
@@ -215,8 +258,9 @@ impl Prober<'_> {
             && let Ok(mut arguments) = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
         {
             arguments.iter_mut().for_each(|argument| self.visit_expr_mut(argument));
+            let written = self.value_of_any(&arguments);
             if let Some(target) = arguments.first_mut().filter(|_| ends_in(&mac.path, &["write", "writeln"])) {
-                self.replace(target, true);
+                self.replace(target, written);
             }
             mac.tokens = arguments.into_token_stream();
         }
@@ -226,7 +270,7 @@ impl Prober<'_> {
             && let Some(first) = arguments.first().filter(|first| root(first).is_some())
         {
             let mut target = first.clone();
-            self.replace(&mut target, false);
+            self.replace(&mut target, Value::Independent);
             self.copy.iter_mut().filter(|_| target != *first).for_each(|copy| copy.macro_targets.push(target.clone()));
         }
         if flow_effect(mac) != FlowEffect::Nothing {
@@ -242,7 +286,10 @@ impl VisitMut for Prober<'_> {
 
     fn visit_local_mut(&mut self, local: &mut syn::Local) {
         visit_mut::visit_local_mut(self, local);
-        self.bind(&local.pat, &local.init.as_ref().map(|init| &init.expr));
+        match &local.init {
+            Some(init) => self.bind_to(&local.pat, &init.expr),
+            None => self.bind(&local.pat, &local.pat, self.any_value()),
+        }
     }
 
     fn visit_expr_mut(&mut self, expr: &mut Expr) {
@@ -257,22 +304,22 @@ impl VisitMut for Prober<'_> {
             // A `move` closure has its own variables.
             Expr::Closure(syn::ExprClosure { capture: Some(_), .. }) | Expr::Async(_) | Expr::Const(_) => {}
             Expr::Closure(closure) => self.scoped(|prober| {
-                closure.inputs.iter().for_each(|input| prober.bind(input, input));
+                closure.inputs.iter().for_each(|input| prober.bind(input, input, prober.any_value()));
                 prober.visit_expr_mut(&mut closure.body);
             }),
             Expr::ForLoop(each) => self.scoped(|prober| {
                 prober.visit_expr_mut(&mut each.expr);
-                prober.bind(&each.pat, &each.expr);
+                prober.bind_to(&each.pat, &each.expr);
                 prober.visit_block_mut(&mut each.body);
             }),
             Expr::Match(choice) => {
                 self.visit_expr_mut(&mut choice.expr);
                 if choice.arms.iter().any(|arm| binds_by_ref_mut(&arm.pat)) {
-                    self.replace(&mut choice.expr, true);
+                    self.replace(&mut choice.expr, self.any_value());
                 }
                 for arm in &mut choice.arms {
                     self.scoped(|prober| {
-                        prober.bind(&arm.pat, &choice.expr);
+                        prober.bind_to(&arm.pat, &choice.expr);
                         prober.visit_arm_mut(arm);
                     });
                 }
@@ -285,30 +332,23 @@ impl VisitMut for Prober<'_> {
                 choice.else_branch.iter_mut().for_each(|(_, otherwise)| self.visit_expr_mut(otherwise));
             }
             Expr::While(each) => self.scoped(|prober| prober.visit_expr_while_mut(each)),
-            Expr::Call(call) if is_handle(call.args.first(), &self.handle.to_string()) => {
-                self.copy.iter_mut().for_each(|copy| copy.is_in_step_arguments = true);
-                self.visit_expr_call_mut(call);
-                self.copy.iter_mut().for_each(|copy| copy.is_in_step_arguments = false);
-            }
             _ => visit_mut::visit_expr_mut(self, expr),
         }
         // The operands have been evaluated by now.
         match expr {
             Expr::Let(condition) => {
                 if binds_by_ref_mut(&condition.pat) {
-                    self.replace(&mut condition.expr, true);
+                    self.replace(&mut condition.expr, self.any_value());
                 }
-                self.bind(&condition.pat, &condition.expr);
+                self.bind_to(&condition.pat, &condition.expr);
             }
             // The walk reports these itself, unless the block also binds their variable's name.
-            Expr::Assign(assign) => self.replace(&mut assign.left, true),
-            Expr::Reference(borrowed) if borrowed.mutability.is_some() => self.replace(&mut borrowed.expr, true),
-            Expr::MethodCall(call) => {
-                let written = super::walk::variable(&call.receiver).filter(|_| is_one_of(&call.method, WRITERS));
-                self.copy.iter_mut().for_each(|copy| copy.written.extend(written.clone()));
-                self.replace(&mut call.receiver, !call.args.is_empty());
+            Expr::Assign(assign) => self.replace(&mut assign.left, self.value_of(&assign.right)),
+            Expr::Reference(borrowed) if borrowed.mutability.is_some() => {
+                self.replace(&mut borrowed.expr, self.any_value())
             }
-            Expr::Call(call) => self.replace(&mut call.func, !call.args.is_empty()),
+            Expr::MethodCall(call) => self.replace(&mut call.receiver, self.value_of_any(&call.args)),
+            Expr::Call(call) => self.replace(&mut call.func, self.value_of_any(&call.args)),
             Expr::Await(wait) => {
                 let is_step = answers_with_a_result(wait, self.handle).is_some();
                 self.copy.iter_mut().for_each(|copy| copy.has_called_a_step |= is_step);

@@ -22,8 +22,6 @@ mod sites;
 mod taken;
 mod values;
 
-pub(super) use races::variable;
-
 use super::graph::{Exit, Frontier, Graph, Kind, On, Outcome};
 use super::inline_errors::InlineErrors;
 use super::{bindings, conditional};

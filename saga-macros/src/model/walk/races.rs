@@ -124,7 +124,7 @@ impl Visit<'_> for BranchVariables {
 }
 
 /// Returns the root variable of a place expression.
-pub(in crate::model) fn variable(place: &Expr) -> Option<Ident> {
+pub(super) fn variable(place: &Expr) -> Option<Ident> {
     match plain(place) {
         Expr::Path(path) => path.path.get_ident().cloned(),
         Expr::Field(field) => variable(&field.base),
