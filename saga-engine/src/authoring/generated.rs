@@ -15,6 +15,8 @@ use super::step::Step;
 use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
+pub use super::probes::{IsACell, IsNotACell, ProbeOfValue, never, output_of, probe};
+
 /// Generates a function that calls a step or starts a saga. Its arguments are the `Input` descriptors, then the values.
 macro_rules! with {
     ($name:ident ($($input:ident: $Input:ident),*) $Of:ident: $Kind:ident => $With:ty, $($saga:ident: $Saga:ty)?) => {
@@ -174,36 +176,4 @@ impl<T> NotEvidence<T> for Undone<T> {
     fn checked(self) -> T {
         self.0
     }
-}
-
-/// Makes a stand-in for a value in code that never runs. Changing `*stand_in` needs a `mut` variable, even if the value
-/// is a `&mut`.
-#[derive(Debug)]
-pub struct Probe<T>(PhantomData<T>);
-
-pub fn probe<T>(_: &T) -> Probe<T> {
-    Probe(PhantomData)
-}
-
-impl<'a, T: ?Sized> Probe<&'a mut T> {
-    pub fn stand_in(self) -> std::mem::ManuallyDrop<&'a mut T> {
-        never()
-    }
-}
-
-/// The fallback for any other value. Only a `Box` lets a method move the value out.
-pub trait ProbeOfValue<T>: Sized {
-    fn stand_in(self) -> Box<T> {
-        never()
-    }
-}
-
-impl<T> ProbeOfValue<T> for Probe<T> {}
-
-pub fn output_of<F: Future>(_: F) -> F::Output {
-    never()
-}
-
-pub fn never() -> ! {
-    unreachable!("generated code calls this only inside `if false`")
 }

@@ -20,6 +20,7 @@ mod label;
 mod params;
 mod part;
 mod plain_failure;
+mod probes;
 mod race;
 pub mod requests;
 mod saga_type;

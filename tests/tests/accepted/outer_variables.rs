@@ -1,5 +1,5 @@
 //! A block that may be undone can read or move an outer `mut` variable, and change it where that is harmless.
-#![deny(unfulfilled_lint_expectations)]
+#![deny(deprecated, unfulfilled_lint_expectations)]
 
 use saga_tests::prelude::*;
 use typed_sagas::{first, part, undo_on_error};
@@ -9,6 +9,10 @@ struct Prices(u64);
 impl Prices {
     fn insert(&self, id: u64) -> u64 {
         self.0 + id
+    }
+
+    fn lock(&self) -> u64 {
+        self.0
     }
 }
 
@@ -21,7 +25,7 @@ pub async fn reads_and_moves(cx: &mut Saga, mut ids: Vec<u64>, mut name: String)
     let booked: Result<(&str, Vec<u64>), _> = undo_on_error!(cx, {
         let (trimmed, mut slots) = (name.trim(), Vec::new());
         for id in ids.into_iter().rev() {
-            slots.push(prices.insert(*reserve(cx, id).await?));
+            slots.push(prices.insert(*reserve(cx, id).await?) + prices.lock());
         }
         Ok((trimmed, slots.into_iter().rev().collect()))
     })

@@ -4,6 +4,7 @@
 //! which each outer receiver is replaced with a `mut` stand-in under `#[expect(unused_mut)]`. If the call changes its
 //! receiver, the expectation is unfulfilled, and rustc prints our message as the reason.
 
+mod cells;
 mod closures;
 mod reads;
 
@@ -20,7 +21,7 @@ use syn::punctuated::Punctuated;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, Ident, Macro, Pat, Path, Token, parse_quote};
 
-/// Adds the copies to a body, and returns whether there are any.
+/// Adds the probes to a body, and returns whether there are any.
 pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, handle: &Ident, graph: &Graph) -> bool {
     let reads = reads::read_variables(body, context.handle);
     let survives_blocks = context.is_part || reads::survives_a_failed_block(graph);
@@ -32,6 +33,8 @@ pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, ha
         ends_the_run,
         reads,
         survives_blocks,
+        cells: Vec::new(),
+        steps: 0,
         copy: None,
         changed: false,
     };
@@ -55,6 +58,10 @@ struct Prober<'a> {
     reads: TokenStream,
     /// Whether the run may continue after an `undo_on_error!` block has failed.
     survives_blocks: bool,
+    /// The places that may be changed through a shared reference, each with its position in `variables`.
+    cells: Vec<(usize, Expr)>,
+    /// The number of step calls that have been visited.
+    steps: usize,
     /// Set while the copy of a block is visited.
     copy: Option<BlockCopy>,
     changed: bool,
@@ -235,15 +242,21 @@ impl Prober<'_> {
         // The losers of `first!` are undone even if it returns `Ok`.
         let (is_race, is_propagated) = (branches.race(mac), is_propagated && !is_first(mac));
         let (outer, ends_the_run) = (self.variables.len(), std::mem::take(&mut self.ends_the_run));
-        let is_checked = self.copy.is_none() && (is_race || is_block(mac)) && !(is_propagated && ends_the_run);
+        let may_be_undone = self.copy.is_none() && (is_race || is_block(mac));
+        let is_checked = may_be_undone && !(is_propagated && ends_the_run);
         if let Branches::All { item, items, .. } = &branches {
             self.bind_to(item, items);
         }
         for block in branches.blocks_mut() {
             let probe = is_checked.then(|| self.probe(block, outer, is_race, is_propagated)).flatten();
+            let (mut probes, earlier_cells, earlier_steps) = (Vec::from_iter(probe), self.cells.len(), self.steps);
             self.visit_block_mut(block);
-            self.changed |= probe.is_some();
-            block.stmts.splice(..0, probe);
+            if may_be_undone && self.steps > earlier_steps {
+                let written = self.cells.drain(earlier_cells..).filter(|(position, _)| *position < outer);
+                probes.extend(written.map(|(_, place)| cells::probe(self.krate, &place)));
+            }
+            self.changed |= !probes.is_empty();
+            block.stmts.splice(..0, probes);
         }
         self.variables.truncate(outer);
         self.ends_the_run = ends_the_run;
@@ -347,10 +360,15 @@ impl VisitMut for Prober<'_> {
             Expr::Reference(borrowed) if borrowed.mutability.is_some() => {
                 self.replace(&mut borrowed.expr, self.any_value())
             }
+            Expr::MethodCall(call) if self.copy.is_none() => {
+                let position = cells::written_by(call).and_then(|variable| self.position(variable));
+                self.cells.extend(position.map(|position| (position, (*call.receiver).clone())));
+            }
             Expr::MethodCall(call) => self.replace(&mut call.receiver, self.value_of_any(&call.args)),
             Expr::Call(call) => self.replace(&mut call.func, self.value_of_any(&call.args)),
             Expr::Await(wait) => {
                 let is_step = answers_with_a_result(wait, self.handle).is_some();
+                self.steps += usize::from(is_step);
                 self.copy.iter_mut().for_each(|copy| copy.has_called_a_step |= is_step);
                 self.mark_revocable();
             }

@@ -7,12 +7,9 @@ use super::Walk;
 use crate::messages;
 use crate::model::branches::Branches;
 use crate::model::calls::{answers_with_a_result, called, is_handle, plain};
-use crate::syntax::{as_ident, is_one_of};
+use crate::syntax::as_ident;
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprAwait, Ident, Macro};
-
-/// Methods that change their receiver through a shared reference.
-const INTERIOR_WRITERS: &[&str] = &["lock", "borrow_mut", "fetch_add", "fetch_sub"];
 
 impl Walk<'_> {
     pub(super) fn check_outer_variables(&mut self, branches: &Branches, is_race: bool) {
@@ -59,7 +56,7 @@ struct BranchVariables {
     /// Passed to a step by value.
     moved: Vec<Ident>,
     written: Vec<Ident>,
-    /// Changed with an operator such as `+=`, or through a lock or a cell.
+    /// Changed with an operator such as `+=`.
     updated: Vec<Ident>,
     /// Passed to a plain function.
     passed: Vec<Ident>,
@@ -101,11 +98,6 @@ impl Visit<'_> for BranchVariables {
             && is_update(update.op)
         {
             self.updated.extend(variable(&update.left));
-        }
-        if let Expr::MethodCall(call) = expr
-            && is_one_of(&call.method, INTERIOR_WRITERS)
-        {
-            self.updated.extend(variable(&call.receiver));
         }
         self.written.extend(written.filter(|name| *name != self.handle));
         visit::visit_expr(self, expr);
