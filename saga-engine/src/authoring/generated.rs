@@ -146,7 +146,7 @@ impl<S: SagaType + Iterator, F> FollowsAnUndo<F, bool> for S {
     fn function(_: F) {}
 }
 
-/// A step that declares an undo.
+/// A step that declares an undo, or is `read_only` and needs none.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no undo",
     label = "this is its evidence",

@@ -48,7 +48,7 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let (contract, extras) = (contract(step), hooks::extras(step));
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
     let functions = [Some(run(step, forms)), undo(step, forms), check(step, forms)];
-    let compensable = step.settings.has("compensable").then(|| {
+    let compensable = (step.settings.has("compensable") || step.settings.has("read_only")).then(|| {
         quote!(#(#everywhere)* #[diagnostic::do_not_recommend] impl #krate::__private::generated::Compensable for #name {})
     });
     quote! {

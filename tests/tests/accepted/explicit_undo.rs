@@ -82,3 +82,16 @@ fn the_diagram_names_the_undone_step() {
     let diagram = undoes_another_step::DEFINITION.to_string();
     assert!(diagram.contains("[/undo paint/]"), "{diagram}");
 }
+
+/// Nothing remains of a `read_only` step, so its undo is harmless.
+#[saga(version = 1, owner = "me")]
+pub async fn reads_in_a_list(cx: &mut Saga) -> Result<(), Refusal> {
+    let mut answers = Vec::new();
+    for _ in 0..2 {
+        answers.push(look(cx).await?);
+    }
+    for answer in answers {
+        undo(cx, answer).await?;
+    }
+    Ok(())
+}
