@@ -8,7 +8,7 @@
 use crate::errors::Errors;
 use crate::messages::{self, ORDER, TIME};
 use crate::model::{all_names, names};
-use crate::source::{Imports, segments, substitute};
+use crate::source::{Imports, declares_type, segments, substitute};
 use crate::syntax::{as_ident, as_path, ends_in, is_one_of, last_ident, type_ident, typed_inputs};
 use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
@@ -50,7 +50,8 @@ impl Visit<'_> for Finder<'_> {
     fn visit_expr_path(&mut self, path: &ExprPath) {
         let names = segments(path);
         let imported = || self.imports.substitute(&names).filter(|_| !self.bound.contains(&names[0]));
-        if let Some(substitute) = substitute(&names).or_else(imported) {
+        let is_own = || path.qself.is_none() && declares_type(&path.path.segments[0].ident);
+        if let Some(substitute) = substitute(&names).filter(|_| !is_own()).or_else(imported) {
             self.errors.at(path, messages::forbidden(path, substitute));
         }
         visit::visit_expr_path(self, path);

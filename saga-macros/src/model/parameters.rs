@@ -278,14 +278,12 @@ fn result(output: &ReturnType, krate: &syn::Path) -> Option<(Type, Type)> {
     may_be_a_result(ty).then(|| (part("Output"), part("Error")))
 }
 
-/// Returns whether the type may be an alias of `Result`: its name ends in `Result`, or it is an unfamiliar generic
-/// type.
+/// Returns whether the type may be an alias of `Result`. rustc checks those that may, but with several errors.
 fn may_be_a_result(ty: &Type) -> bool {
-    const OTHERS: [&str; 12] =
-        ["Arc", "BTreeMap", "BTreeSet", "Box", "Cow", "Done", "HashMap", "HashSet", "Option", "Rc", "Vec", "VecDeque"];
-    let Type::Path(path) = ty else { return false };
-    path.path.segments.last().is_some_and(|last| {
-        last.ident.to_string().ends_with("Result")
-            || matches!(last.arguments, PathArguments::AngleBracketed(_)) && !is_one_of(&last.ident, &OTHERS)
-    })
+    const OTHERS: &[&str] = &[
+        "Arc", "BTreeMap", "BTreeSet", "Box", "Cow", "Done", "HashMap", "HashSet", "Option", "Rc", "String", "Vec",
+        "VecDeque",
+    ];
+    let is_own = matches!(ty, Type::Path(own) if own.path.get_ident().is_some_and(source::declares_type));
+    !is_own && type_ident(ty).is_some_and(|name| !is_primitive(name) && !is_one_of(name, OTHERS))
 }

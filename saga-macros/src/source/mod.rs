@@ -11,11 +11,12 @@ pub(crate) use macros::checked_flow_effect;
 pub(crate) use shadowing::{import_path, import_paths, plain_functions};
 pub(crate) use substitutes::{called, segments, substitute};
 
+use crate::syntax::{Nodes, mentions};
 use imports::may_have_relevant_imports;
 use std::cell::RefCell;
 use std::path::PathBuf;
 use std::rc::Rc;
-use syn::{Ident, ItemFn};
+use syn::{Ident, Item, ItemFn};
 
 pub(crate) struct File {
     pub(crate) text: String,
@@ -38,6 +39,29 @@ pub(crate) fn around(item: &Ident) -> Option<Rc<File>> {
     }
     let path = if proc_macro::is_available() { item.span().unwrap().local_file() } else { None };
     path.and_then(read)
+}
+
+/// Returns whether the file that contains `name` declares a struct or an enum of that name, and neither an alias nor an
+/// import of it.
+pub(crate) fn declares_type(name: &Ident) -> bool {
+    let is_likely =
+        |file: &Rc<File>| ["struct", "enum"].iter().any(|kind| file.text.contains(&format!("{kind} {name}")));
+    let Some(file) = around(name).filter(is_likely).and_then(|file| syn::parse_file(&file.text).ok()) else {
+        return false;
+    };
+    let nested = Nodes::in_file(&file).modules.into_iter().flat_map(|module| &module.content);
+    let mut is_declared = false;
+    for item in file.items.iter().chain(nested.flat_map(|(_, items)| items)) {
+        match item {
+            Item::Enum(syn::ItemEnum { ident, .. }) | Item::Struct(syn::ItemStruct { ident, .. }) => {
+                is_declared |= ident == name
+            }
+            Item::Type(alias) if alias.ident == *name => return false,
+            Item::Use(import) if mentions(import, &name.to_string()) => return false,
+            _ => {}
+        }
+    }
+    is_declared
 }
 
 /// Reads a file. The last one is cached, because the items of a file are expanded one after another.

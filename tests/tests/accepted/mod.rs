@@ -47,6 +47,7 @@ pub mod methods_on_a_call;
 pub mod named_by_a_macro;
 pub mod names_like_macros;
 pub mod names_of_generated_code;
+pub mod names_of_types;
 pub mod no_false_warnings;
 pub mod nonempty_loops;
 pub mod ordinary_code;
