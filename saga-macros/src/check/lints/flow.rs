@@ -3,6 +3,7 @@
 //!
 //! Each condition adds to the user's compile time, so this module emits one only where it may be true.
 
+use super::related::{self, only_place};
 use crate::errors::Errors;
 use crate::lint::Warning;
 use crate::messages;
@@ -37,8 +38,18 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
     for compound in graph.compounds.iter().filter(|compound| !compound.is_propagated) {
         let (node, repeats) = (compound.node, compound.repeats);
         let is_half_done = quote!(__ORDER.is_half_done(#node, #repeats));
-        emit(&compound.at, quote!(can_be_undone(#node) && #is_half_done), &messages::half_done(&compound.name, handle));
-        emit(&compound.at, quote!(stays(#node) && #is_half_done), &messages::half_done_irreversibly(&compound.name));
+        let next = related::call_after_failure(graph, node);
+        let with_next = |warning: Warning| warning.with_place("the failure can lead to the call", next);
+        emit(
+            &compound.at,
+            quote!(can_be_undone(#node) && #is_half_done),
+            &with_next(messages::half_done(&compound.name, handle)),
+        );
+        emit(
+            &compound.at,
+            quote!(stays(#node) && #is_half_done),
+            &with_next(messages::half_done_irreversibly(&compound.name)),
+        );
     }
     for join in graph.compounds.iter().filter(|compound| may_never_join(graph, compound.node)) {
         let node = join.node;
@@ -70,7 +81,9 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
                 continue;
             }
             Kind::Block => {
-                emit(&node.at, quote!(never_undoes(#index)), &messages::NEVER_UNDOES);
+                let refused = related::ignored_refusal(graph, index);
+                let warning = messages::NEVER_UNDOES.with_place("the refusal comes from the call", refused);
+                emit(&node.at, quote!(never_undoes(#index)), &warning);
                 if let Some((first, site)) = graph.sites().find(|(later, site)| *later > index && may_undo(site)) {
                     let (condition, warning) =
                         (quote!(undoes_an_outer_effect(#index)), messages::UNDOES_AN_OUTER_EFFECT);
@@ -88,7 +101,13 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
             _ => continue,
         };
         if can_fail && (site.is_part || site.child.is_some() && !node.next.is_empty()) {
-            emit(&node.at, quote!(detaches_too_early(#index)), &messages::DETACHED_PIVOT);
+            let (what, place) = match related::later_error(graph, index) {
+                None if saga.settings.has("deadline") => {
+                    ("the deadline can pass during the wait", related::later_wait(graph, index))
+                }
+                error => ("the first `?` or `Err` that can follow is", error),
+            };
+            emit(&node.at, quote!(detaches_too_early(#index)), &messages::DETACHED_PIVOT.with_place(what, place));
         }
         if site.is_alike_for_all_items && (site.is_part || site.matches) {
             emit(&node.at, quote!(matches_a_value(#index)), &messages::SAME_MATCH_FOR_EACH_ITEM);
@@ -113,7 +132,9 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
         }
         let is_in_a_race = graph.forks.iter().any(|fork| fork.is_first && fork.nodes.contains(&index));
         if site.is_part || is_in_a_race && has_successor(graph, node) {
-            emit(&node.at, quote!(may_lose_a_signal(#index)), &messages::LOST_SIGNAL);
+            let next = related::call_after_signal(graph, index);
+            let warning = messages::LOST_SIGNAL.with_place("the branch continues with the call", next);
+            emit(&node.at, quote!(may_lose_a_signal(#index)), &warning);
         }
     }
 }
@@ -146,13 +167,6 @@ fn competitors(graph: &Graph, index: usize, site: &Site) -> Vec<usize> {
     let enclosing = graph.forks.iter().filter(|fork| fork.nodes.contains(&index));
     let nodes = enclosing.flat_map(|fork| fork.nodes.start..index + usize::from(fork.is_per_item && !site.chooses));
     nodes.filter(|node| graph.site(*node).is_some_and(competes)).collect()
-}
-
-/// Returns the place of these nodes if they share one. Otherwise only rustc knows which of them a warning is about.
-fn only_place(graph: &Graph, nodes: impl Iterator<Item = usize>) -> Option<Span> {
-    let mut places = nodes.map(|node| &graph.nodes[node].at);
-    let first = places.next()?;
-    places.all(|other| place_of(other) == place_of(first)).then(|| first.span())
 }
 
 /// Returns whether the branch continues after this node.

@@ -11,6 +11,7 @@ mod flow;
 pub(super) mod key_flow;
 pub(super) mod key_usage;
 mod polling;
+mod related;
 pub(super) mod shortened_keys;
 mod unreachable_errors;
 pub(super) mod varying;
