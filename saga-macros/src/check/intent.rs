@@ -1,8 +1,20 @@
-//! Checks that `provisional` and `once` fit the other declarations of their step.
+//! Checks that `provisional`, `once` and `keeps` fit the other declarations of their step or saga.
 
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::StepModel;
+use crate::model::{SagaModel, StepModel};
+use syn::Path;
+use syn::ext::IdentExt;
+
+pub(super) fn check_saga(saga: &SagaModel, errors: &mut Errors) {
+    // `keeps` identifies a step by its name, without its module.
+    let name = |path: &Path| path.segments.last().map(|last| last.ident.unraw());
+    for keep in saga.settings.keeps("keeps").into_iter().flatten() {
+        if let Some(condition) = keep.conditions.iter().find(|condition| name(condition) == name(&keep.step)) {
+            errors.at(condition, messages::kept_if_itself(&keep.step));
+        }
+    }
+}
 
 pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     // An invalid step may only seem to lack a property.

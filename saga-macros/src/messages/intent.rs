@@ -1,5 +1,8 @@
 //! The errors about declared intent.
 
+use super::written;
+use syn::Path;
+
 pub(crate) const PROVISIONAL_WITHOUT_UNDO: &str = "a `provisional` step needs an undo\n\
     note: a provisional effect is undone unless the saga consumes or keeps it\n\
     help: declare `compensable(undo = ..)`, or remove `provisional`";
@@ -8,3 +11,12 @@ pub(crate) const ONCE_READ_ONLY: &str = "a `read_only` step has no effect to lim
 pub(crate) const ONCE_KEY_VARIES: &str = "this `once` key can differ for the same inputs\n\
     note: it uses a clock, a random value, the environment or an unordered collection\n\
     help: use only inputs that identify the effect, such as an invoice number or a billing month";
+
+pub(crate) fn kept_if_itself(step: &Path) -> String {
+    let step = written(step);
+    format!(
+        "`{step}` cannot be its own condition\n\
+         note: the condition would hold whenever `{step}` has an effect\n\
+         help: after `if`, name the step that must also complete, or write `keeps({step})` to always keep the effect"
+    )
+}
