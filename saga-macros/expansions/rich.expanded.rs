@@ -85,18 +85,21 @@ impl ::saga_core::Step for pay {
             )
     }
 }
-const _: () = ::saga_core::definition::can_be_required(
-    {
-        #[allow(unused_imports)]
-        use ::saga_core::__private::fallback::*;
+#[allow(non_upper_case_globals)]
+const __pay__declaration: () = {
+    ::saga_core::definition::can_be_required(
         {
             #[allow(unused_imports)]
-            use inventory::reserve as __s0;
-            <__s0 as ::saga_core::__private::Site>::NODE
-        }
-    },
-    "inventory::reserve",
-);
+            use ::saga_core::__private::fallback::*;
+            {
+                #[allow(unused_imports)]
+                use inventory::reserve as __s0;
+                <__s0 as ::saga_core::__private::Site>::NODE
+            }
+        },
+        "inventory::reserve",
+    );
+};
 /// Takes the money.
 pub(crate) fn pay<'saga>(
     __saga: &'saga mut ::saga_core::Saga,

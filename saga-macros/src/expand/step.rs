@@ -7,7 +7,7 @@ use crate::parse::{Attributes, Settings};
 use crate::source;
 use crate::syntax::{is_one_of, type_ident};
 use proc_macro2::{Ident, Span, TokenStream};
-use quote::{ToTokens, quote, quote_spanned};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{FnArg, Path, Type};
 
@@ -318,32 +318,36 @@ fn node(krate: &Path, path: &Path) -> TokenStream {
 ///
 /// They are separate from the contract, because a contract that fails to evaluate would also be reported at each use.
 fn assertions(step: &StepModel) -> TokenStream {
-    let everywhere = &step.item.attributes.everywhere;
+    let (name, everywhere) = (&step.item.signature.ident, &step.item.attributes.everywhere);
     let assertion = |path: &Path| {
         let krate = krate_span(&step.krate, path.span());
         let node = node(&krate, &source::import_path(&step.item, path));
         let source = path.to_token_stream().to_string().replace(' ', "");
-        quote_spanned!(path.span()=> #(#everywhere)* const _: () = #krate::definition::can_be_required(#node, #source);)
+        quote_spanned!(path.span()=> #krate::definition::can_be_required(#node, #source);)
     };
     let places = [Some(&step.settings), step.settings.inside("compensable"), step.settings.inside("verifiable")];
     let policies = places.into_iter().filter_map(|settings| settings?.path("retry")).map(|policy| {
         let krate = krate_span(&step.krate, policy.span());
-        quote_spanned!(policy.span()=> #(#everywhere)* const _: () = #krate::contract::Retry::check(#policy);)
+        quote_spanned!(policy.span()=> #krate::contract::Retry::check(#policy);)
     });
     let limit = step.settings.path("limit").map(|limit| {
         let krate = krate_span(&step.krate, limit.span());
         // Read the limit through the step, so that a path of the wrong type is reported only once.
-        let name = &step.item.signature.ident;
         quote_spanned! {limit.span()=>
-            #(#everywhere)*
-            const _: () = if let ::core::option::Option::Some(#krate::__private::Extras { limit: ::core::option::Option::Some(__limit), .. }) =
+            if let ::core::option::Option::Some(#krate::__private::Extras { limit: ::core::option::Option::Some(__limit), .. }) =
                 <#name as #krate::Step>::EXTRAS
             {
                 #krate::Limit::check(__limit);
-            };
+            }
         }
     });
-    step.requires().into_iter().flatten().map(assertion).chain(policies).chain(limit).collect()
+    let all: TokenStream = step.requires().into_iter().flatten().map(assertion).chain(policies).chain(limit).collect();
+    if all.is_empty() {
+        return all;
+    }
+    // rustc prints this name in the error.
+    let constant = format_ident!("__{}__declaration", name, span = Span::call_site());
+    quote!(#(#everywhere)* #[allow(non_upper_case_globals)] const #constant: () = { #all };)
 }
 
 /// Returns a two-character hash of the name.

@@ -158,6 +158,14 @@ fn a_warning_has_a_short_headline_and_a_remedy() {
 }
 
 #[test]
+fn a_failed_assertion_names_its_item() {
+    for name in files("stderr") {
+        let golden = golden(&name);
+        assert!(!golden.contains("evaluation of `_`") && !golden.contains("`_::_`"), "{name}:\n{golden}");
+    }
+}
+
+#[test]
 fn cases_are_short() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("ui/fail");
     for name in files("rs") {

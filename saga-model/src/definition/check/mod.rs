@@ -263,7 +263,7 @@ pub const fn required(node: NodeKind) -> StepName {
 #[track_caller]
 pub const fn can_be_required(node: NodeKind, source: &str) {
     if !matches!(node, NodeKind::Step(_)) {
-        let rest = "` is not a step, and only a step can be required\nhelp: declare it with `#[step(..)]`";
+        let rest = "` is not a step\nnote: only a step can be required\nhelp: declare it with `#[step(..)]`";
         Text::of(&["`", source, rest]).report()
     }
 }
