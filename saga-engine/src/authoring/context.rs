@@ -213,8 +213,9 @@ pub struct Fence {
 /// Never implemented. The bound produces a helpful error when an undo calls `key()` as a step would.
 #[doc(hidden)]
 #[diagnostic::on_unimplemented(
-    message = "an undo has two keys: write `effect_key()` to name the effect of the step, or `undo_key()` for a request of the undo itself",
-    label = "ambiguous in an undo"
+    message = "an undo has two keys",
+    label = "ambiguous in an undo",
+    note = "write `effect_key()` to name the effect of the step, or `undo_key()` for a request of the undo itself"
 )]
 pub trait HasOneKey {}
 

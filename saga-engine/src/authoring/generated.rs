@@ -67,10 +67,7 @@ by_number_of_inputs! {
 }
 
 /// Extracts the two types of a `Result`, even through a type alias.
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` is not a `Result`: write `-> Result<Output, Error>`",
-    label = "expected a `Result`"
-)]
+#[diagnostic::on_unimplemented(message = "`{Self}` is not a `Result`", label = "write `-> Result<Output, Error>`")]
 pub trait Ended {
     type Output;
     type Error;

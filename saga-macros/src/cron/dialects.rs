@@ -29,8 +29,8 @@ pub(super) fn foreign_syntax(text: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns an explanation if the parser accepts an expression that another scheduler would run on different days.
-pub(super) fn ambiguity(text: &str) -> Option<String> {
+/// Returns the reason and a remedy if another scheduler would run an accepted expression on different days.
+pub(super) fn ambiguity(text: &str) -> Option<(&'static str, String)> {
     let text = text.to_uppercase();
     let fields: Vec<&str> = text.split_whitespace().collect();
     let [time @ .., day, month, weekday] = &fields[..] else { return None };
@@ -44,9 +44,10 @@ pub(super) fn ambiguity(text: &str) -> Option<String> {
     if is_restricted(day) && is_restricted(weekday) && has_a_step {
         let both = with(day, &format!("+{weekday}"));
         let either = with(&day.replace(['*', '?'], "1-31"), &weekday.replace(['*', '?'], "0-7"));
-        return Some(format!(
+        return Some((
             "Debian's cron runs this expression on days that match both the day and the weekday, but here either \
-             would be enough: write {both} for both, or {either} for either"
+             would be enough",
+            format!("write {both} for both, or {either} for either"),
         ));
     }
     // Quartz and AWS require the `?`, and have no weekday 0. `1-7` is every day in all dialects.
@@ -54,17 +55,19 @@ pub(super) fn ambiguity(text: &str) -> Option<String> {
         && *weekday != "1-7"
         && let Some(quartz) = with_names(weekday, 1).filter(|quartz| quartz != weekday)
     {
-        return Some(format!(
-            "Quartz and AWS count weekdays from Sunday as 1, but here Monday is 1: write {} for their meaning, or {}",
-            with(day, &quartz),
-            with(day, &with_names(weekday, 0)?)
+        return Some((
+            "Quartz and AWS count weekdays from Sunday as 1, but here Monday is 1",
+            format!("write {} for their meaning, or {}", with(day, &quartz), with(day, &with_names(weekday, 0)?)),
         ));
     }
     if has_seconds && weekday.split(',').any(|entry| entry.strip_prefix("*/").is_some_and(|step| step != "1")) {
-        return Some(format!(
-            "Spring counts a step of weekdays from Monday, but here it would start on Sunday: write {} or {}",
-            with(day, &weekday.replace("*/", "MON-SUN/")),
-            with(day, &weekday.replace("*/", "SUN-SAT/"))
+        return Some((
+            "Spring counts a step of weekdays from Monday, but here it would start on Sunday",
+            format!(
+                "write {} or {}",
+                with(day, &weekday.replace("*/", "MON-SUN/")),
+                with(day, &weekday.replace("*/", "SUN-SAT/"))
+            ),
         ));
     }
     None

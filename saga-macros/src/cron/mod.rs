@@ -56,10 +56,10 @@ fn parse_and_expand(input: ParseStream<'_>) -> syn::Result<TokenStream> {
         }
     };
     let cron = quote!(#krate::schedule::Cron::checked(#text, #name, #krate::schedule::Skipped::#skipped, #krate::schedule::Repeated::#repeated));
-    let Some(reason) = dialects::ambiguity(&text.value()) else { return Ok(cron) };
+    let Some((reason, remedy)) = dialects::ambiguity(&text.value()) else { return Ok(cron) };
     // A macro can warn only through a deprecated item.
-    let (warning, note) =
-        (Ident::new("AMBIGUOUS_CRON", text.span()), format!("this cron expression is ambiguous. {reason}"));
+    let warning = Ident::new("AMBIGUOUS_CRON", text.span());
+    let note = format!("\nthis cron expression is ambiguous\nnote: {reason}\nhelp: {remedy}");
     Ok(quote!({
         #[deprecated(note = #note)]
         const #warning: #krate::schedule::Cron = #cron;

@@ -68,7 +68,9 @@ impl Cron {
     /// Declaring a schedule logs them. Call this to show them to the person who entered the expression.
     pub fn warnings(&self) -> Vec<String> {
         let Cron { text, zone, .. } = self;
-        let mut warnings = Vec::from_iter(dialects::ambiguity(text).map(|why| format!("`{text}` is ambiguous. {why}")));
+        let mut warnings = Vec::from_iter(
+            dialects::ambiguity(text).map(|(why, remedy)| format!("`{text}` is ambiguous. {why}: {remedy}")),
+        );
         // The system's database also has files such as `localtime`.
         if !TimeZoneDatabase::bundled().get(zone).is_ok_and(|zone| !zone.is_unknown()) {
             warnings.push(format!("the time zone `{zone}` may differ from worker to worker: {ZONE_ADVICE}"));

@@ -182,7 +182,8 @@ type Outcome<S> = Result<RunOutcome<<S as SagaType>::Output, <S as SagaType>::Er
 
 /// Never implemented. The bound produces a helpful error when a caller waits for an uncommitted run.
 #[diagnostic::on_unimplemented(
-    message = "this would wait for ever: no worker sees your transaction before its commit",
-    label = "commit first: `commit(tx)` on this value returns the handle that can wait"
+    message = "this would wait for ever",
+    label = "commit first: `commit(tx)` on this value returns the handle that can wait",
+    note = "no worker sees your transaction before its commit"
 )]
 pub trait Committed<Never> {}

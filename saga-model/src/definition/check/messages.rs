@@ -175,10 +175,8 @@ impl Checked {
         let text = Text::of(&[if is_child { "the child `" } else { "`" }, name, "` may be refused "]);
         let (is_concurrent, is_in_a_loop) = (self.is_concurrent(call, pivot), call <= pivot);
         let text = match (is_concurrent, is_in_a_loop) {
-            (true, _) if call == pivot => {
-                text.and(&["for one item after it has had its irreversible effect for another item"])
-            }
-            (true, _) => text.and(&["after the irreversible `", other, "` has completed in another branch"]),
+            (true, _) if call == pivot => text.and(&["for one item after its irreversible effect for another"]),
+            (true, _) => text.and(&["after the irreversible `", other, "` of another branch"]),
             (_, true) => text.and(&["after the irreversible `", other, "` of an earlier iteration"]),
             _ if same_text(name, other) => text.and(&["after an earlier call to it has had an irreversible effect"]),
             _ => text.and(&["after the irreversible `", other, "`"]),
@@ -245,9 +243,10 @@ impl Checked {
             true if self.fails_fast(scope) => {
                 "\nnote: `fail fast` undoes the other branches if one fails\nhelp: remove `fail fast`"
             }
-            true => ", and its branch may lose the race\nhelp: move it after the race",
+            true => "\nnote: its branch may lose the race\nhelp: move it after the race",
             false => {
-                ", and `undo_on_error!` may fail after it\nhelp: move it to the end of the block, or after the block"
+                "\nnote: `undo_on_error!` may fail after it\n\
+                 help: move it to the end of the block, or after the block"
             }
         }])
     }
