@@ -3,7 +3,7 @@
 //! The recorded graph cannot use this, because its fingerprint must not change.
 
 use crate::syntax::{FlowEffect, MacroKind, flow_effect, is_one_of, last_ident, mentions};
-use proc_macro2::{TokenStream, TokenTree};
+use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use syn::{Ident, Macro};
 
 /// Macros of common crates that only build a value.
@@ -52,13 +52,34 @@ pub(crate) fn checked_flow_effect(function: &Ident, mac: &Macro) -> FlowEffect {
     }
 }
 
-/// Finds each `macro_rules!` by text search. Returns its name, and the text from there to its closing brace.
+/// Finds each `macro_rules!` by text search. Returns its name, and its rules.
 pub(super) fn definitions(text: &str) -> Vec<(String, String)> {
-    let definition = |rest: &str| {
-        let name = rest.split(['{', '(', '[']).next()?;
-        Some((name.trim().to_owned(), super::through_block(rest).unwrap_or(rest).to_owned()))
+    let definition = |(start, keyword): (usize, &str)| {
+        let is_comment = text[..start].rsplit('\n').next()?.contains("//");
+        let rest = &text[start + keyword.len()..];
+        let (name, rules) = rest.split_at(rest.find(['{', '(', '['])?);
+        let delimiters = [('{', '}'), ('(', ')'), ('[', ']')].into_iter().find(|(open, _)| rules.starts_with(*open))?;
+        (!is_comment)
+            .then(|| (name.trim().to_owned(), super::through_group(rules, delimiters).unwrap_or(rules).to_owned()))
     };
-    text.split("macro_rules!").skip(1).filter_map(definition).collect()
+    text.match_indices("macro_rules!").filter_map(definition).collect()
+}
+
+/// Removes the blocks of closures, which no jump can leave.
+fn without_closures(tokens: TokenStream) -> TokenStream {
+    let mut kept: Vec<TokenTree> = Vec::new();
+    for tree in tokens {
+        match (&kept[..], tree) {
+            // In `ok || { return .. }`, the bars are an operator.
+            ([.., before, TokenTree::Punct(bar)], TokenTree::Group(block))
+                if bar.as_char() == '|' && before.to_string() != "|" && block.delimiter() == Delimiter::Brace => {}
+            (_, TokenTree::Group(group)) => {
+                kept.push(proc_macro2::Group::new(group.delimiter(), without_closures(group.stream())).into());
+            }
+            (_, tree) => kept.push(tree),
+        }
+    }
+    kept.into_iter().collect()
 }
 
 struct Definitions<'a>(&'a [(String, String)]);
@@ -66,7 +87,7 @@ struct Definitions<'a>(&'a [(String, String)]);
 impl Definitions<'_> {
     /// Returns the tokens of each definition with this name, or `None` for one that cannot be read.
     fn of(&self, name: &Ident) -> impl Iterator<Item = Option<TokenStream>> {
-        self.0.iter().filter(move |(known, _)| name == known).map(|(_, text)| text.parse().ok())
+        self.0.iter().filter(move |(known, _)| name == known).map(|(_, text)| text.parse().ok().map(without_closures))
     }
 
     fn is_value(&self, name: &Ident, depth: usize) -> bool {
@@ -81,10 +102,19 @@ impl Definitions<'_> {
         use TokenTree::{Group, Ident, Punct};
         let trees: Vec<_> = tokens.into_iter().collect();
         (1..=trees.len()).any(|end| match &trees[..end] {
-            [.., Ident(name), Punct(bang), Group(_)] if bang.as_char() == '!' && !self.is_value(name, depth) => true,
+            [.., Ident(name), Punct(bang), Group(_)]
+                if bang.as_char() == '!'
+                    && !is_one_of(name, &["if", "match", "while"])
+                    && !self.is_value(name, depth) =>
+            {
+                true
+            }
             [.., Group(group)] => self.may_jump(group.stream(), depth),
             // The `?` of `$(,)?` is not the operator.
             [.., Punct(dollar), Group(_), Punct(_)] if dollar.as_char() == '$' => false,
+            // Neither is the prefix in `info!(?id, name = ?name)`.
+            [Punct(_)] => false,
+            [.., Punct(before), Punct(_)] if matches!(before.as_char(), ',' | '=') => false,
             [.., Punct(sign)] => sign.as_char() == '?',
             [.., Ident(word)] => is_one_of(word, &["await", "break", "continue", "return"]),
             _ => false,

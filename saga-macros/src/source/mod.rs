@@ -100,16 +100,16 @@ impl File {
         if !first.contains(context) || rest[prefix.len()..].contains(&prefix) {
             return None;
         }
-        syn::parse_str(through_block(rest)?).ok()
+        syn::parse_str(through_group(rest, ('{', '}'))?).ok()
     }
 }
 
-/// Returns the text up to and including the brace that closes its first block.
-fn through_block(text: &str) -> Option<&str> {
+/// Returns the text up to and including the delimiter that closes its first group.
+fn through_group(text: &str, (open, close): (char, char)) -> Option<&str> {
     let mut depth = 0;
     let (end, _) = text.char_indices().find(|(_, character)| {
-        depth += i32::from(*character == '{') - i32::from(*character == '}');
-        *character == '}' && depth == 0
+        depth += i32::from(*character == open) - i32::from(*character == close);
+        *character == close && depth == 0
     })?;
     Some(&text[..=end])
 }

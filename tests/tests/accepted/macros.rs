@@ -46,3 +46,34 @@ pub async fn unknown_macro_in_a_closure(cx: &mut Saga, id: u64) -> Result<bool, 
     let is_traced = || tracing::enabled!(tracing::Level::TRACE);
     Ok(is_traced())
 }
+
+// macro_rules! info { () => { return } }
+
+macro_rules! audit {
+    ($id:expr) => {
+        if !($id > 9 && $id % 2 == 0) {
+            tracing::info!(id = ?$id)
+        }
+    };
+}
+
+macro_rules! cents (($euros:expr) => ($euros * 100));
+
+macro_rules! log {
+    ($id:expr) => {
+        (0..$id).for_each(|id| {
+            if id == 3 {
+                return;
+            }
+            println!("{id}");
+        })
+    };
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn local_macros_that_cannot_return(cx: &mut Saga, id: u64) -> Result<u64, Refusal> {
+    publish(cx, id).await?;
+    audit!(id);
+    log!(id);
+    Ok(cents!(id))
+}
