@@ -52,3 +52,16 @@ pub async fn literal_range(cx: &mut Saga) -> Result<(), Refusal> {
     publish_any(cx).await?;
     Ok(())
 }
+
+#[saga(version = 1, owner = "me")]
+pub async fn immutable_list(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
+    if ids.is_empty() {
+        return Err(Refusal::No);
+    }
+    tracing::info!(ids = ids.len(), sorted = ids.is_sorted());
+    for id in ids {
+        reserve(cx, id).await?;
+    }
+    publish_any(cx).await?;
+    Ok(())
+}

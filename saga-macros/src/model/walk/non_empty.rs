@@ -1,7 +1,7 @@
 //! Detects loops that run at least once: over a literal list or range, or over a list that the body has checked with
 //! `is_empty`.
 //!
-//! Only the precise reading uses this. A list that may be mutated counts as possibly empty.
+//! Only the precise reading uses this. A list that the body itself may change counts as possibly empty.
 
 use super::Walk;
 use crate::syntax::{as_ident, as_int, is_one_of};
@@ -15,7 +15,9 @@ const GETTERS: &[&str] = &["contains", "first", "get", "is_empty", "last", "len"
 impl Walk<'_> {
     /// Forgets the lists that the statement may change. Call this first, because the statement may be a loop.
     pub(super) fn forget_changed_lists(&mut self, statement: &Stmt) {
-        self.known.non_empty.retain(|list| !may_change(statement.to_token_stream(), list));
+        let is_mutable =
+            |list: &String| self.mutable_names.contains(list) || self.known.mutable_references.contains(list);
+        self.known.non_empty.retain(|list| !(is_mutable(list) && may_change(statement.to_token_stream(), list)));
     }
 
     /// After `if items.is_empty() { return ..; }`, records that `items` is non-empty in the rest of the block.
