@@ -26,6 +26,7 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     notes.extend(failing_fast.map(|fork| format!("FailsFast({fork})")));
     notes.extend(graph.returned.iter().map(|(source, field)| format!("Returns({}, {field:?})", calls(source))));
     notes.extend(graph.undone_calls.iter().map(|(undo, source)| format!("Undoes({undo}, {})", calls(source))));
+    notes.extend(graph.hidden.iter().map(|source| format!("Hides({})", calls(source))));
     let name = &saga.item.signature.ident;
     notes.extend(saga.settings.has("keeps").then(|| format!("Keeps(<{name} as ::saga_core::SagaType>::KEEPS)")));
     notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));

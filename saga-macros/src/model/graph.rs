@@ -19,6 +19,8 @@ pub(crate) struct Graph {
     pub(crate) forks: Vec<Fork>,
     /// The evidence that a part returns, each with the field that holds it, or `""`.
     pub(crate) returned: Vec<(Source, String)>,
+    /// The evidence that the body moves into values that are not tracked.
+    pub(crate) hidden: Vec<Source>,
     /// The node of each `undo` that does not name its step, with a call that its evidence may come from.
     pub(crate) undone_calls: Vec<(usize, Source)>,
     /// The node of each `undo` of one of the part's parameters, with the `S` of that parameter's `Done<S>`.

@@ -20,6 +20,8 @@ pub enum Note {
     Forever(u16),
     /// The `undo` at this node does not name its step, but gets evidence of the same step as these calls.
     Undoes(u16, Calls),
+    /// The body moves the evidence of these calls into a value that the macro cannot follow.
+    Hides(Calls),
     /// The race at this fork comes from `fail fast`, not from `first!`.
     FailsFast(u16),
     /// The items of the saga's `keeps(..)`.

@@ -214,7 +214,13 @@ impl SplicedNotes {
                     };
                     spliced.add(Note::Undoes(offsets.0[undo as usize], calls));
                 }
-                Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
+                Note::Hides(Calls::Of(_)) | Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
+                Note::Hides(calls) => {
+                    let mut calls = calls_at(written, &offsets, &of_node, calls);
+                    while let Some(call) = calls.pop() {
+                        spliced.add(Note::Hides(Calls::At(call as u16)));
+                    }
+                }
             }
             own = others;
         }
@@ -241,7 +247,8 @@ impl SplicedNotes {
                 Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
                 Note::Undoes(undo, Calls::At(call)) => self.add(Note::Undoes(first + undo, Calls::At(first + call))),
                 Note::Undoes(undo, calls) => self.add(Note::Undoes(first + undo, calls)),
-                Note::Incomplete => self.add(*note),
+                Note::Hides(Calls::At(call)) => self.add(Note::Hides(Calls::At(first + call))),
+                Note::Hides(_) | Note::Incomplete => self.add(*note),
                 Note::Returns(..) | Note::Keeps(_) => {}
             }
             notes = others;

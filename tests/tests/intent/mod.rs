@@ -1,5 +1,6 @@
 //! The engine enforces what steps and sagas declare: `requires`, `provisional`, `keeps` and `once`.
 
+pub mod containers;
 pub mod guards;
 pub mod leftovers;
 pub mod once;

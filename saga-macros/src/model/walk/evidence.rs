@@ -214,7 +214,7 @@ impl Holds {
     pub(super) fn absent(&self, earlier: &[&Pat], pat: Option<&Pat>) -> Vec<Settle> {
         let is_empty = pat.is_some_and(|pat| !cover(pat).ok) || earlier.iter().any(|pat| cover(pat).all_ok);
         match self {
-            // A part may return `None` although its effect exists, but a separate warning covers that case.
+            // A part may return `None` although its effect exists. The engine finds that case.
             Holds::Attempt(_) | Holds::OfPart { .. } if is_empty => self.settles(),
             Holds::Attempt(inner) | Holds::Wrapped(inner) => match pat.and_then(inside_ok) {
                 Some(pat) => {
@@ -291,6 +291,9 @@ impl Walk<'_> {
             Expr::Await(_) => std::mem::take(&mut self.awaited),
             _ => self.composed(expr, first),
         };
+        if holds == Holds::Nothing || matches!(expr, Expr::Await(_)) {
+            self.hide_operands(expr);
+        }
         self.track_mutation(expr);
         self.values.truncate(first_value);
         self.values.push((address(expr), holds));
@@ -343,6 +346,11 @@ impl Walk<'_> {
             Holds::List(_) if method == "chain" => {
                 receiver.or(call.args.first().map(|more| self.held(more)).unwrap_or_default())
             }
+            Holds::List(item) if method == "enumerate" => {
+                Holds::List(Box::new(Holds::Tuple(vec![Holds::Nothing, *item])))
+            }
+            // A struct's methods are the user's own.
+            Holds::Struct(_) => Holds::Nothing,
             Holds::Attempt(inner) if method == "into_iter" => Holds::List(inner),
             // Collecting results may produce a single `Result`.
             Holds::List(items) if method == "collect" && matches!(*items, Holds::Attempt(_)) => Holds::Nothing,

@@ -12,6 +12,7 @@ mod control;
 mod ends;
 mod evidence;
 mod expressions;
+mod hidden;
 mod macros;
 mod non_empty;
 mod races;

@@ -36,6 +36,8 @@ pub(in crate::definition) struct Layout {
     undone: [u16; LONGEST_BODY],
     /// The calls that come after a call of another step with the same name.
     pub(super) name_clashes: NodeSet,
+    /// The steps that have a [`Note::Hides`].
+    pub(super) hidden: NodeSet,
     pub(super) forks: NodeSet,
     pub(super) races: NodeSet,
     pub(super) blocks: NodeSet,
@@ -58,6 +60,7 @@ impl Layout {
             by_name: [NONE; SLOTS],
             undone: none,
             name_clashes: NodeSet::NONE,
+            hidden: NodeSet::NONE,
             forks: NodeSet::NONE,
             races: NodeSet::NONE,
             blocks: NodeSet::NONE,
@@ -113,6 +116,10 @@ impl Layout {
                 Note::Undoes(undo, Calls::Of(name)) if let Some(step) = self.steps_named(definition, name).first() => {
                     self.undone[undo as usize] = step as u16;
                 }
+                Note::Hides(Calls::At(call)) if let Some(step) = node(self.step[call as usize]) => {
+                    self.hidden = self.hidden.with(step)
+                }
+                Note::Hides(Calls::Of(name)) => self.hidden = self.hidden.or(self.steps_named(definition, name)),
                 _ => {}
             }
             notes = others;

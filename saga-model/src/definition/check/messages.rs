@@ -2,6 +2,7 @@
 //! `help:` lines with a fix that applies to the kind of call.
 
 use super::Checked;
+use super::open::Search;
 use super::required::{Cause, Missing, is_loop};
 use super::rules::Violation;
 use crate::contract::StepName;
@@ -79,7 +80,7 @@ impl Checked {
                 name,
                 "` is endless, so a parent could not undo its earlier turns\nhelp: start it with `start_detached`",
             ]),
-            Violation::NothingToUndo { step, .. } => Text::of(&[
+            Violation::NothingToUndo { step } => Text::of(&[
                 "`",
                 self.definition.name_at(step),
                 "` has no undo\nhelp: declare it `compensable(undo = ..)`",
@@ -352,7 +353,18 @@ impl Checked {
                 "` has completed\nhelp: wrap that part or those branches in `undo_on_error!(cx, { .. }).await`",
             ]);
         }
-        let remedy = if is_child {
+        let untracked = Search::of_turn(self).untracked_settling(call).first();
+        let text = match untracked {
+            Some(node) => self.at_line(
+                text.and(&["\nnote: the check cannot tell that each effect reaches the call"]),
+                node,
+                lines,
+            ),
+            None => text,
+        };
+        let remedy = if untracked.is_some() {
+            "\nhelp: pass each result to `undo` on every path, for a list in a plain `for` loop over all of its items"
+        } else if is_child {
             "\nhelp: put the child and the calls that can be refused after it into one `undo_on_error!`"
         } else {
             "\nhelp: pass its result to `undo` first"

@@ -6,7 +6,7 @@
 use super::Checked;
 use super::layout::Layout;
 use super::required::failed_block;
-use crate::contract::{Keep, StepContract};
+use crate::contract::StepContract;
 use crate::definition::markers::AGAIN;
 use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::{Calls, Note};
@@ -66,7 +66,7 @@ pub(super) struct Search<'a> {
     definition: &'a Definition,
     layout: &'a Layout,
     notes: &'a [Note],
-    keeps: &'a [Keep],
+    checked: &'a Checked,
     /// The nodes that are the `from` of a [`Note::Settles`].
     noted: NodeSet,
     mode: Mode,
@@ -88,7 +88,7 @@ impl<'a> Search<'a> {
             definition,
             layout,
             notes,
-            keeps: checked.keeps,
+            checked,
             noted,
             mode,
             reached: NodeSet::NONE,
@@ -103,13 +103,26 @@ impl<'a> Search<'a> {
         search
     }
 
-    /// Returns the calls whose effects may still need an undo at `end`, except calls of the steps in `keeps(..)`.
+    /// Returns the calls whose effects may still need an undo at `end`, except calls of the steps in `keeps(..)`, and
+    /// those that the body may settle out of the macro's sight.
     pub(super) const fn open_undos(&self, end: usize) -> NodeSet {
-        let (mut kept, mut keeps, open) = (NodeSet::NONE, self.keeps, self.open[end].any);
+        let (mut kept, mut keeps, open) = (NodeSet::NONE, self.checked.keeps, self.open[end].any);
         while let [keep, others @ ..] = keeps {
             (kept, keeps) = (kept.or(self.layout.steps_named(self.definition, keep.step)), others);
         }
-        open.without(self.layout.calls_of(kept, open))
+        let mut open = open.without(self.layout.calls_of(kept, open));
+        let mut hidden = self.layout.calls_of(self.layout.hidden, open);
+        while let Some(call) = hidden.pop() {
+            if !self.untracked_settling(call).is_empty() {
+                open = open.without(NodeSet::one(call));
+            }
+        }
+        open
+    }
+
+    /// Returns the later nodes that may settle the call's effect, although no note says so.
+    pub(super) const fn untracked_settling(&self, call: usize) -> NodeSet {
+        self.checked.settling(call).without(self.noted).and(self.definition.after(NodeSet::one(call), Follow::Done))
     }
 
     /// Returns whether the body may keep or repeat an effect of a failed compound. An effect without an undo is meant

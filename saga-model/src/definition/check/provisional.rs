@@ -94,7 +94,7 @@ impl Checked {
     }
 
     /// Returns the nodes that may consume or undo an effect of the call's step.
-    const fn settling(&self, call: usize) -> NodeSet {
+    pub(super) const fn settling(&self, call: usize) -> NodeSet {
         let (definition, layout, mut found) = (self.definition, &self.analysis.layout, NodeSet::NONE);
         let NodeKind::Step(step) = definition.nodes[call].kind else { return found };
         let mut nodes = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Value(_));
@@ -146,7 +146,7 @@ impl Checked {
     const fn skipping_path(&self, call: usize, later: NodeSet, settling: NodeSet) -> Option<Leak> {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let mut involved = settling.with(call);
-        if involved.len() > MAX_CALLS {
+        if involved.len() > MAX_CALLS || layout.hidden.has(layout.step_at(call)) {
             return None;
         }
         while let Some(node) = involved.pop() {

@@ -252,7 +252,7 @@ const fn is_in_own_branch(layout: &Layout, target: usize, calls: NodeSet) -> boo
 const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> NodeSet {
     match definition.nodes[undo].kind.undoes() {
         _ if let Some(step) = layout.noted_step(undo) => layout.consumed_by(definition, NodeSet::one(step)).with(step),
-        Some(name) if same_text(name, NodeKind::UNKNOWN_STEP) => NodeSet::ALL,
+        Some(name) if same_text(name, NodeKind::UNKNOWN_STEP) => untracked_step(definition, layout, undo),
         Some(name) => {
             let mut undone = layout.steps_named(definition, name);
             let mut consumed = layout.consumed_by(definition, undone);
@@ -267,6 +267,19 @@ const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> Nod
         }
         None => NodeSet::NONE,
     }
+}
+
+/// Returns the step of an `undo` whose evidence the macro could not follow, if only one fits. The engine checks the rest.
+const fn untracked_step(definition: &Definition, layout: &Layout, undo: usize) -> NodeSet {
+    let mut calls = nodes_where!(definition, NodeKind::Step(contract) if contract.is_compensable());
+    let mut steps = NodeSet::NONE;
+    while let Some(call) = calls.pop()
+        && call < undo
+    {
+        steps = steps.with(layout.step_at(call));
+    }
+    let steps = if steps.meets(layout.hidden) { steps.and(layout.hidden) } else { steps };
+    if steps.len() == 1 { steps.or(layout.consumed_by(definition, steps)) } else { NodeSet::NONE }
 }
 
 const fn has_one_effect(definition: &Definition, layout: &Layout, step: usize) -> bool {
