@@ -218,12 +218,15 @@ impl Checked {
 
     const fn requires(&self, call: usize, other: usize) -> bool {
         let Some(contract) = self.definition.nodes[call].kind.contract() else { return false };
-        let mut required = contract.requires;
-        while let [first, others @ ..] = required {
-            if same_text(first.name, self.definition.name_at(other)) {
-                return true;
+        let mut number = 0;
+        while let Some(mut alternatives) = contract.requirement(number) {
+            while let [required, others @ ..] = alternatives {
+                if same_text(required.name, self.definition.name_at(other)) {
+                    return true;
+                }
+                alternatives = others;
             }
-            required = others;
+            number += 1;
         }
         false
     }
@@ -263,7 +266,11 @@ impl Checked {
             }
             rest = others;
         }
-        text.and(&[places.as_str(), "\nhelp: return an error if all of them are skipped, refused or undone"])
+        text.and(&[
+            places.as_str(),
+            "\nnote: the check does not follow a `mut` flag that records a success",
+            "\nhelp: return an error directly where all of them are skipped, refused or undone",
+        ])
     }
 
     const fn unmet(&self, call: usize, id: StepName, lines: &[u32]) -> Text {
@@ -272,8 +279,7 @@ impl Checked {
         let has_name_clash =
             layout.find_step(definition, id).is_none() && !layout.steps_named(definition, step).is_empty();
         let text = if has_name_clash { text.and(&[id.module, "::", step, "`, "]) } else { text.and(&[step, "`, "]) };
-        let (cause, node) =
-            Missing::of(definition, layout, &self.analysis.pivots, NodeSet::NONE).cause(definition, layout, call, id);
+        let (cause, node) = Missing::of(definition, layout, &self.analysis.pivots).cause(definition, layout, call, id);
         let (text, help) = match cause {
             Cause::NeverCalled => return text.and(&["which this saga never calls\nhelp: call it first"]),
             Cause::InChild(child) => (
@@ -289,7 +295,7 @@ impl Checked {
             ),
             Cause::Undone => (
                 text.and(&["which may have been undone\nnote: it is undone by the `undo`"]),
-                "call it again after the `undo`",
+                "return after the `undo`, or, to replace the effect, make the new call after it",
             ),
             Cause::UndoneInAnotherBranch => (
                 text.and(&["which another branch may undo at any time\nnote: the `undo` is"]),

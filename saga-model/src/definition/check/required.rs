@@ -34,16 +34,20 @@ pub(super) enum Cause {
 }
 
 impl Missing {
-    pub(super) const fn of(
+    pub(super) const fn of(definition: &Definition, layout: &Layout, pivots: &Pivots) -> Missing {
+        Missing::with_alternatives(definition, layout, pivots, NodeSet::NONE, undos(definition))
+    }
+
+    const fn with_alternatives(
         definition: &Definition,
         layout: &Layout,
         pivots: &Pivots,
         alternatives: NodeSet,
+        mut undos: NodeSet,
     ) -> Missing {
         let (nodes, count) = (definition.nodes, definition.nodes.len());
         let mut missing = [NodeSet::NONE; LONGEST_BODY];
         missing[0] = NodeSet::ALL;
-        let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
         while let Some(undo) = undos.pop() {
             if pivots.is_reached(undo) {
                 // An undone step counts as missing again, also in sibling branches, which may run after the undo.
@@ -134,13 +138,24 @@ impl Missing {
             }
             let is_missing = is_missing
                 && self.0[call].covers(steps)
-                && (steps.len() < 2 || Missing::of(definition, layout, pivots, steps).0[call].meets(steps));
+                && (steps.len() < 2 || self.of_all(definition, layout, pivots, steps).0[call].meets(steps));
             if is_missing {
                 return Some(number);
             }
             number += 1;
         }
         None
+    }
+
+    /// Repeats the analysis for steps that stand in for each other. An undo is harmless while another of them stands.
+    const fn of_all(&self, definition: &Definition, layout: &Layout, pivots: &Pivots, steps: NodeSet) -> Missing {
+        let (mut rest, mut harmful) = (undos(definition), NodeSet::NONE);
+        while let Some(undo) = rest.pop() {
+            if self.0[undo].covers(steps) {
+                harmful = harmful.with(undo);
+            }
+        }
+        Missing::with_alternatives(definition, layout, pivots, steps, harmful)
     }
 
     /// Returns why the step `id` is missing at `target`. Walks back along the paths that lack the step, to the nearest
@@ -207,7 +222,7 @@ impl Missing {
             }
         }
         // Every path from the start completes the step, so it was undone in another branch or an earlier iteration.
-        let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
+        let mut undos = undos(definition);
         while let Some(undo) = undos.pop() {
             if undone_at(definition, layout, undo).has(step) {
                 cause = (if concurrent.has(undo) { Cause::UndoneInAnotherBranch } else { Cause::Undone }, undo);
@@ -249,24 +264,52 @@ const fn is_in_own_branch(layout: &Layout, target: usize, calls: NodeSet) -> boo
     !layout.concurrent_with(target, layout.forks.without(layout.per_item)).meets(calls)
 }
 
-const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> NodeSet {
+const fn undos(definition: &Definition) -> NodeSet {
+    nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some())
+}
+
+/// Returns the steps whose evidence the `undo` gets.
+const fn targets(definition: &Definition, layout: &Layout, undo: usize) -> NodeSet {
     match definition.nodes[undo].kind.undoes() {
-        _ if let Some(step) = layout.noted_step(undo) => layout.consumed_by(definition, NodeSet::one(step)).with(step),
+        _ if let Some(step) = layout.noted_step(undo) => NodeSet::one(step),
         Some(name) if same_text(name, NodeKind::UNKNOWN_STEP) => untracked_step(definition, layout, undo),
-        Some(name) => {
-            let mut undone = layout.steps_named(definition, name);
-            let mut consumed = layout.consumed_by(definition, undone);
-            while let Some(step) = consumed.pop() {
-                // Another effect of the step may meet a requirement, or a condition may skip it. The engine checks those.
-                if has_one_effect(definition, layout, step) && is_always_required_after(definition, layout, undo, step)
-                {
-                    undone = undone.with(step);
-                }
-            }
-            undone
-        }
+        Some(name) => layout.steps_named(definition, name),
         None => NodeSet::NONE,
     }
+}
+
+/// Returns the steps that no longer meet a requirement after the `undo`.
+const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> NodeSet {
+    let mut undone = targets(definition, layout, undo);
+    if matches!(undone.first(), Some(step) if is_replaced(definition, layout, undo, step)) {
+        return NodeSet::NONE;
+    }
+    let mut consumed = layout.consumed_by(definition, undone);
+    while let Some(step) = consumed.pop() {
+        // Another effect of the step may meet a requirement, or a condition may skip it. The engine checks those.
+        if has_one_effect(definition, layout, step) && is_always_required_after(definition, layout, undo, step) {
+            undone = undone.with(step);
+        }
+    }
+    undone
+}
+
+/// Returns whether the step gets a second effect directly before the `undo`, as in a change of seats.
+const fn is_replaced(definition: &Definition, layout: &Layout, undo: usize, step: usize) -> bool {
+    let (mut earlier, mut latest) = (layout.calls_of(NodeSet::one(step), NodeSet::range(0, undo)), None);
+    let mut others = NodeSet::NONE;
+    while let Some(call) = earlier.pop() {
+        if earlier.is_empty() {
+            latest = Some(call);
+        } else {
+            others = others.with(call);
+        }
+    }
+    let Some(latest) = latest else { return false };
+    !others.is_empty()
+        && definition.successors(latest, Follow::Done).has(undo)
+        && !definition.successors(latest, Follow::Refused).has(undo)
+        && definition.reach(others, undos(definition), Follow::Done).has(latest)
 }
 
 /// Returns the step of an `undo` whose evidence the macro could not follow, if only one fits. The engine checks the rest.
@@ -279,7 +322,7 @@ const fn untracked_step(definition: &Definition, layout: &Layout, undo: usize) -
         steps = steps.with(layout.step_at(call));
     }
     let steps = if steps.meets(layout.hidden) { steps.and(layout.hidden) } else { steps };
-    if steps.len() == 1 { steps.or(layout.consumed_by(definition, steps)) } else { NodeSet::NONE }
+    if steps.len() == 1 { steps } else { NodeSet::NONE }
 }
 
 const fn has_one_effect(definition: &Definition, layout: &Layout, step: usize) -> bool {

@@ -56,7 +56,7 @@ impl Analysis {
         layout.add_notes(definition, notes);
         let (pivots, mut unmet) = (Pivots::of(definition, &layout), [MET; LONGEST_BODY]);
         if layout.has_requirements {
-            let (missing, mut node) = (Missing::of(definition, &layout, &pivots, NodeSet::NONE), 0);
+            let (missing, mut node) = (Missing::of(definition, &layout, &pivots), 0);
             while node < definition.nodes.len() {
                 if let Some(requirement) = missing.unmet(definition, &layout, &pivots, node) {
                     unmet[node] = requirement as u16;
