@@ -2,7 +2,7 @@
 
 use crate::harness::{Failed, Harness, outcome, ship};
 use crate::intent::steps::{capture, charge, hold};
-use saga_core::{RunOutcome, Saga, saga, undo};
+use saga_core::{Done, RunOutcome, Saga, part, saga, undo};
 
 #[saga(version = 1, owner = "shop")]
 pub async fn optional_hold(cx: &mut Saga, is_free: bool) -> Result<(), Failed> {
@@ -50,4 +50,28 @@ async fn they_complete_without_a_review() {
         );
         assert_eq!(outcome!(engine.start(bounded_retry(flag.into())).await.unwrap()), RunOutcome::Completed(()));
     }
+}
+
+#[part]
+async fn take_deposit(cx: &mut Saga, is_needed: bool) -> Result<Option<Done<hold>>, Failed> {
+    Ok(if is_needed { Some(hold(cx).await?) } else { None })
+}
+
+#[part]
+async fn settle_deposit(cx: &mut Saga, held: Option<Done<hold>>) -> Result<(), Failed> {
+    if let Some(held) = held {
+        capture(cx, held).await?;
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop", parts(take_deposit))]
+pub async fn never_a_deposit(cx: &mut Saga) -> Result<bool, Failed> {
+    Ok(take_deposit(cx, false).await?.is_some())
+}
+
+#[saga(version = 1, owner = "shop", parts(settle_deposit))]
+pub async fn always_a_deposit(cx: &mut Saga) -> Result<(), Failed> {
+    let held = hold(cx).await?;
+    settle_deposit(cx, Some(held)).await
 }

@@ -16,10 +16,7 @@ const OK_UNDOES_NOTHING: &str = "\nnote: a saga that returns `Ok` undoes nothing
 impl Checked {
     /// Appends the source line of a node, if `lines` has it.
     pub(super) const fn at_line(&self, text: Text, node: usize, lines: &[u32]) -> Text {
-        let mut index = 0;
-        while self.node_range(index).1 < node {
-            index += 1;
-        }
+        let index = self.written_index(node);
         let text = match self.part_at(index) {
             Some(part) => text.and(&[" in the part `", part.name, "`"]),
             None => text,

@@ -115,6 +115,15 @@ impl Checked {
         }
     }
 
+    /// The inverse of [`Checked::node_range`].
+    const fn written_index(&self, node: usize) -> usize {
+        let mut index = 0;
+        while self.node_range(index).1 < node {
+            index += 1;
+        }
+        index
+    }
+
     const fn nodes(&self, index: usize) -> NodeSet {
         let (first, last) = self.node_range(index);
         NodeSet::range(first, last)

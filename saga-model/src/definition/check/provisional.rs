@@ -135,7 +135,9 @@ impl Checked {
             }
         }
         let standing = definition.reach(definition.successors(call, Follow::Done), failed_blocks, Follow::Possible);
-        if standing.meets(nodes_where!(definition, Return(Returned::Ok | Returned::Either))) {
+        if standing.meets(nodes_where!(definition, Return(Returned::Ok | Returned::Either)))
+            && !self.is_optional_in_a_part(call)
+        {
             Some(Leak::Always)
         } else {
             None
@@ -177,11 +179,24 @@ impl Checked {
             } else if definition
                 .successors(node, if node == call { Follow::Done } else { Follow::Possible })
                 .meets(succeeding)
+                && self.part_around(call).covers(self.part_around(node))
             {
                 return Some(Leak::After(node));
             }
         }
         None
+    }
+
+    /// Returns the nodes of the part that contains `node`. Its conditions may be constant in this saga, and dead code in
+    /// a shared part is no mistake.
+    const fn part_around(&self, node: usize) -> NodeSet {
+        let index = self.written_index(node);
+        if self.part_at(index).is_some() { self.nodes(index) } else { NodeSet::NONE }
+    }
+
+    const fn is_optional_in_a_part(&self, call: usize) -> bool {
+        let (definition, part) = (self.definition, self.part_around(call));
+        matches!(part.first(), Some(first) if definition.reach(NodeSet::one(first), NodeSet::one(call), Follow::Done).meets(nodes_where!(definition, Return(Returned::Ok))))
     }
 
     const fn after_refusal(&self, node: usize) -> NodeSet {
