@@ -50,7 +50,10 @@ impl Checked {
     pub const fn kept(&self, name: &str, needs_undo: bool) {
         let (problem, help) = match self.calls_named(name).first() {
             _ if self.is_incomplete => return,
-            None => ("` is not a step or child of this saga", "write the name that its function is declared with"),
+            None => (
+                "` is not a step or child of this saga",
+                "write the name of a step or child as it is declared; for a step inside a child, name that child",
+            ),
             Some(call) if needs_undo && !self.provisional.has(call) => {
                 ("` has no undo, so its effect always remains", "declare `requires(..)` on it instead")
             }
@@ -207,35 +210,59 @@ impl Checked {
     }
 
     const fn leak_message(&self, call: usize, leak: Leak, lines: &[u32]) -> Text {
-        let (name, is_child) =
-            (self.definition.name_at(call), matches!(self.definition.nodes[call].kind, NodeKind::Child { .. }));
-        let condition = match self.conditions(name) {
-            Some(calls) if let Some(first) = calls.first() => Some(self.definition.name_at(first)),
-            _ => None,
-        };
-        let text = match (condition, leak) {
-            (Some(condition), _) => Text::of(&["the saga can succeed with `", name, "` but without `", condition, "`"]),
+        let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
+        let (name, is_child) = (definition.name_at(call), self.is_child(call));
+        let (mut conditions, mut keeps) = (Text::of(&[]), self.keeps);
+        while let [keep, others @ ..] = keeps {
+            if let Some(condition) = keep.condition
+                && same_text(keep.step, name)
+            {
+                let separator = if conditions.as_str().is_empty() { "" } else { "` or `" };
+                conditions = conditions.and(&[separator, condition]);
+            }
+            keeps = others;
+        }
+        let (conditions, has_conditions) = (conditions.as_str(), !conditions.as_str().is_empty());
+        let text = match leak {
+            _ if has_conditions => Text::of(&["the saga can succeed with `", name, "` but without `", conditions, "`"]),
             _ if is_child => Text::of(&["the child `", name, "` keeps a provisional effect"]),
-            (None, Leak::Always) => Text::of(&["the provisional `", name, "` is never consumed or undone"]),
-            (None, _) => Text::of(&["the provisional `", name, "` is not consumed or undone on every path"]),
+            Leak::Always => Text::of(&["the provisional `", name, "` is never consumed or undone"]),
+            _ => Text::of(&["the provisional `", name, "` is not consumed or undone on every path"]),
         };
         let text = match leak {
+            Leak::Always if has_conditions => {
+                text.and(&["\nhelp: call `", conditions, "` after it, or return an error"])
+            }
             Leak::Always if is_child => text,
             Leak::Always => {
                 text.and(&["\nhelp: pass its result to `undo`, or to a step that takes `Done<", name, ">`"])
             }
-            Leak::After(node) => self
-                .at_line(text.and(&["\nnote: that path branches off after the code"]), node, lines)
-                .and(&["\nhelp: return an error on that path", if is_child { "" } else { ", or `undo` the effect" }]),
+            Leak::After(node) => {
+                let help = match pivots.or(definition.after(pivots, Follow::Done)).has(node) {
+                    true => "settle the effect on that path as the other paths do",
+                    false if is_child => "return an error on that path",
+                    false => "return an error on that path, or `undo` the effect",
+                };
+                self.at_line(text.and(&["\nnote: that path branches off after the code"]), node, lines)
+                    .and(&["\nhelp: ", help])
+            }
             Leak::Refusal(node) => {
-                let text =
-                    text.and(&["\nnote: the saga continues if `", self.definition.name_at(node), "` is refused"]);
-                self.at_line(text, node, lines).and(&["\nhelp: return that error, or make the call `retriable`"])
+                let text = text.and(&["\nnote: the saga continues if `", definition.name_at(node), "` is refused"]);
+                let otherwise = if self.is_child(node) { "" } else { ", or make the call `retriable`" };
+                self.at_line(text, node, lines).and(&["\nhelp: return that error", otherwise])
             }
         };
-        match condition {
-            Some(_) => text,
-            None => text.and(&["\nhelp: if the effect is meant to stay, add `keeps(", name, ")` to `#[saga(..)]`"]),
-        }
+        let condition = match pivots.and(definition.after(NodeSet::one(call), Follow::Done)).first() {
+            _ if has_conditions => return text,
+            Some(pivot) if matches!(leak, Leak::Always) => [" if ", definition.name_at(pivot)],
+            _ => ["", ""],
+        };
+        text.and(&["\nhelp: if the effect is meant to stay, add `keeps(", name])
+            .and(&condition)
+            .and(&[")` to `#[saga(..)]`"])
+    }
+
+    const fn is_child(&self, call: usize) -> bool {
+        matches!(self.definition.nodes[call].kind, NodeKind::Child { .. })
     }
 }
