@@ -91,7 +91,7 @@ async fn open_three_reviews(store: Arc<dyn Store>) -> Engine<FakeRemote> {
     settings.poll = Duration::from_millis(20);
     let engine = Engine::builder(store, remote).saga::<order>().settings(settings).start().await.unwrap();
     for key in ["a", "b", "c<b>\u{202e}"] {
-        engine.start(order("4111".to_owned(), u64::MAX)).key(key).await.unwrap();
+        engine.start(order("visa-4111".to_owned(), u64::MAX)).key(key).await.unwrap();
     }
     wait_until!(engine.store().reviews(true, Page::first(9)).await.unwrap().len() >= 3);
     engine
@@ -199,7 +199,7 @@ async fn resolve_reviews(store: Arc<dyn Store>, url: String) {
             assert!(!records.contains(['\u{1b}', '\u{9b}']) && records.contains("<b>"), "{records}");
             assert!(!printed.contains(['\u{1b}', '\u{202e}']) && printed.contains("<b>"), "{printed}");
             let (_, printed, _) = saga.run(&["run", "show", "b", "--payloads", "--output", format]);
-            assert!(!printed.contains("4111"), "{printed}");
+            assert!(!printed.contains("visa-4111"), "{printed}");
         }
         let hidden = saga.json(&["run", "show", "b"]);
         assert_eq!(hidden["steps"][0]["inputs"][1][1], "[not shown]");

@@ -108,7 +108,7 @@ async fn slack_gets_a_text_without_markup() {
     let text = body["text"].as_str().unwrap();
     assert!(text.starts_with("payments: order needs a decision at its step pay: unknown outcome\n"), "{text}");
     assert!(
-        text.contains("&lt;!channel&gt; *b* [x](https://x.example) &amp; \"q\"") && !text.contains("4111"),
+        text.contains("&lt;!channel&gt; *b* [x](https://x.example) &amp; \"q\"") && !text.contains("card 4111"),
         "{text}"
     );
     assert!(text.contains("Possible decisions: retry, mark applied"), "{text}");

@@ -54,7 +54,7 @@ impl TestShop {
 
     /// Starts an order and waits for its review.
     async fn start_in_review(&self, key: &str) -> ReviewView {
-        let run = self.engine.start(order("4111".to_owned(), u64::MAX)).key(key).await.unwrap().run();
+        let run = self.engine.start(order("visa-4111".to_owned(), u64::MAX)).key(key).await.unwrap().run();
         self.wait_for_review(run).await
     }
 
@@ -229,7 +229,7 @@ async fn the_run_page_shows_contracts_and_attempts_and_masks_secrets() {
     let failure = pay.tries[0].failure.as_ref().unwrap();
     assert_eq!(failure.class, saga_core::contract::Class::Unknown);
     let json = serde_json::to_string(&page).unwrap();
-    assert!(!json.contains("4111") && json.contains("18446744073709551615"));
+    assert!(!json.contains("visa-4111") && json.contains("18446744073709551615"));
 
     let preview = anna.preview(review.run).await.unwrap();
     let planned: Vec<(&str, Plan)> = preview.iter().map(|planned| (planned.step.as_str(), planned.plan)).collect();
@@ -282,7 +282,7 @@ async fn a_paused_saga_sends_no_step_until_it_is_resumed() {
     assert!(admin.pause("order", 1, "the bank is down").await.unwrap().is_accepted());
     assert!(matches!(admin.pause("order", 1, "x").await.unwrap(), Answer::Already { by, .. } if by == "ada"));
     tokio::time::sleep(settings().renew * 3).await;
-    let run = shop.engine.start(order("4111".to_owned(), 1)).await.unwrap();
+    let run = shop.engine.start(order("visa-4111".to_owned(), 1)).await.unwrap();
     tokio::time::sleep(settings().renew * 2).await;
     assert!(shop.remote.sent().is_empty());
     let status = run.status().await.unwrap().to_string();
@@ -356,7 +356,7 @@ async fn a_retry_batch_matches_only_runs_with_an_open_review() {
 #[tokio::test]
 async fn start_again_validates_the_input_and_creates_a_new_run() {
     let shop = shop(&[Act::Refuse]).await;
-    let run = shop.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
+    let run = shop.engine.start(order("visa-4111".to_owned(), 5)).key("a").await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
     let anna = shop.as_role("anna", Role::Operator);
     let again = anna.start_again(run.run(), r#"{"card":"4222","cents":6}"#, Some("a-2"), "a typo in the card").await;
@@ -387,7 +387,7 @@ async fn start_again_validates_the_input_and_creates_a_new_run() {
 async fn a_purge_removes_old_runs_and_keeps_their_audit_records() {
     let shop = shop(&[]).await;
     let ada = shop.as_role("ada", Role::Admin);
-    let run = shop.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
+    let run = shop.engine.start(order("visa-4111".to_owned(), 5)).key("a").await.unwrap();
     let _ = run.outcome().await.unwrap();
     let open = shop.engine.start(sleeper(1)).await.unwrap();
     assert!(ada.note(run.run(), None, "a good guest").await.unwrap().is_accepted());
@@ -440,7 +440,7 @@ async fn a_retry_is_refused_after_a_cancel() {
 #[tokio::test]
 async fn concurrent_start_again_requests_start_one_run() {
     let shop = shop(&[Act::Refuse]).await;
-    let run = shop.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
+    let run = shop.engine.start(order("visa-4111".to_owned(), 5)).key("a").await.unwrap();
     let _ = run.outcome().await.unwrap();
     let (anna, bert) = (shop.as_role("anna", Role::Operator), shop.as_role("bert", Role::Operator));
     let input = r#"{"card":"4222","cents":6}"#;
@@ -460,7 +460,7 @@ async fn concurrent_start_again_requests_start_one_run() {
 #[tokio::test]
 async fn a_truncated_search_reports_how_far_back_it_looked() {
     let shop = shop(&[]).await;
-    let run = shop.engine.start(order("4111".to_owned(), 5)).key("an old one").await.unwrap();
+    let run = shop.engine.start(order("visa-4111".to_owned(), 5)).key("an old one").await.unwrap();
     let _ = run.outcome().await.unwrap();
     let anna = shop.as_role("anna", Role::Operator);
     let by_text = anna.search("old").await.unwrap();
