@@ -122,7 +122,10 @@ impl StateHasher<'_> {
     /// Omits the names, which can depend on run IDs. The holder determines the name.
     fn claim_registers(&mut self, registers: &[(String, String)]) {
         let records = registers.iter().filter_map(|(_, text)| serde_json::from_str::<ClaimRecord>(text).ok());
-        let mut claims = Vec::from_iter(records.map(|record| (self.holder(record.holder), record.until <= self.now)));
+        let mut claims = Vec::from_iter(records.map(|record| {
+            let heirs = Vec::from_iter(record.heirs.iter().map(|heir| self.holder(*heir)));
+            (self.holder(record.holder), heirs, record.until <= self.now)
+        }));
         claims.sort_unstable();
         self.add(claims);
     }
