@@ -78,7 +78,7 @@ impl Run {
     /// Returns whether any effect of the step or child with this name stands.
     pub(crate) fn has_standing(&self, name: &str) -> bool {
         // A required step is usually among the first calls, or in the current iteration. Search from both ends.
-        let mut steps = self.steps().zip(self.steps().rev()).flat_map(<[_; 2]>::from);
+        let mut steps = self.steps().zip(self.steps().rev()).flat_map(<[_; 2]>::from).take(self.calls.len());
         steps.any(|(call, step)| step.step == name && self.stands(call))
     }
 
