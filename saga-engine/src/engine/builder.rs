@@ -424,7 +424,7 @@ impl UntypedEngine<'_> {
         wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
     ) -> EngineBuilder<()> {
         EngineBuilder {
-            registry: self.worker.shared.registry.wrapped(wrap).without_limits(),
+            registry: self.worker.shared.registry.wrapped(wrap).without_limits_or_claims(),
             // In a simulation, the sandbox must not start threads or read the system clock either.
             random: if self.worker.shared.random.is_simulated() { Random::deterministic(0) } else { Random::default() },
             ..Engine::builder(store, ())

@@ -194,7 +194,7 @@ impl Registry {
     }
 
     /// Removes all limits and `once` keys, for an engine that sends no requests.
-    pub(crate) fn without_limits(mut self) -> Self {
+    pub(crate) fn without_limits_or_claims(mut self) -> Self {
         self.sagas
             .values_mut()
             .filter_map(Arc::get_mut)
