@@ -7,7 +7,7 @@ use super::context::Context;
 use super::record::{Call, Killed};
 use saga_engine::authoring::{FailureReport, Found, StepErrorRecord};
 use saga_model::decide::Outcome;
-use saga_model::decide::once::ClaimRecord;
+use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::journal::{
     Attempts, CallState, Cause, ClaimStatus, End, Entry, Holder, Phase, ReviewKind, Run, RunPhase, StepState,
     StepStatus, ValueKind, WaitKind,
@@ -19,9 +19,6 @@ use saga_store::limits::LONGEST_BATCH;
 use saga_store::{InboxItem, NewEntry};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
-
-/// The start of the names of the registers of `once` claims.
-pub(crate) const CLAIM_PREFIX: &str = "once ";
 
 impl Context {
     /// Hashes the whole simulation when `run` reaches a choice point, or returns 0 if no hash is needed. `pending`
@@ -57,7 +54,9 @@ impl Context {
             state.add(non_blocking);
         }
         if let Some(registers) = self.store.registers().filter(|_| self.sagas.has_once()) {
-            state.claim_registers(&registers.registers_from(CLAIM_PREFIX, LONGEST_BATCH).await.unwrap_or_default());
+            state.claim_registers(
+                &registers.registers_from(once::REGISTER_PREFIX, LONGEST_BATCH).await.unwrap_or_default(),
+            );
         }
         state.provider_faults();
         state.add((self.chooser.frozen_work(), self.chooser.was_cancelled()));

@@ -11,9 +11,8 @@ use super::events::{self, deploys};
 use super::invariants::{self, Commit};
 use super::record::{Generation, Killed, Rollout};
 use super::reduction;
-use super::state_hash::CLAIM_PREFIX;
 use saga_model::decide::State;
-use saga_model::decide::once::ClaimRecord;
+use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::definition::Definition;
 use saga_model::journal::{Holder, Reason};
 use saga_model::run::{RunId, Timestamp};
@@ -506,7 +505,7 @@ impl RegisterStore for SimulatedStore {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
         let (context, from) = (&self.context, from.to_owned());
         Box::pin(async move {
-            let delay = context.pace().throttle(context.now()).filter(|_| !from.starts_with(CLAIM_PREFIX));
+            let delay = context.pace().throttle(context.now()).filter(|_| !from.starts_with(once::REGISTER_PREFIX));
             if let Some(delay) = delay {
                 let _ = tokio::time::timeout(delay, context.changed.notified()).await;
             }
@@ -519,7 +518,7 @@ impl RegisterStore for SimulatedStore {
         let name = name.to_owned();
         Box::pin(async move {
             self.context.chooser.gate(self.worker).await;
-            let text = value.as_ref().or(expected.as_ref()).filter(|_| name.starts_with(CLAIM_PREFIX));
+            let text = value.as_ref().or(expected.as_ref()).filter(|_| name.starts_with(once::REGISTER_PREFIX));
             let claim = text.and_then(|text| serde_json::from_str::<ClaimRecord>(text).ok());
             let verb = if value.is_some() { "takes" } else { "releases" };
             let swap = async { self.register_store()?.swap_register(&name, expected, value).await };

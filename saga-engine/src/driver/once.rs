@@ -10,7 +10,7 @@ use crate::authoring::step_table::AttemptInput;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::contract::Class;
-use saga_model::decide::once::{self, ClaimRecord, Contention, HolderRun};
+use saga_model::decide::once::{self, ClaimRecord, HolderRun, REGISTER_PREFIX, Update};
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Discrepancy, Entry, Reason};
 use saga_model::run::{CallNumber, Timestamp};
@@ -18,8 +18,6 @@ use saga_store::registers::{self, RegisterPage};
 use saga_store::{LeaseAction, RegisterChange, StoreError};
 use std::time::Duration;
 
-/// The start of the names of all claim registers. The digest of the key follows.
-const PREFIX: &str = "once ";
 /// How often a key is computed, to find one that is not deterministic.
 const KEY_SAMPLES: u32 = 8;
 const STORE_BACKOFF: Duration = Duration::from_secs(1);
@@ -71,9 +69,7 @@ impl RunDriver {
         if self.registered.once.is_empty() || self.run.ended().is_some() {
             return Ok(());
         }
-        let declaring = self.run.steps().filter(|(_, step)| self.registered.once.contains(&step.step.as_str()));
-        let missing = declaring.filter(|(call, _)| self.run.claim(*call).is_none() && !self.run.is_void(*call));
-        let requests = missing
+        let requests = once::unclaimed(&self.run, &self.registered.once)
             .filter_map(|(call, step)| Some((call, self.claim_request(call, &step.step, &self.attempt_input(step))?)));
         for (call, request) in Vec::from_iter(requests) {
             match request {
@@ -154,7 +150,7 @@ impl RunDriver {
 
     /// Returns the name of a call's register, and the record that makes the call its holder.
     fn register(&self, shared: &Shared, call: CallNumber) -> Result<(String, ClaimRecord), Stop> {
-        let name = self.run.claim(call).map(|claim| format!("{PREFIX}{}", claim.key));
+        let name = self.run.claim(call).map(|claim| format!("{REGISTER_PREFIX}{}", claim.key));
         name.zip(ClaimRecord::of(&self.run, call, shared.clock.now()))
             .ok_or_else(|| Stop::Broken(Reason::JournalBroken, format!("call {call} has no `once` claim")))
     }
@@ -171,33 +167,31 @@ impl RunDriver {
             .transpose()
             .map_err(|error| broken(format!("cannot deserialize the register `{name}`: {error}")))?;
 
-        let (is_void, confirmed) = (self.run.is_void(call), Some(once::confirm(&self.run, call)));
-        let (record, entry) = match &stored {
-            None => ((!is_void).then_some(own), confirmed),
-            Some(stored) if is_void && stored.holder == own.holder => (stored.released(), confirmed),
-            Some(stored) if is_void || stored.holder == own.holder => return Ok(confirmed),
-            Some(stored) => match self.contend(shared, call, stored).await? {
-                Contention::TakeOver => stored.released().map_or((Some(own), confirmed), |heir| (Some(heir), None)),
-                Contention::Deny(entry) => (Some(stored.denied_to(&self.run, &own)), Some(*entry)),
-                Contention::Wait(until) => {
-                    let waits = &mut self.claims.get_or_insert_default().waits;
-                    waits.retain(|(other, _)| *other != call);
-                    waits.insert(waits.partition_point(|(other, _)| *other < call), (call, until));
-                    return Ok(None);
-                }
-            },
+        let update = match once::uncontended(&self.run, &own, stored.as_ref()) {
+            Ok(update) => update,
+            Err(other) => self.contend(shared, &own, other).await?,
         };
-        let wanted = record.as_ref().map(ClaimRecord::to_json);
-        let is_stored = record == stored || store.swap_register(&name, text, wanted).await?;
-        Ok(entry.filter(|_| is_stored))
+        match update {
+            Update::Swap(record, entry) => {
+                let wanted = record.as_ref().map(ClaimRecord::to_json);
+                let is_stored = record == stored || store.swap_register(&name, text, wanted).await?;
+                Ok(entry.filter(|_| is_stored).map(|entry| *entry))
+            }
+            Update::Wait(until) => {
+                let waits = &mut self.claims.get_or_insert_default().waits;
+                waits.retain(|(other, _)| *other != call);
+                waits.insert(waits.partition_point(|(other, _)| *other < call), (call, until));
+                Ok(None)
+            }
+        }
     }
 
     async fn contend(
         &mut self,
         shared: &Shared,
-        call: CallNumber,
+        own: &ClaimRecord,
         record: &ClaimRecord,
-    ) -> Result<Contention, StoreError> {
+    ) -> Result<Update, StoreError> {
         let loaded = codec::load(&*shared.store, &shared.encoding.clone().lenient(), record.holder.run).await;
         let holder = match &loaded {
             Ok(run) => HolderRun::Loaded(run),
@@ -207,14 +201,14 @@ impl RunDriver {
                 None => HolderRun::Purged,
             },
         };
-        Ok(once::contend(&self.run, self.registered.definition, call, record, holder, shared.clock.now()))
+        Ok(once::contend(&self.run, self.registered.definition, own, record, holder, shared.clock.now()))
     }
 }
 
 /// Deletes the ended claims among one page of registers. Returns the name at which the next page starts.
 pub(crate) async fn sweep_claims(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
     let Some(store) = shared.store.registers() else { return Ok(None) };
-    let (page, now) = (RegisterPage::read(store, PREFIX, from).await?, shared.clock.now());
+    let (page, now) = (RegisterPage::read(store, REGISTER_PREFIX, from).await?, shared.clock.now());
     let expired = page.entries.into_iter().filter_map(|(name, text)| {
         let record: ClaimRecord = serde_json::from_str(&text).ok()?;
         (record.until <= now).then(|| (record.holder.run, (name, text, record.released())))

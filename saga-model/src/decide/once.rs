@@ -15,6 +15,8 @@ use crate::run::{CallNumber, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
+/// The start of the names of all claim registers. The digest of the key follows.
+pub const REGISTER_PREFIX: &str = "once ";
 /// The time for which a claim outlives a purge, if the step declares none: a little over a yearly billing cycle.
 const DEFAULT_REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
 /// The longest wait for a holder that is in progress. It also ends any cycle of waits.
@@ -53,7 +55,7 @@ impl ClaimRecord {
     }
 
     /// Returns the record after the claim was denied to `other`, a call of `run`.
-    pub fn denied_to(&self, run: &Run, other: &ClaimRecord) -> ClaimRecord {
+    fn denied_to(&self, run: &Run, other: &ClaimRecord) -> ClaimRecord {
         let mut record = self.clone();
         if run.missing_claim(other.holder.call).is_none() && !self.heirs.contains(&other.holder) {
             record.heirs.push(other.holder);
@@ -82,15 +84,19 @@ pub enum HolderRun<'a> {
     Purged,
 }
 
-/// The next action of a call whose register another call has written.
+/// The next action of a call that has read its register.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Contention {
-    /// The holder has lost the claim.
-    TakeOver,
-    /// Look again at this time.
+pub enum Update {
+    /// Give the register this value. If that succeeds, write the entry. Otherwise, or without one, read it again.
+    Swap(Option<ClaimRecord>, Option<Box<Entry>>),
+    /// Read it again at this time.
     Wait(Timestamp),
-    /// Write this entry.
-    Deny(Box<Entry>),
+}
+
+/// Returns the calls of `steps` that may have an effect but no claim: they were adopted, or precede the declaration.
+pub fn unclaimed<'a>(run: &'a Run, steps: &'a [&str]) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
+    let declaring = run.steps().filter(|(_, step)| steps.contains(&step.step.as_str()));
+    declaring.filter(|(call, _)| run.claim(*call).is_none() && !run.is_void(*call))
 }
 
 /// Returns the entry with which a call requests its claim.
@@ -103,19 +109,39 @@ pub fn confirm(run: &Run, call: CallNumber) -> Entry {
     if run.is_void(call) { Entry::ClaimReleased { call } } else { Entry::ClaimTaken { call } }
 }
 
-/// Decides for a call whose register holds `record`. Read the holder's run after the register.
+/// Decides for the call that `own` names. Returns the `stored` record as an error if the call has to [`contend`] for it.
+pub fn uncontended<'a>(
+    run: &Run,
+    own: &ClaimRecord,
+    stored: Option<&'a ClaimRecord>,
+) -> Result<Update, &'a ClaimRecord> {
+    let is_void = run.is_void(own.holder.call);
+    let record = match stored {
+        None => (!is_void).then(|| own.clone()),
+        Some(stored) if is_void && stored.holder == own.holder => stored.released(),
+        Some(stored) if is_void || stored.holder == own.holder => Some(stored.clone()),
+        Some(stored) => return Err(stored),
+    };
+    Ok(Update::Swap(record, Some(Box::new(confirm(run, own.holder.call)))))
+}
+
+/// Decides for a call whose register holds the `record` of another call. Read the holder's run after the register.
 pub fn contend(
     run: &Run,
     definition: &Definition,
-    call: CallNumber,
+    own: &ClaimRecord,
     record: &ClaimRecord,
     other: HolderRun<'_>,
     now: Timestamp,
-) -> Contention {
-    let holder = record.holder;
+) -> Update {
+    let (call, holder) = (own.holder.call, record.holder);
+    let take_over = || match record.released() {
+        None => Update::Swap(Some(own.clone()), Some(Box::new(confirm(run, call)))),
+        heir => Update::Swap(heir, None),
+    };
     let (in_progress, is_advancing) = match other {
-        HolderRun::Purged if record.until <= now => return Contention::TakeOver,
-        HolderRun::Loaded(other) if other.is_void(holder.call) => return Contention::TakeOver,
+        HolderRun::Purged if record.until <= now => return take_over(),
+        HolderRun::Loaded(other) if other.is_void(holder.call) => return take_over(),
         HolderRun::Loaded(other) => (is_in_progress(other, holder.call), other.open_review().is_none()),
         HolderRun::Unreadable { has_ended } => (!has_ended, false),
         HolderRun::Purged => (false, false),
@@ -128,10 +154,13 @@ pub fn contend(
         && (run.open_waits().next().is_some() || run.open_steps().any(|(open, _)| run.missing_claim(open).is_none()));
     match run.missing_claim(call).map(|claim| claim.status) {
         Some(_) if (is_racing || in_progress && is_advancing) && waited < MAX_WAIT => {
-            Contention::Wait(now.plus(waited.clamp(RECHECK.0, RECHECK.1)))
+            Update::Wait(now.plus(waited.clamp(RECHECK.0, RECHECK.1)))
         }
-        Some(ClaimStatus::Requested { released }) if released == Some(holder) && !in_progress => Contention::TakeOver,
-        _ => Contention::Deny(Box::new(Entry::ClaimDenied { call, holder, in_progress, can_unwind })),
+        Some(ClaimStatus::Requested { released }) if released == Some(holder) && !in_progress => take_over(),
+        _ => {
+            let denied = Entry::ClaimDenied { call, holder, in_progress, can_unwind };
+            Update::Swap(Some(record.denied_to(run, own)), Some(Box::new(denied)))
+        }
     }
 }
 
