@@ -113,3 +113,36 @@ async fn spans_contain_ids_and_errors_but_no_payloads() {
     assert!(["run{", ":step{", ":attempt{"].iter().all(|span| charging.contains(span)), "{charging}");
     assert!(!charging.contains("otel.name"), "{charging}");
 }
+
+macro_rules! mailing {
+    ($module:ident, $($once:tt)*) => {
+        pub mod $module {
+            use saga_core::{PlainFailure, Saga, StepCx, saga, step};
+
+            #[step(irreversible, idempotent, $($once)*)]
+            pub async fn post(_cx: &StepCx) -> Result<(), PlainFailure> {
+                Ok(())
+            }
+
+            #[saga(version = 1, owner = "checkout")]
+            pub async fn mailing(cx: &mut Saga) -> Result<(), PlainFailure> {
+                post(cx).await?;
+                Ok(())
+            }
+        }
+    };
+}
+mailing!(undeclared,);
+mailing!(declared, once(letter = 1));
+
+#[tokio::test]
+async fn adding_once_warns_of_the_runs_that_have_ended() {
+    let (log, store) = (&*LOG, Arc::new(MemoryStore::default()));
+    let engine = Engine::builder(store.clone(), ()).saga::<undeclared::mailing>().start().await.unwrap();
+    let run = engine.start(undeclared::mailing()).await.unwrap();
+    run.outcome().await.unwrap();
+    let _engine = Engine::builder(store, ()).saga::<declared::mailing>().start().await.unwrap();
+    let is_warning =
+        |line: &str| ["WARN", "hold no claim", &run.run().to_string()].iter().all(|part| line.contains(part));
+    assert!(log.text().lines().any(is_warning), "{}", log.text());
+}

@@ -418,7 +418,10 @@ impl RunDriver {
             related.push(family::related_write(definition, tenant, effect, labels, &shared.encoding).map_err(broken)?);
         }
         self.log_entry(&entry);
-        if self.may_have_signal_reviews() || matches!(entry, Entry::EffectReported { .. } | Entry::ClaimDenied { .. }) {
+        if self.may_have_signal_reviews()
+            || !self.registered.once.is_empty()
+            || matches!(entry, Entry::EffectReported { .. } | Entry::ClaimDenied { .. })
+        {
             let changes = self.review_changes(&entry, &waits_with_reviews);
             for change in &changes {
                 if let ReviewChange::Open(review) = change {

@@ -114,20 +114,27 @@ impl RunDriver {
             Entry::ClaimDenied { holder, .. } => {
                 (Discrepancy::AmountDiffers, once::late_conflict(&self.run, call, *holder)?)
             }
+            // Not at the intent: a new run may still turn out to be a repeated start, and never be stored.
+            Entry::StepDone { .. } if self.run.claim(call).is_some() => {
+                let earlier = self.registered.changed_keys.report(&step.step, (self.id(), call))?;
+                // The call's own numbers stay free for the reviews of its effect.
+                let review = ReviewKind::number_for_recurrence(std::iter::empty());
+                return self.open_discrepancy(call, review, once::changed_key(&step.step, earlier));
+            }
             _ => return None,
         };
-        self.open_discrepancy(call, kind, message)
+        self.open_discrepancy(call, kind.review(call), message)
     }
 
     pub(super) fn open_discrepancy(
         &self,
         call: CallNumber,
-        kind: Discrepancy,
+        review: u32,
         message: FailureReport,
     ) -> Option<ReviewChange> {
         let (definition, step) = (self.registered.definition, self.run.step(call)?);
         let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
-        Some(discrepancy(&self.run, call, kind.review(call), owner, message))
+        Some(discrepancy(&self.run, call, review, owner, message))
     }
 
     /// Returns the reason that a person's answer does not match this wait, if any.

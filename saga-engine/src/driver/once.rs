@@ -56,7 +56,7 @@ impl RunDriver {
         {
             let input = AttemptInput {
                 inputs: inputs.clone(),
-                evidence: self.evidence(needs.iter().chain(consumes)),
+                evidence: self.run.outputs(needs.iter().chain(consumes)),
                 made: None,
             };
             entries.extend(self.claim_request(*call, step, &input).transpose()?);
@@ -79,7 +79,7 @@ impl RunDriver {
                     let message = format!("{problem}. Nothing keeps another call from repeating this effect");
                     let review = self.open_discrepancy(
                         call,
-                        kind,
+                        kind.review(call),
                         FailureReport::internal(Class::Unknown, kind.name(), message),
                     );
                     self.journal.review_changes.extend(review);

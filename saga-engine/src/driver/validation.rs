@@ -33,7 +33,7 @@ impl RunDriver {
         let error = match self.child(shared, step) {
             Some(child) => (child.can_begin)(self.id(), inputs).err()?,
             None => {
-                let evidence = self.evidence(needs.iter().chain(&*consumes));
+                let evidence = self.run.outputs(needs.iter().chain(&*consumes));
                 let input = AttemptInput { inputs: inputs.clone(), evidence, made: None };
                 self.registered.steps.get(step)?.can_read(self.id(), &input).err()?
             }
@@ -70,7 +70,7 @@ impl RunDriver {
     pub(super) fn attempt_input(&self, state: &StepState) -> AttemptInput {
         AttemptInput {
             inputs: state.inputs.clone(),
-            evidence: self.evidence(state.needs.iter().chain(&state.consumes)),
+            evidence: self.run.outputs(state.needs.iter().chain(&state.consumes)),
             made: state.output().cloned(),
         }
     }
@@ -106,7 +106,7 @@ impl RunDriver {
     pub(super) fn amount_entry(&self, call: CallNumber) -> Option<Entry> {
         let step = self.run.step(call)?;
         let worth = self.registered.steps.extras.get(step.step.as_str())?.worth?;
-        let evidence = self.evidence(step.needs.iter().chain(&step.consumes));
+        let evidence = self.run.outputs(step.needs.iter().chain(&step.consumes));
         let amount = catch_panic(|| worth(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
         if amount.is_none() {
             warn!(run = %self.id(), step = step.step, "an expression in `worth(..)` panicked: the call has no amount");
@@ -120,9 +120,5 @@ impl RunDriver {
     /// Returns the child saga that a call with this name starts, if any.
     fn child<'a>(&self, shared: &'a Shared, name: &str) -> Option<&'a RegisteredSaga> {
         shared.registry.serving(self.registered.definition.child(name)?)
-    }
-
-    pub(super) fn evidence<'a>(&self, calls: impl Iterator<Item = &'a CallNumber>) -> Vec<(CallNumber, Payload)> {
-        calls.filter_map(|call| Some((*call, self.run.step(*call)?.output()?.clone()))).collect()
     }
 }

@@ -8,6 +8,7 @@ use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limit_queue::Queue;
+use crate::runtime::once_keys;
 use crate::runtime::random::Random;
 use crate::runtime::registry::{RegisteredSaga, Registry, describe};
 use crate::runtime::settings::Settings;
@@ -342,6 +343,7 @@ impl EngineBuilder<()> {
             signal_shapes: Arc::default(),
             encoding: shared.encoding.clone(),
         };
+        once_keys::find_changes(&shared).await;
         let worker = Worker::new(shared);
         let loops = worker.spawn_loops(&client, self.notifier);
         Ok((worker, client, loops))

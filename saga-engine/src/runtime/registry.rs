@@ -2,6 +2,7 @@
 
 use super::body::Body;
 use super::input_uses::InputUses;
+use super::once_keys::ChangedKeys;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
 use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use crate::storage::new_run;
@@ -37,6 +38,7 @@ pub(crate) struct RegisteredSaga {
     pub(crate) limited: Vec<&'static str>,
     /// The names of its steps that declare `once`.
     pub(crate) once: Vec<&'static str>,
+    pub(crate) changed_keys: Arc<ChangedKeys>,
     /// The signals that declare `ask`.
     pub(crate) asked: Vec<SignalShape>,
     build: fn(RunId, Payload) -> Body,
@@ -60,6 +62,7 @@ impl RegisteredSaga {
         RegisteredSaga {
             definition: definition_of::<S>(),
             row: row_of::<S>(),
+            changed_keys: Arc::default(),
             limited: steps.names_with(|extras| extras.limit.is_some()),
             once: steps.names_with(|extras| extras.once.is_some()),
             steps,

@@ -72,7 +72,10 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
 
 fn once(step: &StepModel) -> Option<TokenStream> {
     let (krate, (name, value, settings)) = (&step.krate, step.settings.named("once")?);
-    let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, &step.inputs));
+    // The key of an earlier call must still be computable after the step's other inputs have changed.
+    let source = value.to_token_stream().to_string();
+    let used = step.inputs.iter().filter(|input| source.contains(&syn::ext::IdentExt::unraw(&input.name).to_string()));
+    let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, used));
     let (at, remembered) =
         (krate_span(krate, value.span()), option(settings.micros("remembered").copied().map(micros)));
     let value = quote_spanned!(value.span()=> #at::Payload::written(&(#value)));
@@ -134,8 +137,8 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
 }
 
 /// Generates a `let` statement that deserializes each input.
-fn read_inputs(krate: &Path, parameters: &[Parameter]) -> TokenStream {
-    let read = parameters.iter().map(|input| {
+fn read_inputs<'a>(krate: &Path, parameters: impl IntoIterator<Item = &'a Parameter>) -> TokenStream {
+    let read = parameters.into_iter().map(|input| {
         let (name, form) = (&input.name, inputs::form(krate, input));
         // `inputs::form` does not name the step of an evidence input, so the variable needs a type annotation.
         let ty = matches!(input.passed, Passed::Evidence(_)).then_some(&input.ty).map(|ty| quote!(: #ty));

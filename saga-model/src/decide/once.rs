@@ -11,12 +11,14 @@ use crate::contract::{Class, StepContract};
 use crate::definition::Definition;
 use crate::exchange::FailureReport;
 use crate::journal::{Action, ClaimStatus, Discrepancy, Entry, Holder, Reason, Run, StepState, StepStatus, Violation};
-use crate::run::{CallNumber, Timestamp};
+use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// The start of the names of all claim registers. The digest of the key follows.
 pub const REGISTER_PREFIX: &str = "once ";
+/// The code of the review about a [`changed_key`].
+pub const KEY_CHANGED: &str = "once_key_changed";
 /// The time for which a claim outlives a purge, if the step declares none: a little over a yearly billing cycle.
 const DEFAULT_REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
 /// The longest wait for a holder that is in progress. It also ends any cycle of waits.
@@ -193,6 +195,15 @@ pub fn late_conflict(run: &Run, call: CallNumber, holder: Holder) -> Option<Fail
         holder.call, holder.run
     );
     Some(FailureReport::internal(Class::Unknown, Discrepancy::AmountDiffers.name(), message))
+}
+
+/// Returns the report for a step that no longer computes the key that it claimed in the run `earlier`.
+pub fn changed_key(step: &str, earlier: RunId) -> FailureReport {
+    let message = format!(
+        "`{step}` no longer computes the `once` key that it claimed in run {earlier}, so this call and later ones may \
+         repeat earlier effects: restore the key's name and value, and look for duplicates since this call"
+    );
+    FailureReport::internal(Class::Unknown, KEY_CHANGED, message)
 }
 
 /// Returns the actions for a call whose claim was denied. `MarkUndone` is about the holder, and releases its claim.

@@ -534,6 +534,12 @@ impl Run {
         }
     }
 
+    /// Returns the outputs of those of the calls that have one.
+    #[doc(hidden)]
+    pub fn outputs<'a>(&self, calls: impl Iterator<Item = &'a CallNumber>) -> Vec<(CallNumber, Payload)> {
+        calls.filter_map(|call| Some((*call, self.step(*call)?.output()?.clone()))).collect()
+    }
+
     /// Returns the amount of a call's effect, if its step declares one.
     pub fn amount(&self, call: CallNumber) -> Option<&Amount> {
         let amounts = &self.rare.as_ref()?.amounts;

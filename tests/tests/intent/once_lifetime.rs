@@ -74,3 +74,68 @@ async fn an_adopted_effect_takes_its_claim_and_a_second_one_is_reported() {
     harness.settle(&harness.violation(third, "once_conflict").await, Decision::MarkUndone).await;
     assert!(harness.violation(third, "once_conflict").await.last.message.contains(&review.run.to_string()));
 }
+
+pub mod padded {
+    use crate::fixtures::{FakeRemote, RemoteError};
+    use crate::harness::Failed;
+    use saga_core::{Saga, StepCx, saga, step};
+
+    #[step(irreversible, idempotent(key), once(payment = format!("{invoice:0>8}")))]
+    pub async fn wire(cx: &StepCx<FakeRemote>, invoice: &str) -> Result<u64, RemoteError> {
+        let _ = invoice;
+        cx.env().act("wire", cx.key(), 1).await
+    }
+
+    #[saga(version = 2, owner = "billing")]
+    pub async fn pay_by_wire(cx: &mut Saga, invoice: String) -> Result<u64, Failed> {
+        Ok(*wire(cx, &invoice).await?)
+    }
+}
+
+pub mod with_a_memo {
+    use crate::fixtures::{FakeRemote, RemoteError};
+    use crate::harness::Failed;
+    use saga_core::{Saga, StepCx, saga, step};
+
+    #[step(irreversible, idempotent(key), once(payment = invoice))]
+    pub async fn wire(cx: &StepCx<FakeRemote>, invoice: &str, memo: &str) -> Result<u64, RemoteError> {
+        let _ = (invoice, memo);
+        cx.env().act("wire", cx.key(), 1).await
+    }
+
+    #[saga(version = 3, owner = "billing")]
+    pub async fn pay_by_wire(cx: &mut Saga, invoice: String) -> Result<u64, Failed> {
+        Ok(*wire(cx, &invoice, "thanks").await?)
+    }
+}
+
+/// Starts a worker, and returns the failure code of the review that each payment opens, or `""`.
+macro_rules! deploy_and_pay {
+    ($harness:ident, $saga:path, $invoices:expr) => {{
+        let (engine, mut codes) = ($harness.worker().saga::<$saga>().start().await.unwrap(), Vec::new());
+        for invoice in $invoices {
+            let run = engine.start($saga(invoice.to_owned())).await.unwrap().run();
+            let_workers_run().await;
+            codes.push($harness.reviews(run).await.pop().and_then(|review| review.last.code).unwrap_or_default());
+        }
+        engine.stop(seconds(1)).await;
+        codes
+    }};
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_deploy_that_changes_a_key_opens_one_review() {
+    let harness = Harness::new();
+    assert_eq!(deploy_and_pay!(harness, pay_by_wire, ["1", "2"]), ["", ""]);
+    assert_eq!(deploy_and_pay!(harness, padded::pay_by_wire, ["1", "3"]), ["once_key_changed", ""]);
+    assert_eq!(deploy_and_pay!(harness, padded::pay_by_wire, ["4"]), [""]);
+    // The restored key has its claims again, but not those of the other key.
+    assert_eq!(deploy_and_pay!(harness, pay_by_wire, ["5", "2"]), ["once_key_changed", "once_conflict"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_input_that_the_key_does_not_use_changes_nothing() {
+    let harness = Harness::new();
+    assert_eq!(deploy_and_pay!(harness, pay_by_wire, ["1"]), [""]);
+    assert_eq!(deploy_and_pay!(harness, with_a_memo::pay_by_wire, ["2", "1"]), ["", "once_conflict"]);
+}
