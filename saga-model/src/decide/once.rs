@@ -17,8 +17,6 @@ use std::time::Duration;
 
 /// The start of the names of all claim registers. The digest of the key follows.
 pub const REGISTER_PREFIX: &str = "once ";
-/// The code of the review about a [`changed_key`].
-pub const KEY_CHANGED: &str = "once_key_changed";
 /// The time for which a claim outlives a purge, if the step declares none: a little over a yearly billing cycle.
 const DEFAULT_REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
 /// The longest wait for a holder that is in progress. It also ends any cycle of waits.
@@ -203,7 +201,7 @@ pub fn changed_key(step: &str, earlier: RunId) -> FailureReport {
         "`{step}` no longer computes the `once` key that it claimed in run {earlier}, so this call and later ones may \
          repeat earlier effects: restore the key's name and value, and look for duplicates since this call"
     );
-    FailureReport::internal(Class::Unknown, KEY_CHANGED, message)
+    FailureReport::internal(Class::Unknown, "once_key_changed", message)
 }
 
 /// Returns the actions for a call whose claim was denied. `MarkUndone` is about the holder, and releases its claim.

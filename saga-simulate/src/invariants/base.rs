@@ -255,7 +255,9 @@ fn check_final_state(context: &Context, end: &End, is_held: bool) -> Option<Stri
     let mut taken = run.inbox_taken.clone();
     // Several entries of one commit may consume the same operator action or report, but only one may consume a signal.
     let is_a_signal = |item: u64| context.record().messages.iter().any(|sent| (sent.run, sent.item) == (run.id, item));
-    taken.dedup_by(|item, before| context.has_events && item == before && !is_a_signal(*item));
+    // Without events, that happens only if a cancel also settles the review of a `once` conflict.
+    let may_share = context.has_events || context.sagas.has_once() && run.cancel.is_some();
+    taken.dedup_by(|item, before| may_share && item == before && !is_a_signal(*item));
     taken.sort_unstable();
     if taken.windows(2).any(|pair| pair[0] == pair[1]) {
         return Some("a message was consumed twice".to_owned());

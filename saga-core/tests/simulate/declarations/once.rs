@@ -119,6 +119,23 @@ fn joined_branches_need_distinct_keys() {
     assert_opens(explore(|| pair(7, 7)).run(), "pair", "once_conflict");
 }
 
+#[saga(version = 1, owner = "billing")]
+pub async fn bill(cx: &mut Saga, invoice: u32) -> Result<u32, PlainFailure> {
+    Ok(*charge(cx, invoice).await?)
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn bills(cx: &mut Saga, one: u32, other: u32) -> Result<(u32, u32), PlainFailure> {
+    join!(cx, { Ok(child(cx, bill(one)).await?) }, { Ok(child(cx, bill(other)).await?) }).await
+}
+
+#[test]
+fn children_need_distinct_keys() {
+    explore(|| bills(7, 8)).child::<bill>().faults(1).prove();
+    assert_opens(explore(|| bills(7, 7)).child::<bill>().run(), "bill", "once_conflict");
+    explore(|| bills(7, 7)).child::<bill>().allow_violation_reviews().faults(1).prove();
+}
+
 #[step(may_stay, idempotent, once(reminder = invoice))]
 pub async fn remind(_cx: &StepCx, invoice: u32) -> Result<u32, PlainFailure> {
     Ok(invoice)
@@ -165,4 +182,26 @@ pub async fn slow_payout(cx: &mut Saga) -> Result<(), PlainFailure> {
 fn a_deploy_can_add_once_to_a_run_with_effects() {
     let summary = explore(slow_payout).deploy_from(before::slow_payout).faults(0).walks(20, 1).prove();
     assert_reaches(&summary, &["deploy", "compete", "rollback"], &[]);
+}
+
+pub mod renamed_key {
+    use saga_core::{PlainFailure, Saga, StepCx, again, saga, sleep, step};
+
+    #[step(irreversible, idempotent, once(transfer = invoice))]
+    pub async fn wire(_cx: &StepCx, invoice: u32) -> Result<u32, PlainFailure> {
+        Ok(invoice)
+    }
+
+    #[saga(version = 1, owner = "billing")]
+    pub async fn monthly(cx: &mut Saga, invoice: u32, stride: u32) -> Result<(), PlainFailure> {
+        sleep(cx, saga_core::time::hours(1)).await;
+        wire(cx, invoice).await?;
+        again(cx, monthly(invoice + stride, stride)).await
+    }
+}
+
+#[test]
+fn a_deploy_that_changes_a_key_is_reported_in_a_later_turn() {
+    let found = explore(|| renamed_key::monthly(7, 1)).deploy_from(|| monthly(7, 1)).faults(0).run().unwrap_err();
+    assert!(found.fault.contains("`wire` no longer computes the `once` key"), "{found}");
 }
