@@ -111,3 +111,33 @@ pub async fn bills(cx: &mut Saga) -> Result<(), SagaError> {
     }
     Ok(())
 }
+
+/// Each helper has the name of a step, and so hides its mistake from the compiler.
+pub mod wrapped {
+    use super::deliver;
+    use crate::sagas::*;
+    use saga_core::{Done, Saga, saga, undo};
+
+    async fn pay(_cx: &mut Saga) -> Result<(), SagaError> {
+        Ok(())
+    }
+
+    #[saga(version = 1, owner = "shop", allow(shadowed_step))]
+    pub async fn unpaid(cx: &mut Saga) -> Result<(), SagaError> {
+        pay(cx).await?;
+        deliver(cx).await?;
+        Ok(())
+    }
+
+    async fn remember(cx: &mut Saga, seat: Done<reserve>) -> Result<(), SagaError> {
+        Ok(undo(cx, seat).await?)
+    }
+
+    #[saga(version = 1, owner = "shop", allow(shadowed_step))]
+    pub async fn undone_too_late(cx: &mut Saga) -> Result<(), SagaError> {
+        let seat = reserve(cx).await?;
+        announce(cx).await?;
+        remember(cx, seat).await?;
+        Ok(())
+    }
+}

@@ -10,6 +10,7 @@ mod providers;
 mod sagas;
 
 use combined::{deposit, deposits, expiring, payout, prepaid, released, throttled, timed_payout, v1};
+use declared::wrapped::{undone_too_late, unpaid};
 use declared::{bill, bills, forgetful, mailed_bill, order, refunded, reminders, tracked, unshipped};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
 use saga_core::simulate::{Counterexample, Summary, World, explore};
@@ -55,6 +56,8 @@ const EXPLORATIONS: &[Exploration] = &[
     ("rental", || explore(rental).environment(World::clone).events(0).faults(1).run()),
     ("tracked", || explore(tracked).environment(World::clone).faults(1).run()),
     ("order", || explore(order).environment(World::clone).faults(1).run()),
+    ("unpaid", || stopped_by_a_review(explore(unpaid).environment(World::clone).faults(0).run())),
+    ("undone_too_late", || stopped_by_a_review(explore(undone_too_late).environment(World::clone).faults(0).run())),
     ("forgetful", || explore(|| forgetful(false)).environment(World::clone).allow_violation_reviews().faults(0).run()),
     ("unshipped", || explore(|| unshipped(false)).environment(World::clone).allow_violation_reviews().faults(0).run()),
     ("reminders", || explore(reminders).environment(World::clone).allow_violation_reviews().faults(1).run()),
@@ -65,6 +68,11 @@ const EXPLORATIONS: &[Exploration] = &[
         setup.faults(1).run()
     }),
 ];
+
+/// Accepts the review with which a correct engine stops a saga's mistake.
+fn stopped_by_a_review(result: ExploreResult) -> ExploreResult {
+    result.or_else(|found| if found.fault.contains("opens the review") { Ok(Summary::default()) } else { Err(found) })
+}
 
 fn main() -> ExitCode {
     let mut schedules = 0;

@@ -284,6 +284,22 @@ pub(super) const MUTANTS: &[Mutant] = &[
         wrong: "step.forward.running || step.consumed_by.is_some() && !MUTANT",
     },
     Mutant {
+        name: "requirement_ignored",
+        saga: "unpaid",
+        breaks: "a step is sent without the effect that it requires",
+        file: "saga-model/src/decide/declarations.rs",
+        right: "=> check_requirements(at, name),",
+        wrong: "=> check_requirements(at, name).filter(|_| !MUTANT),",
+    },
+    Mutant {
+        name: "undo_after_pivot_sent",
+        saga: "undone_too_late",
+        breaks: "a body can undo a step after its pivot",
+        file: "saga-model/src/decide/declarations.rs",
+        right: "else if at.run.past_pivot() {",
+        wrong: "else if at.run.past_pivot() && !MUTANT {",
+    },
+    Mutant {
         name: "every_alternative_required",
         saga: "order",
         breaks: "`requires(a | b)` needs both effects",
