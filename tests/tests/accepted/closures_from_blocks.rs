@@ -73,3 +73,14 @@ pub async fn from_loops(cx: &mut Saga, mut ids: Vec<u64>) -> Result<u64, Refusal
     .await;
     Ok(returned?() + listed?[0]())
 }
+
+#[saga(version = 1, owner = "me")]
+pub async fn inferred_through_a_closure(cx: &mut Saga, mut text: String) -> Result<u64, Refusal> {
+    text.push('0');
+    let parsed = undo_on_error!(cx, {
+        reserve(cx, 1).await?;
+        text.parse().map_err(|_| Refusal::No)
+    })
+    .await;
+    parsed.or(Ok(0))
+}

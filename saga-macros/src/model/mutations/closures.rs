@@ -1,131 +1,91 @@
-//! Keeps the copy of a block compatible with the type of the original.
+//! Finds the blocks that cannot be copied, because their value may contain a closure.
 //!
-//! The copy must return the same type, or a `collect()` in it could not be inferred. But each closure has its own type,
-//! so values that contain one are left out.
+//! A copy must return the type of its original, or a `parse()` in it could not be inferred. But each closure has its own
+//! type. A wrong `true` only skips a check, and a wrong `false` refuses a correct body, so doubt counts as `true`.
 
 use crate::model::bindings;
-use crate::model::calls::result_variant;
-use crate::syntax::{Nodes, as_ident, ends_in, is_one_of, tail_expr};
-use syn::punctuated::Punctuated;
-use syn::visit_mut::{self, VisitMut};
-use syn::{Block, Expr, Token, parse_quote};
+use crate::model::branches::Branches;
+use crate::model::calls::chain_root;
+use crate::syntax::{Nodes, is_one_of, mentions_any, tail_expr};
+use syn::{Block, Expr};
 
-/// Methods whose result type contains the types of their receiver and arguments.
-const ADAPTERS: &[&str] = &[
-    "chain",
-    "cloned",
-    "copied",
-    "enumerate",
-    "filter",
-    "filter_map",
-    "flat_map",
-    "flatten",
-    "inspect",
-    "map",
-    "map_while",
-    "peekable",
-    "rev",
-    "scan",
-    "skip",
-    "skip_while",
-    "step_by",
-    "take",
-    "take_while",
-    "zip",
+/// Methods of the standard library that call their closure at once, or exhaust their iterator.
+const EAGER: &[&str] = &[
+    "all",
+    "and_then",
+    "any",
+    "collect",
+    "count",
+    "find",
+    "fold",
+    "map_err",
+    "map_or",
+    "max",
+    "min",
+    "ok_or_else",
+    "or_else",
+    "sum",
+    "then",
+    "unwrap_or_else",
 ];
 
-/// Returns whether the value may have a closure in its type, as a lazy iterator does. `holders` are such variables.
-fn may_hold_a_closure(value: &Expr, holders: &[String]) -> bool {
-    let holds = |inner: &Expr| may_hold_a_closure(inner, holders);
-    match value {
-        Expr::Async(_) | Expr::Closure(_) => true,
-        Expr::Block(inner) => tail_expr(&inner.block).is_some_and(holds),
-        Expr::Paren(inner) => holds(&inner.expr),
-        Expr::Loop(each) => Nodes::in_block(&each.body)
-            .exprs
-            .iter()
-            .any(|inner| matches!(inner, Expr::Break(end) if end.expr.as_deref().is_some_and(holds))),
-        Expr::Macro(list) if ends_in(&list.mac.path, &["vec"]) => list
-            .mac
-            .parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
-            .is_ok_and(|items| items.iter().any(holds)),
-        Expr::Array(syn::ExprArray { elems: args, .. })
-        | Expr::Call(syn::ExprCall { args, .. })
-        | Expr::Tuple(syn::ExprTuple { elems: args, .. }) => args.iter().any(holds),
-        // In `option.map(|id| id.into())`, the copy needs the type of the original.
-        Expr::MethodCall(call) if call.args.iter().any(ends_in_a_conversion) => false,
-        Expr::MethodCall(call) if is_one_of(&call.method, ADAPTERS) => {
-            holds(&call.receiver) || call.args.iter().any(holds)
-        }
-        Expr::MethodCall(call) => call.args.iter().any(|argument| matches!(argument, Expr::Closure(_))),
-        Expr::Struct(literal) => literal.fields.iter().any(|field| holds(&field.expr)),
-        _ => as_ident(value).is_some_and(|name| holders.contains(&name.to_string())),
-    }
-}
-
-fn ends_in_a_conversion(argument: &Expr) -> bool {
-    let Expr::Closure(closure) = argument else { return false };
-    matches!(&*closure.body, Expr::MethodCall(call) if call.turbofish.is_none() && is_one_of(&call.method, &["collect", "into", "parse", "sum", "try_into"]))
-}
-
-/// Drops the closures from each value that the copy of a block may return.
-pub(super) fn drop_closures(block: &mut Block) {
-    let mut holders = Vec::new();
-    for local in Nodes::in_block(block).locals {
-        if local.init.as_ref().is_some_and(|init| may_hold_a_closure(&init.expr, &holders)) {
-            holders.extend(bindings::names(&local.pat));
+pub(super) fn may_return_a_closure(block: &Block, handle: &str) -> bool {
+    let (nodes, mut finder) = (Nodes::in_block(block), Finder { handle, holders: Vec::new() });
+    for local in &nodes.locals {
+        if local.init.as_ref().is_some_and(|init| finder.holds(&init.expr)) {
+            finder.holders.extend(bindings::names(&local.pat));
         }
     }
-    let mut dropper = Dropper { holders, in_returned_loop: false };
-    dropper.visit_block_mut(block);
-    dropper.drop_from_tail(block);
+    let early = nodes.exprs.iter().filter_map(|expr| match expr {
+        Expr::Break(syn::ExprBreak { expr, .. }) | Expr::Return(syn::ExprReturn { expr, .. }) => expr.as_deref(),
+        _ => None,
+    });
+    early.chain(tail_expr(block)).any(|value| finder.holds(value))
 }
 
-struct Dropper {
+struct Finder<'a> {
+    handle: &'a str,
+    /// The variables whose types may contain a closure.
     holders: Vec<String>,
-    in_returned_loop: bool,
 }
 
-impl Dropper {
-    fn drop_from_tail(&mut self, block: &mut Block) {
-        if let Some(syn::Stmt::Expr(tail, None)) = block.stmts.last_mut() {
-            self.drop_from(tail);
-        }
-    }
-
-    fn drop_from(&mut self, value: &mut Expr) {
+impl Finder<'_> {
+    fn holds(&self, value: &Expr) -> bool {
+        let holds = |inner: &Expr| self.holds(inner);
+        let mentions_a_holder = || mentions_any(value, &Vec::from_iter(self.holders.iter().map(String::as_str)));
         match value {
-            Expr::Block(inner) if inner.label.is_none() => self.drop_from_tail(&mut inner.block),
-            Expr::Block(syn::ExprBlock { block: body, .. }) | Expr::Loop(syn::ExprLoop { body, .. }) => {
-                let outside = std::mem::replace(&mut self.in_returned_loop, true);
-                self.visit_block_mut(body);
-                self.in_returned_loop = outside;
-                self.drop_from_tail(body);
+            Expr::Async(_) | Expr::Closure(_) => true,
+            Expr::Path(_) => mentions_a_holder(),
+            Expr::Macro(call) => call.mac.tokens.to_string().contains('|') || mentions_a_holder(),
+            Expr::Await(wait)
+                if let Expr::Macro(call) = &*wait.base
+                    && let Some(Ok(inner)) = Branches::of(&call.mac, self.handle) =>
+            {
+                inner.blocks().iter().any(|block| may_return_a_closure(block, self.handle))
             }
-            Expr::Call(call) if result_variant(&call.func).is_some() => {
-                call.args.iter_mut().for_each(|inner| self.drop_from(inner));
-            }
+            Expr::Block(inner) => tail_expr(&inner.block).is_some_and(holds),
             Expr::If(choice) => {
-                self.drop_from_tail(&mut choice.then_branch);
-                choice.else_branch.iter_mut().for_each(|(_, inner)| self.drop_from(inner));
+                tail_expr(&choice.then_branch).is_some_and(holds)
+                    || choice.else_branch.iter().any(|(_, other)| holds(other))
             }
-            Expr::Match(choice) => choice.arms.iter_mut().for_each(|arm| self.drop_from(&mut arm.body)),
-            Expr::Tuple(tuple) => tuple.elems.iter_mut().for_each(|inner| self.drop_from(inner)),
-            _ if may_hold_a_closure(value, &self.holders) => *value = parse_quote!(match (#value,) { _ => loop {} }),
-            _ => {}
+            Expr::Match(choice) => choice.arms.iter().any(|arm| holds(&arm.body)),
+            Expr::Field(syn::ExprField { base: expr, .. })
+            | Expr::Group(syn::ExprGroup { expr, .. })
+            | Expr::Paren(syn::ExprParen { expr, .. })
+            | Expr::Try(syn::ExprTry { expr, .. }) => holds(expr),
+            Expr::Array(syn::ExprArray { elems: args, .. })
+            | Expr::Call(syn::ExprCall { args, .. })
+            | Expr::Tuple(syn::ExprTuple { elems: args, .. }) => args.iter().any(holds),
+            Expr::Struct(literal) => literal.fields.iter().any(|field| holds(&field.expr)),
+            // The methods of a step's `Result` are eager too.
+            Expr::MethodCall(call) if is_one_of(&call.method, EAGER) || matches!(chain_root(value), Expr::Await(_)) => {
+                Nodes::in_expr(value)
+                    .exprs
+                    .iter()
+                    .any(|inner| matches!(inner, Expr::Closure(closure) if holds(&closure.body)))
+            }
+            Expr::MethodCall(call) => holds(&call.receiver) || call.args.iter().any(holds),
+            _ => false,
         }
     }
-}
-
-impl VisitMut for Dropper {
-    fn visit_expr_mut(&mut self, expr: &mut Expr) {
-        match expr {
-            Expr::Async(_) | Expr::Closure(_) => {}
-            Expr::Return(syn::ExprReturn { expr: Some(value), .. }) => self.drop_from(value),
-            Expr::Break(syn::ExprBreak { expr: Some(value), .. }) if self.in_returned_loop => self.drop_from(value),
-            _ => visit_mut::visit_expr_mut(self, expr),
-        }
-    }
-
-    fn visit_item_mut(&mut self, _: &mut syn::Item) {}
 }

@@ -194,7 +194,9 @@ impl Prober<'_> {
     /// Returns the statement that holds the copy of a block, or `None` if there is nothing to check.
     fn probe(&mut self, block: &Block, outer: usize, is_race: bool, is_propagated: bool) -> Option<syn::Stmt> {
         // A copy of a type would be a different type.
-        if mentions_any(block, &["enum", "impl", "struct"]) {
+        if mentions_any(block, &["enum", "impl", "struct"])
+            || closures::may_return_a_closure(block, &self.handle.to_string())
+        {
             return None;
         }
         let mut block = block.clone();
@@ -222,7 +224,6 @@ impl Prober<'_> {
             quote_spanned!(at=> #level let mut #name = #support::probe(&#place).stand_in();)
         };
         let stand_ins: TokenStream = copy.receivers.iter().enumerate().map(declare).collect();
-        closures::drop_closures(&mut block);
         // The unreachable `return` gives the copy the type of the block, but is not borrow checked.
         Some(parse_quote! {
             #[allow(unreachable_code, unused_imports, unused_variables, clippy::all)]
