@@ -45,6 +45,7 @@ pub trait SharedMutable {}
 impl<T: SharedMutable> SharedMutable for &T {}
 impl<T: SharedMutable> SharedMutable for &mut T {}
 impl<T: SharedMutable> SharedMutable for Arc<T> {}
+impl<T: SharedMutable> SharedMutable for Box<T> {}
 impl<T: SharedMutable> SharedMutable for Rc<T> {}
 
 macro_rules! shared_mutable {

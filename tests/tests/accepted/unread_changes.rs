@@ -59,3 +59,17 @@ pub async fn only_logged_whatever_the_method(cx: &mut Saga) -> Result<(), Refusa
     tracing::info!(?slots);
     Ok(())
 }
+
+#[saga(version = 1, owner = "me")]
+pub async fn scratch_list_and_counter(cx: &mut Saga, mut rest: Vec<u64>) -> Result<Vec<u64>, Refusal> {
+    let mut scratch = Vec::new();
+    let _ = undo_on_error!(cx, {
+        let mut count = 0;
+        scratch.extend_from_slice(&[*reserve(cx, 1).await?]);
+        count += 1;
+        rest.truncate(count);
+        reserve(cx, scratch.iter().sum()).await
+    })
+    .await;
+    Ok(rest)
+}

@@ -139,9 +139,7 @@ impl Prober<'_> {
 
     fn value_of(&self, expr: &Expr) -> Value {
         let Some(copy) = self.copy.as_ref().filter(|copy| copy.has_called_a_step) else { return Value::Independent };
-        // A mutable variable of the block may have received a result since it was bound.
-        let is_derived =
-            |local: &Variable| (local.is_mutable || local.value != Value::Independent) && uses(expr, &local.name);
+        let is_derived = |local: &Variable| local.value != Value::Independent && uses(expr, &local.name);
         let bound = as_ident(expr).and_then(|name| self.position(name)).map(|index| self.variables[index].value);
         match expr {
             Expr::Try(attempt) if matches!(&*attempt.expr, Expr::Await(wait) if step_called(wait, self.handle).is_some()) => {
@@ -172,7 +170,16 @@ impl Prober<'_> {
         self.copy.iter_mut().for_each(|copy| copy.revocable = copy.receivers.len());
     }
 
+    /// Records that a variable of the copied block may now contain this value.
+    fn store_in_local(&mut self, place: &Expr, stored: Value) {
+        let position = root(place).and_then(|variable| self.position(variable));
+        if let Some(index) = position.filter(|index| self.copy.as_ref().is_some_and(|copy| *index >= copy.outer)) {
+            self.variables[index].value = self.variables[index].value.max(stored.min(Value::Derived));
+        }
+    }
+
     fn replace(&mut self, receiver: &mut Expr, stored: Value) {
+        self.store_in_local(receiver, stored);
         let binding = root(receiver).and_then(|variable| self.position(variable));
         let Some(copy) = &mut self.copy else { return };
         if let Some(variable) = root(receiver).cloned() {
@@ -199,7 +206,7 @@ impl Prober<'_> {
         {
             return None;
         }
-        let mut block = block.clone();
+        let (own_reads, mut block) = (reads::read_variables(block, &self.handle.to_string()), block.clone());
         self.copy = Some(BlockCopy { outer, ..BlockCopy::default() });
         self.visit_block_mut(&mut block);
         let stores_evidence = |copy: &BlockCopy| copy.receivers.iter().any(|it| it.stored == Value::Evidence);
@@ -214,7 +221,8 @@ impl Prober<'_> {
         let declare = |(number, Receiver { variable, place, stored }): (usize, &Receiver)| {
             let (at, reason) = (variable.span(), messages::changed_by_a_call(variable, is_race));
             let name = stand_in(number, at);
-            let may_be_read = (is_race || self.survives_blocks) && uses(&self.reads, &variable.to_string());
+            let may_be_read = (is_race || self.survives_blocks)
+                && reads::count(&self.reads, variable) > reads::count(&own_reads, variable);
             let deny = (!is_propagated && *stored >= if may_be_read { Value::Derived } else { Value::Evidence })
                 .then(|| quote_spanned!(at=> #[deny(unfulfilled_lint_expectations)]));
             let level = match number < copy.revocable {
@@ -252,7 +260,7 @@ impl Prober<'_> {
             let probe = is_checked.then(|| self.probe(block, outer, is_race, is_propagated)).flatten();
             let (mut probes, earlier_cells, earlier_steps) = (Vec::from_iter(probe), self.cells.len(), self.steps);
             self.visit_block_mut(block);
-            if may_be_undone && self.steps > earlier_steps {
+            if may_be_undone && (is_checked || is_race) && self.steps > earlier_steps {
                 let written = self.cells.drain(earlier_cells..).filter(|(position, _)| *position < outer);
                 probes.extend(written.map(|(_, place)| cells::probe(self.krate, &place)));
             }
@@ -302,7 +310,7 @@ impl VisitMut for Prober<'_> {
         visit_mut::visit_local_mut(self, local);
         match &local.init {
             Some(init) => self.bind_to(&local.pat, &init.expr),
-            None => self.bind(&local.pat, &local.pat, self.any_value()),
+            None => self.bind(&local.pat, &local.pat, Value::Independent),
         }
     }
 
@@ -360,6 +368,9 @@ impl VisitMut for Prober<'_> {
             Expr::Assign(assign) => self.replace(&mut assign.left, self.value_of(&assign.right)),
             Expr::Reference(borrowed) if borrowed.mutability.is_some() => {
                 self.replace(&mut borrowed.expr, self.any_value())
+            }
+            Expr::Binary(update) if super::walk::is_update(update.op) => {
+                self.store_in_local(&update.left, self.value_of(&update.right))
             }
             Expr::MethodCall(call) if self.copy.is_none() => {
                 let position = cells::written_by(call).and_then(|variable| self.position(variable));

@@ -3,11 +3,11 @@
 use super::root;
 use crate::model::branches::Branches;
 use crate::model::graph::{Graph, Kind, Returned};
-use crate::syntax::{MacroKind, mentions};
-use proc_macro2::TokenStream;
+use crate::syntax::{MacroKind, mentions, uses};
+use proc_macro2::{TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, Macro};
+use syn::{Block, Expr, Ident, Macro};
 
 /// Returns whether the run may continue after an `undo_on_error!` block has failed.
 pub(super) fn survives_a_failed_block(graph: &Graph) -> bool {
@@ -27,6 +27,15 @@ pub(super) fn read_variables(body: &Block, handle: &str) -> TokenStream {
     let mut reads = Reads { handle, tokens: TokenStream::new() };
     reads.visit_block(body);
     reads.tokens
+}
+
+/// Counts the variable in a result of [`read_variables`], also in format strings.
+pub(super) fn count(reads: &TokenStream, variable: &Ident) -> usize {
+    let in_tree = |tree| match tree {
+        TokenTree::Group(group) => count(&group.stream(), variable),
+        other => usize::from(uses(&other, &variable.to_string())),
+    };
+    reads.clone().into_iter().map(in_tree).sum()
 }
 
 struct Reads<'a> {
