@@ -26,6 +26,7 @@ pub async fn another_hold(cx: &mut Saga, switches: bool) -> Result<u64, Failed> 
     let held = hold(cx).await?;
     if switches {
         hold(cx).await?;
+        saga_core::sleep(cx, saga_core::time::seconds(1)).await;
         undo(cx, held).await?;
     }
     Ok(*deliver(cx).await?)

@@ -294,7 +294,7 @@ const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> Nod
     undone
 }
 
-/// Returns whether the step gets a second effect directly before the `undo`, as in a change of seats.
+/// Returns whether the step gets a second effect on each path to the `undo`, as in a change of seats.
 const fn is_replaced(definition: &Definition, layout: &Layout, undo: usize, step: usize) -> bool {
     let (mut earlier, mut latest) = (layout.calls_of(NodeSet::one(step), NodeSet::range(0, undo)), None);
     let mut others = NodeSet::NONE;
@@ -305,11 +305,11 @@ const fn is_replaced(definition: &Definition, layout: &Layout, undo: usize, step
             others = others.with(call);
         }
     }
-    let Some(latest) = latest else { return false };
-    !others.is_empty()
-        && definition.successors(latest, Follow::Done).has(undo)
-        && !definition.successors(latest, Follow::Refused).has(undo)
-        && definition.reach(others, undos(definition), Follow::Done).has(latest)
+    let (Some(latest), false) = (latest, others.is_empty()) else { return false };
+    let (undos, refused) = (undos(definition), definition.successors(latest, Follow::Refused));
+    !undos.meets(NodeSet::range(latest, undo - 1))
+        && definition.reach(others, undos, Follow::Done).has(latest)
+        && !definition.reach(others.or(refused), NodeSet::one(latest), Follow::Possible).has(undo)
 }
 
 /// Returns the step of an `undo` whose evidence the macro could not follow, if only one fits. The engine checks the rest.
@@ -321,8 +321,12 @@ const fn untracked_step(definition: &Definition, layout: &Layout, undo: usize) -
     {
         steps = steps.with(layout.step_at(call));
     }
-    let steps = if steps.meets(layout.hidden) { steps.and(layout.hidden) } else { steps };
-    if steps.len() == 1 { steps } else { NodeSet::NONE }
+    match steps.first() {
+        Some(step) if steps.len() == 1 && (!layout.hidden.has(step) || has_one_effect(definition, layout, step)) => {
+            steps
+        }
+        _ => NodeSet::NONE,
+    }
 }
 
 const fn has_one_effect(definition: &Definition, layout: &Layout, step: usize) -> bool {
