@@ -140,7 +140,7 @@ async fn adding_once_warns_of_the_runs_that_have_ended() {
     let (log, store) = (&*LOG, Arc::new(MemoryStore::default()));
     let engine = Engine::builder(store.clone(), ()).saga::<undeclared::mailing>().start().await.unwrap();
     let run = engine.start(undeclared::mailing()).await.unwrap();
-    run.outcome().await.unwrap();
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
     let _engine = Engine::builder(store, ()).saga::<declared::mailing>().start().await.unwrap();
     let is_warning =
         |line: &str| ["WARN", "hold no claim", &run.run().to_string()].iter().all(|part| line.contains(part));

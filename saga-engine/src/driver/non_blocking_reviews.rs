@@ -117,8 +117,9 @@ impl RunDriver {
             // Not at the intent: a new run may still turn out to be a repeated start, and never be stored.
             Entry::StepDone { .. } if self.run.claim(call).is_some() => {
                 let earlier = self.registered.changed_keys.report(&step.step, (self.id(), call))?;
-                // The call's own numbers stay free for the reviews of its effect.
-                let review = ReviewKind::number_for_recurrence(std::iter::empty());
+                // Each step has its own number. Those of the call stay free for the reviews of its effect.
+                let steps = self.registered.once.iter().skip_while(|name| **name != step.step);
+                let review = steps.fold(0, |used, _| ReviewKind::number_for_recurrence([used].into_iter()));
                 return self.open_discrepancy(call, review, once::changed_key(&step.step, earlier));
             }
             _ => return None,

@@ -1,6 +1,6 @@
 //! Detects a deploy that changes a `once` key. Earlier claims do not cover the new key, so an effect could be repeated.
 //!
-//! A starting worker computes the key of each step's latest claim again. If it differs, the step's next effect opens a
+//! A starting worker computes the keys of the latest claims again. If one differs, the step's next effect opens a
 //! non-blocking review: a worker can open reviews only for the runs that it holds.
 
 use super::registry::RegisteredSaga;
@@ -11,10 +11,11 @@ use crate::sync::Mutex;
 use saga_model::decide::{State, once};
 use saga_model::journal::{Run, StepState};
 use saga_model::run::{CallNumber, RunId};
-use saga_store::{Page, RunFilter, StoreError};
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{Page, ReviewRow, RunFilter, StoreError};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of a saga's latest runs that are searched, and also that of its latest completed runs.
+/// The size of each sample: a saga's latest runs, its latest completed runs, and the latest claims of a run.
 const SAMPLE: u32 = 20;
 
 /// The steps of one saga whose keys have changed.
@@ -49,37 +50,65 @@ pub(crate) async fn find_changes(shared: &Shared) {
 }
 
 async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError> {
-    let mut unseen = BTreeSet::from_iter(saga.once.iter().copied());
-    // In a backlog, the latest runs have made no call yet.
-    for states in [Vec::new(), vec![State::Completed]] {
-        let filter = RunFilter { states, saga: Some(saga.row.saga.clone()), ..RunFilter::default() };
-        for row in shared.store.list(filter, Page::first(SAMPLE)).await? {
-            match codec::load(&*shared.store, &shared.encoding, row.run).await {
-                Ok(run) => compare(saga, &run, &mut unseen),
-                Err(LoadError::Store(error)) => return Err(error),
-                // The run is purged, erased or broken.
-                Err(_) => {}
-            }
-            if unseen.is_empty() {
-                return Ok(());
+    let (mut unchanged, mut unclaimed) = (BTreeSet::from_iter(saga.once.iter().copied()), None);
+    for id in latest_runs(shared, saga).await? {
+        let run = match codec::load(&*shared.store, &shared.encoding, id).await {
+            Ok(run) => run,
+            Err(LoadError::Store(error)) => return Err(error),
+            // The run is purged, erased or broken.
+            Err(_) => continue,
+        };
+        let claimed = run.steps().rev().filter(|(call, _)| run.claim(*call).is_some() && !run.is_void(*call));
+        for (call, step) in Vec::from_iter(claimed.take(SAMPLE as usize)) {
+            let name = step.step.as_str();
+            if unchanged.contains(name) && has_same_key(saga, &run, call, step) != Some(true) {
+                unchanged.remove(name);
+                if !is_reported(shared, &run, call, step).await? {
+                    warn!(run = %id, step = name, "the step does not reproduce the `once` key that this run claimed");
+                    saga.changed_keys.0.lock().insert(name.to_owned(), Change { earlier: id, reported_by: None });
+                }
             }
         }
+        if run.ended().is_some()
+            && let Some((_, step)) = once::unclaimed(&run, &saga.once).next()
+        {
+            unclaimed.get_or_insert_with(|| (id, step.step.clone()));
+        }
+    }
+    if let Some((run, step)) = unclaimed {
+        warn!(%run, step, "runs that ended before the step declared `once` hold no claim");
     }
     Ok(())
 }
 
-/// Checks the run's latest call of each of the `unseen` steps, and removes those steps.
-fn compare(saga: &RegisteredSaga, run: &Run, unseen: &mut BTreeSet<&str>) {
-    for (call, step) in run.steps().rev().filter(|(call, _)| run.claim(*call).is_some()) {
-        if unseen.remove(&*step.step) && has_same_key(saga, run, call, step) != Some(true) {
-            warn!(run = %run.id, step = step.step, "the step no longer computes the `once` key that this run claimed");
-            saga.changed_keys.0.lock().insert(step.step.clone(), Change { earlier: run.id, reported_by: None });
-        }
+/// Returns the sample of runs, newest first.
+async fn latest_runs(shared: &Shared, saga: &RegisteredSaga) -> Result<Vec<RunId>, StoreError> {
+    let mut runs = Vec::new();
+    // In a backlog, the latest runs have made no call yet.
+    for states in [Vec::new(), vec![State::Completed]] {
+        let filter = RunFilter { states, saga: Some(saga.row.saga.clone()), ..RunFilter::default() };
+        let mut rows = shared.store.list(filter, Page::first(SAMPLE)).await?;
+        rows.retain(|row| !runs.contains(&row.run));
+        runs.extend(rows.iter().map(|row| row.run));
     }
-    for (_, step) in once::unclaimed(run, &saga.once) {
-        if run.ended().is_some() && unseen.remove(&*step.step) {
-            warn!(run = %run.id, step = step.step, "runs that ended before the step declared `once` hold no claim");
+    Ok(runs)
+}
+
+/// Returns whether a later call has reported a change of the step's key. It reads all reviews, but only after a change.
+async fn is_reported(shared: &Shared, run: &Run, call: CallNumber, step: &StepState) -> Result<bool, StoreError> {
+    let reports_it = |review: &ReviewRow| {
+        review.last.code.as_deref() == Some(once::KEY_CHANGED)
+            && (&review.saga, review.step.as_ref()) == (&run.saga, Some(&step.step))
+            && review.opened > step.intended
+            && (review.run, review.call) != (run.id, Some(call))
+    };
+    let mut page = Page::first(LONGEST_BATCH);
+    loop {
+        let reviews = shared.store.reviews(false, page).await?;
+        if reviews.is_empty() || reviews.iter().any(reports_it) {
+            return Ok(!reviews.is_empty());
         }
+        page.skip += reviews.len() as u64;
     }
 }
 

@@ -17,6 +17,8 @@ use std::time::Duration;
 
 /// The start of the names of all claim registers. The digest of the key follows.
 pub const REGISTER_PREFIX: &str = "once ";
+/// The code of the review about a [`changed_key`].
+pub const KEY_CHANGED: &str = "once_key_changed";
 /// The time for which a claim outlives a purge, if the step declares none: a little over a yearly billing cycle.
 const DEFAULT_REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
 /// The longest wait for a holder that is in progress. It also ends any cycle of waits.
@@ -198,10 +200,10 @@ pub fn late_conflict(run: &Run, call: CallNumber, holder: Holder) -> Option<Fail
 /// Returns the report for a step that no longer computes the key that it claimed in the run `earlier`.
 pub fn changed_key(step: &str, earlier: RunId) -> FailureReport {
     let message = format!(
-        "`{step}` no longer computes the `once` key that it claimed in run {earlier}, so this call and later ones may \
-         repeat earlier effects: restore the key's name and value, and look for duplicates since this call"
+        "`{step}` does not reproduce the `once` key that it claimed in run {earlier}. Unless only an input was renamed, \
+         calls can repeat earlier effects: restore the key's name and value, and look for duplicates since the deploy"
     );
-    FailureReport::internal(Class::Unknown, "once_key_changed", message)
+    FailureReport::internal(Class::Unknown, KEY_CHANGED, message)
 }
 
 /// Returns the actions for a call whose claim was denied. `MarkUndone` is about the holder, and releases its claim.

@@ -139,3 +139,12 @@ async fn a_new_input_that_the_key_does_not_use_changes_nothing() {
     assert_eq!(deploy_and_pay!(harness, pay_by_wire, ["1"]), [""]);
     assert_eq!(deploy_and_pay!(harness, with_a_memo::pay_by_wire, ["2", "1"]), ["", "once_conflict"]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn neither_an_unchanged_value_nor_a_refused_call_hides_a_changed_key() {
+    let harness = Harness::new();
+    assert_eq!(deploy_and_pay!(harness, pay_by_wire, ["1", "12345678"]), ["", ""]);
+    harness.remote.script("wire", &[Act::Refuse]);
+    assert_eq!(deploy_and_pay!(harness, padded::pay_by_wire, ["2"]), [""]);
+    assert_eq!(deploy_and_pay!(harness, padded::pay_by_wire, ["1"]), ["once_key_changed"]);
+}

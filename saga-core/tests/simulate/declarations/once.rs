@@ -203,5 +203,5 @@ pub mod renamed_key {
 #[test]
 fn a_deploy_that_changes_a_key_is_reported_in_a_later_turn() {
     let found = explore(|| renamed_key::monthly(7, 1)).deploy_from(|| monthly(7, 1)).faults(0).run().unwrap_err();
-    assert!(found.fault.contains("`wire` no longer computes the `once` key"), "{found}");
+    assert!(found.fault.contains("`wire` does not reproduce the `once` key"), "{found}");
 }
