@@ -1,5 +1,7 @@
 #[allow(non_camel_case_types, missing_docs, unreachable_pub)]
 pub enum look {}
+#[diagnostic::do_not_recommend]
+impl ::saga_core::__private::generated::Compensable for look {}
 impl ::saga_core::Step for look {
     type Env = Gateway;
     type Lookup = ::saga_core::__private::ProvidedEnvironment;
