@@ -76,6 +76,14 @@ pub(crate) fn bound_inside(name: &Ident) -> String {
     )
 }
 
+pub(crate) fn calls_a_parameter(name: &Ident) -> String {
+    format!(
+        "`{name}` is a parameter, so the steps that it calls are unknown\nnote: a saga's definition lists all of its \
+         calls\nhelp: split the part in two, return the evidence from the first, and let the caller do its work between \
+         them\nhelp: if you meant the step `{name}`, rename the parameter"
+    )
+}
+
 pub(crate) fn hidden_by_a_variable(name: &Ident) -> String {
     format!(
         "`{name}` is a variable here, and a step must be called by its own name\nhelp: rename the variable, or choose between \

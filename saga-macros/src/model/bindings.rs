@@ -6,9 +6,10 @@
 use super::branches::Branches;
 use super::calls::is_handle;
 use super::inline_errors::InlineErrors;
+use super::walk::Context;
 use crate::errors::Errors;
 use crate::messages;
-use crate::syntax::{Nodes, as_ident, bound_by, is_capitalized, mentions};
+use crate::syntax::{Nodes, as_ident, bound_by, is_capitalized, mentions, typed_inputs};
 use std::collections::{HashMap, HashSet};
 use syn::visit::{self, Visit};
 use syn::{
@@ -134,13 +135,19 @@ pub(super) fn declared(body: &Block) -> HashSet<String> {
 /// call a different step from the one that was checked.
 ///
 /// Glob imports from a type (a capitalized name) are allowed, because they import no functions.
-pub(super) fn reject_shadowed_steps(body: &Block, handle: &str, errors: &mut Errors, inline_errors: &mut InlineErrors) {
+pub(super) fn reject_shadowed_steps(
+    body: &Block,
+    Context { handle, signature, .. }: Context<'_>,
+    errors: &mut Errors,
+    inline_errors: &mut InlineErrors,
+) {
     struct Finder<'a> {
         handle: &'a str,
         errors: &'a mut Errors,
         inline_errors: &'a mut InlineErrors,
         /// The variables in scope, innermost last.
         variables: Vec<String>,
+        parameters: Vec<String>,
     }
     impl Finder<'_> {
         fn scoped(&mut self, visit: impl FnOnce(&mut Self)) {
@@ -196,9 +203,12 @@ pub(super) fn reject_shadowed_steps(body: &Block, handle: &str, errors: &mut Err
         fn visit_expr_call(&mut self, call: &ExprCall) {
             if let Some(name) = as_ident(&call.func)
                 && is_handle(call.args.first(), self.handle)
-                && self.variables.iter().any(|variable| name == variable)
             {
-                self.inline_errors.instead_of(call, name, messages::hidden_by_a_variable(name));
+                if self.variables.iter().any(|variable| name == variable) {
+                    self.inline_errors.instead_of(call, name, messages::hidden_by_a_variable(name));
+                } else if self.parameters.iter().any(|parameter| name == parameter) {
+                    self.inline_errors.instead_of(call, name, messages::calls_a_parameter(name));
+                }
             }
             visit::visit_expr_call(self, call);
         }
@@ -221,5 +231,6 @@ pub(super) fn reject_shadowed_steps(body: &Block, handle: &str, errors: &mut Err
             }
         }
     }
-    Finder { handle, errors, inline_errors, variables: Vec::new() }.visit_block(body);
+    let parameters = typed_inputs(signature).flat_map(|input| names(&input.pat)).collect();
+    Finder { handle, errors, inline_errors, variables: Vec::new(), parameters }.visit_block(body);
 }
