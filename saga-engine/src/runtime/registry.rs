@@ -10,7 +10,7 @@ use saga_model::contract::{Keep, KeyMemory, Limit, SettleWindow};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::{Definition, On, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
-use saga_model::journal::{Entry, Run};
+use saga_model::journal::{Entry, RulesVersion, Run};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::RunId;
@@ -30,6 +30,7 @@ pub(crate) struct RegisteredSaga {
     pub(crate) labels: Option<Labels>,
     label_names: &'static [&'static str],
     input_uses: InputUses,
+    has_parts: bool,
     pub(crate) keeps: &'static [Keep],
     pub(crate) alone: Option<Alone>,
     /// Whether `alone` comes from a later version of the saga.
@@ -77,6 +78,7 @@ impl RegisteredSaga {
             signals,
             label_names: S::LABEL_NAMES,
             input_uses: InputUses { parameters: S::INPUT_USES, steps: S::STEPS },
+            has_parts: S::HAS_PARTS,
             keeps: S::KEEPS,
             alone: S::ALONE,
             inherits_alone: false,
@@ -86,7 +88,9 @@ impl RegisteredSaga {
 
     pub(crate) fn body(&self, run: &Run) -> Body {
         let body = (self.build)(run.id, run.inputs.clone());
-        if run.version != self.definition.version || !run.withdrawn().is_empty() {
+        // Without a history, `since` is always true. Older runs may have journaled the calls that this led to.
+        let may_ask_ahead = self.has_parts && run.rules >= RulesVersion::SINCE_IN_PARTS;
+        if may_ask_ahead || run.version != self.definition.version || !run.withdrawn().is_empty() {
             body.set_history(run);
         }
         body

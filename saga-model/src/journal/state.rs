@@ -57,8 +57,10 @@ impl RulesVersion {
     pub const ORIGINAL: RulesVersion = RulesVersion(0);
     /// Without `remembered`, a key is trusted for [`DEFAULT_MEMORY`](crate::contract::DEFAULT_MEMORY).
     pub const EXPIRING_KEYS: RulesVersion = RulesVersion(1);
+    /// In a part, `since` with a version above the saga's own is false.
+    pub const SINCE_IN_PARTS: RulesVersion = RulesVersion(2);
     /// The version of new runs.
-    pub const CURRENT: RulesVersion = RulesVersion::EXPIRING_KEYS;
+    pub const CURRENT: RulesVersion = RulesVersion::SINCE_IN_PARTS;
 }
 
 /// A run, folded from its journal.

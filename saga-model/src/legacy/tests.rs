@@ -62,7 +62,7 @@ fn started_entries_end_with_the_rules_version() {
             r#""saga":"s","version":1,"fingerprint":7,"tenant":"t","inputs":"{{}}","deadline":5,"parent":{parent}"#
         ),
     ] {
-        let (old, new) = (format!(r#"{{"started":{{{fields}}}}}"#), format!(r#"{{"started":{{{fields},"rules":1}}}}"#));
+        let (old, new) = (format!(r#"{{"started":{{{fields}}}}}"#), format!(r#"{{"started":{{{fields},"rules":2}}}}"#));
         let entry = Entry::from_stored(old.as_bytes()).unwrap();
         assert_eq!((serde_json::to_string(&entry).unwrap(), stored(&entry)), (old.clone(), new.clone()));
         assert_eq!(Entry::from_stored(new.as_bytes()).unwrap(), entry);
