@@ -106,6 +106,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "requires", Takes::Requirements, "requires(reserve_slot)` or `requires(charge | debit)"),
     row(Place::Step, "provisional", Takes::Nothing, "provisional"),
     row(Place::Step, "once", Takes::Named(Some(Place::Once)), "once(invoice)` or `once(payment = order.invoice)"),
+    row(Place::Step, "name", Takes::Text, "name = \"payments.reserve\""),
     row(Place::Step, "owner", Takes::Text, "owner = \"payments\""),
     row(
         Place::Step,
@@ -143,6 +144,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Part, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Saga, "version", Takes::Number, "version = 1"),
     row(Place::Saga, "owner", Takes::Text, "owner = \"editors\""),
+    row(Place::Saga, "name", Takes::Text, "name = \"payments.checkout\""),
     row(Place::Saga, "deadline", Takes::Duration, "deadline = \"7d\""),
     row(Place::Saga, "keeps", Takes::Keeps, "keeps(charge)` or `keeps(charge if ship)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |reason| apologise(customer, reason)"),

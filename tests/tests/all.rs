@@ -11,6 +11,7 @@ pub mod harness;
 pub mod intent;
 pub mod limits;
 pub mod macros;
+pub mod names;
 pub mod observability;
 pub mod operators;
 pub mod outbox_relay;

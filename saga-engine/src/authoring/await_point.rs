@@ -119,6 +119,7 @@ pub struct child<S>(PhantomData<fn() -> S>);
 
 impl<S: SagaType> child<S> {
     const CONTRACT: StepContract = StepContract::child(S::DEFINITION.name, S::DEFINITION.has_pivot())
+        .with_function(S::FUNCTION)
         .with_provisional(S::DEFINITION.keeps_a_provisional_effect(S::KEEPS));
     /// The node in the definition. Takes precedence over [`NotAChild::NODE`].
     pub const NODE: NodeKind = NodeKind::Child { contract: &Self::CONTRACT, definition: &S::DEFINITION };

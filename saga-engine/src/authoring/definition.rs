@@ -110,9 +110,9 @@ impl Order {
 
     /// Fails the build if a name in `keeps(..)` has no effect.
     #[track_caller]
-    pub const fn kept(self, name: &str, needs_undo: bool) {
+    pub const fn kept(self, name: &str, source: &str, needs_undo: bool) {
         if let Order(Some(checked), _) = self {
-            checked.kept(name, needs_undo);
+            checked.kept(name, source, needs_undo);
         }
     }
 

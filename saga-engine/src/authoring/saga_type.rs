@@ -89,6 +89,9 @@ pub trait SagaType: Sized + 'static {
     /// The source text of the inputs and the output, each enclosed in line breaks. `continues` compares this text.
     #[doc(hidden)]
     const SIGNATURE: &'static str = "";
+    /// The Rust path of a saga that declares `name`.
+    #[doc(hidden)]
+    const FUNCTION: &'static str = "";
     /// The distinct steps.
     #[doc(hidden)]
     const STEPS: Chain<NodeKind>;

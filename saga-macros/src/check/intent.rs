@@ -3,14 +3,10 @@
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{SagaModel, StepModel};
-use syn::Path;
-use syn::ext::IdentExt;
 
 pub(super) fn check_saga(saga: &SagaModel, errors: &mut Errors) {
-    // `keeps` identifies a step by its name, without its module.
-    let name = |path: &Path| path.segments.last().map(|last| last.ident.unraw());
     for keep in saga.settings.keeps("keeps").into_iter().flatten() {
-        if let Some(condition) = keep.conditions.iter().find(|condition| name(condition) == name(&keep.step)) {
+        if let Some(condition) = keep.conditions.iter().find(|condition| **condition == keep.step) {
             errors.at(condition, messages::kept_if_itself(&keep.step));
         }
     }

@@ -17,6 +17,7 @@ use crate::errors::Errors;
 use crate::messages;
 use crate::model::Parameter;
 use crate::parse::LONGEST_NAME;
+use crate::parse::Settings;
 use crate::syntax::Nodes;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
@@ -46,7 +47,15 @@ fn map_keys(ty: &Type, errors: &mut Errors) {
 }
 
 /// Checks that the names of a function and its inputs fit the stores' length limit. Also checks the inputs' map keys.
-fn names(function: &Ident, inputs: &[Parameter], errors: &mut Errors) {
+fn names(function: &Ident, settings: &Settings, inputs: &[Parameter], errors: &mut Errors) {
+    // Names appear in URLs, metrics and commands.
+    let is_valid = |name: &str| {
+        name.starts_with(|first: char| first.is_alphabetic() || first == '_')
+            && name.chars().all(|character| character.is_alphanumeric() || "_.-".contains(character))
+    };
+    if let Some(name) = settings.text("name").filter(|name| !is_valid(&name.value())) {
+        errors.at(name, messages::INVALID_NAME);
+    }
     inputs.iter().for_each(|input| map_keys(&input.ty, errors));
     for name in std::iter::once(function).chain(inputs.iter().map(|input| &input.name)) {
         if name.to_string().len() > LONGEST_NAME {

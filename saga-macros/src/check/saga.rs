@@ -10,7 +10,7 @@ use syn::spanned::Spanned;
 
 pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     let signature = &saga.item.signature;
-    super::names(&signature.ident, &saga.inputs, errors);
+    super::names(&signature.ident, &saga.settings, &saga.inputs, errors);
     if signature.asyncness.is_none() {
         errors.at(signature.fn_token, messages::SAGA_NOT_ASYNC);
     }

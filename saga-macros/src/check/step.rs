@@ -15,7 +15,7 @@ use syn::spanned::Spanned;
 
 pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     signature(step, errors);
-    super::names(&step.item.signature.ident, &step.inputs, errors);
+    super::names(&step.item.signature.ident, &step.settings, &step.inputs, errors);
     if let Some((output, _)) = &step.result {
         super::map_keys(output, errors);
     }

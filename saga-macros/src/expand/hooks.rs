@@ -11,7 +11,9 @@ use syn::spanned::Spanned;
 
 /// Generates the `SagaType` constants for these properties.
 pub(super) fn constants(saga: &SagaModel) -> TokenStream {
-    [after_undo(saga), labels(saga), alone(saga), keeps(saga), input_uses::constant(saga)]
+    let function = inputs::renamed_path(&saga.item.signature.ident, &saga.settings);
+    let function = function.map(|path| quote!(const FUNCTION: &'static str = #path;));
+    [function, after_undo(saga), labels(saga), alone(saga), keeps(saga), input_uses::constant(saga)]
         .into_iter()
         .flatten()
         .collect()
@@ -19,13 +21,27 @@ pub(super) fn constants(saga: &SagaModel) -> TokenStream {
 
 fn keeps(saga: &SagaModel) -> Option<TokenStream> {
     let krate = &saga.krate;
-    let name = |path: &Path| path.segments.last().map(|last| inputs::journal_name(&last.ident)).to_token_stream();
+    let name = |path: &Path| kept_name(saga, path);
     let items = saga.settings.keeps("keeps")?.iter().flat_map(|keep| {
         let (step, always) = (name(&keep.step), keep.conditions.is_empty().then_some(None));
         let conditions = keep.conditions.iter().map(move |condition| Some(name(condition))).chain(always).map(option);
         conditions.map(move |condition| quote!(#krate::__private::Keep { step: #step, condition: #condition }))
     });
     Some(quote!(const KEEPS: &'static [#krate::__private::Keep] = &[#(#items),*];))
+}
+
+/// Generates the journal's name for a path in `keeps(..)`.
+pub(super) fn kept_name(saga: &SagaModel, path: &Path) -> TokenStream {
+    let (krate, marker) = (&saga.krate, &saga.item.signature.ident);
+    if let Some((_, site)) = saga.graph.sites().find(|(_, site)| site.is_step() && saga.graph.paths[site.path] == *path)
+    {
+        let step = saga.graph.alias(site.path);
+        return quote!(#krate::definition::required(<#step as #krate::__private::Site>::NODE).name);
+    }
+    let mut segments = path.segments.iter().rev().map(|segment| inputs::journal_name(&segment.ident));
+    let (function, module) = (segments.next(), segments.next().unwrap_or_default());
+    // A constant of its own has its own evaluation budget.
+    quote!(const { <#marker as #krate::SagaType>::DEFINITION.kept_name(#module, #function) })
 }
 
 fn alone(saga: &SagaModel) -> Option<TokenStream> {

@@ -1,6 +1,7 @@
 //! Generates the code that serializes, deserializes and forwards the inputs of steps and sagas.
 
 use crate::model::{Borrowed, Evidence, Parameter, Passed, krate_span};
+use crate::parse::Settings;
 use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
@@ -57,4 +58,15 @@ pub(super) fn allow_many_arguments(inputs: &[Parameter]) -> Option<TokenStream> 
 /// Returns the names and types of the generated function's parameters: the user's, without `mut`.
 pub(super) fn parameters(inputs: &[Parameter]) -> (Vec<&Ident>, Vec<&Type>) {
     inputs.iter().map(|input| (&input.name, &input.ty)).unzip()
+}
+
+/// Returns the name of a step or saga in the journal.
+pub(super) fn item_name(function: &Ident, settings: &Settings) -> String {
+    settings.text("name").map_or_else(|| journal_name(function), syn::LitStr::value)
+}
+
+/// Generates the Rust path of a step or saga that declares another name.
+pub(super) fn renamed_path(function: &Ident, settings: &Settings) -> Option<TokenStream> {
+    let function = journal_name(function);
+    settings.has("name").then(|| quote!(::core::concat!(::core::module_path!(), "::", #function)))
 }

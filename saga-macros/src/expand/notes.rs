@@ -3,9 +3,11 @@
 use crate::model::{Extent, Graph, Kind, SagaModel, Source};
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
+use syn::Path;
 
-/// Returns the notes as source text for the elements of an array.
-pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
+/// Returns the notes as source text for the elements of an array. They refer to the name of `steps[n]` as `__STEPS[n]`.
+fn elements(saga: &SagaModel, graph: &Graph, steps: &mut Vec<Path>) -> String {
+    let mut calls = |source: &Source| calls(source, steps);
     let mut notes = Vec::new();
     for (from, node) in graph.nodes.iter().enumerate() {
         for (edge, settle) in node.next.iter().flat_map(|edge| edge.settles.iter().map(move |settle| (edge, settle))) {
@@ -33,18 +35,22 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()
 }
 
-fn calls(source: &Source) -> String {
+fn calls(source: &Source, steps: &mut Vec<Path>) -> String {
     let calls = match source {
         Source::Node(call) => format!("At({call})"),
         Source::Field(part, field) => format!("Field({part}, {field:?})"),
-        Source::Step(name) => format!("Of({name:?})"),
+        Source::Step(step) => {
+            steps.push(step.clone());
+            format!("Of(__STEPS[{}])", steps.len() - 1)
+        }
     };
     format!("::saga_core::__private::notes::Calls::{calls}")
 }
 
 /// Generates the constants `NOTES` and `NOTES_OF_PARTS` of a `Reading` impl.
 pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
-    let (krate, own) = (&saga.krate, elements(saga, graph));
+    let mut steps = Vec::new();
+    let (krate, own) = (&saga.krate, elements(saga, graph, &mut steps));
     let of_parts = graph.sites().filter_map(|(node, site)| {
         let part = graph.alias(site.undone.filter(|path| saga.parts().contains(&graph.paths[*path]))?);
         Some((node, quote!(<#part as #krate::__private::Part>::EVIDENCE)))
@@ -58,7 +64,9 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
     let undos: TokenStream = undos.collect();
     let own = (!own.is_empty() || !undos.is_empty()).then(|| {
         let own = super::text::code(&saga.settings, &own);
-        quote!(const NOTES: &'static [#krate::__private::notes::Note] = &[#own #undos];)
+        let steps = (!steps.is_empty())
+            .then(|| quote!(const __STEPS: &[&str] = &[#(<#steps as #krate::Step>::CONTRACT.name),*];));
+        quote!(const NOTES: &'static [#krate::__private::notes::Note] = { #steps &[#own #undos] };)
     });
     let calls: Vec<_> =
         graph.sites().filter(|(_, site)| site.is_part).map(|(_, site)| graph.alias(site.path)).collect();

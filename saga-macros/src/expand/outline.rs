@@ -1,7 +1,7 @@
 //! Encodes a saga's name, settings and graph as the compact `OUTLINE` string that `saga_core::__private::outline`
 //! parses.
 
-use super::inputs::journal_name;
+use super::inputs::item_name;
 use crate::model::{Graph, Kind, On, Returned, SagaModel};
 
 /// Returns the path indices of the distinct awaited steps.
@@ -16,7 +16,7 @@ pub(super) fn steps(graph: &Graph) -> Vec<usize> {
 }
 
 pub(super) fn encode(saga: &SagaModel, graph: &Graph) -> String {
-    let name = journal_name(&saga.item.signature.ident);
+    let name = item_name(&saga.item.signature.ident, &saga.settings);
     let version = saga.settings.number("version").copied().unwrap_or(1);
     let deadline = saga.settings.micros("deadline").map(u64::to_string).unwrap_or_default();
     let owner = saga.settings.text("owner").map(syn::LitStr::value).unwrap_or_default();

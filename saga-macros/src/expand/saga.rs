@@ -364,8 +364,8 @@ fn kept_names(saga: &SagaModel) -> impl Iterator<Item = TokenStream> {
         [(&keep.step, !keep.conditions.is_empty())].into_iter().chain(conditions)
     });
     paths.filter_map(|(path, needs_undo)| {
-        let name = inputs::journal_name(&path.segments.last()?.ident);
-        Some(check(&path.to_token_stream(), "kept", quote!(#name, #needs_undo)))
+        let (source, name) = (inputs::journal_name(&path.segments.last()?.ident), hooks::kept_name(saga, path));
+        Some(check(&path.to_token_stream(), "kept", quote!(#name, #source, #needs_undo)))
     })
 }
 

@@ -248,6 +248,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let setters = [
         set_windows,
         set_declared,
+        inputs::renamed_path(&step.item.signature.ident, settings).map(|path| quote!(.with_function(#path))),
         settings.has("provisional").then(|| quote!(.with_provisional(true))),
         (!several.is_empty()).then(|| quote!(.with_alternatives(const { &[#(&[#alternatives]),*] }))),
         (!consumed.is_empty()).then(|| quote!(.with_consumed(&[#(<#consumed as #krate::Step>::OUTLINE),*]))),
@@ -292,7 +293,7 @@ pub(super) fn outline(step: &StepModel) -> String {
         Some(_) => 'u',
         None => '-',
     };
-    let name = inputs::journal_name(&step.item.signature.ident);
+    let name = inputs::item_name(&step.item.signature.ident, settings);
     let classes: String = classes.into_iter().chain([requires]).chain(name_hash(&name)).collect();
     let inputs: Vec<String> = step.inputs.iter().map(|input| inputs::journal_name(&input.name)).collect();
     let inputs = inputs.join(" ");

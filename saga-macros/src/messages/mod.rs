@@ -214,6 +214,7 @@ pub(crate) const TRANSACTIONAL_UNKNOWN: &str =
     "whether a `transactional` step has completed is never unknown\nhelp: remove `unknown`";
 pub(crate) const TRANSACTIONAL_READ_ONLY: &str =
     "a `read_only` step writes nothing that could be committed\nhelp: remove `transactional`, or `read_only`";
+pub(crate) const INVALID_NAME: &str = "a name starts with a letter or `_`, and has only letters, digits, `_`, `.` and `-`\nhelp: write a name such as `payments.reserve`";
 pub(crate) const STEP_RESULT: &str =
     "a step returns a `Result`\nhelp: write `-> Result<Output, Error>` with both types";
 pub(crate) const PATTERN_PARAMETER: &str =

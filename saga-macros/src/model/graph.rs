@@ -72,7 +72,7 @@ pub(crate) enum Source {
     /// The calls whose evidence the part at this node returns in the named field.
     Field(usize, String),
     /// A call of the named step, whose evidence the part receives as a parameter.
-    Step(String),
+    Step(Path),
 }
 
 /// How many effects of a source are settled.

@@ -26,6 +26,25 @@ impl StepContract {
 
     /// Used by generated code.
     #[doc(hidden)]
+    pub const fn with_function(mut self, path: &'static str) -> StepContract {
+        self.inputs.0.function = path;
+        self
+    }
+
+    /// Returns the module and the name of the step's function, which differs from its name if it declares `name`.
+    pub(crate) const fn function(&self) -> (&'static str, &'static str) {
+        let (path, mut start) = (self.inputs.0.function, self.inputs.0.function.len());
+        if path.is_empty() {
+            return (self.module, self.name);
+        }
+        while path.as_bytes()[start - 1] != b':' {
+            start -= 1;
+        }
+        (path.split_at(start - 2).0, path.split_at(start).1)
+    }
+
+    /// Used by generated code.
+    #[doc(hidden)]
     pub const fn with_alternatives(mut self, alternatives: &'static [&'static [StepName]]) -> StepContract {
         self.inputs.0.alternatives = alternatives;
         self

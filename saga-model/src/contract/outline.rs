@@ -61,6 +61,8 @@ pub(super) struct PrivateFields {
     pub(super) undone_within: Option<Duration>,
     pub(super) declared_retries: DeclaredRetries,
     pub(super) is_provisional: bool,
+    /// The Rust path of a step or child that declares `name`, or `""`.
+    pub(super) function: &'static str,
     /// The requirements that name several steps, of which one is enough.
     pub(super) alternatives: &'static [&'static [StepName]],
     /// The outlines of the steps whose evidence this step consumes.
@@ -92,6 +94,7 @@ impl Names {
             undone_within: None,
             declared_retries: DeclaredRetries::NONE,
             is_provisional: false,
+            function: "",
             alternatives: &[],
             consumed: &[],
         })

@@ -19,6 +19,35 @@ impl NodeKind {
 }
 
 impl Definition {
+    /// Returns the journal's name for `module::function` in `keeps(..)`, or `""` if no single call fits. The compiler
+    /// cannot resolve that path, because it may be private to a part. `module` is compared only among namesakes.
+    #[doc(hidden)]
+    pub const fn kept_name(&self, module: &str, function: &str) -> &'static str {
+        match self.only_name(None, function) {
+            Some(name) => name,
+            None if let Some(name) = self.only_name(Some(module), function) => name,
+            None => "",
+        }
+    }
+
+    const fn only_name(&self, module: Option<&str>, function: &str) -> Option<&'static str> {
+        let (mut found, mut nodes) = (None, self.nodes);
+        while let [node, others @ ..] = nodes {
+            if let Some(contract) = node.kind.contract()
+                && let (path, declared) = contract.function()
+                && same_text(declared, function)
+                && !matches!(module, Some(module) if !has_segment(path, module))
+            {
+                if matches!(found, Some(name) if !same_text(name, contract.name)) {
+                    return None;
+                }
+                found = Some(contract.name);
+            }
+            nodes = others;
+        }
+        found
+    }
+
     /// Returns whether a run can complete with a provisional effect. As a child, it is then provisional itself.
     #[doc(hidden)]
     pub const fn keeps_a_provisional_effect(&self, mut keeps: &[Keep]) -> bool {
@@ -34,4 +63,18 @@ impl Definition {
         }
         false
     }
+}
+
+const fn has_segment(mut path: &str, segment: &str) -> bool {
+    let mut end = 0;
+    while end < path.len() {
+        if path.as_bytes()[end] != b':' {
+            end += 1;
+        } else if same_text(path.split_at(end).0, segment) {
+            return true;
+        } else {
+            (path, end) = (path.split_at(end + 2).1, 0);
+        }
+    }
+    same_text(path, segment)
 }

@@ -84,11 +84,8 @@ impl Holds {
     /// Derives the evidence of a part's parameter from its type, which identifies only the step.
     pub(super) fn of_type(ty: &Type) -> Holds {
         let inner = |name| arguments(ty, name).and_then(|inner| inner.into_iter().next());
-        if let Some(Type::Path(step)) = inner("Done")
-            && let Some(last) = step.path.segments.last()
-        {
-            let name = syn::ext::IdentExt::unraw(&last.ident).to_string();
-            return Holds::Evidence { sources: vec![Source::Step(name)], is_item: false };
+        if let Some(Type::Path(step)) = inner("Done") {
+            return Holds::Evidence { sources: vec![Source::Step(step.path)], is_item: false };
         }
         match (inner("Vec"), inner("Option").or_else(|| inner("Result"))) {
             (Some(item), _) => Holds::List(Box::new(Holds::of_type(&item))),

@@ -85,11 +85,21 @@ impl Checked {
             Violation::EndlessWait => {
                 Text::of(&["this wait has no time limit\nhelp: add `.within(..)`, or `.forever()` if that is intended"])
             }
-            Violation::SameName => Text::of(&[
-                "another step of this saga is also called `",
-                name,
-                "`\nnote: the journal could not tell them apart\nhelp: rename one",
-            ]),
+            Violation::SameName => {
+                let mut text = Text::of(&["another step of this saga is also called `", name, "`"]);
+                let mut steps = self.analysis.layout.steps_named(self.definition, name);
+                while let Some(step) = steps.pop() {
+                    text = match self.definition.nodes[step].kind {
+                        NodeKind::Step(step) => {
+                            text.and(&["\nnote: one is `", step.function().0, "::", step.function().1, "`"])
+                        }
+                        _ => text.and(&["\nnote: one is a child saga"]),
+                    };
+                }
+                text.and(&[
+                    "\nhelp: give one another name with `name = \"..\"` in its attribute, or call it from a child saga",
+                ])
+            }
             Violation::Unmet { requirement } => match kind.contract() {
                 Some(contract) if let Some([step]) = contract.requirement(requirement) => {
                     self.unmet(node, *step, lines)

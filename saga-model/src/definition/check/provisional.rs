@@ -47,12 +47,12 @@ impl Checked {
     /// Fails compilation if a name in `keeps(..)` has no effect. `needs_undo` is set for the name before an `if`.
     #[track_caller]
     #[doc(hidden)]
-    pub const fn kept(&self, name: &str, needs_undo: bool) {
+    pub const fn kept(&self, name: &str, source: &str, needs_undo: bool) {
         let (problem, help) = match self.calls_named(name).first() {
             _ if self.is_incomplete => return,
             None => (
                 "` is not a step or child of this saga",
-                "write the name of a step or child as it is declared; for a step inside a child, name that child",
+                "write its function's name, with the module if several have it; for a step inside a child, name that child",
             ),
             Some(call) if needs_undo && !self.provisional.has(call) => {
                 ("` has no undo, so its effect always remains", "declare `requires(..)` on it instead")
@@ -63,7 +63,7 @@ impl Checked {
             ),
             Some(_) => return,
         };
-        Text::of(&["`", name, problem, "\nhelp: ", help]).report()
+        Text::of(&["`", source, problem, "\nhelp: ", help]).report()
     }
 
     const fn has_conditions(&self) -> bool {

@@ -1,0 +1,3 @@
+//! The names by which a store knows sagas, steps and signals.
+
+pub mod declared;
