@@ -77,7 +77,7 @@ fn the_template_for_sql_starts_has_the_rules_version() {
     let definition = Definition { name: "s", version: 3, owner: "support", deadline, nodes: &[], edges: &[] };
     assert_eq!(
         Entry::started_template(&definition, 2, Fingerprint(7)),
-        serde_json::json!({ "saga": "s", "version": 2, "fingerprint": 7, "deadline": 1_000_000, "rules": 1 })
+        serde_json::json!({ "saga": "s", "version": 2, "fingerprint": 7, "deadline": 1_000_000, "rules": 2 })
     );
 }
 
