@@ -47,9 +47,9 @@ pub use saga_engine::client::progress::RunProgress;
 pub use saga_engine::client::schedules::{NewSchedule, Schedule, ScheduleStatus};
 pub use saga_engine::replay::{Replay, ReplayError, replay};
 pub use saga_engine::{
-    BuildError, CancelAnswer, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, Notifier,
-    NotifyError, OutcomeOrReview, PayloadCodec, Resolution, RunOutcome, Sending, Settings, StartRun, Status, StepView,
-    Uncommitted, all, first, join, undo_on_error,
+    BuildError, CancelAnswer, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, NameClash,
+    Notifier, NotifyError, OutcomeOrReview, PayloadCodec, Resolution, RunOutcome, Sending, Settings, StartRun, Status,
+    StepView, Uncommitted, all, first, join, undo_on_error,
 };
 pub use saga_engine::{EngineHealth, HealthProblem};
 pub use saga_macros::{Environment, Failure, Signal, part, saga, step};

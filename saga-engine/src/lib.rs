@@ -33,6 +33,7 @@ pub mod telemetry;
 mod wakeups;
 mod worker;
 
+pub use authoring::NameClash;
 pub use client::Client;
 pub use client::error::{ClientError, ClientFuture};
 pub use client::handle::{Handle, RunOutcome, Sending};
@@ -45,9 +46,10 @@ pub use client::untyped_handle::CancelAnswer;
 pub use driver::CreateResult;
 pub use driver::execution::key_of;
 pub use engine::adoption::{Adopted, Adopter, Adoption, UntypedAdoption};
+pub use engine::build_error::BuildError;
+pub use engine::builder::EngineBuilder;
 #[doc(hidden)]
 pub use engine::builder::validate_retry;
-pub use engine::builder::{BuildError, EngineBuilder};
 pub use engine::health::{EngineHealth, HealthProblem};
 pub use engine::local_start::EngineStart;
 pub use engine::{Engine, UntypedEngine};

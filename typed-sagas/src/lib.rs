@@ -111,8 +111,8 @@ pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 #[doc(inline)]
 pub use saga_core::{
     BuildError, Classify, Client, ClientError, Done, Engine, EngineBuilder, Found, Handle, Label, Limit, Made,
-    OutcomeOrReview, PayloadCodec, PlainFailure, RunId, RunOutcome, RunProgress, Saga, Settings, SignalWait, Start,
-    StartRun, Status, StepCx, StepError, Timestamp, UndoCx, all, blobs, contract, first, inside, join, operator,
+    NameClash, OutcomeOrReview, PayloadCodec, PlainFailure, RunId, RunOutcome, RunProgress, Saga, Settings, SignalWait,
+    Start, StartRun, Status, StepCx, StepError, Timestamp, UndoCx, all, blobs, contract, first, inside, join, operator,
     outbox, participant, replay, shards, store, time, trace, undo_on_error,
 };
 #[doc(inline)]

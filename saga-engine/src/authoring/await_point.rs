@@ -6,7 +6,8 @@
 //! does not exist, the name also resolves to the fallback *value*, and rustc reports the error.
 
 use super::environment::FindsEnvironment;
-use super::saga_type::{SagaType, SignalShape};
+use super::identity::Identity;
+use super::saga_type::{SagaType, SignalShape, identity_of};
 use super::signals::{Signal, SignalForm};
 use super::step::Step;
 use super::step_table::StepTable;
@@ -93,8 +94,13 @@ impl<M: Signal> signal<M> {
     /// The node in the definition. Takes precedence over [`NotASignal::NODE`].
     pub const NODE: NodeKind = NodeKind::Signal { name: M::NAME, bounded: true };
     /// The signal's name and shape. Takes precedence over [`NotASignal::SHAPE`].
-    pub const SHAPE: SignalShape =
-        SignalShape { name: M::NAME, shape: M::shape, reads: SignalReader(super::waits::reads::<M>), form: M::FORM };
+    pub const SHAPE: SignalShape = SignalShape {
+        name: M::NAME,
+        identity: Identity::of::<M>(M::NAME),
+        shape: M::shape,
+        reads: SignalReader(super::waits::reads::<M>),
+        form: M::FORM,
+    };
 }
 
 /// The type behind [`crate::authoring::request()`].
@@ -106,8 +112,13 @@ pub trait NotASignal {
     /// A wait without a name.
     const NODE: NodeKind = NodeKind::Signal { name: "", bounded: true };
     /// A placeholder shape.
-    const SHAPE: SignalShape =
-        SignalShape { name: "", shape: || JsonShape::Any, reads: SignalReader(|_| Ok(None)), form: SignalForm::NONE };
+    const SHAPE: SignalShape = SignalShape {
+        name: "",
+        identity: Identity::of::<()>(""),
+        shape: || JsonShape::Any,
+        reads: SignalReader(|_| Ok(None)),
+        form: SignalForm::NONE,
+    };
 }
 
 impl<M> NotASignal for signal<M> {}
@@ -123,12 +134,20 @@ impl<S: SagaType> child<S> {
         .with_provisional(S::DEFINITION.keeps_a_provisional_effect(S::KEEPS));
     /// The node in the definition. Takes precedence over [`NotAChild::NODE`].
     pub const NODE: NodeKind = NodeKind::Child { contract: &Self::CONTRACT, definition: &S::DEFINITION };
+
+    /// Adds the saga to those that its caller starts.
+    pub fn register<P>(table: &mut StepTable<P>) {
+        table.types.children.push((const { &S::DEFINITION }, identity_of::<S>()));
+    }
 }
 
 /// Fallback for a child that is not a saga. It avoids repeating the error that rustc reports in the body.
 pub trait NotAChild {
     /// A node that breaks no rule.
     const NODE: NodeKind = NodeKind::Sleep;
+
+    /// Adds nothing.
+    fn register<P>(_: &mut StepTable<P>) {}
 }
 
 impl<S> NotAChild for child<S> {}
@@ -142,6 +161,11 @@ impl<S: SagaType> start_detached<S> {
     const CONTRACT: StepContract = StepContract::detached(S::DEFINITION.name);
     /// The node in the definition. Takes precedence over [`NotAChild::NODE`].
     pub const NODE: NodeKind = NodeKind::Child { contract: &Self::CONTRACT, definition: &S::DEFINITION };
+
+    /// Adds the saga to those that its caller starts.
+    pub fn register<P>(table: &mut StepTable<P>) {
+        table.types.children.push((const { &S::DEFINITION }, identity_of::<S>()));
+    }
 }
 
 impl<S> NotAChild for start_detached<S> {}

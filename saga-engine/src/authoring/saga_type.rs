@@ -1,6 +1,7 @@
 //! The trait behind `#[saga]`, and the value that starts a saga.
 
 use super::after_undo::{AfterUndo, AnyStart};
+use super::identity::{Identity, NameClash};
 use super::inputs::{InputReader, InputWriter};
 use super::label::Labels;
 use super::signals::{Signal, SignalForm};
@@ -22,6 +23,7 @@ use std::pin::Pin;
 #[derive(Debug, Clone, Copy)]
 pub struct SignalShape {
     pub name: &'static str,
+    pub(crate) identity: Identity,
     pub(crate) shape: fn() -> JsonShape,
     pub(crate) reads: SignalReader,
     pub(crate) form: SignalForm,
@@ -30,6 +32,10 @@ pub struct SignalShape {
 /// Returns the definition of `Old`, and those of the versions that its `continues` covers. Used by generated code.
 pub fn continued<Old: SagaType>() -> Vec<&'static Definition> {
     [const { &Old::DEFINITION }].into_iter().chain(Old::continued()).collect()
+}
+
+pub(crate) const fn identity_of<S: SagaType>() -> Identity {
+    Identity::of::<S>(S::DEFINITION.name)
 }
 
 /// A boxed body.
@@ -175,14 +181,16 @@ pub trait SentTo<S>: Signal {}
 impl<S: Awaits<M>, M: Signal> SentTo<S> for M {}
 
 /// Fails the build if a saga with parts never waits for `M`. `#[saga]` cannot see the signals of parts, so such a saga
-/// implements [`Awaits`] for every type.
-pub(crate) const fn check_sent_to<S: SagaType, M: Signal>() {
+/// implements [`Awaits`] for every type. The build compares names, and the call then compares types.
+pub(crate) fn check_sent_to<S: SagaType, M: Signal>() -> Result<(), NameClash> {
     const {
         assert!(
             !S::HAS_PARTS || S::DEFINITION.waits_for(M::NAME),
             "neither this saga nor one of its parts waits for this signal"
         )
     }
+    let (sent, of_parts) = (Identity::of::<M>(M::NAME), S::signals_of_parts());
+    S::SIGNALS.iter().chain(&of_parts).try_for_each(|awaited| sent.check_apart(awaited.identity, "signal"))
 }
 
 /// A saga and its arguments, ready to start.

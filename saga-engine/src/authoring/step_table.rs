@@ -3,16 +3,18 @@
 use super::step::{AttemptEnd, Operation};
 pub use super::step::{AttemptResult, UNRECORDABLE};
 use super::{
-    Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, InputReader, Step, StepCx,
+    Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, Identity, InputReader, Step,
+    StepCx,
 };
 use saga_model::contract::{Class, Idempotency, StepContract};
 use saga_model::decide::Outcome;
+use saga_model::definition::Definition;
 use saga_model::journal::Phase;
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId};
 use saga_model::shape::JsonShape;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::panic::Location;
 use std::pin::Pin;
@@ -24,6 +26,17 @@ pub struct StepTable<P> {
     /// The optional declarations, for the steps that have any.
     #[doc(hidden)]
     pub extras: BTreeMap<&'static str, super::Extras>,
+    pub(crate) types: Types,
+}
+
+/// The Rust types that a saga and its parts use.
+#[derive(Clone, Default)]
+pub(crate) struct Types {
+    pub(crate) steps: Vec<Identity>,
+    /// The children and the detached sagas.
+    pub(crate) children: Vec<(&'static Definition, Identity)>,
+    /// The paths of the steps' environments.
+    pub(crate) environments: BTreeSet<&'static str>,
 }
 
 type Bind<P> = fn(Arc<P>) -> Arc<dyn AnyStep>;
@@ -71,7 +84,7 @@ pub trait AnyStep: Send + Sync {
 impl<P> StepTable<P> {
     #[doc(hidden)]
     pub fn new() -> Self {
-        StepTable { steps: BTreeMap::new(), extras: BTreeMap::new() }
+        StepTable { steps: BTreeMap::new(), extras: BTreeMap::new(), types: Types::default() }
     }
 
     pub(crate) fn add<S: Step<Lookup: FindsEnvironment<S::Env, P>>>(&mut self)
@@ -79,6 +92,8 @@ impl<P> StepTable<P> {
         P: Send + Sync + 'static,
     {
         self.steps.insert(S::CONTRACT.name, bind_step::<S, P>);
+        self.types.steps.push(Identity::of::<S>(S::CONTRACT.name));
+        self.types.environments.insert(std::any::type_name::<S::Env>());
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
     }
 

@@ -54,6 +54,9 @@ pub enum ClientError {
         /// A description of the mismatch, including the form that the workers expect.
         why: String,
     },
+    /// The saga or signal is a namesake of the one that the engine has.
+    #[error(transparent)]
+    NameClash(#[from] crate::authoring::NameClash),
     /// A request will never be answered.
     #[error("the request `{request}` gets no answer: {why}")]
     Unanswered {

@@ -229,7 +229,7 @@ impl<S: SagaType> Handle<S> {
         message: M,
         once: Option<String>,
     ) -> Result<(RunId, u64), ClientError> {
-        crate::authoring::check_sent_to::<S, M>();
+        crate::authoring::check_sent_to::<S, M>()?;
         let message = Message::of(&message)?;
         self.untyped.deliver(message, once).await
     }

@@ -21,6 +21,7 @@ pub mod untyped_handle;
 
 use self::error::ClientError;
 use self::signal_shapes::SignalShapeCache;
+use crate::authoring::Identity;
 use crate::runtime::completion::CompletionWaiters;
 use crate::runtime::leases::HeldLeases;
 use crate::storage::codec;
@@ -32,8 +33,8 @@ use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::blobs::{Blob, BlobError, BlobReader, Blobs};
 use saga_store::{
-    InboxKind, InboxPost, Page, Refused, ReviewRow, RunFilter, RunQuery, RunRow, Store, StoreError, Write, Written,
-    after,
+    DefinitionRow, InboxKind, InboxPost, Page, Refused, ReviewRow, RunFilter, RunQuery, RunRow, Store, StoreError,
+    Write, Written, after,
 };
 use std::fmt;
 use std::sync::Arc;
@@ -52,6 +53,8 @@ pub struct Client {
     pub(crate) completions: Arc<CompletionWaiters>,
     pub(crate) leases: Option<Arc<HeldLeases>>,
     pub(crate) signal_shapes: Arc<SignalShapeCache>,
+    /// The sagas of the engine that this client belongs to, if any.
+    pub(crate) local_sagas: Arc<Vec<(DefinitionRow, Identity)>>,
     /// Public so that the simulator can replace it. All other code uses [`Client::encoding()`].
     #[doc(hidden)]
     pub encoding: Encoding,
@@ -75,6 +78,7 @@ impl Client {
             completions: Arc::default(),
             leases: None,
             signal_shapes: Arc::default(),
+            local_sagas: Arc::default(),
             encoding: Encoding::default(),
         }
     }

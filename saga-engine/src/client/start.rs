@@ -5,7 +5,7 @@ use super::error::{ClientError, ClientFuture};
 use super::handle::Handle;
 use super::repeated_start::StartRequest;
 use super::untyped_handle::UntypedHandle;
-use crate::authoring::{Labels, SagaType, Start, can_begin};
+use crate::authoring::{Identity, Labels, SagaType, Start, can_begin, identity_of};
 use crate::runtime::registry::{definition_of, row_of};
 use crate::storage::encoding::Encoding;
 use crate::storage::new_run::{self, PreparedRun, RunNames};
@@ -117,6 +117,7 @@ pub(crate) fn typed<S: SagaType>(started: ClientFuture<'_, UntypedHandle>) -> Cl
 pub struct UntypedStart {
     pub(crate) saga: &'static Definition,
     pub(crate) row: DefinitionRow,
+    identity: Identity,
     labels: Option<Labels>,
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
     pub(crate) inputs: Result<Payload, EncodeError>,
@@ -130,6 +131,7 @@ impl UntypedStart {
         UntypedStart {
             saga: definition_of::<S>(),
             row: row_of::<S>(),
+            identity: identity_of::<S>(),
             labels: S::LABELS,
             can_begin: can_begin::<S>,
             inputs: start.inputs(),
@@ -139,6 +141,14 @@ impl UntypedStart {
 
     pub(crate) fn or_existing(self, or_existing: bool) -> UntypedStart {
         UntypedStart { or_existing, ..self }
+    }
+
+    /// Fails if the client's engine would execute this start with the code of a namesake.
+    pub(crate) fn on(self, client: &Client) -> Result<UntypedStart, ClientError> {
+        if let Some((_, registered)) = client.local_sagas.iter().find(|(row, _)| *row == self.row) {
+            self.identity.check_apart(*registered, "saga")?;
+        }
+        Ok(self)
     }
 
     /// Validates the start and builds the run to store. `now` is provisional: the store assigns the real start time.
@@ -171,7 +181,7 @@ impl Client {
     #[doc(hidden)]
     pub fn untyped_start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
         let (saga, delay, or_existing) = (start.saga, options.delay, start.or_existing);
-        let prepared = start.prepare(options, self.encoding(), Timestamp(0));
+        let prepared = start.on(&self).and_then(|start| start.prepare(options, self.encoding(), Timestamp(0)));
         let prepared =
             prepared.map(|PreparedRun { new, run, .. }| (new, StartRequest { inputs: run.inputs, delay, or_existing }));
         Box::pin(async move {

@@ -247,7 +247,7 @@ impl UntypedAdoption {
         let UntypedAdoption { start, options, known, signals } = self;
         let known = known?;
         let has_once = engine.worker.shared.registry.serving(start.saga).is_some_and(|saga| !saga.once.is_empty());
-        let prepared = start.prepare(options, &Encoding::default(), Timestamp(0))?;
+        let prepared = start.on(engine.client)?.prepare(options, &Encoding::default(), Timestamp(0))?;
         let (new, mut inputs) = (prepared.new, prepared.run.inputs);
         let (id, store) = (new.run, Arc::new(MemoryStore::new()));
         let remaining = Arc::new(Mutex::new(VecDeque::from(known.clone())));

@@ -1,5 +1,6 @@
 //! Configures, validates and starts an engine.
 
+use super::build_error::BuildError;
 use super::{Engine, UntypedEngine};
 use crate::authoring::RunsOn;
 use crate::authoring::step_table::AnyStep;
@@ -25,7 +26,7 @@ use saga_model::decide::RetryDefaults;
 use saga_model::definition::Definition;
 use saga_model::journal::Phase;
 use saga_store::blobs::Blobs;
-use saga_store::{Capability, Store, StoreError, WorkerId, limits, rules};
+use saga_store::{Capability, Store, WorkerId, limits, rules};
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -34,90 +35,13 @@ use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::task::JoinHandle;
 
-/// An error returned by [`EngineBuilder::start`].
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum BuildError {
-    /// The store failed or is unavailable.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-    /// A saga's body changed without a new version, and runs of the old body are still open.
-    #[error(
-        "the body of `{saga}` v{version} was changed, and {open} runs of the old body are open: give the new body a higher \
-         version, and register the old one beside it until those runs have ended"
-    )]
-    ChangedDefinition {
-        /// The name of the saga.
-        saga: String,
-        /// The version that both bodies declare.
-        version: u32,
-        /// The number of open runs with another fingerprint.
-        open: u64,
-    },
-    /// Two sagas have the same name and version, and different bodies.
-    #[error("`{saga}` v{version} is registered twice with different bodies")]
-    RegisteredTwice {
-        /// The name of the saga.
-        saga: &'static str,
-        /// The version that both bodies declare.
-        version: u32,
-    },
-    /// A registered saga starts a child whose saga is not registered.
-    #[error(
-        "`{parent}` starts `{child}` v{version} as a child, but that saga is not registered: add `.saga::<{child}>()`"
-    )]
-    ChildMissing {
-        /// The name of the registered saga.
-        parent: &'static str,
-        /// The name of the missing saga.
-        child: &'static str,
-        /// The version of the child that the parent starts.
-        version: u32,
-    },
-    /// A parent was compiled against one version of its child, and a later version that `continues` it is incompatible.
-    #[error(
-        "`{child}` v{version} would run the children of `{parent}`, but it {why}: register the version of `{child}` that \
-         `{parent}` starts too, or give `{parent}` a new version that starts v{version}"
-    )]
-    #[non_exhaustive]
-    ChildUnfit {
-        /// The saga that starts an earlier version of the child.
-        parent: &'static str,
-        /// The name of the child saga.
-        child: &'static str,
-        /// The version that continues the earlier one.
-        version: u32,
-        /// The difference that is incompatible with the parent.
-        why: &'static str,
-    },
-    /// A registered saga needs an optional capability that the store lacks.
-    #[error("`{saga}` v{version} needs a store with the capability `{capability:?}`: implement `{}`", capability.method())]
-    #[non_exhaustive]
-    CapabilityMissing {
-        /// The name of the saga.
-        saga: &'static str,
-        /// The version of the saga.
-        version: u32,
-        /// The capability that the store lacks.
-        capability: Capability,
-    },
-    /// A setting is out of range.
-    #[error("{setting} must be {range}")]
-    Setting {
-        /// The name of the setting.
-        setting: &'static str,
-        /// A description of the allowed values.
-        range: &'static str,
-    },
-}
-
 /// Builds an [`Engine`]: register the sagas, change settings, then call [`EngineBuilder::start`].
 #[must_use = "an engine that is not built does not run"]
 pub struct EngineBuilder<P> {
     store: Arc<dyn Store>,
     environment: Arc<P>,
     registry: Registry,
-    duplicate: Option<(&'static str, u32)>,
+    duplicate: Option<(&'static Definition, [&'static str; 2])>,
     settings: Settings,
     notifier: Option<Arc<dyn AnyNotifier>>,
     encoding: Encoding,
@@ -137,9 +61,18 @@ impl<P> fmt::Debug for EngineBuilder<P> {
 impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Registers a saga with this worker. Compiles only if the environment provides what the saga's steps need.
     pub fn saga<S: RunsOn<P>>(mut self) -> Self {
-        if !self.registry.add(RegisteredSaga::of::<S, P>(&self.environment), &S::continued()) {
-            self.duplicate = Some((S::DEFINITION.name, S::DEFINITION.version));
+        if let Some(other) = self.registry.add(RegisteredSaga::of::<S, P>(&self.environment), &S::continued()) {
+            self.duplicate = Some((const { &S::DEFINITION }, [other.path(), std::any::type_name::<S>()]));
         }
+        self
+    }
+
+    /// Declares that a registered saga was at this Rust path in the previous deploy, such as `shop::billing::payment`.
+    ///
+    /// You need it only for a rolling deploy that moves a saga together with its environment type. Without it, the
+    /// saga looks like a namesake, and [`EngineBuilder::start`] fails with [`BuildError::NameInUse`].
+    pub fn moved_from(mut self, path: impl Into<String>) -> Self {
+        self.registry.earlier_paths.insert(path.into());
         self
     }
 
@@ -265,9 +198,10 @@ impl EngineBuilder<()> {
     async fn check_and_spawn(self) -> Result<Started, BuildError> {
         validate_settings(&self.settings)?;
         validate_retry(self.registry.retries.of(Phase::Forward))?;
-        if let Some((saga, version)) = self.duplicate {
-            return Err(BuildError::RegisteredTwice { saga, version });
+        if let Some((saga, paths)) = self.duplicate {
+            return Err(BuildError::registered_twice(saga.name, saga.version, paths));
         }
+        self.registry.check_names()?;
         if let Some((parent, child)) = self.registry.missing_child() {
             return Err(BuildError::ChildMissing { parent: parent.name, child: child.name, version: child.version });
         }
@@ -286,6 +220,9 @@ impl EngineBuilder<()> {
         }
         if !self.random.is_simulated() {
             crate::worker::register_metrics(&self.registry);
+            if let Some((saga, other)) = self.registry.namesake_in(&*self.store).await? {
+                return Err(BuildError::NameInUse { saga: saga.definition.name, path: saga.identity.path(), other });
+            }
         }
         let worker = WorkerId::fresh(&self.settings.name);
         let rows = self.registry.rows();
@@ -341,6 +278,7 @@ impl EngineBuilder<()> {
             completions: shared.completions.clone(),
             leases: Some(shared.leases.clone()),
             signal_shapes: Arc::default(),
+            local_sagas: shared.registry.identities().into(),
             encoding: shared.encoding.clone(),
         };
         once_keys::find_changes(&shared).await;

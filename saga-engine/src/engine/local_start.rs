@@ -135,7 +135,7 @@ impl<'a> UntypedEngine<'a> {
         Box::pin(async move {
             // The block keeps the prepared run out of the future's state.
             let (handle, inputs, created) = {
-                let prepared = start.prepare(options, client.encoding(), shared.clock.now())?;
+                let prepared = start.on(&client)?.prepare(options, client.encoding(), shared.clock.now())?;
                 let (handle, inputs) =
                     (UntypedHandle::of_new_run(client, saga, &prepared.new), prepared.run.inputs.clone());
                 (handle, inputs, spawn_driver(self.worker, prepared, registered, slot))

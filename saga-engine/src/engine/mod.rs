@@ -1,6 +1,7 @@
 //! The [`Engine`]: a worker and a client in one process.
 
 pub(crate) mod adoption;
+pub(crate) mod build_error;
 pub(crate) mod builder;
 pub(crate) mod health;
 pub(crate) mod local_start;

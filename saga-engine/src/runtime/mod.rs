@@ -8,6 +8,7 @@ mod input_uses;
 pub(crate) mod key_scans;
 pub(crate) mod leases;
 pub(crate) mod limit_queue;
+pub(crate) mod names;
 pub(crate) mod once_keys;
 pub(crate) mod paused_time;
 pub(crate) mod polling;

@@ -3,8 +3,10 @@
 use super::body::Body;
 use super::input_uses::InputUses;
 use super::once_keys::ChangedKeys;
-use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
-use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
+use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable, Types};
+use crate::authoring::{
+    self, AfterUndo, Alone, Extras, Identity, Labels, RunsOn, SagaType, SignalShape, can_begin, identity_of,
+};
 use crate::storage::new_run;
 use saga_model::contract::{Keep, KeyMemory, Limit, SettleWindow};
 use saga_model::decide::RetryDefaults;
@@ -16,7 +18,6 @@ use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
 use saga_store::{DefinitionRow, Store, StoreError};
-use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
@@ -51,13 +52,15 @@ pub(crate) struct RegisteredSaga {
     output_shape: fn() -> JsonShape,
     pub(crate) signals: Vec<SignalShape>,
     /// Distinguishes two sagas with the same name, version and graph.
-    saga: TypeId,
+    pub(crate) identity: Identity,
+    pub(crate) types: Types,
 }
 
 impl RegisteredSaga {
     pub(crate) fn of<S: RunsOn<P>, P>(environment: &Arc<P>) -> RegisteredSaga {
         let mut steps = StepTable::new();
         S::register(&mut steps);
+        let types = std::mem::take(&mut steps.types);
         let steps = steps.bind(environment);
         let signals = signals_of::<S>();
         RegisteredSaga {
@@ -82,7 +85,8 @@ impl RegisteredSaga {
             keeps: S::KEEPS,
             alone: S::ALONE,
             inherits_alone: false,
-            saga: TypeId::of::<S>(),
+            identity: identity_of::<S>(),
+            types,
         }
     }
 
@@ -102,7 +106,7 @@ impl RegisteredSaga {
     }
 
     /// Returns whether this entry executes the runs of an earlier version, which the saga takes over with `continues`.
-    fn is_continued(&self) -> bool {
+    pub(crate) fn is_continued(&self) -> bool {
         self.row.version != self.definition.version
     }
 }
@@ -145,11 +149,13 @@ pub(crate) struct Registry {
     sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
     /// The retry policies for the steps, undos and checks that declare none.
     pub(crate) retries: RetryDefaults,
+    /// The paths that were passed to `EngineBuilder::moved_from`.
+    pub(crate) earlier_paths: BTreeSet<String>,
 }
 
 impl Registry {
-    /// Adds a saga, which also serves the versions in `continued`. Returns `false` if another has its name and version.
-    pub(crate) fn add(&mut self, registered: RegisteredSaga, continued: &[&'static Definition]) -> bool {
+    /// Adds a saga, which also serves the versions in `continued`. Returns another that has its name and version.
+    pub(crate) fn add(&mut self, registered: RegisteredSaga, continued: &[&'static Definition]) -> Option<Identity> {
         let definition = registered.definition;
         for old in continued {
             let row = new_run::row_of(old);
@@ -160,12 +166,15 @@ impl Registry {
             }
         }
         let row = &registered.row;
-        let has_other_graph =
-            self.sagas.keys().any(|other| (&other.saga, other.version) == (&row.saga, row.version) && other != row);
-        let has_other_type = self.get(row).is_some_and(|other| other.saga != registered.saga && !other.is_continued());
+        let has_other_type = |other: &RegisteredSaga| {
+            !other.is_continued() && other.identity.check_apart(registered.identity, "saga").is_err()
+        };
+        let mut namesakes =
+            self.sagas.values().filter(|other| (&other.row.saga, other.row.version) == (&row.saga, row.version));
+        let other = namesakes.find(|other| other.row != *row || has_other_type(other)).map(|other| other.identity);
         self.sagas.insert(row.clone(), Arc::new(registered));
         self.inherit_alone(definition.name);
-        !has_other_graph && !has_other_type
+        other
     }
 
     /// Copies a later version's `alone` to the versions that predate it, so that their open runs hold the key too.
@@ -213,7 +222,7 @@ impl Registry {
         let wrapped =
             |saga: &RegisteredSaga| Arc::new(RegisteredSaga { steps: saga.steps.wrapped(wrap), ..saga.clone() });
         let sagas = self.sagas.iter().map(|(row, saga)| (row.clone(), wrapped(saga))).collect();
-        Registry { sagas, retries: self.retries }
+        Registry { sagas, retries: self.retries, earlier_paths: self.earlier_paths.clone() }
     }
 
     pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<RegisteredSaga>> {
@@ -319,6 +328,7 @@ impl Registry {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             is_coded: false,
+            origin: self.origin(saga),
             is_exclusive: Some(saga.alone.is_some()),
             success_edges: (0..)
                 .zip(saga.definition.edges)

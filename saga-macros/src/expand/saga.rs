@@ -155,10 +155,13 @@ fn declared(saga: &SagaModel, steps: &str) -> String {
 /// the saga's name.
 pub(super) fn registration(graph: &Graph) -> String {
     let steps = steps(&[outline::steps(graph), graph.parts()].concat());
+    let started = graph.sites().filter_map(|(_, site)| Some((site.path, site.child?)));
+    let children: String =
+        started.map(|(start, saga)| format!("<__s{start}<__s{saga}>>::register(__table);")).collect();
     format!(
         "where {steps}: ::saga_core::__private::StepsOn<P> {{
             fn register(__table: &mut ::saga_core::__private::StepTable<P>) {{
-                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table);
+                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table); {children}
             }}
         }}"
     )

@@ -33,7 +33,7 @@ pub use markers::{ANSWERS, SHOWS, SINCE};
 pub use node_set::LONGEST_BODY;
 pub use parts::{Spliced, SplicedNotes, part_node};
 pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};
-pub use values::{SignalNotes, StepNotes, Values};
+pub use values::{Origin, SignalNotes, StepNotes, Values};
 
 use crate::contract::{Reversibility, StepContract};
 use core::time::Duration;

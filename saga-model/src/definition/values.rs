@@ -69,6 +69,21 @@ pub struct Values {
     /// The highest saga version that `continues` this version and has written this metadata, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continued_by: Option<u32>,
+    /// The code of the worker that wrote this metadata, unless that is a later version or an earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<Origin>,
+}
+
+/// The Rust paths of a saga's code. They tell two sagas apart that have the same name, version and fingerprint.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Origin {
+    /// The path of the saga.
+    pub path: String,
+    /// The paths of its steps' environment types.
+    pub environments: BTreeSet<String>,
+    /// The paths from which the worker's sagas have moved.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub earlier_paths: BTreeSet<String>,
 }
 
 /// The metadata of a signal type for operator tools.

@@ -1,3 +1,4 @@
 //! The names by which a store knows sagas, steps and signals.
 
+pub mod clashes;
 pub mod declared;

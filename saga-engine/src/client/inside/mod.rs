@@ -38,8 +38,10 @@ impl<S: SagaType> StartRun<S> {
     ) -> Answer<'a, D, Uncommitted<S, D>> {
         let StartRun { client, start, options, or_existing } = self;
         let delay = options.delay;
-        let prepared =
-            UntypedStart::of(start).or_existing(or_existing).prepare(options, client.encoding(), Timestamp(0));
+        let prepared = UntypedStart::of(start)
+            .or_existing(or_existing)
+            .on(&client)
+            .and_then(|start| start.prepare(options, client.encoding(), Timestamp(0)));
         let operation = prepared.map(|PreparedRun { new, run, .. }| {
             let (encoding, request) =
                 (client.encoding().clone(), StartRequest { inputs: run.inputs, delay, or_existing });
@@ -166,7 +168,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     }
 
     fn signal<M: Signal>(&self, message: &M, once: Option<String>) -> Result<Operation<()>, ClientError> {
-        crate::authoring::check_sent_to::<S, M>();
+        crate::authoring::check_sent_to::<S, M>()?;
         let message = Message::of(message)?;
         let post = self.handle.untyped.client.signal_item(self.run(), M::NAME, message.payload.clone(), once)?;
         Ok(Operation::Post { item: self.item(post, Some(message)), then: Box::new(|posted| posted) })

@@ -40,6 +40,7 @@ impl Client {
             if name.len() > MAX_NAME_LEN || limits::name("", &name).is_err() {
                 return Err(Refused::BadText { what: "the name of a schedule", limit: MAX_NAME_LEN }.into());
             }
+            let start = start.on(self)?;
             let mut inputs = start.inputs?;
             let any_time = cron.validated_calendar().map_err(|error| refusal(&name, error))?.time(Timestamp(0));
             for why in cron.warnings() {

@@ -1,0 +1,130 @@
+//! An engine never takes a saga, step or signal for another of the same name.
+
+use crate::harness::{Harness, let_workers_run, outcome};
+use saga_core::schedule::{Cron, Repeated, Skipped};
+use saga_core::time::seconds;
+use saga_core::{Engine, EngineBuilder, Environment, PlainFailure, RunOutcome, Saga, StepCx, child, part, saga, step};
+
+macro_rules! account {
+    ($region:ident, $($account:item)*) => {
+        pub mod $region {
+            use saga_core::{PlainFailure, Saga, Signal, StepCx, part, saga, signal, step};
+
+            $($account)*
+
+            #[derive(serde::Serialize, serde::Deserialize, Signal)]
+            pub struct Approved;
+
+            #[part]
+            pub async fn approval(cx: &mut Saga) -> Result<(), PlainFailure> {
+                signal::<Approved>(cx).forever().await;
+                Ok(())
+            }
+
+            #[step(irreversible, idempotent)]
+            pub async fn charge(_cx: &StepCx<Account>) -> Result<String, PlainFailure> {
+                Ok(stringify!($region).to_owned())
+            }
+
+            #[saga(version = 1, owner = "payments", parts(approval))]
+            pub async fn payment(cx: &mut Saga) -> Result<String, PlainFailure> {
+                approval(cx).await?;
+                Ok(charge(cx).await?.into_inner())
+            }
+        }
+    };
+}
+account!(eu, pub struct Account;);
+account!(us, pub struct Account;);
+account!(moved, use super::eu::Account;);
+
+#[derive(Environment)]
+struct Accounts {
+    eu: eu::Account,
+    us: us::Account,
+}
+
+fn worker(harness: &Harness) -> EngineBuilder<Accounts> {
+    Engine::builder(harness.store.clone(), Accounts { eu: eu::Account, us: us::Account })
+}
+
+#[track_caller]
+fn assert_names<T>(result: Result<T, impl ToString>, paths: [&str; 2]) {
+    let message = result.err().unwrap().to_string();
+    assert!(paths.iter().all(|path| message.contains(&format!("clashes::{path}`"))), "{message}");
+}
+
+const PAYMENTS: [&str; 2] = ["eu::payment", "us::payment"];
+const APPROVALS: [&str; 2] = ["eu::Approved", "us::Approved"];
+
+#[saga(version = 1, owner = "shop", parts(eu::approval, us::approval))]
+pub async fn two_approvals(cx: &mut Saga) -> Result<(), PlainFailure> {
+    eu::approval(cx).await?;
+    us::approval(cx).await
+}
+
+#[part]
+async fn pay_abroad(cx: &mut Saga) -> Result<String, PlainFailure> {
+    Ok(child(cx, us::payment()).await?)
+}
+
+#[saga(version = 1, owner = "shop", parts(pay_abroad))]
+pub async fn export(cx: &mut Saga) -> Result<String, PlainFailure> {
+    pay_abroad(cx).await
+}
+
+#[step(read_only, idempotent)]
+pub async fn fee(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(1)
+}
+
+#[step(read_only, idempotent, name = "fee")]
+pub async fn tax(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(2)
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn quote(cx: &mut Saga) -> Result<u64, PlainFailure> {
+    Ok(*fee(cx).await? + *tax(cx).await?)
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_engine_with_a_clash_does_not_start() {
+    let harness = Harness::new();
+    assert_names(worker(&harness).saga::<two_approvals>().start().await, APPROVALS);
+    assert_names(worker(&harness).saga::<quote>().start().await, ["fee", "tax"]);
+    assert_names(worker(&harness).saga::<eu::payment>().saga::<us::payment>().start().await, PAYMENTS);
+    assert_names(worker(&harness).saga::<eu::payment>().saga::<export>().start().await, PAYMENTS);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_namesake_is_neither_started_nor_sent() {
+    let engine = worker(&Harness::new()).saga::<eu::payment>().start().await.unwrap();
+    assert_names(engine.start(us::payment()).await, PAYMENTS);
+    assert_names(engine.start(us::payment()).after(seconds(1)).await, PAYMENTS);
+    let daily = Cron::new("0 9 * * *", "UTC", Skipped::Skip, Repeated::First).unwrap();
+    assert_names(engine.schedule("daily", daily, us::payment()).await, PAYMENTS);
+    assert_names(engine.start(eu::payment()).await.unwrap().send(us::Approved).await, APPROVALS);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_worker_does_not_join_that_of_a_namesake_unless_the_saga_has_moved() {
+    let harness = Harness::new();
+    let _old = worker(&harness).saga::<eu::payment>().start().await.unwrap();
+    assert_names(worker(&harness).saga::<us::payment>().start().await, PAYMENTS);
+    let path = concat!(module_path!(), "::eu::payment");
+    let _new = worker(&harness).saga::<us::payment>().moved_from(path).start().await.unwrap();
+    let _restarted = worker(&harness).saga::<eu::payment>().start().await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_saga_in_another_module_takes_over_in_a_rolling_deploy() {
+    let harness = Harness::new();
+    let old = worker(&harness).saga::<eu::payment>().start().await.unwrap();
+    let run = old.start(eu::payment()).await.unwrap();
+    let_workers_run().await;
+    let _new = worker(&harness).saga::<moved::payment>().start().await.unwrap();
+    old.stop(seconds(1)).await;
+    run.send(eu::Approved).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed("moved".to_owned()));
+}
