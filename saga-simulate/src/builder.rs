@@ -76,7 +76,7 @@ impl<S: SagaType, P> Explore<S, P> {
     /// Replaces a step's code with a model that returns this output and behaves as the step declares.
     pub fn output<T: Step>(mut self, output: impl Fn() -> T::Output + Send + Sync + 'static) -> Self {
         let invalid = |source| DecodeError::Input { name: "the declared output", source };
-        self.setup.declared.insert(T::CONTRACT.name, Arc::new(move || Payload::of(&output()).map_err(invalid)));
+        self.setup.declared.push((const { &T::CONTRACT }, Arc::new(move || Payload::of(&output()).map_err(invalid))));
         self
     }
 

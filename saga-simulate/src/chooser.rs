@@ -3,6 +3,7 @@
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
 use super::search::{ChoicePoint, ExploredStates};
+use crate::setup::StepPath;
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId};
@@ -42,7 +43,7 @@ struct ChooserState {
     disturbed: HashSet<(RunId, CallNumber, Phase)>,
     /// Attempt outcomes that may not be in the journal yet, each with its worker, in order of completion.
     ended: Vec<(u32, RunId, CallNumber, Outcome)>,
-    tried: BTreeSet<&'static str>,
+    tried: BTreeSet<StepPath>,
 }
 
 #[derive(Debug, Clone)]
@@ -170,7 +171,7 @@ impl Chooser {
     }
 
     /// Records the start of an attempt, which implies that the previous outcome of the call is committed.
-    pub(crate) fn start_attempt(&self, step: &'static str, run: RunId, call: CallNumber) {
+    pub(crate) fn start_attempt(&self, step: StepPath, run: RunId, call: CallNumber) {
         let mut inner = self.inner();
         inner.tried.insert(step);
         inner.ended.retain(|(_, known, other, _)| (*known, *other) != (run, call));
@@ -180,7 +181,7 @@ impl Chooser {
         self.inner().ended.push((worker, run, call, outcome.clone()));
     }
 
-    pub(crate) fn tried(&self) -> BTreeSet<&'static str> {
+    pub(crate) fn tried(&self) -> BTreeSet<StepPath> {
         self.inner().tried.clone()
     }
 

@@ -16,7 +16,7 @@ use super::record::Record;
 use super::runs::{Runs, signal_waits, timers};
 use super::sagas::SagaSet;
 use super::search::{ChoicePoint, ExploredStates};
-use super::setup::{Setup, Starter};
+use super::setup::{Setup, Starter, StepPath};
 use super::transactional_start::start_in_a_transaction;
 use super::world::World;
 use saga_engine::storage::encoding::Encoding;
@@ -59,7 +59,7 @@ pub(crate) struct Execution {
     /// The explored state at which the execution was pruned.
     pub(crate) pruned_at: Option<u64>,
     pub(crate) end: ScheduleEnd,
-    pub(crate) tried: BTreeSet<&'static str>,
+    pub(crate) tried: BTreeSet<StepPath>,
 }
 
 pub(crate) enum ScheduleEnd {

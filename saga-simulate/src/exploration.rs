@@ -14,7 +14,7 @@ use super::report::{Counterexample, Summary};
 use super::runs::effect_key;
 use super::sagas::SagaSet;
 use super::search::Search;
-use super::setup::Setup;
+use super::setup::{Setup, StepPath};
 use saga_model::definition::Definition;
 use std::collections::{BTreeSet, HashSet};
 use std::num::NonZero;
@@ -50,7 +50,7 @@ impl Simulation {
             self.check_messages_are_bounded()?;
         }
         let mut search = Search::new(Budget { faults: self.setup.faults, events: self.setup.events.unwrap_or(0) });
-        let mut tried: BTreeSet<&str> = BTreeSet::new();
+        let mut tried: BTreeSet<StepPath> = BTreeSet::new();
         // Execute the happy path alone first. If it fails, the rest is irrelevant.
         let mut batch_size = usize::from(!self.setup.only_walks);
         loop {
@@ -113,9 +113,9 @@ impl Simulation {
         }
         summary.states += if self.setup.only_walks { 0 } else { new_states.len() };
         let family = definitions_of(self.sagas.definition());
-        let all = family.values().copied().flat_map(Definition::steps).map(|step| step.name);
-        let is_missing = |step: &&str| !tried.contains(step) && !family.contains_key(step);
-        summary.never_ran = all.filter(is_missing).collect::<BTreeSet<_>>().into_iter().collect();
+        let all = family.values().copied().flat_map(Definition::steps);
+        let missing = all.filter(|step| !tried.contains(&step.function()) && !family.contains_key(step.name));
+        summary.never_ran = BTreeSet::from_iter(missing.map(|step| step.name)).into_iter().collect();
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
         summary.took = started.elapsed();
         Ok(summary)

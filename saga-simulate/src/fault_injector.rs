@@ -70,7 +70,7 @@ impl AnyStep for FaultInjector {
             let (context, worker, run, call) = (injector.context.clone(), injector.worker, cx.run, cx.call);
             let policy = injector.retries.policy(injector.contract(), phase);
             context.record().attempt_starts.insert((run, call), Instant::now());
-            context.chooser.start_attempt(injector.contract().name, run, call);
+            context.chooser.start_attempt(injector.contract().function(), run, call);
             let attempted = injector.perform(phase, cx, input).await?;
             backoff::note_outcome(&context, (run, call), phase, policy, &attempted.outcome).await;
             context.chooser.end_attempt(worker, run, call, &attempted.outcome);
@@ -408,7 +408,7 @@ impl FaultInjector {
             self.real(Phase::Check).run(cx.clone(), input.clone()).await?;
         }
         let attempted = self.deliver(phase, cx.clone(), input.clone(), true).await?;
-        let uses_network = has_mocks || self.context.world.is_network_user(contract.name);
+        let uses_network = has_mocks || self.context.world.is_network_user(contract.function());
         if uses_network && matches!(attempted.outcome, Outcome::Done(_)) && chooser.is_happy_path() {
             let may_lag = verification.declares_settle();
             RealAttempt { has_faults: true, may_lag, ..self.real(Phase::Check) }.run(cx, input).await?;

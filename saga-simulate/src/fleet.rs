@@ -106,7 +106,7 @@ impl<'a> Fleet<'a> {
         settings.concurrency = if context.has_events { 256 } else { 4 };
         settings.missing_after = Duration::from_secs(86_400);
         let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {
-            let declared = self.setup.declared.get(step.contract().name).cloned();
+            let declared = self.setup.declared_output(step.contract(), context.sagas.definition());
             Arc::new(FaultInjector {
                 step,
                 context: context.clone(),

@@ -81,7 +81,7 @@ impl RealAttempt<'_> {
         self.report(real_io::explain_failure(&link.subject(), &outcome, &self.outside.threads));
         let requests = if had_no_overlap { world.sent(&key) - sent } else { 0 };
         if used_world || requests > 0 {
-            world.add_user(contract.name);
+            world.add_user(contract.function());
         }
         // A fault can make the network or the step repeat a request.
         if phase == Phase::Forward && requests > 1 && !link.is_disturbed() {
@@ -93,7 +93,7 @@ impl RealAttempt<'_> {
             )));
         }
         http.check_requests(&outcome).await;
-        let is_observed = world.is_used_by(contract.name) || http.record_effects(&outcome).await;
+        let is_observed = world.is_used_by(contract.function()) || http.record_effects(&outcome).await;
         self.report(handling::check(&link, &outcome, returned_class));
         match (&outcome, phase) {
             (Outcome::Done(_), Phase::Forward) if !is_observed => apply_modelled_effect(world, contract, &key),

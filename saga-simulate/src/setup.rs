@@ -1,13 +1,15 @@
 //! The configuration of a simulation.
 
 use super::context::Message;
+use super::driver::definitions_of;
 use super::fault_injector::Declared;
 use super::invariants::base::End;
 use super::network::http::mocks::Mocks;
 use super::other_store::OtherStore;
 use super::world::Form;
+use saga_model::contract::StepContract;
+use saga_model::definition::Definition;
 use saga_store::DefinitionRow;
-use std::collections::HashMap;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -16,7 +18,7 @@ type Check = Box<dyn Fn(&End) -> bool + Send + Sync>;
 /// The options that [`Explore`](crate::Explore) collects, apart from the sagas.
 #[derive(Default)]
 pub(crate) struct Setup {
-    pub(crate) declared: HashMap<&'static str, Declared>,
+    pub(crate) declared: Vec<(&'static StepContract, Declared)>,
     pub(crate) mocks: Mocks,
     pub(crate) messages: Vec<Message>,
     pub(crate) checks: Vec<(String, Check)>,
@@ -55,5 +57,25 @@ pub(crate) enum Starter {
 impl Starter {
     pub(crate) fn is_program(self) -> bool {
         matches!(self, Starter::Worker | Starter::Caller(_))
+    }
+}
+
+/// The module and function of a step. Two sagas of one family may have different steps of one name.
+pub(crate) type StepPath = (&'static str, &'static str);
+
+impl Setup {
+    /// Returns the output that the test declares for a step, or else for another version of it. A namesake in the
+    /// family of the `explored` saga is not another version.
+    pub(crate) fn declared_output(&self, step: &StepContract, explored: &'static Definition) -> Option<Declared> {
+        let is_explored = |step: &StepContract| {
+            definitions_of(explored)
+                .into_values()
+                .flat_map(Definition::steps)
+                .any(|own| own.function() == step.function())
+        };
+        let mut named = self.declared.iter().rev().filter(|(other, _)| other.name == step.name);
+        let own = named.clone().find(|(other, _)| other.function() == step.function());
+        let found = own.or_else(|| named.find(|(other, _)| !(is_explored(step) && is_explored(other))));
+        found.map(|(_, output)| output.clone())
     }
 }

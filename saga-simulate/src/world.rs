@@ -7,6 +7,7 @@
 //! it by the request's *name*: the long form, transformed by [`World::sent_as`].
 
 use super::record::hash;
+use crate::setup::StepPath;
 use saga_model::key::{KeyForm, KeyTarget};
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,9 +51,9 @@ struct Ledger {
     accesses: u64,
     /// The keys passed to `apply` and `add`, in call order.
     sent: Vec<String>,
-    users: BTreeSet<&'static str>,
+    users: BTreeSet<StepPath>,
     /// The steps that have called [`World::send`] or [`World::query`].
-    network_users: BTreeSet<&'static str>,
+    network_users: BTreeSet<StepPath>,
     /// The number of attempts in flight under each key, and whether any of them overlapped.
     attempts: BTreeMap<String, (u32, bool)>,
     /// For each request whose step has run, its long key and target, by the request's name.
@@ -330,20 +331,20 @@ impl World {
     }
 
     /// Records that the step uses the world itself, so that no effects are modelled for it.
-    pub(crate) fn add_user(&self, step: &'static str) {
+    pub(crate) fn add_user(&self, step: StepPath) {
         self.0.locked().users.insert(step);
     }
 
-    pub(crate) fn is_used_by(&self, step: &str) -> bool {
-        self.0.locked().users.contains(step)
+    pub(crate) fn is_used_by(&self, step: StepPath) -> bool {
+        self.0.locked().users.contains(&step)
     }
 
-    pub(crate) fn add_network_user(&self, step: &'static str) {
+    pub(crate) fn add_network_user(&self, step: StepPath) {
         self.0.locked().network_users.insert(step);
     }
 
-    pub(crate) fn is_network_user(&self, step: &str) -> bool {
-        self.0.locked().network_users.contains(step)
+    pub(crate) fn is_network_user(&self, step: StepPath) -> bool {
+        self.0.locked().network_users.contains(&step)
     }
 
     /// Hashes the effects, with run IDs replaced by their positions.

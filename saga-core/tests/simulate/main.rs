@@ -12,6 +12,7 @@ mod dead_ends;
 mod declarations;
 mod events;
 mod keys;
+mod namesakes;
 mod partial_failures;
 mod starts;
 mod unproven;

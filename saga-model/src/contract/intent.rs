@@ -32,7 +32,8 @@ impl StepContract {
     }
 
     /// Returns the module and the name of the step's function, which differs from its name if it declares `name`.
-    pub(crate) const fn function(&self) -> (&'static str, &'static str) {
+    #[doc(hidden)]
+    pub const fn function(&self) -> (&'static str, &'static str) {
         let (path, mut start) = (self.inputs.0.function, self.inputs.0.function.len());
         if path.is_empty() {
             return (self.module, self.name);

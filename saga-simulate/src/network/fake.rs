@@ -74,10 +74,10 @@ impl World {
         mut handle: impl FnMut(&World) -> T + Send + 'static,
     ) -> Result<T, Fault> {
         let Ok(link) = LINK.try_with(Arc::clone) else { return Ok(handle(self)) };
-        self.add_network_user(link.contract.name);
+        self.add_network_user(link.contract.function());
         if has_effect {
             // The request may be lost before it touches the world, and the step's effect must not be modelled then.
-            self.add_user(link.contract.name);
+            self.add_user(link.contract.function());
         }
         let (_, choice) = link.choose(description.to_owned(), has_effect && !link.is_lookup(), &[]).await;
         match choice {

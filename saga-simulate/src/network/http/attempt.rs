@@ -65,7 +65,7 @@ impl HttpAttempt {
         step: Arc<dyn AnyStep>,
         input: &AttemptInput,
     ) -> Arc<Self> {
-        let is_unproven = link.cx.attempt > 1 && !traffic.timeless().contains(&(link.contract.name, link.phase));
+        let is_unproven = link.cx.attempt > 1 && !traffic.timeless().contains(&(link.contract.function(), link.phase));
         let has_ticked = is_unproven
             && link.phase != Phase::Check
             && traffic.with_history(&link.cx.key, |history| history.sent.iter().any(wall_clock::may_contain_time));
@@ -140,7 +140,7 @@ impl HttpAttempt {
             let mistake = self.compare_write(&exchange);
             self.traffic.with_history(&link.cx.key, |history| history.sent.push(exchange.clone()));
             if self.has_ticked && mistake.is_none() {
-                self.traffic.timeless().insert((link.contract.name, link.phase));
+                self.traffic.timeless().insert((link.contract.function(), link.phase));
             }
             self.report(mistake);
             if effects::is_unconfirmed_delete(link, &self.traffic, &exchange)
@@ -224,7 +224,7 @@ impl HttpAttempt {
     async fn arrive(self: Arc<Self>, service: Transport, exchange: Exchange) {
         let (world, accesses) = (&self.link.context.world, self.link.context.world.accesses());
         let Ok(response) = self.deliver(&service, exchange.clone()).await else { return };
-        if world.accesses() == accesses && !world.is_used_by(self.link.contract.name) {
+        if world.accesses() == accesses && !world.is_used_by(self.link.contract.function()) {
             self.record_unseen(&Exchange { response: Some(response), ..exchange }).await;
         }
         self.has_unrecorded_write.store(false, Ordering::Relaxed);

@@ -191,7 +191,7 @@ async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<
 /// tell whether that is the effect.
 pub(super) fn is_unconfirmed_delete(link: &Link, traffic: &Traffic, request: &Exchange) -> bool {
     let (world, cx) = (&link.context.world, &link.cx);
-    let is_checkable = link.contract.verification.is_some() && !world.is_used_by(link.contract.name);
+    let is_checkable = link.contract.verification.is_some() && !world.is_used_by(link.contract.function());
     if link.phase != Phase::Undo || request.request().method() != Method::DELETE || !is_checkable {
         return false;
     }

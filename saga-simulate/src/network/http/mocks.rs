@@ -1,6 +1,7 @@
 //! The mocks of a simulation, and their traffic during one schedule.
 
 use super::exchange::Exchange;
+use crate::setup::StepPath;
 use crate::world::World;
 use http::Uri;
 use saga_http::transport::Transport;
@@ -19,7 +20,7 @@ pub(crate) struct Mocks {
 }
 
 /// The steps and undos whose requests have stayed the same while the real clock ticked, in any schedule.
-type Timeless = Arc<Mutex<HashSet<(&'static str, Phase)>>>;
+type Timeless = Arc<Mutex<HashSet<(StepPath, Phase)>>>;
 
 impl Mocks {
     pub(crate) fn add(&mut self, url: &str, factory: Factory) -> Result<(), String> {
@@ -86,7 +87,7 @@ impl Traffic {
         action(self.histories().entry(key.clone()).or_default())
     }
 
-    pub(super) fn timeless(&self) -> MutexGuard<'_, HashSet<(&'static str, Phase)>> {
+    pub(super) fn timeless(&self) -> MutexGuard<'_, HashSet<(StepPath, Phase)>> {
         self.timeless.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
