@@ -32,7 +32,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     let facts = is_sound.then(|| [notes::since(part).unwrap_or_default(), facts(part)]).into_iter().flatten();
     let order =
         if assertions.is_empty() && warnings.is_none() { String::new() } else { order(part, "read::<__Reading>") };
-    let remainder = text::code(&part.settings, &[registration(graph), placeholder_macros(graph), order].concat());
+    let remainder = text::code(&part.settings, &[registration(graph), placeholder_macros(&part.graph), order].concat());
     let (shapes, of_parts) = (shapes(graph), signals_of_parts(krate, graph));
     quote! {
         #function

@@ -4,12 +4,12 @@
 //! step would be checked, but the function would run.
 
 use super::branches::Branches;
-use super::calls::is_handle;
+use super::calls::{is_handle, plain, started_saga};
 use super::inline_errors::InlineErrors;
 use super::walk::Context;
 use crate::errors::Errors;
 use crate::messages;
-use crate::syntax::{Nodes, as_ident, bound_by, is_capitalized, mentions, typed_inputs};
+use crate::syntax::{Nodes, as_ident, bound_by, is_capitalized, is_named, mentions, typed_inputs};
 use std::collections::{HashMap, HashSet};
 use syn::visit::{self, Visit};
 use syn::{
@@ -201,7 +201,8 @@ pub(super) fn reject_shadowed_steps(
             visit::visit_pat_ident(self, pat);
         }
         fn visit_expr_call(&mut self, call: &ExprCall) {
-            if let Some(name) = as_ident(&call.func)
+            let started = started_saga(call).filter(|_| is_named(&call.func, &["child", "start_detached"]));
+            if let Some(name) = started.map_or_else(|| as_ident(plain(&call.func)), syn::Path::get_ident)
                 && is_handle(call.args.first(), self.handle)
             {
                 if self.variables.iter().any(|variable| name == variable) {
@@ -223,7 +224,8 @@ pub(super) fn reject_shadowed_steps(
         fn visit_macro(&mut self, mac: &Macro) {
             match Branches::of(mac, self.handle) {
                 Some(Ok(Branches::Join(blocks))) => blocks.iter().for_each(|block| self.visit_block(block)),
-                Some(Ok(Branches::All { item, branch, .. })) => self.scoped(|finder| {
+                Some(Ok(Branches::All { item, items, branch, .. })) => self.scoped(|finder| {
+                    finder.visit_expr(&items);
                     finder.visit_pat(&item);
                     finder.visit_block(&branch);
                 }),
