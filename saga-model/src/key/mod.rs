@@ -43,7 +43,8 @@ impl KeyForm {
     pub fn of(text: &str) -> Option<KeyForm> {
         let is_name = |step: &str| {
             let name = step.strip_prefix("r#").or_else(|| step.strip_prefix("R#")).unwrap_or(step);
-            let is_allowed = |c: char| c == '_' || c.is_ascii_alphanumeric() || !c.is_ascii() && !c.is_whitespace();
+            let is_allowed =
+                |c: char| "_.-".contains(c) || c.is_ascii_alphanumeric() || !c.is_ascii() && !c.is_whitespace();
             !name.is_empty() && name.chars().all(is_allowed)
         };
         match ParsedKey::of(text)? {

@@ -13,9 +13,14 @@ pub(crate) struct ResolvedKey<'a> {
 }
 
 impl ResolvedKey<'_> {
-    /// Returns whether the key can belong to a call of this step.
+    /// Returns whether the key can belong to a call of this step. A key that was found in running text may end at a `.`
+    /// or `-` of the name.
     pub(crate) fn fits(&self, step: &str) -> bool {
-        self.step.is_none_or(|named| named.to_uppercase() == step.to_uppercase())
+        self.step.is_none_or(|named| {
+            step.to_uppercase()
+                .strip_prefix(&named.to_uppercase())
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '-']))
+        })
     }
 }
 

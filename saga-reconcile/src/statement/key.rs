@@ -45,7 +45,7 @@ fn strip_word<'a>(text: &'a str, word: &str) -> Option<&'a str> {
     for wanted in word.chars() {
         rest = rest.trim_start();
         rest = match wanted {
-            '_' => rest.strip_prefix(['_', '-', '.', '?']).unwrap_or(rest),
+            '_' | '.' | '-' => rest.strip_prefix(['_', '-', '.', '?']).unwrap_or(rest),
             _ => rest.strip_prefix(|character: char| character.to_lowercase().eq(wanted.to_lowercase()))?,
         };
     }
@@ -173,6 +173,13 @@ mod tests {
         assert_eq!(keys(&format!("{KEY}_fee"))[0].text(), format!("{KEY}_fee"));
         assert_eq!(keys(&format!("{KEY} {}", KEY.replace(":12", ":13"))).len(), 2);
         assert_eq!(keys("0199aaaa-0000-7000-8000-00000000000f is the run"), []);
+    }
+
+    #[test]
+    fn a_bank_may_replace_the_dot_in_a_declared_name() {
+        let effect = KEY.replace("pay_out", "pay.out");
+        let row = Row { cells: vec![format!("{}:undo", effect.replace('.', " "))], ..Row::default() };
+        assert_eq!(in_row(&row, "pay.out")[0].key, Key::Long { effect, undo: true });
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship, to_refusal};
 use saga_core::time::{days, hours, seconds};
-use saga_core::{PlainFailure, RunOutcome, Saga, StepCx, again, child, saga, signal, sleep, step};
+use saga_core::{KeyForm, PlainFailure, RunOutcome, Saga, StepCx, again, child, saga, signal, sleep, step};
 
 macro_rules! library {
     ($library:ident, $step:literal, $saga:literal) => {
@@ -126,4 +126,16 @@ async fn functions_can_be_renamed_under_an_open_run() {
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
     assert_eq!(harness.remote.sent(), ["ship"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_is_recognised_with_its_whole_name_or_the_first_part() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<stock::allocation>().start().await.unwrap();
+    let run = engine.start(stock::allocation()).await.unwrap().run();
+    let_workers_run().await;
+    assert_eq!(KeyForm::of(&format!("{run}:0:stock.reserve")), Some(KeyForm::Long));
+    for (name, is_found) in [("stock.reserve", true), ("STOCK", true), ("sto", false), ("funds.reserve", false)] {
+        assert_eq!(harness.anna().effect(&format!("{run}:0:{name}")).await.unwrap().is_some(), is_found, "{name}");
+    }
 }
