@@ -16,6 +16,7 @@ use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
 pub use super::probes::{IsACell, IsNotACell, ProbeOfValue, never, output_of, probe};
+pub use super::saga_type::Versions;
 
 /// Generates a function that calls a step or starts a saga. Its arguments are the `Input` descriptors, then the values.
 macro_rules! with {

@@ -59,7 +59,7 @@ pub use plain_failure::{Classify, Explicit, PlainFailure};
 pub use race::Race;
 pub use requests::{Answers, AskedOf, Reply, Request, Shows, answer_request, request, show_state};
 pub use saga_type::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, SignalShape, Start, continued};
-pub(crate) use saga_type::{can_begin, check_sent_to, identity_of, shapes};
+pub(crate) use saga_type::{can_begin, check_sent_to, check_signal_type, identity_of, shapes};
 pub use signals::{Matching, Signal, SignalForm, compared};
 pub use step::{Attempt, Step, StoreFailure};
 pub use step_table::StepTable;

@@ -29,9 +29,12 @@ pub struct SignalShape {
     pub(crate) form: SignalForm,
 }
 
+/// Sagas, each with its type. Used by generated code.
+pub type Versions = Vec<(&'static Definition, Identity)>;
+
 /// Returns the definition of `Old`, and those of the versions that its `continues` covers. Used by generated code.
-pub fn continued<Old: SagaType>() -> Vec<&'static Definition> {
-    [const { &Old::DEFINITION }].into_iter().chain(Old::continued()).collect()
+pub fn continued<Old: SagaType>() -> Versions {
+    [(const { &Old::DEFINITION }, identity_of::<Old>())].into_iter().chain(Old::earlier_versions()).collect()
 }
 
 pub(crate) const fn identity_of<S: SagaType>() -> Identity {
@@ -147,8 +150,14 @@ pub trait SagaType: Sized + 'static {
 
     /// Returns the earlier versions whose open runs this version takes over with `continues`.
     #[doc(hidden)]
-    fn continued() -> Vec<&'static Definition> {
+    fn earlier_versions() -> Versions {
         Vec::new()
+    }
+
+    /// Returns the definitions of those versions.
+    #[doc(hidden)]
+    fn continued() -> Vec<&'static Definition> {
+        Self::earlier_versions().into_iter().map(|(definition, _)| definition).collect()
     }
 
     /// Returns the signals that the saga's parts wait for.
@@ -189,6 +198,11 @@ pub(crate) fn check_sent_to<S: SagaType, M: Signal>() -> Result<(), NameClash> {
             "neither this saga nor one of its parts waits for this signal"
         )
     }
+    check_signal_type::<S, M>()
+}
+
+/// Fails if the saga waits for another type with the name of `M`.
+pub(crate) fn check_signal_type<S: SagaType, M: Signal>() -> Result<(), NameClash> {
     let (sent, of_parts) = (Identity::of::<M>(M::NAME), S::signals_of_parts());
     S::SIGNALS.iter().chain(&of_parts).try_for_each(|awaited| sent.check_apart(awaited.identity, "signal"))
 }

@@ -6,7 +6,7 @@
 
 use super::{Engine, UntypedEngine};
 use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
-use crate::authoring::{AttemptCx, DecodeError, RunsOn, SentTo, Signal, Start, Step};
+use crate::authoring::{AttemptCx, DecodeError, RunsOn, SentTo, Signal, Start, Step, check_signal_type};
 use crate::client::error::{ClientError, ClientFuture};
 use crate::client::start::{StartOptions, UntypedStart};
 use crate::client::step_view::{self, StepView};
@@ -160,6 +160,9 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
 
     /// Records that the run has already received this signal.
     pub fn received<M: SentTo<S>>(mut self, message: &M) -> Self {
+        if let Err(clash) = check_signal_type::<S, M>() {
+            self.untyped.known = Err(clash.into());
+        }
         match Payload::of(message) {
             Ok(payload) => self.untyped.signals.push((<M as Signal>::NAME, payload)),
             Err(error) => self.untyped.known = Err(error.into()),

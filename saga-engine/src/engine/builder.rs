@@ -61,7 +61,7 @@ impl<P> fmt::Debug for EngineBuilder<P> {
 impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Registers a saga with this worker. Compiles only if the environment provides what the saga's steps need.
     pub fn saga<S: RunsOn<P>>(mut self) -> Self {
-        if let Some(other) = self.registry.add(RegisteredSaga::of::<S, P>(&self.environment), &S::continued()) {
+        if let Some(other) = self.registry.add(RegisteredSaga::of::<S, P>(&self.environment)) {
             self.duplicate = Some((const { &S::DEFINITION }, [other.path(), std::any::type_name::<S>()]));
         }
         self

@@ -6,31 +6,30 @@ use saga_model::definition::{Origin, Values};
 use saga_store::{DefinitionRow, Store, StoreError};
 
 impl Registry {
-    /// Fails if a saga has two steps or signals of one name, or starts a namesake of a registered saga.
+    /// Fails if a saga has two steps or signals of one name, or starts or continues a namesake of a registered saga.
     pub(crate) fn check_names(&self) -> Result<(), NameClash> {
         for saga in self.sorted() {
             all_apart(&saga.types.steps, "step")?;
             all_apart(&Vec::from_iter(saga.signals.iter().map(|signal| signal.identity)), "signal")?;
-            for (definition, child) in &saga.types.children {
-                if let Some(registered) = self.serving(definition).filter(|saga| !saga.is_continued()) {
-                    child.check_apart(registered.identity, "saga")?;
+            for (definition, other) in saga.types.children.iter().chain(&saga.earlier) {
+                if let Some(registered) = self.serving(definition) {
+                    other.check_apart(registered.identity, "saga")?;
                 }
             }
         }
         Ok(())
     }
 
-    /// Returns the sagas that execute their own definitions.
     pub(crate) fn identities(&self) -> Vec<(DefinitionRow, Identity)> {
-        self.sorted().filter(|saga| !saga.is_continued()).map(|saga| (saga.row.clone(), saga.identity)).collect()
+        self.sorted().map(|saga| (saga.row.clone(), saga.identity)).collect()
     }
 
-    pub(super) fn origin(&self, saga: &RegisteredSaga) -> Option<Origin> {
-        (!saga.is_continued()).then(|| Origin {
+    pub(super) fn origin(&self, saga: &RegisteredSaga) -> Origin {
+        Origin {
             path: saga.identity.path().to_owned(),
             environments: saga.types.environments.iter().map(|&path| path.to_owned()).collect(),
             earlier_paths: self.earlier_paths.clone(),
-        })
+        }
     }
 
     /// Returns a saga whose runs a live worker executes with other code, and the path of that code.
@@ -38,7 +37,7 @@ impl Registry {
     /// A saga that has moved has another path too. It still acts on the same environments, unless they moved with it.
     pub(crate) async fn namesake_in(&self, store: &dyn Store) -> Result<Option<(&RegisteredSaga, String)>, StoreError> {
         for saga in self.sorted() {
-            let Some(own) = self.origin(saga) else { continue };
+            let own = self.origin(saga);
             let Some(other) = store.described(&saga.row).await?.and_then(|text| Values::read(&text)?.origin) else {
                 continue;
             };
@@ -48,9 +47,10 @@ impl Registry {
             {
                 continue;
             }
-            if own.environments != other.environments
-                && store.workers().await?.iter().any(|worker| worker.definitions.contains(&saga.row))
-            {
+            // A version that continues this one may use further environments.
+            let is_alike =
+                own.environments.is_subset(&other.environments) || own.environments.is_superset(&other.environments);
+            if !is_alike && store.workers().await?.iter().any(|worker| worker.definitions.contains(&saga.row)) {
                 return Ok(Some((saga, other.path)));
             }
             warn!(

@@ -51,8 +51,10 @@ pub(crate) struct RegisteredSaga {
     input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
     output_shape: fn() -> JsonShape,
     pub(crate) signals: Vec<SignalShape>,
-    /// Distinguishes two sagas with the same name, version and graph.
+    /// The saga that `row` stands for. It distinguishes two with the same name, version and graph.
     pub(crate) identity: Identity,
+    /// The versions that it continues.
+    pub(crate) earlier: Vec<(&'static Definition, Identity)>,
     pub(crate) types: Types,
 }
 
@@ -86,6 +88,7 @@ impl RegisteredSaga {
             alone: S::ALONE,
             inherits_alone: false,
             identity: identity_of::<S>(),
+            earlier: S::earlier_versions(),
             types,
         }
     }
@@ -154,15 +157,15 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// Adds a saga, which also serves the versions in `continued`. Returns another that has its name and version.
-    pub(crate) fn add(&mut self, registered: RegisteredSaga, continued: &[&'static Definition]) -> Option<Identity> {
+    /// Adds a saga, which also serves the versions that it continues. Returns another that has its name and version.
+    pub(crate) fn add(&mut self, registered: RegisteredSaga) -> Option<Identity> {
         let definition = registered.definition;
-        for old in continued {
+        for &(old, identity) in &registered.earlier {
             let row = new_run::row_of(old);
             // An earlier version keeps its runs if it is registered too. Otherwise its newest successor takes them.
             let yields = |other: &RegisteredSaga| other.is_continued() && other.definition.version < definition.version;
             if self.sagas.get(&row).is_none_or(|other| yields(other)) {
-                self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, ..registered.clone() }));
+                self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, identity, ..registered.clone() }));
             }
         }
         let row = &registered.row;
@@ -328,7 +331,7 @@ impl Registry {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             is_coded: false,
-            origin: self.origin(saga),
+            origin: Some(self.origin(saga)),
             is_exclusive: Some(saga.alone.is_some()),
             success_edges: (0..)
                 .zip(saga.definition.edges)

@@ -10,14 +10,14 @@ use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Path, Type};
 
-/// Generates `SagaType::SIGNATURE` and, with `continues`, `SagaType::continued`.
+/// Generates `SagaType::SIGNATURE` and, with `continues`, `SagaType::earlier_versions`.
 pub(super) fn items(saga: &SagaModel, output: &Type) -> TokenStream {
     let inputs: String =
         saga.inputs.iter().map(|input| format!("\n{}: {}", journal_name(&input.name), type_name(&input.ty))).collect();
     let (krate, signature) = (&saga.krate, format!("{inputs}\n-> {}\n", type_name(output)));
     let continued = saga.settings.path("continues").map(|_| {
         quote! {
-            fn continued() -> ::std::vec::Vec<&'static #krate::definition::Definition> {
+            fn earlier_versions() -> #krate::__private::generated::Versions {
                 __EARLIER.2()
             }
         }
@@ -52,7 +52,7 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
     let krate = &saga.krate;
     Some(quote! {
         type __Earlier = &'static #krate::definition::Definition;
-        type __Facts = (__Earlier, &'static str, fn() -> ::std::vec::Vec<__Earlier>, #krate::__private::notes::SinceCalls);
+        type __Facts = (__Earlier, &'static str, fn() -> #krate::__private::generated::Versions, #krate::__private::notes::SinceCalls);
         const __EARLIER: __Facts = {
             const fn of<S: #krate::SagaType>() -> __Facts {
                 (const { &S::DEFINITION }, S::SIGNATURE, #krate::__private::continued::<S>, S::SINCE)

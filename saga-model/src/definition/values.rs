@@ -69,7 +69,7 @@ pub struct Values {
     /// The highest saga version that `continues` this version and has written this metadata, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continued_by: Option<u32>,
-    /// The code of the worker that wrote this metadata, unless that is a later version or an earlier release.
+    /// The code of the worker that wrote this metadata; `None` if an older version of this library wrote it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
 }

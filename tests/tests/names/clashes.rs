@@ -105,6 +105,7 @@ async fn a_namesake_is_neither_started_nor_sent() {
     let daily = Cron::new("0 9 * * *", "UTC", Skipped::Skip, Repeated::First).unwrap();
     assert_names(engine.schedule("daily", daily, us::payment()).await, PAYMENTS);
     assert_names(engine.start(eu::payment()).await.unwrap().send(us::Approved).await, APPROVALS);
+    assert_names(engine.adopt(eu::payment()).received(&us::Approved).dry_run().await, APPROVALS);
 }
 
 #[tokio::test(start_paused = true)]
@@ -127,4 +128,21 @@ async fn a_saga_in_another_module_takes_over_in_a_rolling_deploy() {
     old.stop(seconds(1)).await;
     run.send(eu::Approved).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed("moved".to_owned()));
+}
+
+#[saga(version = 2, owner = "payments", name = "payment", parts(eu::approval), continues = eu::payment)]
+pub async fn successor(cx: &mut Saga) -> Result<String, PlainFailure> {
+    eu::approval(cx).await?;
+    Ok(eu::charge(cx).await?.into_inner())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_later_version_continues_only_its_own_predecessor() {
+    let harness = Harness::new();
+    assert_names(worker(&harness).saga::<successor>().saga::<us::payment>().start().await, PAYMENTS);
+    assert_names(worker(&harness).saga::<successor>().saga::<export>().start().await, PAYMENTS);
+    let engine = worker(&harness).saga::<successor>().start().await.unwrap();
+    assert_names(engine.start(us::payment()).await, PAYMENTS);
+    assert_names(worker(&harness).saga::<us::payment>().start().await, PAYMENTS);
+    engine.start(eu::payment()).await.unwrap();
 }
