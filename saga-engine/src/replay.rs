@@ -2,6 +2,7 @@
 
 use crate::authoring::SagaType;
 use crate::runtime::body::Body;
+use crate::runtime::registry::needs_history;
 use crate::storage::codec;
 use crate::storage::encoding::{Encoding, PayloadCodec};
 use saga_model::decide::{BodyState, Next, check_open_call, recorded_answer};
@@ -79,7 +80,9 @@ impl<S: SagaType> Replay<'_, S> {
             .map_err(|broken| broken.to_string())?;
         let run = run.ok_or("its journal is empty")?;
         let mut body = Body::of::<S>(run.id, run.inputs.clone());
-        body.set_history(&run);
+        if needs_history(&run, S::DEFINITION.version, S::HAS_PARTS) {
+            body.set_history(&run);
+        }
         loop {
             body.poll();
             body.catch_up(&run);

@@ -95,9 +95,7 @@ impl RegisteredSaga {
 
     pub(crate) fn body(&self, run: &Run) -> Body {
         let body = (self.build)(run.id, run.inputs.clone());
-        // Without a history, `since` is always true. Older runs may have journaled the calls that this led to.
-        let may_ask_ahead = self.has_parts && run.rules >= RulesVersion::SINCE_IN_PARTS;
-        if may_ask_ahead || run.version != self.definition.version || !run.withdrawn().is_empty() {
+        if needs_history(run, self.definition.version, self.has_parts) {
             body.set_history(run);
         }
         body
@@ -112,6 +110,12 @@ impl RegisteredSaga {
     pub(crate) fn is_continued(&self) -> bool {
         self.row.version != self.definition.version
     }
+}
+
+/// Returns whether a body of this version needs the run's history. Without one, `since` is always true, and the journal
+/// of a run with earlier rules may rely on that.
+pub(crate) fn needs_history(run: &Run, version: u32, has_parts: bool) -> bool {
+    has_parts && run.rules >= RulesVersion::SINCE_IN_PARTS || run.version != version || !run.withdrawn().is_empty()
 }
 
 /// Stores the descriptions from `Registry::described`, merged with those already in the store.
