@@ -420,7 +420,7 @@ impl FaultInjector {
     /// because there is no database.
     fn model_transaction(&self, phase: Phase, key: String) -> Result<AttemptResult, DecodeError> {
         let Some(output) = &self.declared else {
-            let name = self.contract().name;
+            let (_, name) = self.contract().function();
             self.context.chooser.report_violation(format!(
                 "`{name}` is transactional, but the simulator has no database: add `.output::<{name}>(..)`"
             ));

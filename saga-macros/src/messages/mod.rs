@@ -101,7 +101,8 @@ pub(crate) fn empty_text(name: &str) -> String {
 }
 
 pub(crate) fn no_name(name: &str, longest: usize) -> String {
-    format!("`{name}` has at most {longest} bytes and no control characters\nhelp: name a person or a team")
+    let help = if name == "name" { "write a name such as `payments.reserve`" } else { "name a person or a team" };
+    format!("`{name}` has at most {longest} bytes and no control characters\nhelp: {help}")
 }
 
 pub(crate) fn not_positive(name: &str) -> String {

@@ -41,7 +41,7 @@ impl Definition {
     pub const fn continues(&self, old: &Definition) {
         assert!(
             same_text(self.name, old.name),
-            "a saga continues an earlier version of itself\nhelp: both functions need the same name"
+            "a saga continues an earlier version of itself\nhelp: both need the same function name, or the same `name = \"..\"`"
         );
         assert!(
             old.version < self.version,

@@ -2,7 +2,7 @@
 
 use super::const_str::same_text;
 use super::{Definition, NodeKind};
-use crate::contract::Keep;
+use crate::contract::{Keep, StepContract};
 
 impl NodeKind {
     /// Returns whether the call's effect may remain only if `keeps` allows it. A condition in `keeps` makes any
@@ -26,6 +26,8 @@ impl Definition {
         match self.only_name(None, function) {
             Some(name) => name,
             None if let Some(name) = self.only_name(Some(module), function) => name,
+            // A child without `name` does not record its module.
+            None if let Some(name) = self.only_name(Some(StepContract::child("", false).module), function) => name,
             None => "",
         }
     }

@@ -139,3 +139,15 @@ async fn a_key_is_recognised_with_its_whole_name_or_the_first_part() {
         assert_eq!(harness.anna().effect(&format!("{run}:0:{name}")).await.unwrap().is_some(), is_found, "{name}");
     }
 }
+
+#[saga(version = 1, owner = "shop", keeps(stock::reserve))]
+pub async fn allocation(cx: &mut Saga) -> Result<u64, Failed> {
+    Ok(*stock::reserve(cx).await?)
+}
+
+/// Compiles although only one of the two children declares a name.
+#[saga(version = 1, owner = "shop", keeps(allocation, funds::allocation))]
+pub async fn mixed_allocations(cx: &mut Saga) -> Result<u64, PlainFailure> {
+    child(cx, allocation()).await.map_err(to_refusal)?;
+    child(cx, funds::allocation()).await.map_err(to_refusal)
+}

@@ -24,6 +24,11 @@ impl Checked {
         if index < lines.len() && lines[index] > 0 { text.and(&[" at line "]).and_number(lines[index]) } else { text }
     }
 
+    /// Returns the name of a call in Rust, for advice that contains code.
+    pub(super) const fn function_at(&self, call: usize) -> &'static str {
+        if let Some(contract) = self.definition.nodes[call].kind.contract() { contract.function().1 } else { "" }
+    }
+
     const fn called_at(&self, text: Text, call: usize, lines: &[u32]) -> Text {
         self.at_line(text.and(&["\nnote: `", self.definition.name_at(call), "` is called"]), call, lines)
     }
@@ -196,7 +201,7 @@ impl Checked {
         let text = if is_concurrent {
             text.and(&[
                 "handle the refusal in the branch, as in `Ok(",
-                if is_child { "child" } else { name },
+                if is_child { "child" } else { contract.function().1 },
                 "(..).await.is_ok())`",
             ])
         } else if is_alternative {
@@ -382,7 +387,12 @@ impl Checked {
         } else {
             "\nhelp: pass its result to `undo` first"
         };
-        text.and(&[remedy, "\nhelp: if it is meant to stay, add `keeps(", name, ")` to `#[saga(..)]`"])
+        text.and(&[
+            remedy,
+            "\nhelp: if it is meant to stay, add `keeps(",
+            self.function_at(call),
+            ")` to `#[saga(..)]`",
+        ])
     }
 }
 

@@ -234,9 +234,11 @@ impl Checked {
                 text.and(&["\nhelp: call `", conditions, "` after it, or return an error"])
             }
             Leak::Always if is_child => text,
-            Leak::Always => {
-                text.and(&["\nhelp: pass its result to `undo`, or to a step that takes `Done<", name, ">`"])
-            }
+            Leak::Always => text.and(&[
+                "\nhelp: pass its result to `undo`, or to a step that takes `Done<",
+                self.function_at(call),
+                ">`",
+            ]),
             Leak::After(node) => {
                 let help = match pivots.or(definition.after(pivots, Follow::Done)).has(node) {
                     true => "settle the effect on that path as the other paths do",
@@ -254,10 +256,10 @@ impl Checked {
         };
         let condition = match pivots.and(definition.after(NodeSet::one(call), Follow::Done)).first() {
             _ if has_conditions => return text,
-            Some(pivot) if matches!(leak, Leak::Always) => [" if ", definition.name_at(pivot)],
+            Some(pivot) if matches!(leak, Leak::Always) => [" if ", self.function_at(pivot)],
             _ => ["", ""],
         };
-        text.and(&["\nhelp: if the effect is meant to stay, add `keeps(", name])
+        text.and(&["\nhelp: if the effect is meant to stay, add `keeps(", self.function_at(call)])
             .and(&condition)
             .and(&[")` to `#[saga(..)]`"])
     }
