@@ -2,8 +2,8 @@
 
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
+use super::names::StepPath;
 use super::search::{ChoicePoint, ExploredStates};
-use crate::setup::StepPath;
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId};

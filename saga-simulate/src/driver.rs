@@ -9,6 +9,7 @@ use super::events::{self, pauses};
 use super::fleet::Fleet;
 use super::invariants;
 use super::invariants::base::{self, End};
+use super::names::{StepPath, definitions_of};
 use super::network::real_io::BlockingThreads;
 use super::other_store::OtherStore;
 use super::pace::{HORIZON, Pace};
@@ -16,19 +17,18 @@ use super::record::Record;
 use super::runs::{Runs, signal_waits, timers};
 use super::sagas::SagaSet;
 use super::search::{ChoicePoint, ExploredStates};
-use super::setup::{Setup, Starter, StepPath};
+use super::setup::{Setup, Starter};
 use super::transactional_start::start_in_a_transaction;
 use super::world::World;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::State;
-use saga_model::definition::Definition;
 use saga_model::exchange::catch_panic;
 use saga_model::journal::{Run, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_operator::OperatorClient;
 use saga_store::blobs::{Blobs, MemoryBlobs};
 use saga_store::{Clock, MemoryStore, OperatorStore, RunRow, VirtualClock};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::runtime::Handle;
@@ -41,18 +41,6 @@ const DRAIN_TIME: Duration = Duration::from_secs(3_600);
 
 /// The workers count as idle after this long without a commit. An attempt without a fault takes less time.
 const IDLE: Duration = Duration::from_millis(5);
-
-/// Returns the definitions of a saga and all its descendants, by name.
-pub(crate) fn definitions_of(definition: &'static Definition) -> HashMap<&'static str, &'static Definition> {
-    let mut known = HashMap::new();
-    let mut new = vec![definition];
-    while let Some(definition) = new.pop() {
-        if known.insert(definition.name, definition).is_none() {
-            new.extend(definition.children());
-        }
-    }
-    known
-}
 
 pub(crate) struct Execution {
     pub(crate) visited: Vec<ChoicePoint>,

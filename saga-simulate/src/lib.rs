@@ -28,6 +28,7 @@ mod fleet;
 mod invariants;
 mod local_error;
 mod long_retries;
+mod names;
 mod network;
 mod other_store;
 mod pace;

@@ -1,9 +1,9 @@
 //! The configuration of a simulation.
 
 use super::context::Message;
-use super::driver::definitions_of;
 use super::fault_injector::Declared;
 use super::invariants::base::End;
+use super::names::definitions_of;
 use super::network::http::mocks::Mocks;
 use super::other_store::OtherStore;
 use super::world::Form;
@@ -59,9 +59,6 @@ impl Starter {
         matches!(self, Starter::Worker | Starter::Caller(_))
     }
 }
-
-/// The module and function of a step. Two sagas of one family may have different steps of one name.
-pub(crate) type StepPath = (&'static str, &'static str);
 
 impl Setup {
     /// Returns the output that the test declares for a step, or else for another version of it. A namesake in the

@@ -6,8 +6,8 @@
 //! The public methods take the key as a step sends it. The crate-private methods cover all forms of a key, and identify
 //! it by the request's *name*: the long form, transformed by [`World::sent_as`].
 
+use super::names::StepPath;
 use super::record::hash;
-use crate::setup::StepPath;
 use saga_model::key::{KeyForm, KeyTarget};
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,7 @@
 //! Configures, validates and starts an engine.
 
 use super::build_error::BuildError;
+use super::once_keys;
 use super::{Engine, UntypedEngine};
 use crate::authoring::RunsOn;
 use crate::authoring::step_table::AnyStep;
@@ -9,7 +10,6 @@ use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limit_queue::Queue;
-use crate::runtime::once_keys;
 use crate::runtime::random::Random;
 use crate::runtime::registry::{RegisteredSaga, Registry, describe};
 use crate::runtime::settings::Settings;

@@ -5,6 +5,7 @@ pub(crate) mod build_error;
 pub(crate) mod builder;
 pub(crate) mod health;
 pub(crate) mod local_start;
+mod once_keys;
 
 use self::health::EngineHealth;
 use crate::client::Client;

@@ -2,6 +2,7 @@
 //! queues. `shared::Shared` bundles it.
 
 pub mod body;
+pub(crate) mod changed_keys;
 pub(crate) mod completion;
 pub(crate) mod crash_throttle;
 mod input_uses;
@@ -9,7 +10,6 @@ pub(crate) mod key_scans;
 pub(crate) mod leases;
 pub(crate) mod limit_queue;
 pub(crate) mod names;
-pub(crate) mod once_keys;
 pub(crate) mod paused_time;
 pub(crate) mod polling;
 pub(crate) mod random;

@@ -1,8 +1,8 @@
 //! The sagas that an engine has registered, possibly in several versions.
 
 use super::body::Body;
+use super::changed_keys::ChangedKeys;
 use super::input_uses::InputUses;
-use super::once_keys::ChangedKeys;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable, Types};
 use crate::authoring::{
     self, AfterUndo, Alone, Extras, Identity, Labels, RunsOn, SagaType, SignalShape, can_begin, identity_of,

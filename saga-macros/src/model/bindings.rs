@@ -6,7 +6,6 @@
 use super::branches::Branches;
 use super::calls::{is_handle, plain, started_saga};
 use super::inline_errors::InlineErrors;
-use super::walk::Context;
 use crate::errors::Errors;
 use crate::messages;
 use crate::syntax::{Nodes, as_ident, bound_by, is_capitalized, is_named, mentions, typed_inputs};
@@ -137,7 +136,8 @@ pub(super) fn declared(body: &Block) -> HashSet<String> {
 /// Glob imports from a type (a capitalized name) are allowed, because they import no functions.
 pub(super) fn reject_shadowed_steps(
     body: &Block,
-    Context { handle, signature, .. }: Context<'_>,
+    signature: &syn::Signature,
+    handle: &str,
     errors: &mut Errors,
     inline_errors: &mut InlineErrors,
 ) {

@@ -147,7 +147,7 @@ impl<'a> Walk<'a> {
     pub(super) fn body(context: Context<'a>, body: &Block, errors: &'a mut Errors) -> Walked {
         conditional::reject_awaits(body, errors);
         let mut inline_errors = InlineErrors::default();
-        bindings::reject_shadowed_steps(body, context, errors, &mut inline_errors);
+        bindings::reject_shadowed_steps(body, context.signature, context.handle, errors, &mut inline_errors);
         let mut walk = Walk::new(Reading::Recorded, context, body, errors);
         walk.inline_errors = inline_errors;
         walk.function_body(body);

@@ -1,7 +1,7 @@
 //! The mocks of a simulation, and their traffic during one schedule.
 
 use super::exchange::Exchange;
-use crate::setup::StepPath;
+use crate::names::StepPath;
 use crate::world::World;
 use http::Uri;
 use saga_http::transport::Transport;

@@ -3,11 +3,10 @@
 //! A starting worker computes the keys of the latest claims again. If one differs, the step's next effect opens a
 //! non-blocking review: a worker can open reviews only for the runs that it holds.
 
-use super::registry::RegisteredSaga;
-use super::shared::Shared;
 use crate::authoring::InputReader;
+use crate::runtime::registry::RegisteredSaga;
+use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
-use crate::sync::Mutex;
 use saga_model::decide::{State, once};
 use saga_model::journal::{Run, StepState};
 use saga_model::run::{CallNumber, RunId};
@@ -17,25 +16,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The size of each sample: a saga's latest runs, its latest completed runs, and the latest claims of a run.
 const SAMPLE: u32 = 20;
-
-/// The steps of one saga whose keys have changed.
-#[derive(Default)]
-pub(crate) struct ChangedKeys(Mutex<BTreeMap<String, Change>>);
-
-struct Change {
-    /// A run that has claimed a key of the old form.
-    earlier: RunId,
-    reported_by: Option<(RunId, CallNumber)>,
-}
-
-impl ChangedKeys {
-    /// Returns a run with the old key if this is the step's first call since the change, or a repetition of that call.
-    pub(crate) fn report(&self, step: &str, call: (RunId, CallNumber)) -> Option<RunId> {
-        let mut changes = self.0.lock();
-        let change = changes.get_mut(step)?;
-        (*change.reported_by.get_or_insert(call) == call).then_some(change.earlier)
-    }
-}
 
 /// Compares the keys of each saga's latest version, which new runs use.
 pub(crate) async fn find_changes(shared: &Shared) {
@@ -65,7 +45,7 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
                 unchanged.remove(name);
                 if !is_reported(shared, &run, call, step).await? {
                     warn!(run = %id, step = name, "the step does not reproduce the `once` key that this run claimed");
-                    saga.changed_keys.0.lock().insert(name.to_owned(), Change { earlier: id, reported_by: None });
+                    saga.changed_keys.add(name, id);
                 }
             }
         }
