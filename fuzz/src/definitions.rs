@@ -7,7 +7,7 @@ use crate::bodies::body;
 use crate::bytes::Bytes;
 use crate::graphs::{graph, leak_graph};
 use crate::internals::{DEADLINE, compile_error, may_undo_too_late};
-use crate::paths::{Arrivals, all_paths, bit, is_undo, may_end_refused};
+use crate::paths::{Arrivals, all_paths, bit, is_undo, may_end_refused, may_survive_an_undo};
 use saga_core::contract::{Reversibility, StepContract, StepName};
 use saga_core::definition::{Checked, Definition, Edge, Fault, Flow, Node, NodeKind, Returned};
 use std::collections::BTreeSet;
@@ -114,7 +114,7 @@ fn expected_verdict(
         (NodeKind::NotJournaled(_), _) => Fault::NotJournaled,
         (NodeKind::Signal { bounded: false, .. }, _) => Fault::EndlessWait,
         (NodeKind::Step(contract) | NodeKind::Child { contract, .. }, pivot) => {
-            match expected_step_verdict(definition, index, contract, states, pivot) {
+            match expected_step_verdict(definition, index, contract, states, pivot, actual) {
                 Fault::None if may_undo_too_late(definition, &definition.nodes[index].kind) => Fault::Missing(DEADLINE),
                 fault => fault,
             }
@@ -142,6 +142,7 @@ fn expected_step_verdict(
     contract: &StepContract,
     states: &BTreeSet<(Option<usize>, u32)>,
     pivot: Option<usize>,
+    actual: Fault,
 ) -> Fault {
     let has_same_name = |kind: NodeKind| {
         kind.contract().is_some_and(|variant| variant.name == contract.name && variant.module != contract.module)
@@ -150,7 +151,10 @@ fn expected_step_verdict(
         return Fault::SameName;
     }
     let unmet = |required: &StepName| states.iter().any(|(_, completed)| completed & bit(*required) == 0);
-    if let Some(missing) = contract.requires.iter().position(unmet) {
+    let is_reported = |(number, required): (usize, &StepName)| {
+        unmet(required) && (actual == Fault::Missing(number) || !may_survive_an_undo(definition, *required))
+    };
+    if let Some(missing) = contract.requires.iter().enumerate().position(is_reported) {
         return Fault::Missing(missing);
     }
     match pivot.filter(|_| may_end_refused(definition, index)) {

@@ -82,6 +82,14 @@ pub(crate) fn undone(kind: NodeKind) -> u32 {
     }
 }
 
+/// Returns whether an undo may be of another step, or leave another effect of this one. The rules may then leave the
+/// requirement to the engine.
+pub(crate) fn may_survive_an_undo(definition: &Definition, step: StepName) -> bool {
+    let kinds = || definition.nodes.iter().map(|node| node.kind);
+    let calls = kinds().filter(|kind| kind.contract().is_some_and(|contract| contract.name == step.name)).count();
+    kinds().any(|kind| matches!(kind, NodeKind::Value(name) if name == "undo" || name == step.name && calls > 1))
+}
+
 pub(crate) fn bit(step: StepName) -> u32 {
     contracts().iter().position(|contract| contract.id() == step).map_or(0, |index| 1 << index)
 }
