@@ -182,7 +182,7 @@ impl Checked {
             } else if definition
                 .successors(node, if node == call { Follow::Done } else { Follow::Possible })
                 .meets(succeeding)
-                && self.part_around(call).covers(self.part_around(node))
+                && !self.depends_on_arguments(node)
             {
                 return Some(Leak::After(node));
             }
@@ -195,6 +195,13 @@ impl Checked {
     const fn part_around(&self, node: usize) -> NodeSet {
         let index = self.written_index(node);
         if self.part_at(index).is_some() { self.nodes(index) } else { NodeSet::NONE }
+    }
+
+    /// Returns whether the node is in a part that has made no call yet, so that only its arguments decide there.
+    const fn depends_on_arguments(&self, node: usize) -> bool {
+        let calls = nodes_where!(self.definition, NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. });
+        let so_far = self.part_around(node).and(NodeSet::range(0, node));
+        !so_far.is_empty() && !so_far.meets(calls)
     }
 
     const fn is_optional_in_a_part(&self, call: usize) -> bool {
