@@ -164,7 +164,7 @@ impl<S: SagaType> start_detached<S> {
 
     /// Adds the saga to those that its caller starts.
     pub fn register<P>(table: &mut StepTable<P>) {
-        table.types.children.push((const { &S::DEFINITION }, identity_of::<S>()));
+        child::<S>::register(table);
     }
 }
 

@@ -107,7 +107,7 @@ impl RegisteredSaga {
     }
 
     /// Returns whether this entry executes the runs of an earlier version, which the saga takes over with `continues`.
-    pub(crate) fn is_continued(&self) -> bool {
+    fn is_continued(&self) -> bool {
         self.row.version != self.definition.version
     }
 }

@@ -6,7 +6,7 @@ use crate::syntax::is_one_of;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprMethodCall, Ident, Path, Stmt, parse_quote_spanned};
 
-/// The methods with which these types change their content, apart from `fetch_add` and its relatives.
+/// The methods with which these types change their content, apart from the atomics' `fetch_*` methods.
 const WRITERS: &[&str] = &["borrow_mut", "lock", "replace", "set", "store", "swap", "take", "update", "write"];
 
 /// Returns the variable that the call changes, provided that its receiver has one of these types.

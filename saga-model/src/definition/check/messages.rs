@@ -184,7 +184,7 @@ impl Checked {
         let (definition, kind) = (self.definition, &self.definition.nodes[call].kind);
         let (name, other) = (definition.name_at(call), definition.name_at(pivot));
         let Some(contract) = kind.contract() else { return Text::of(&[]) };
-        let is_child = matches!(kind, NodeKind::Child { .. });
+        let is_child = self.is_child(call);
         let text = Text::of(&[if is_child { "the child `" } else { "`" }, name, "` may be refused "]);
         let (is_concurrent, is_in_a_loop) = (self.is_concurrent(call, pivot), call <= pivot);
         let text = match (is_concurrent, is_in_a_loop) {
@@ -360,8 +360,7 @@ impl Checked {
     }
 
     pub(super) const fn open_undo_message(&self, call: usize, lines: &[u32]) -> Text {
-        let (name, is_child) =
-            (self.definition.name_at(call), matches!(self.definition.nodes[call].kind, NodeKind::Child { .. }));
+        let (name, is_child) = (self.definition.name_at(call), self.is_child(call));
         let text = Text::of(&["the effect of `", name, "` may still exist, but the next turn cannot undo it"]);
         let text = self.called_at(text, call, lines);
         if self.is_left_by_a_failure(call) {

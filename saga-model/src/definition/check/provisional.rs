@@ -271,7 +271,7 @@ impl Checked {
             .and(&[")` to `#[saga(..)]`"])
     }
 
-    const fn is_child(&self, call: usize) -> bool {
+    pub(super) const fn is_child(&self, call: usize) -> bool {
         matches!(self.definition.nodes[call].kind, NodeKind::Child { .. })
     }
 }

@@ -147,7 +147,7 @@ impl Missing {
         None
     }
 
-    /// Repeats the analysis for steps that stand in for each other. An undo is harmless while another of them stands.
+    /// Repeats the analysis for a requirement's alternatives. An undo is harmless while another of them has an effect.
     const fn of_all(&self, definition: &Definition, layout: &Layout, pivots: &Pivots, steps: NodeSet) -> Missing {
         let (mut rest, mut harmful) = (undos(definition), NodeSet::NONE);
         while let Some(undo) = rest.pop() {
