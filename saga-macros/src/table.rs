@@ -139,6 +139,8 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Worth, "currency", Takes::Expression, "currency = \"EUR\""),
     row(Place::Approval, "above", Takes::Amount, "above = 100_000"),
     row(Place::Once, "remembered", Takes::Duration, "remembered = \"400d\""),
+    row(Place::Part, "version", Takes::Number, "version = 2"),
+    row(Place::Part, "name", Takes::Text, "name = \"payments.secure\""),
     row(Place::Part, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Part, "allow", Takes::Names, "allow(half_done)"),
     row(Place::Part, "crate", Takes::Path, "crate = path::to::typed_sagas"),

@@ -4,7 +4,7 @@ use saga_engine::authoring::{Alone, Extras, Once, RunsOn, SignalShape, StepTable
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::{asked, definition_of, signals_of};
 use saga_model::contract::{Keep, Limit};
-use saga_model::definition::Definition;
+use saga_model::definition::{Definition, PartVersions};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use std::collections::BTreeMap;
@@ -16,6 +16,7 @@ pub(crate) struct Declarations {
     pub(crate) definition: &'static Definition,
     /// The earlier versions whose open runs this version takes over.
     pub(crate) continues: Vec<u32>,
+    pub(crate) part_versions: PartVersions,
     pub(crate) alone: Option<Alone>,
     pub(crate) keeps: &'static [Keep],
     /// The business keys, by step name.
@@ -36,7 +37,18 @@ impl Declarations {
         S::register(&mut steps);
         let definition = definition_of::<S>();
         let body = (S::HAS_PARTS || definition.has_branches()).then_some(Body::of::<S> as BuildBody);
-        Declarations::new(definition, &S::continued(), S::ALONE, S::KEEPS, &steps.extras, &signals_of::<S>(), body)
+        Declarations {
+            part_versions: S::SINCE.part_versions(),
+            ..Declarations::new(
+                definition,
+                &S::continued(),
+                S::ALONE,
+                S::KEEPS,
+                &steps.extras,
+                &signals_of::<S>(),
+                body,
+            )
+        }
     }
 
     /// Not generic, so that it is not compiled for each saga.
@@ -53,6 +65,7 @@ impl Declarations {
         Declarations {
             definition,
             continues: continued.iter().map(|old| old.version).collect(),
+            part_versions: PartVersions::new(),
             alone,
             keeps,
             once: steps.iter().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),

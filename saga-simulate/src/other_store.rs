@@ -128,6 +128,7 @@ impl Store for Blocking {
         quarantine(request: QuarantineRequest, retry_in: Duration) -> Result<(), Refused>;
         sweep(grace: Duration, limit: u32) -> Vec<RunId>;
         quarantined(page: Page) -> Vec<Quarantined>;
+        descriptions() -> Vec<DescriptionRow>;
         describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
         paused() -> Vec<PausedRow>;
         workers() -> Vec<WorkerRow>;

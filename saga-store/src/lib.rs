@@ -75,6 +75,7 @@ use backend::OperationStore;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use std::any::Any;
+use std::collections::HashMap;
 use std::pin::Pin;
 use std::time::Duration;
 
@@ -436,6 +437,29 @@ pub trait Store: Any + Send + Sync {
     /// or privilege. Returns `None` if there is none, or if the store cannot detect it.
     fn trouble(&self) -> StoreFuture<'_, Option<String>> {
         Box::pin(std::future::ready(Ok(None)))
+    }
+
+    /// Returns the stored descriptions, which a starting worker compares with its own sagas.
+    ///
+    /// The default finds only those with open runs or a live worker. A run that a client starts later, with another
+    /// revision of a saga, then waits until a worker restarts.
+    fn descriptions(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
+        Box::pin(async move {
+            let deployed = self.workers().await?.into_iter().flat_map(|worker| worker.definitions);
+            let mut counts: HashMap<DefinitionRow, u64> = deployed.map(|definition| (definition, 0)).collect();
+            for group in self.open_runs(Timestamp(0)).await? {
+                *counts.entry(group.definition).or_default() += group.open;
+            }
+            let mut rows = Vec::new();
+            for (definition, open) in counts {
+                rows.extend(self.described(&definition).await?.map(|machine| DescriptionRow {
+                    definition,
+                    machine,
+                    open,
+                }));
+            }
+            Ok(rows)
+        })
     }
 
     /// Counts the open runs by definition and state, in any order. A run is overdue if it was due before `due_before`.

@@ -37,7 +37,7 @@ impl Identity {
 )]
 #[non_exhaustive]
 pub struct NameClash {
-    /// `saga`, `step` or `signal`.
+    /// `saga`, `step`, `part` or `signal`.
     pub kind: &'static str,
     /// The name that both have.
     pub name: &'static str,

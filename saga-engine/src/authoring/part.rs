@@ -1,7 +1,9 @@
 //! The trait behind `#[part]`, and the definition of a body that calls parts. Used by generated code.
 
 use super::definition::{Read, Reading};
+use super::identity::Identity;
 use super::saga_type::{MachineOf, SignalShape};
+use super::step_table::StepTable;
 use saga_model::definition::notes::{Note, SinceCalls};
 use saga_model::definition::{Checked, Definition, NodeKind, PartSummary, Spliced, SplicedNotes, part_node};
 use std::marker::PhantomData;
@@ -38,6 +40,20 @@ pub trait Part {
 
     /// Returns the signals that this part and its nested parts wait for.
     fn signals() -> Vec<SignalShape>;
+}
+
+/// Returns the definition of a part, from which its callers' fingerprints are computed.
+pub fn definition_of_part<T: Part>() -> &'static Definition {
+    const { &<<T::Recorded as Reading>::Machine as Read<T::Recorded>>::MACHINE }
+}
+
+impl<P> StepTable<P> {
+    /// Adds a part to those that a saga calls. Used by generated code.
+    #[doc(hidden)]
+    pub fn add_part<T: Part + 'static>(&mut self) {
+        let definition = definition_of_part::<T>();
+        self.types.parts.push((definition, Identity::of::<T>(definition.name)));
+    }
 }
 
 /// The definition `M` with its parts inlined.

@@ -35,8 +35,16 @@ pub(crate) struct Types {
     pub(crate) steps: Vec<Identity>,
     /// The children and the detached sagas.
     pub(crate) children: Vec<(&'static Definition, Identity)>,
+    /// The parts, including nested ones.
+    pub(crate) parts: Vec<(&'static Definition, Identity)>,
     /// The paths of the steps' environments.
     pub(crate) environments: BTreeSet<&'static str>,
+}
+
+impl Types {
+    pub(crate) fn parts_by_path(&self) -> impl Iterator<Item = (&'static str, &'static Definition)> {
+        self.parts.iter().map(|(definition, identity)| (identity.path(), *definition))
+    }
 }
 
 type Bind<P> = fn(Arc<P>) -> Arc<dyn AnyStep>;

@@ -288,6 +288,8 @@ pub fn new_uuid(saga: &mut Saga) -> Wait<'_, Uuid> {
 /// Returns whether the run started under this version of its saga or a later one: `if since(cx, 2).await { .. }`.
 ///
 /// A saga that `continues` an earlier version uses it to guard new calls. The result never changes during a run.
+///
+/// In a `#[part(version = ..)]`, and in the parts without a version that it calls, the number is that part's version.
 pub fn since(saga: &mut Saga, version: u32) -> Wait<'_, bool> {
     Box::pin(std::future::ready(saga.exchange.began_since(version)))
 }

@@ -1,6 +1,7 @@
 //! The reasons why an engine does not start.
 
 use crate::authoring::NameClash;
+use crate::runtime::revisions::Conflict;
 use saga_store::{Capability, StoreError};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -12,10 +13,10 @@ pub enum BuildError {
     /// The store failed or is unavailable.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A saga's body changed without a new version, and runs of the old body are still open.
+    /// A saga's body changed without a new version, and it cannot continue the open runs of the old body.
     #[error(
-        "the body of `{saga}` v{version} was changed, and {open} runs of the old body are open: give the new body a higher \
-         version, and register the old one beside it until those runs have ended"
+        "the body of `{saga}` v{version} was changed, and {open} runs of the old body are open: {}",
+        detail(saga, *version)
     )]
     ChangedDefinition {
         /// The name of the saga.
@@ -26,7 +27,7 @@ pub enum BuildError {
         open: u64,
     },
     /// Two sagas have the same name and version, and different bodies.
-    #[error("`{saga}` v{version} is registered twice with different bodies{}", duplicate_paths(saga, *version))]
+    #[error("`{saga}` v{version} is registered twice with different bodies{}", detail(saga, *version))]
     RegisteredTwice {
         /// The name of the saga.
         saga: &'static str,
@@ -99,19 +100,37 @@ pub enum BuildError {
     },
 }
 
-/// The paths for the message of `RegisteredTwice`, by name and version. That released variant cannot take a new field.
-static DUPLICATES: Mutex<BTreeMap<(&str, u32), [&str; 2]>> = Mutex::new(BTreeMap::new());
+/// The ends of the messages of released variants, which cannot take a new field. The key has the address of the error's
+/// `saga`, so that the errors of two engines in one process stay apart.
+static DETAILS: Mutex<BTreeMap<(usize, u32), String>> = Mutex::new(BTreeMap::new());
 
 impl BuildError {
-    pub(super) fn registered_twice(saga: &'static str, version: u32, paths: [&'static str; 2]) -> BuildError {
-        DUPLICATES.lock().unwrap_or_else(PoisonError::into_inner).insert((saga, version), paths);
+    pub(super) fn registered_twice(saga: &'static str, version: u32, [one, other]: [&'static str; 2]) -> BuildError {
+        set_detail(saga, version, format!(", `{one}` and `{other}`: give one of them another `name` or `version`"));
         BuildError::RegisteredTwice { saga, version }
+    }
+
+    pub(super) fn changed_definition(Conflict { saga, version, open, reason }: Conflict) -> BuildError {
+        let unknown = "the store has no record of the old body's calls: if they are unchanged, start a worker with the old \
+                       body and this release of typed-sagas once";
+        set_detail(
+            &saga,
+            version,
+            format!(
+                "{}. If the saga's own body has changed, give the new body a higher version, and register the old one \
+             beside it until those runs have ended, or continue it",
+                reason.as_deref().unwrap_or(unknown)
+            ),
+        );
+        BuildError::ChangedDefinition { saga, version, open }
     }
 }
 
-fn duplicate_paths(saga: &'static str, version: u32) -> String {
-    let paths = DUPLICATES.lock().unwrap_or_else(PoisonError::into_inner).get(&(saga, version)).copied();
-    paths.map_or_else(String::new, |[one, other]| {
-        format!(", `{one}` and `{other}`: give one of them another `name` or `version`")
-    })
+fn set_detail(saga: &str, version: u32, detail: String) {
+    DETAILS.lock().unwrap_or_else(PoisonError::into_inner).insert((saga.as_ptr().addr(), version), detail);
+}
+
+fn detail(saga: &str, version: u32) -> String {
+    let details = DETAILS.lock().unwrap_or_else(PoisonError::into_inner);
+    details.get(&(saga.as_ptr().addr(), version)).cloned().unwrap_or_default()
 }

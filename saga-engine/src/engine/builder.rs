@@ -195,7 +195,31 @@ impl EngineBuilder<()> {
         Ok(())
     }
 
-    async fn check_and_spawn(self) -> Result<Started, BuildError> {
+    /// Compares the registered sagas with those of the store, and registers the worker there.
+    async fn enroll(&mut self) -> Result<WorkerId, BuildError> {
+        let reader = self.plain_store.as_deref().unwrap_or(&*self.store);
+        let stored = reader.descriptions().await?;
+        let others = self.registry.continue_revisions(&stored);
+        if !self.random.is_simulated() {
+            if let Some((saga, other)) = self.registry.namesake_in(reader, &stored).await? {
+                return Err(BuildError::NameInUse { saga: saga.definition.name, path: saga.identity.path(), other });
+            }
+            self.registry.warn_of_unrelated_versions(&stored);
+        }
+        let (worker, rows) = (WorkerId::fresh(&self.settings.name), self.registry.rows());
+        let other_fingerprints = self.store.enroll(&worker, rows, self.settings.lease).await?;
+        if other_fingerprints.iter().any(|open| *open > 0)
+            && let Some(conflict) = others.conflict(reader, &self.registry).await?
+        {
+            // While no worker runs, starts use the definitions of the last one. This worker never ran.
+            self.store.enroll(&worker, Vec::new(), self.settings.lease).await?;
+            self.store.leave(&worker).await?;
+            return Err(BuildError::changed_definition(conflict));
+        }
+        Ok(worker)
+    }
+
+    async fn check_and_spawn(mut self) -> Result<Started, BuildError> {
         validate_settings(&self.settings)?;
         validate_retry(self.registry.retries.of(Phase::Forward))?;
         if let Some((saga, paths)) = self.duplicate {
@@ -220,19 +244,8 @@ impl EngineBuilder<()> {
         }
         if !self.random.is_simulated() {
             crate::worker::register_metrics(&self.registry);
-            if let Some((saga, other)) = self.registry.namesake_in(&*self.store).await? {
-                return Err(BuildError::NameInUse { saga: saga.definition.name, path: saga.identity.path(), other });
-            }
         }
-        let worker = WorkerId::fresh(&self.settings.name);
-        let rows = self.registry.rows();
-        let changed = self.store.enroll(&worker, rows.clone(), self.settings.lease).await?;
-        if let Some((row, open)) = rows.into_iter().zip(changed).find(|(_, open)| *open > 0) {
-            // While no worker runs, starts use the definitions of the last one. This worker never ran.
-            self.store.enroll(&worker, Vec::new(), self.settings.lease).await?;
-            self.store.leave(&worker).await?;
-            return Err(BuildError::ChangedDefinition { saga: row.saga, version: row.version, open });
-        }
+        let worker = self.enroll().await?;
         // Descriptions let tools display a saga without its code. The simulator renders and stores them once itself.
         if !self.random.is_simulated() {
             describe(&*self.store, self.registry.described(self.encoding.has_codec())).await?;

@@ -2,6 +2,7 @@
 
 use crate::authoring::{Begun, SagaType};
 use saga_model::decide::{BodyState, PendingRequests};
+use saga_model::definition::PartVersions;
 use saga_model::exchange::{
     Answer, BodyFault, DecodeError, Exchange, RunHistory, Saga, catch_panic, cut, display_safely,
 };
@@ -63,6 +64,11 @@ impl Body {
     /// Sets the run's version, and the calls that a rewind has withdrawn. Call it before the first poll.
     pub fn set_history(&self, run: &Run) {
         self.exchange.set_history(RunHistory { version: run.version, withdrawn: run.withdrawn().to_vec() });
+    }
+
+    /// Sets the versions of the parts, for a run that started with other code. Call it before the first poll.
+    pub fn set_part_versions(&self, versions: PartVersions) {
+        self.exchange.set_part_versions(versions);
     }
 
     pub(crate) fn next_call(&self) -> CallNumber {

@@ -14,6 +14,7 @@ pub(crate) mod paused_time;
 pub(crate) mod polling;
 pub(crate) mod random;
 pub mod registry;
+pub(crate) mod revisions;
 pub(crate) mod run_waker;
 pub(crate) mod settings;
 pub(crate) mod shared;

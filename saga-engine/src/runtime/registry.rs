@@ -10,7 +10,8 @@ use crate::authoring::{
 use crate::storage::new_run;
 use saga_model::contract::{Keep, KeyMemory, Limit, SettleWindow};
 use saga_model::decide::RetryDefaults;
-use saga_model::definition::{Definition, On, SignalNotes, StepNotes, StoredDefinition, Values};
+use saga_model::definition::notes::SinceCalls;
+use saga_model::definition::{Definition, On, Revision, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
 use saga_model::journal::{Entry, RulesVersion, Run};
 use saga_model::journaled::Journaled;
@@ -56,6 +57,9 @@ pub(crate) struct RegisteredSaga {
     /// The versions that it continues.
     pub(crate) earlier: Vec<(&'static Definition, Identity)>,
     pub(crate) types: Types,
+    since: SinceCalls,
+    /// Set if `row` has the fingerprint of other code, whose runs this entry continues.
+    pub(crate) stored_revision: Option<Revision>,
 }
 
 impl RegisteredSaga {
@@ -90,6 +94,8 @@ impl RegisteredSaga {
             identity: identity_of::<S>(),
             earlier: S::earlier_versions(),
             types,
+            since: S::SINCE,
+            stored_revision: None,
         }
     }
 
@@ -98,7 +104,16 @@ impl RegisteredSaga {
         if needs_history(run, self.definition.version, self.has_parts) {
             body.set_history(run);
         }
+        if let Some(stored) = &self.stored_revision {
+            body.set_part_versions(stored.parts.clone());
+        }
         body
+    }
+
+    /// Returns the revision of the runs that this entry executes.
+    pub(crate) fn revision(&self) -> Revision {
+        let continued = self.earlier.iter().map(|(old, _)| *old).find(|old| old.version == self.row.version);
+        self.stored_revision.clone().unwrap_or_else(|| Revision::of(continued.unwrap_or(self.definition), &self.since))
     }
 
     pub(crate) fn needs_registers(&self) -> bool {
@@ -109,6 +124,11 @@ impl RegisteredSaga {
     /// Returns whether this entry executes the runs of an earlier version, which the saga takes over with `continues`.
     fn is_continued(&self) -> bool {
         self.row.version != self.definition.version
+    }
+
+    /// Returns whether this entry's own body started its runs.
+    fn is_current(&self) -> bool {
+        !self.is_continued() && self.stored_revision.is_none()
     }
 }
 
@@ -184,6 +204,12 @@ impl Registry {
         other
     }
 
+    /// Lets a saga also execute the runs of `row`, which has another fingerprint.
+    pub(super) fn add_revision(&mut self, saga: &RegisteredSaga, row: DefinitionRow, revision: Revision) {
+        self.sagas
+            .insert(row.clone(), Arc::new(RegisteredSaga { row, stored_revision: Some(revision), ..saga.clone() }));
+    }
+
     /// Copies a later version's `alone` to the versions that predate it, so that their open runs hold the key too.
     fn inherit_alone(&mut self, name: &str) {
         let rows: Vec<DefinitionRow> = self.sagas.keys().filter(|row| row.saga == name).cloned().collect();
@@ -244,7 +270,7 @@ impl Registry {
     /// Returns all sagas, ordered by name and version.
     pub(crate) fn sorted(&self) -> impl Iterator<Item = &RegisteredSaga> {
         let mut sagas: Vec<&RegisteredSaga> = self.sagas.values().map(Arc::as_ref).collect();
-        sagas.sort_by_key(|saga| (&saga.row.saga, saga.row.version));
+        sagas.sort_by_key(|saga| (&saga.row.saga, saga.row.version, saga.is_current(), saga.row.fingerprint));
         sagas.into_iter()
     }
 
@@ -257,8 +283,7 @@ impl Registry {
     /// Returns the highest version of a saga, `min_version` or later, that can deserialize these inputs.
     pub(crate) fn newest(&self, name: &str, min_version: u32, inputs: &Payload) -> Result<&RegisteredSaga, String> {
         let is_candidate = |saga: &&Arc<RegisteredSaga>| saga.row.saga == name && saga.row.version >= min_version;
-        let mut versions: Vec<_> =
-            self.sagas.values().filter(is_candidate).filter(|saga| !saga.is_continued()).collect();
+        let mut versions: Vec<_> = self.sagas.values().filter(is_candidate).filter(|saga| saga.is_current()).collect();
         versions.sort_by_key(|saga| std::cmp::Reverse(saga.row.version));
         let mut reason = format!("a worker has only versions of `{name}` before v{min_version}");
         for saga in versions {
@@ -336,6 +361,7 @@ impl Registry {
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             is_coded: false,
             origin: Some(self.origin(saga)),
+            revision: Some(saga.revision()),
             is_exclusive: Some(saga.alone.is_some()),
             success_edges: (0..)
                 .zip(saga.definition.edges)
@@ -343,7 +369,7 @@ impl Registry {
                 .map(|(index, _)| index)
                 .collect(),
             // The body of the earlier version may have passed its parameters elsewhere.
-            unredacted_parameters: if saga.is_continued() {
+            unredacted_parameters: if !saga.is_current() {
                 BTreeSet::new()
             } else {
                 saga.input_uses.unredacted(saga.definition)

@@ -40,6 +40,8 @@ pub(crate) fn check_part(part: &SagaModel, errors: &mut Errors) -> PartFacts {
     for input in typed_inputs(&part.item.signature) {
         forbidden::check_input(&input.ty, errors);
     }
+    super::names(&part.item.signature.ident, &part.settings, &[], errors);
+    since::check_part(part, errors);
     body(part, errors)
 }
 

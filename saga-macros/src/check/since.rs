@@ -28,12 +28,32 @@ pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
         if !(2..=version).contains(&since) {
             errors.push(syn::Error::new(at, messages::SINCE_OUT_OF_RANGE));
         } else if since < version {
-            let own = quote!((#krate::__private::notes::SinceCalls { own: &[#since], removing: &[], parts: &[] }));
+            let own = quote!((#krate::__private::notes::SinceCalls { own: &[#since], ..#krate::__private::notes::SinceCalls::NONE }));
             errors.warn_of_flow(at, &is_stale(own), &messages::stale_since(version));
         }
     }
     for part in saga.parts().iter().filter(|_| version > 2) {
         let calls = quote!(<#part as #krate::__private::Part>::SINCE);
         errors.warn_of_flow(part.span(), &is_stale(calls), &messages::stale_since(version));
+    }
+}
+
+pub(super) fn check_part(part: &SagaModel, errors: &mut Errors) {
+    let Some(&version) = part.settings.number("version") else { return };
+    for (_, at) in part.graph.since.iter().filter(|(since, _)| !(2..=version).contains(since)) {
+        errors.push(syn::Error::new(*at, messages::SINCE_OUT_OF_RANGE.replace("this saga", "this part")));
+    }
+    // A nested part may have the condition, and a constant may hold its number.
+    let graph = &part.graph;
+    let is_since = |path: usize| graph.paths[path].segments.last().is_some_and(|last| last.ident == "since");
+    let sees_all =
+        part.parts().is_empty() && graph.sites().filter(|(_, site)| is_since(site.path)).count() == graph.since.len();
+    if version > 1
+        && sees_all
+        && part.body.is_some()
+        && errors.is_empty()
+        && graph.since.iter().all(|(since, _)| *since != version)
+    {
+        errors.at(&part.item.signature.ident, messages::part_version_unused(version));
     }
 }

@@ -75,8 +75,10 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let order = if assertions.is_empty() && warnings.is_none() { String::new() } else { order(saga, &of) };
     let reading = (is_always_walked && !order.is_empty())
         .then(|| reading(saga, checked, "__Reading", "PRECISE", &quote!(<#name as #krate::SagaType>::STEPS)));
-    let remainder =
-        text::code(&saga.settings, &[registration(graph), site(name), placeholder_macros(graph), order].concat());
+    let remainder = text::code(
+        &saga.settings,
+        &[registration(graph, false), site(name), placeholder_macros(graph), order].concat(),
+    );
     // An invalid saga accepts every signal, to avoid follow-up errors. So does a saga with parts, whose signals are
     // checked at run time, when they are sent.
     let awaits = match sound && parts.is_none() {
@@ -153,15 +155,16 @@ fn declared(saga: &SagaModel, steps: &str) -> String {
 
 /// Returns the source that follows `impl RunsOn for Name`. The header is generated separately, so that errors point at
 /// the saga's name.
-pub(super) fn registration(graph: &Graph) -> String {
+pub(super) fn registration(graph: &Graph, is_part: bool) -> String {
     let steps = steps(&[outline::steps(graph), graph.parts()].concat());
     let started = graph.sites().filter_map(|(_, site)| Some((site.path, site.child?)));
     let children: String =
         started.map(|(start, saga)| format!("<__s{start}<__s{saga}>>::register(__table);")).collect();
+    let part = if is_part { "__table.add_part::<Self>();" } else { "" };
     format!(
         "where {steps}: ::saga_core::__private::StepsOn<P> {{
             fn register(__table: &mut ::saga_core::__private::StepTable<P>) {{
-                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table); {children}
+                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table); {children}{part}
             }}
         }}"
     )

@@ -11,9 +11,9 @@ use crate::errors::Errors;
 use crate::lint::Lint;
 use crate::messages;
 use crate::parse::{FunctionItem, Settings};
-use crate::syntax::{mentions, mentions_any};
+use crate::syntax::{mentions, mentions_any, prepend};
 use crate::table::Place;
-use proc_macro2::{Group, Span, TokenStream, TokenTree};
+use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
 use syn::visit_mut::VisitMut;
@@ -225,17 +225,7 @@ impl SagaModel {
 
 /// Prepends an alias of the saga's error type to the body. The branching macros use it as the error type of a branch.
 fn with_error_alias(body: TokenStream, error: &Type) -> TokenStream {
-    let named = |tree| match tree {
-        TokenTree::Group(group) => {
-            let statements = group.stream();
-            let mut aliased =
-                Group::new(group.delimiter(), quote!(#[allow(dead_code)] type __SagaError = #error; #statements));
-            aliased.set_span(group.span());
-            TokenTree::Group(aliased)
-        }
-        other => other,
-    };
-    body.into_iter().map(named).collect()
+    prepend(&quote!(#[allow(dead_code)] type __SagaError = #error;), body)
 }
 
 /// Returns the parameter's name if it has the form `cx: &mut Saga`.

@@ -64,7 +64,11 @@ impl FunctionItem {
 
     /// Returns the function with all its attributes and its visibility.
     pub(crate) fn as_written(&self) -> TokenStream {
-        let FunctionItem { attributes: Attributes { shown, everywhere, inner }, visibility, signature, body } = self;
+        self.with_body(&self.body)
+    }
+
+    pub(crate) fn with_body(&self, body: &TokenStream) -> TokenStream {
+        let FunctionItem { attributes: Attributes { shown, everywhere, inner }, visibility, signature, .. } = self;
         quote!(#(#shown)* #(#everywhere)* #(#inner)* #visibility #signature #body)
     }
 

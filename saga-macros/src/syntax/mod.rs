@@ -6,7 +6,7 @@ mod tokens;
 
 pub(crate) use macros::{FlowEffect, MacroKind, bound_by, flow_effect, parse_matches_arguments};
 pub(crate) use nodes::Nodes;
-pub(crate) use tokens::{mentions, mentions_any, place_of, uses, words};
+pub(crate) use tokens::{mentions, mentions_any, place_of, prepend, uses, words};
 
 use syn::{Block, Expr, ExprLit, FnArg, Ident, Lit, LitInt, Pat, PatType, Path, Signature, Stmt, Type};
 

@@ -43,3 +43,17 @@ pub(crate) fn uses(tokens: &impl ToTokens, name: &str) -> bool {
     let text = tokens.to_string();
     mentions(tokens, name) || ["}", ":", " }", " :"].iter().any(|end| text.contains(&format!("{{{name}{end}")))
 }
+
+/// Inserts a statement at the start of a function's body.
+pub(crate) fn prepend(statement: &TokenStream, body: TokenStream) -> TokenStream {
+    let extend = |tree| match tree {
+        TokenTree::Group(group) => {
+            let mut extended =
+                proc_macro2::Group::new(group.delimiter(), [statement.clone(), group.stream()].into_iter().collect());
+            extended.set_span(group.span());
+            TokenTree::Group(extended)
+        }
+        other => other,
+    };
+    body.into_iter().map(extend).collect()
+}

@@ -18,6 +18,7 @@ pub mod notes;
 #[doc(hidden)]
 pub mod outline;
 mod parts;
+mod revision;
 mod stored;
 mod values;
 
@@ -32,6 +33,7 @@ pub use flow::{Fault, Flow};
 pub use markers::{ANSWERS, SHOWS, SINCE};
 pub use node_set::LONGEST_BODY;
 pub use parts::{Spliced, SplicedNotes, part_node};
+pub use revision::{Difference, PartVersions, Revision};
 pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};
 pub use values::{Origin, SignalNotes, StepNotes, Values};
 

@@ -1,6 +1,8 @@
 //! Facts about a body that `#[saga]` records in addition to its definition. Only the compile-time checks read them, so
 //! they are not part of the fingerprint. Used by generated code.
 
+use std::collections::BTreeMap;
+
 /// One fact about a body.
 #[derive(Debug, Clone, Copy)]
 pub enum Note {
@@ -65,11 +67,29 @@ pub struct SinceCalls {
     pub removing: &'static [u32],
     /// One entry for each part that the body declares.
     pub parts: &'static [SinceCalls],
+    /// For a part with a `version`, its name, version and calls. These do not refer to the caller's version, so the
+    /// other fields are then empty.
+    pub versioned: Option<(&'static str, u32, &'static SinceCalls)>,
 }
 
 impl SinceCalls {
     /// The value for a body that never calls `since`.
-    pub const NONE: SinceCalls = SinceCalls { own: &[], removing: &[], parts: &[] };
+    pub const NONE: SinceCalls = SinceCalls { own: &[], removing: &[], parts: &[], versioned: None };
+
+    /// Returns the versions above 1 of all parts, by name. A higher number that a nested part passes to `since` counts.
+    pub fn part_versions(&self) -> BTreeMap<String, u32> {
+        let mut versions = BTreeMap::from_iter(self.parts.iter().flat_map(SinceCalls::part_versions));
+        if let Some((name, declared, calls)) = self.versioned {
+            versions.append(&mut calls.part_versions());
+            let version = calls.highest().map_or(declared, |highest| highest.max(declared));
+            versions.extend((version > 1).then(|| (name.to_owned(), version)));
+        }
+        versions
+    }
+
+    fn highest(&self) -> Option<u32> {
+        self.own.iter().copied().chain(self.parts.iter().filter_map(SinceCalls::highest)).max()
+    }
 
     const fn count(&self, version: u32) -> usize {
         let (mut count, mut own, mut parts) = (0, self.own, self.parts);

@@ -11,6 +11,9 @@ use crate::contract::{Idempotency, Reversibility, StepContract};
 
 const MAX_EDGES: usize = 4 * LONGEST_BODY;
 
+/// The label of the node at which an inlined part returns an error.
+pub(super) const PART_FAILS: &str = "returns Err";
+
 /// The contract that marks the call of a part. A real child never has an empty name.
 const PART: StepContract = StepContract::plain("", "a part", Reversibility::ReadOnly, Idempotency::Idempotent);
 
@@ -101,7 +104,7 @@ impl Spliced {
                 NodeKind::Return(returned) => {
                     self.add_node(NodeKind::Branch(match returned {
                         Returned::Ok => "returns Ok",
-                        Returned::Err => "returns Err",
+                        Returned::Err => PART_FAILS,
                         Returned::Either => "returns",
                     }));
                     self.add_edges(written, call, Some(returned));

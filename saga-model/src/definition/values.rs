@@ -3,7 +3,7 @@
 //!
 //! The metadata can change while the fingerprint stays the same, so a reader reloads it before rejecting any input.
 
-use super::{Lasting, StoredDefinition};
+use super::{Lasting, Revision, StoredDefinition};
 use crate::contract::{KeyMemory, SettleWindow};
 use crate::shape::JsonShape;
 use crate::shape::basic::BasicShape;
@@ -72,6 +72,10 @@ pub struct Values {
     /// The code of the worker that wrote this metadata; `None` if an older version of this library wrote it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
+    /// The calls of the code that has this fingerprint, even if other code has written the rest of the metadata. `None`
+    /// if an older version of this library wrote it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<Revision>,
 }
 
 /// The Rust paths of a saga's code. They tell two sagas apart that have the same name, version and fingerprint.

@@ -13,6 +13,7 @@ pub use failure::{
 };
 pub use inputs::{DecodeError, EncodeError, WrittenInputs};
 
+use crate::definition::PartVersions;
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::sparse::SparseMap;
@@ -198,6 +199,8 @@ pub struct RunHistory {
 struct State {
     next: u32,
     history: Option<Box<RunHistory>>,
+    /// The versions of the parts with which the run started. `None` for those of this code.
+    part_versions: Option<Arc<PartVersions>>,
     requests: Vec<Request>,
     /// The waker of each unanswered call, so that a fork polls only the branch that an answer is for.
     waiting: SparseMap<CallNumber, Waker>,
@@ -222,6 +225,12 @@ impl Saga {
     pub fn branch(&mut self) -> Saga {
         Saga { exchange: self.exchange.clone() }
     }
+
+    /// Returns the context for the body of a part that has its own `version`. Used by generated code.
+    #[doc(hidden)]
+    pub fn in_versioned_part(&mut self, name: &'static &'static str) -> Saga {
+        Saga { exchange: Exchange { part: Some(name), ..self.exchange.clone() } }
+    }
 }
 
 /// The channel between a body and its driver. Each branch has a clone.
@@ -231,6 +240,8 @@ pub struct Exchange {
     state: Arc<Mutex<State>>,
     /// The innermost scope that collects calls.
     scope: Option<Arc<Scope>>,
+    /// The name of the innermost part that has its own `version`. The second reference keeps the exchange small.
+    part: Option<&'static &'static str>,
 }
 
 /// The calls of one branch of a race, or of a part or fork, including those of nested branches.
@@ -256,7 +267,7 @@ impl Scope {
 impl Exchange {
     /// Creates the exchange of a body that has made no call yet.
     pub fn new(run: RunId) -> Self {
-        Exchange { run, state: Arc::default(), scope: None }
+        Exchange { run, state: Arc::default(), scope: None, part: None }
     }
 
     /// Returns a clone for one branch of a race, and the scope that collects the branch's calls.
@@ -323,9 +334,19 @@ impl Exchange {
         });
     }
 
-    /// Returns whether the run started under this version of its saga, or a later one.
+    /// Returns whether the run started under this version, or a later one, of its saga or of the current part.
     pub fn began_since(&self, version: u32) -> bool {
-        self.with_state(|state| state.history.as_ref().is_none_or(|history| history.version >= version))
+        self.with_state(|state| match self.part {
+            Some(&part) => {
+                state.part_versions.as_ref().is_none_or(|parts| parts.get(part).copied().unwrap_or(1) >= version)
+            }
+            None => state.history.as_ref().is_none_or(|history| history.version >= version),
+        })
+    }
+
+    /// Sets the versions of the parts, for a run that started with other code. Call it before the body is polled.
+    pub fn set_part_versions(&self, versions: PartVersions) {
+        self.with_state(|state| state.part_versions = Some(Arc::new(versions)));
     }
 
     /// Returns the number that the next request will get.

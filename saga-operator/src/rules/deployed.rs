@@ -8,6 +8,7 @@ use crate::{OperatorClient, Refusal};
 use saga_engine::ClientError;
 use saga_model::exchange::cut;
 use saga_store::{DefinitionRow, WorkerRow};
+use std::collections::HashMap;
 
 impl OperatorClient {
     /// Returns the definition for a start. See [`NewStart::version`](crate::NewStart::version).
@@ -36,8 +37,8 @@ impl OperatorClient {
         Ok(deployed.max_by_key(|row| (row.version == old.version, row.version)).unwrap_or_else(|| old.clone()))
     }
 
-    /// Returns the candidates that running workers have, or else those of the last worker that had any. The most
-    /// recently seen come last, so they win a tie in `max_by_key`.
+    /// Returns the candidates that running workers have, or else those of the last worker that had any. The latest
+    /// releases of parts, and then the most recently seen, come last, so they win a tie in `max_by_key`.
     async fn deployed(&self, candidates: Vec<DefinitionRow>) -> Result<Vec<DefinitionRow>, ClientError> {
         let has_candidate = |worker: &WorkerRow| worker.definitions.iter().any(|row| candidates.contains(row));
         let mut workers = self.store.workers().await?;
@@ -47,6 +48,17 @@ impl OperatorClient {
             workers.retain(|worker| Some(worker.until) == last);
         }
         workers.sort_by_key(|worker| worker.until);
-        Ok(workers.into_iter().flat_map(|worker| worker.definitions).filter(|row| candidates.contains(row)).collect())
+        let rows = workers.into_iter().flat_map(|worker| worker.definitions);
+        let mut deployed = Vec::from_iter(rows.filter(|row| candidates.contains(row)));
+        // A worker also has the revisions that it continues. A new run of those would skip the calls of later releases.
+        let mut conditions = HashMap::new();
+        let has_siblings =
+            |row: &&DefinitionRow| deployed.iter().any(|other| other.version == row.version && other != *row);
+        for row in Vec::from_iter(candidates.iter().filter(has_siblings)) {
+            let revision = self.unrestricted().values(row).await?.and_then(|values| values.revision);
+            conditions.extend(revision.map(|revision| (row, revision.since_conditions)));
+        }
+        deployed.sort_by_key(|row| conditions.get(row).copied().unwrap_or(0));
+        Ok(deployed)
     }
 }

@@ -38,6 +38,9 @@ fn take_failed_calls(context: &Context, run: &Run) -> Vec<CallNumber> {
     let Some(build) = context.declarations(run).and_then(|saga| saga.body_with_compounds) else { return Vec::new() };
     let mut body = build(run.id, run.inputs.clone());
     body.set_history(run);
+    if let Some(old) = context.old_declarations(run).filter(|old| old.definition.fingerprint() == run.fingerprint) {
+        body.set_part_versions(old.part_versions.clone());
+    }
     while let BodyState::Pending(requests) = body.poll()
         && let Some(Next::Answer(call, answer)) = recorded_answer(run, requests)
     {

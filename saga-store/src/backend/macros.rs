@@ -55,6 +55,7 @@ macro_rules! impl_store {
                 leave(worker: &WorkerId) -> StoreFuture<'_, ()>;
                 report(worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()>;
                 describe(descriptions: Vec<(DefinitionRow, String)>) -> StoreFuture<'_, ()>;
+                descriptions() -> StoreFuture<'_, Vec<DescriptionRow>>;
                 described(definition: &DefinitionRow) -> StoreFuture<'_, Option<String>>;
                 paused() -> StoreFuture<'_, Vec<PausedRow>>;
                 schedules() -> Option<&dyn ScheduleStore>;

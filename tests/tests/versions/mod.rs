@@ -3,4 +3,6 @@
 pub mod continuation;
 pub mod deploys;
 pub mod fingerprints;
+pub mod library;
+pub mod library_releases;
 pub mod since_in_a_part;

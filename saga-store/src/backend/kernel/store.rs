@@ -266,6 +266,10 @@ impl<B: Backend> Store for Kernel<B> {
         self.apply(Mutation::PutDescriptions(descriptions))
     }
 
+    fn descriptions(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
+        self.all(Query::Descriptions)
+    }
+
     fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
         self.one(Query::Description(definition.clone()))
     }

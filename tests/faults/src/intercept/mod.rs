@@ -143,6 +143,7 @@ impl Store for InterceptedStore {
         quarantine(request: QuarantineRequest, retry_in: Duration) -> Result<(), Refused>;
         sweep(grace: Duration, limit: u32) -> Vec<RunId>;
         quarantined(page: Page) -> Vec<Quarantined>;
+        descriptions() -> Vec<saga_core::store::DescriptionRow>;
         describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
         paused() -> Vec<PausedRow>;
         workers() -> Vec<WorkerRow>;

@@ -1,0 +1,114 @@
+//! Takes over the runs that have a registered saga's name and version, but another fingerprint.
+
+use super::names::is_same_saga;
+use super::registry::{RegisteredSaga, Registry};
+use saga_model::definition::{Revision, Values};
+use saga_model::run::Timestamp;
+use saga_store::{DefinitionRow, DescriptionRow, Store, StoreError};
+use std::collections::{BTreeMap, HashMap};
+
+/// A version whose open runs keep the worker from starting.
+pub(crate) struct Conflict {
+    pub(crate) saga: String,
+    pub(crate) version: u32,
+    pub(crate) open: u64,
+    /// The change and its remedy. `None` if the store has no revision to compare with.
+    pub(crate) reason: Option<String>,
+}
+
+/// The reason why a worker does not execute the runs of a revision.
+enum Unserved {
+    /// They need a later release of a part. Like the runs of a later version, they wait for a worker that has it.
+    Later,
+    Incompatible(String),
+}
+
+/// The stored revisions of the registered versions that the worker does not execute.
+#[derive(Default)]
+pub(crate) struct OtherRevisions(HashMap<DefinitionRow, Unserved>);
+
+impl Registry {
+    /// Adds an entry for each stored revision that a registered saga can continue, and returns the others.
+    ///
+    /// That includes revisions without open runs, because a client with the old code may still start one.
+    pub(crate) fn continue_revisions(&mut self, stored: &[DescriptionRow]) -> OtherRevisions {
+        let mut others = OtherRevisions::default();
+        for DescriptionRow { definition: row, machine, .. } in stored {
+            let Some(saga) = self.with_other_fingerprint(row).cloned() else { continue };
+            let Some(Values { revision: Some(revision), origin: Some(origin), .. }) = Values::read(machine) else {
+                continue;
+            };
+            let unserved = compare(&saga, &revision).or_else(|| {
+                (!is_same_saga(&self.origin(&saga), &origin)).then(|| {
+                    Unserved::Incompatible(format!(
+                        "the runs belong to `{0}`, which acts on other environments: give one of the sagas another \
+                         `name`, or, if it has only moved, add `.moved_from(\"{0}\")`",
+                        origin.path
+                    ))
+                })
+            });
+            match unserved {
+                Some(unserved) => drop(others.0.insert(row.clone(), unserved)),
+                None => self.add_revision(&saga, row.clone(), revision),
+            }
+        }
+        others
+    }
+
+    /// Returns the registered saga of this name and version, unless the worker already executes the runs of `row`.
+    fn with_other_fingerprint(&self, row: &DefinitionRow) -> Option<&RegisteredSaga> {
+        if self.get(row).is_some() {
+            return None;
+        }
+        self.sorted()
+            .find(|saga| saga.row.saga == row.saga && saga.row.version == row.version && saga.stored_revision.is_none())
+    }
+}
+
+fn compare(saga: &RegisteredSaga, stored: &Revision) -> Option<Unserved> {
+    let own = saga.revision();
+    if stored.is_later_than(&own) {
+        return Some(Unserved::Later);
+    }
+    let difference = own.can_continue(stored).err()?.located_in(saga.types.parts_by_path());
+    let library = if saga.types.parts.is_empty() {
+        ""
+    } else {
+        ". If the change is in a library, keep its previous release until its author has done that"
+    };
+    Some(Unserved::Incompatible(format!("{difference}{library}")))
+}
+
+impl OtherRevisions {
+    /// Returns the first registered version whose open runs the worker would strand.
+    pub(crate) async fn conflict(
+        &self,
+        store: &dyn Store,
+        registry: &Registry,
+    ) -> Result<Option<Conflict>, StoreError> {
+        let mut stranded = BTreeMap::<(String, u32), (u64, Option<&String>)>::new();
+        let groups = store.open_runs(Timestamp(0)).await?.into_iter();
+        for group in groups.filter(|group| registry.with_other_fingerprint(&group.definition).is_some()) {
+            let change = match self.0.get(&group.definition) {
+                Some(Unserved::Later) => {
+                    warn!(
+                        saga = group.definition.saga,
+                        runs = group.open,
+                        "these runs need a later release of a part, and wait for a worker that has it"
+                    );
+                    continue;
+                }
+                Some(Unserved::Incompatible(change)) => Some(change),
+                None => None,
+            };
+            let (open, reason) = stranded.entry((group.definition.saga, group.definition.version)).or_default();
+            (*open, *reason) = (*open + group.open, change.or(*reason));
+        }
+        Ok(stranded.pop_first().map(|((saga, version), (open, reason))| Conflict {
+            saga,
+            version,
+            open,
+            reason: reason.cloned(),
+        }))
+    }
+}

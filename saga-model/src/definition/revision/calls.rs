@@ -1,0 +1,229 @@
+//! A definition reduced to the calls that a journal records, and to the orders in which they can occur.
+
+use crate::contract::{Idempotency, Reversibility};
+use crate::definition::node_set::Follow;
+use crate::definition::parts::PART_FAILS;
+use crate::definition::{Definition, NodeKind, Returned, markers};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt;
+use std::ops::Not;
+
+/// A node as a journal sees it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Call {
+    Start,
+    Step {
+        name: String,
+        inputs: Vec<String>,
+        reversibility: Reversibility,
+        idempotency: Idempotency,
+        #[serde(default, skip_serializing_if = "Not::not")]
+        retriable: bool,
+        /// Whether only a check prevents a second effect. A new check may not find the effects of earlier code.
+        #[serde(default, skip_serializing_if = "Not::not")]
+        relies_on_check: bool,
+    },
+    Child {
+        name: String,
+        irreversible: bool,
+    },
+    Detached(String),
+    Signal(String),
+    Sleep,
+    Value(String),
+    Fork(u16),
+    BranchEnd,
+    Joined,
+    End,
+}
+
+impl Call {
+    /// Returns `None` for control flow, and for the return of an error, which makes no further call.
+    fn at(definition: &Definition, node: usize) -> Option<Call> {
+        let kind = &definition.nodes[node].kind;
+        Some(match *kind {
+            NodeKind::Start => Call::Start,
+            NodeKind::Step(step) => Call::Step {
+                name: step.name.to_owned(),
+                inputs: step.inputs.iter().map(str::to_owned).collect(),
+                reversibility: step.reversibility,
+                idempotency: step.idempotency,
+                retriable: step.retriable,
+                relies_on_check: step.verification.is_some() && step.idempotency == Idempotency::NotIdempotent,
+            },
+            NodeKind::Child { contract, .. } if kind.is_detached() => Call::Detached(contract.name.to_owned()),
+            NodeKind::Child { contract, .. } => {
+                Call::Child { name: contract.name.to_owned(), irreversible: contract.is_irreversible() }
+            }
+            NodeKind::Signal { name, .. } => Call::Signal(name.to_owned()),
+            NodeKind::Sleep => Call::Sleep,
+            NodeKind::Value(markers::SINCE)
+            | NodeKind::Branch(_)
+            | NodeKind::Return(Returned::Err)
+            | NodeKind::NotJournaled(_) => return None,
+            NodeKind::Value(_) => Call::Value(kind.value()),
+            NodeKind::Fork => Call::Fork(definition.nodes[node].edges),
+            NodeKind::BranchEnd => Call::BranchEnd,
+            NodeKind::Joined => Call::Joined,
+            NodeKind::Return(_) => Call::End,
+        })
+    }
+
+    /// Returns the name of the step, saga or signal.
+    pub(super) fn name(&self) -> Option<&str> {
+        match self {
+            Call::Step { name, .. } | Call::Child { name, .. } | Call::Detached(name) | Call::Signal(name) => {
+                Some(name)
+            }
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Call {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Call::Start => f.write_str("the start"),
+            Call::Step { name, .. } => write!(f, "the step `{name}`"),
+            Call::Child { name, .. } => write!(f, "the child `{name}`"),
+            Call::Detached(name) => write!(f, "the start of `{name}`"),
+            Call::Signal(name) => write!(f, "the wait for `{name}`"),
+            Call::Sleep => f.write_str("a sleep"),
+            Call::Value(name) => write!(f, "`{name}`"),
+            Call::Fork(_) => f.write_str("a group of branches"),
+            Call::BranchEnd => f.write_str("the end of a branch"),
+            Call::Joined => f.write_str("the end of all branches"),
+            Call::End => f.write_str("the end"),
+        }
+    }
+}
+
+/// The IDs of points. They are names and not indices, so that a new call changes few lines of a lock file.
+type Ids = BTreeSet<String>;
+
+/// A call, and the calls that can directly follow it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct Point {
+    at: String,
+    call: Call,
+    #[serde(default, skip_serializing_if = "Ids::is_empty")]
+    next: Ids,
+    #[serde(default, skip_serializing_if = "Ids::is_empty")]
+    next_if_refused: Ids,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    next_by_branch: Vec<Ids>,
+    /// The calls that follow if a part returns an error of its own. A part may add or remove such a return, even if
+    /// its caller handles the error.
+    #[serde(default, skip_serializing_if = "Ids::is_empty")]
+    next_if_a_part_fails: Ids,
+}
+
+impl Point {
+    fn exits(&self) -> impl Iterator<Item = &Ids> {
+        [&self.next, &self.next_if_refused].into_iter().chain(&self.next_by_branch)
+    }
+}
+
+/// The points in source order. The first is the start.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(super) struct CallGraph(Vec<Point>);
+
+impl CallGraph {
+    pub(super) fn of(definition: &Definition) -> CallGraph {
+        let calls =
+            Vec::from_iter((0..definition.nodes.len()).filter_map(|node| Some((node, Call::at(definition, node)?))));
+        let (mut ids, mut counts) = (BTreeMap::new(), BTreeMap::new());
+        for (node, call) in &calls {
+            let name = call.name().map_or_else(|| call.to_string(), str::to_owned);
+            let count = counts.entry(name.clone()).and_modify(|count| *count += 1).or_insert(1);
+            ids.insert(*node, if *count == 1 { name } else { format!("{name} #{count}") });
+        }
+        CallGraph(calls.into_iter().map(|(node, call)| point(definition, &ids, node, call)).collect())
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Call> {
+        self.0.iter().map(|point| &point.call)
+    }
+
+    /// Returns a call that `other` never makes.
+    pub(super) fn first_missing_in(&self, other: &CallGraph) -> Option<&Call> {
+        self.iter().find(|call| other.iter().all(|theirs| theirs != *call))
+    }
+
+    /// Returns the last two calls of a shortest sequence that only this graph allows.
+    pub(super) fn first_path_missing_in(&self, other: &CallGraph) -> Option<(&Call, &Call)> {
+        // Each pair has one of our points, and the points of `other` to which the same calls lead.
+        let mut open = VecDeque::from([(self.0.first()?, Vec::from_iter(other.0.first()))]);
+        let mut seen = BTreeSet::new();
+        while let Some((from, theirs)) = open.pop_front() {
+            if !seen.insert((&from.at, Vec::from_iter(theirs.iter().map(|point| &point.at)))) {
+                continue;
+            }
+            let exits = from.exits().enumerate().map(|(exit, ids)| (Some(exit), ids));
+            for (exit, ids) in exits.chain([(None, &from.next_if_a_part_fails)]) {
+                let leads_to = |point: &Point, id: &str| {
+                    point.next_if_a_part_fails.contains(id)
+                        || exit.and_then(|exit| point.exits().nth(exit)).is_some_and(|ids| ids.contains(id))
+                };
+                for to in self.0.iter().filter(|point| ids.contains(&point.at)) {
+                    let same_call = other.0.iter().filter(|next| next.call == to.call);
+                    let matching =
+                        Vec::from_iter(same_call.filter(|next| theirs.iter().any(|point| leads_to(point, &next.at))));
+                    if !matching.is_empty() {
+                        open.push_back((to, matching));
+                    } else if exit.is_some() {
+                        return Some((&from.call, &to.call));
+                    }
+                }
+            }
+        }
+        None
+    }
+}
+
+/// The way in which a path has left its last call.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Path {
+    Normal,
+    /// The call was refused, and parts only pass its error on.
+    Refused,
+    PartFailed,
+}
+
+/// Builds the point of a node. `ids` has the ID of each node that is a call.
+fn point(definition: &Definition, ids: &BTreeMap<usize, String>, node: usize, call: Call) -> Point {
+    let targets = |node: usize| definition.next(node).iter().map(|edge| usize::from(edge.to));
+    let mut next_if_a_part_fails = Ids::new();
+    let mut first_calls = |mut open: Vec<(usize, Path)>| {
+        let (mut found, mut seen) = (Ids::new(), BTreeSet::new());
+        while let Some((node, path)) = open.pop() {
+            if let Some(id) = ids.get(&node) {
+                if path == Path::PartFailed { &mut next_if_a_part_fails } else { &mut found }.insert(id.clone());
+            } else if seen.insert((node, path)) {
+                let path = match (path, definition.nodes[node].kind == NodeKind::Branch(PART_FAILS)) {
+                    (Path::Normal, true) => Path::PartFailed,
+                    (Path::Refused, false) => Path::Normal,
+                    _ => path,
+                };
+                open.extend(targets(node).map(|next| (next, path)));
+            }
+        }
+        found
+    };
+    let along = |follow: Follow, path: Path| {
+        Vec::from_iter(targets(node).filter(|to| definition.successors(node, follow).has(*to)).map(|to| (to, path)))
+    };
+    let (mut next, mut next_if_refused, mut next_by_branch) = (Ids::new(), Ids::new(), Vec::new());
+    match call {
+        Call::Fork(_) => next_by_branch.extend(targets(node).map(|to| first_calls(vec![(to, Path::Normal)]))),
+        Call::Step { .. } | Call::Child { .. } => {
+            next = first_calls(along(Follow::Done, Path::Normal));
+            next_if_refused = first_calls(along(Follow::Refused, Path::Refused));
+        }
+        _ => next = first_calls(targets(node).map(|to| (to, Path::Normal)).collect()),
+    }
+    Point { at: ids[&node].clone(), call, next, next_if_refused, next_by_branch, next_if_a_part_fails }
+}

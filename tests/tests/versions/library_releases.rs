@@ -1,0 +1,193 @@
+//! The application does not change. It has open runs when a new release of a library changes a part that it calls.
+
+use super::library::{self, first, inserts_a_step, replaces_a_step};
+use crate::fixtures::FakeRemote;
+use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship};
+use saga_core::simulate::explore;
+use saga_core::store::{RunFilter, Store};
+use saga_core::time::{millis, minutes, seconds};
+use saga_core::{Awaits, Client, Handle, RunOutcome, RunsOn, Saga, SagaType, Start, replay, saga};
+
+/// Leaves a run of this code waiting inside the part.
+async fn open<S: RunsOn<FakeRemote>>(harness: &Harness, start: Start<S>) -> Handle<S> {
+    let engine = harness.worker().saga::<S>().start().await.unwrap();
+    let run = engine.start(start).await.unwrap();
+    let_workers_run().await;
+    assert!(engine.stop(seconds(1)).await);
+    run
+}
+
+async fn finish<S: SagaType<Output = (), Error = Failed> + Awaits<Go>>(run: &Handle<S>) {
+    run.send(Go).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+}
+
+macro_rules! same_calls {
+    ($($release:ident)*) => {$(
+        #[tokio::test(start_paused = true)]
+        async fn $release() {
+            let harness = Harness::new();
+            let (old, new) = (open(&harness, first::order()).await, open(&harness, library::$release::order()).await);
+            let upgraded = harness.worker().saga::<library::$release::order>().start().await.unwrap();
+            finish(&old).await;
+            assert!(upgraded.stop(seconds(1)).await);
+            let _rolled_back = harness.worker().saga::<first::order>().start().await.unwrap();
+            finish(&new).await;
+            assert_eq!(harness.remote.sent(), ["hold", "hold", "ship", "ship"]);
+        }
+    )*};
+}
+
+same_calls! {
+    moves_the_module renames_an_undo renames_the_part changes_a_timeout adds_an_optional_field
+    adds_a_field_with_a_default renames_a_step validates_an_input extracts_a_part adds_a_check
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_caller_may_handle_the_error_of_the_part() {
+    let harness = Harness::new();
+    let run = open(&harness, first::with_fallback()).await;
+    let _validated = open(&harness, library::validates_an_input::with_fallback()).await;
+    let _engine = harness.worker().saga::<library::extracts_a_part::with_fallback>().start().await.unwrap();
+    finish(&run).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_new_runs_make_an_appended_call() {
+    let harness = Harness::new();
+    let old = open(&harness, first::order()).await;
+    let engine = harness.worker().saga::<library::appends_a_step::order>().start().await.unwrap();
+    finish(&old).await;
+    finish(&engine.start(library::appends_a_step::order()).await.unwrap()).await;
+    assert_eq!(harness.remote.sent(), ["hold", "ship", "hold", "screen", "ship"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_run_keeps_its_version_of_the_part_over_three_releases() {
+    let harness = Harness::new();
+    let (one, two) = (open(&harness, first::order()).await, open(&harness, inserts_a_step::order()).await);
+    let three = open(&harness, replaces_a_step::order()).await;
+    let _engine = harness.worker().saga::<replaces_a_step::order>().start().await.unwrap();
+    tokio::join!(finish(&one), finish(&two), finish(&three));
+    assert_eq!(harness.remote.sent(), ["hold", "screen", "hold", "screen", "charge", "ship", "ship", "ship"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_with_the_old_release_may_start_a_run_after_the_deploy() {
+    let harness = Harness::new();
+    assert!(harness.worker().saga::<first::order>().start().await.unwrap().stop(seconds(1)).await);
+    let _engine = harness.worker().saga::<inserts_a_step::order>().start().await.unwrap();
+    finish(&Client::new(harness.store.clone()).start(first::order()).await.unwrap()).await;
+    assert_eq!(harness.remote.sent(), ["hold", "ship"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_operator_starts_the_latest_release() {
+    let harness = Harness::new();
+    let _runs = (open(&harness, first::order()).await, open(&harness, inserts_a_step::order()).await);
+    let _engine = harness.worker().saga::<replaces_a_step::order>().start().await.unwrap();
+    tokio::time::sleep(millis(50)).await;
+    // An old worker that restarts is the one that was seen last.
+    let _old = harness.worker().saga::<first::order>().start().await.unwrap();
+    let chosen = harness.anna().definition_to_start("order", None).await.unwrap().unwrap();
+    assert_eq!(chosen.fingerprint, replaces_a_step::order::DEFINITION.fingerprint());
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_rollback_the_runs_of_a_later_part_wait_and_a_person_is_told() {
+    let harness = Harness::new();
+    let (old, new) = (open(&harness, first::order()).await, open(&harness, inserts_a_step::order()).await);
+    let rolled_back = harness.worker().saga::<first::order>().start().await.unwrap();
+    finish(&old).await;
+    new.send(Go).await.unwrap();
+    tokio::time::sleep(minutes(5)).await;
+    assert!(harness.store.run(new.run()).await.unwrap().unwrap().quarantined.is_some());
+    assert_eq!(harness.reviews(new.run()).await.len(), 1);
+    assert!(rolled_back.stop(seconds(1)).await);
+    let _again = harness.worker().saga::<inserts_a_step::order>().start().await.unwrap();
+    assert_eq!(outcome!(new), RunOutcome::Completed(()));
+}
+
+pub mod v2 {
+    use super::*;
+
+    #[saga(version = 2, owner = "shop", parts(inserts_a_step::secure), continues = inserts_a_step::order)]
+    pub async fn order(cx: &mut Saga) -> Result<(), Failed> {
+        inserts_a_step::secure(cx, 500).await?;
+        ship(cx).await?;
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_application_may_raise_its_version_in_the_same_deploy() {
+    let harness = Harness::new();
+    let old = open(&harness, first::order()).await;
+    let _engine = harness.worker().saga::<v2::order>().start().await.unwrap();
+    finish(&old).await;
+    assert_eq!(harness.remote.sent(), ["hold", "ship"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_breaking_release_is_refused_with_the_step_and_the_part() {
+    let harness = Harness::new();
+    let _run = open(&harness, first::order()).await;
+    let part = |release: &str| format!("in the part `{}::{release}::secure`", module_path!().replace("_releases", ""));
+    let cases = [
+        (harness.worker().saga::<library::forgets_the_step_name::order>(), "the step `hold` is gone".to_owned()),
+        (
+            harness.worker().saga::<library::forgets_the_parameter_name::order>(),
+            "takes `(amount)` instead of `(cents)`".to_owned(),
+        ),
+        (harness.worker().saga::<library::changes_a_contract::order>(), "`hold` has another contract".to_owned()),
+        (
+            harness.worker().saga::<library::forgets_the_version::order>(),
+            format!("`screen` is new, {}", part("forgets_the_version")),
+        ),
+        (
+            harness.worker().saga::<library::forgets_one_guard::order>(),
+            "`ship` no longer follows the wait for `Go`".to_owned(),
+        ),
+        (harness.worker().saga::<library::repeats_a_step::order>(), "`hold` can now follow the step `hold`".to_owned()),
+    ];
+    let mut errors = Vec::new();
+    for (worker, expected) in cases {
+        errors.push((worker.start().await.unwrap_err(), expected));
+    }
+    for (error, expected) in errors {
+        assert!(error.to_string().contains(&expected), "{error}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_store_without_a_record_of_the_old_calls_needs_one_start_of_the_old_code() {
+    let harness = Harness::new();
+    let run = Client::new(harness.store.clone()).start(first::order()).await.unwrap();
+    let upgrade = || harness.worker().saga::<inserts_a_step::order>().start();
+    assert!(upgrade().await.unwrap_err().to_string().contains("start a worker with the old body"));
+    assert!(harness.worker().saga::<first::order>().start().await.unwrap().stop(seconds(1)).await);
+    let _engine = upgrade().await.unwrap();
+    finish(&run).await;
+}
+
+#[saga(version = 1, owner = "shop", parts(inserts_a_step::secure, library::appends_a_step::secure))]
+pub async fn two_libraries(cx: &mut Saga) -> Result<(), Failed> {
+    inserts_a_step::secure(cx, 1).await?;
+    library::appends_a_step::secure(cx, 2).await
+}
+
+#[tokio::test]
+async fn two_versioned_parts_of_one_name_are_refused() {
+    let error = Harness::new().worker().saga::<two_libraries>().start().await.unwrap_err().to_string();
+    assert!(error.contains("inserts_a_step::secure") && error.contains("#[part(name"), "{error}");
+}
+
+#[test]
+fn the_simulator_plays_the_deploy_and_the_rollback_of_a_release() {
+    let simulation = explore(inserts_a_step::order).environment(|_| FakeRemote::default()).deploy_from(first::order);
+    let simulation = simulation
+        .output::<first::hold>(|| library::Hold { id: 1 })
+        .output::<library::screen>(|| 0)
+        .output::<ship>(|| 2);
+    simulation.signal(Go).faults(0).events(2).prove();
+}
