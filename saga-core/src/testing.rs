@@ -5,6 +5,7 @@
 //! | call one step, its check or its undo | [`TestCx`] |
 //! | run a body along one path, with stubs for its steps | [`body()`] |
 //! | verify a step's declaration against a test instance of its remote service | [`contract()`], [`contract_with`] |
+//! | find the changes that open runs would not survive | [`lock_file`] |
 //! | simulate a saga with transactional steps, without a database | [`without_store!`] |
 //!
 //! ```
@@ -30,8 +31,8 @@
 //! ```
 
 pub use saga_testing::{
-    BodyOutcome, BodyRun, BodyTest, ContractReport, ContractTest, Experiment, Finding, TestCall, TestCx, Verdict, body,
-    contract, contract_with, without_store,
+    BodyOutcome, BodyRun, BodyTest, ContractReport, ContractTest, Experiment, Finding, LockFile, LockReport, TestCall,
+    TestCx, Verdict, body, contract, contract_with, lock_file, without_store,
 };
 #[doc(hidden)]
 pub use saga_testing::{Callable, StubInput};

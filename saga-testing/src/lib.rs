@@ -6,6 +6,7 @@
 //! | --- | --- |
 //! | `contract` | experiments that compare a step's declaration with its remote service |
 //! | `body` | runs a body with stubs, through the engine's decision function |
+//! | `lock` | compares definitions and payload shapes with a lock file |
 //! | `step` | the typed API that calls one step, check or undo |
 //! | `attempt` | type-erased attempts, and the record of their effects |
 //! | `transaction` | the run that lets a transactional step commit |
@@ -13,11 +14,13 @@
 mod attempt;
 mod body;
 mod contract;
+mod lock;
 mod step;
 mod transaction;
 
 pub use body::{BodyOutcome, BodyRun, BodyTest, Callable, StubInput, body};
 pub use contract::{ContractReport, ContractTest, Experiment, Finding, Verdict, contract, contract_with};
+pub use lock::{LockFile, LockReport, lock_file};
 #[doc(hidden)]
 pub use saga_engine::authoring::Provides;
 pub use step::{TestCall, TestCx};

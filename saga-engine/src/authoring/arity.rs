@@ -46,6 +46,10 @@ macro_rules! offer {
             match offered.act {
                 $act => offered.found(|_inputs| Ok($prepare(function($cx $(, $input.read(_inputs)?)* $(, $made)?)))),
                 Operation::Read => offered.found(|_inputs| {
+                    #[cfg(feature = "testing")]
+                    if let Some(_shapes) = &_inputs.shapes {
+                        $(_shapes.lock().push($input.shape());)*
+                    }
                     $($input.read(_inputs)?;)*
                     Ok(None)
                 }),

@@ -54,7 +54,7 @@ pub use inputs::{Input, InputReader, InputWriter};
 pub use join::{All, Branch, Branches, Given, Join};
 pub use label::{Label, Labelled, Labels, Ordered};
 pub use params::{consumed, items, lent, needed, owned, text};
-pub use part::{Part, WithParts};
+pub use part::{Part, WithParts, definition_of_part};
 pub use plain_failure::{Classify, Explicit, PlainFailure};
 pub use race::Race;
 pub use requests::{Answers, AskedOf, Reply, Request, Shows, answer_request, request, show_state};

@@ -39,6 +39,17 @@ pub(crate) struct Types {
     pub(crate) parts: Vec<(&'static Definition, Identity)>,
     /// The paths of the steps' environments.
     pub(crate) environments: BTreeSet<&'static str>,
+    /// Infers the shapes of each step's payloads, by step name.
+    #[cfg(feature = "testing")]
+    pub(crate) shapes: BTreeMap<&'static str, fn() -> PayloadShapes>,
+}
+
+/// The shapes of the values that a step or saga stores.
+#[cfg(feature = "testing")]
+pub(crate) struct PayloadShapes {
+    pub(crate) inputs: Vec<(&'static str, JsonShape)>,
+    pub(crate) output: JsonShape,
+    pub(crate) error: JsonShape,
 }
 
 impl Types {
@@ -101,6 +112,12 @@ impl<P> StepTable<P> {
     {
         self.steps.insert(S::CONTRACT.name, bind_step::<S, P>);
         self.types.steps.push(Identity::of::<S>(S::CONTRACT.name));
+        #[cfg(feature = "testing")]
+        self.types.shapes.insert(S::CONTRACT.name, || PayloadShapes {
+            inputs: InputReader::collect_shapes(|inputs| drop(Attempt::<S>::prepared(inputs, Operation::Read))),
+            output: S::Output::shape(),
+            error: S::Error::shape(),
+        });
         self.types.environments.insert(std::any::type_name::<S::Env>());
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
     }

@@ -19,5 +19,7 @@ pub(crate) mod run_waker;
 pub(crate) mod settings;
 pub(crate) mod shared;
 pub(crate) mod slots;
+#[cfg(feature = "testing")]
+pub mod snapshot;
 pub(crate) mod unsent;
 pub(crate) mod vitals;

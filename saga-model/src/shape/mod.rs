@@ -6,6 +6,7 @@
 pub(crate) mod basic;
 mod check;
 mod decimal;
+mod evolution;
 pub mod form;
 mod format;
 #[cfg(test)]
@@ -21,6 +22,7 @@ mod temporal;
 mod tests;
 
 pub use check::Misfit;
+pub use evolution::Loss;
 pub use format::Format;
 pub use temporal::{Dialect, Temporal};
 

@@ -5,4 +5,5 @@ pub mod deploys;
 pub mod fingerprints;
 pub mod library;
 pub mod library_releases;
+pub mod lock_file;
 pub mod since_in_a_part;

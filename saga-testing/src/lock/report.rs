@@ -1,0 +1,116 @@
+//! Compares a lock file with the code. The calls are judged by the rule that a starting engine applies.
+
+use super::file::{Entries, Entry, Item};
+use saga_engine::runtime::snapshot::Snapshot;
+use saga_model::shape::JsonShape;
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// The differences between a lock file and the code. `Display` lists them, each breaking one with its remedy.
+#[derive(Debug, Clone)]
+pub struct LockReport {
+    changes: BTreeMap<Item, Vec<Change>>,
+}
+
+#[derive(Debug, Clone)]
+enum Change {
+    Compatible(String),
+    Breaking(String),
+}
+
+impl LockReport {
+    pub(super) fn of(locked: &Entries, code: &BTreeMap<&Item, &Snapshot>) -> LockReport {
+        let mut added = code.clone();
+        added.retain(|item, _| locked.items.iter().all(|entry| entry.item != **item));
+        let mut changes = BTreeMap::from_iter(
+            added.keys().map(|&item| (item.clone(), vec![Change::Compatible("it is new".to_owned())])),
+        );
+        for entry in &locked.items {
+            let found = match code.get(&entry.item) {
+                Some(snapshot) => compare(entry, snapshot),
+                None => vec![removal(entry, &added)],
+            };
+            changes.insert(entry.item.clone(), found);
+        }
+        changes.retain(|_, found| !found.is_empty());
+        LockReport { changes }
+    }
+
+    /// Returns whether the file matches the code.
+    pub fn is_empty(&self) -> bool {
+        self.changes.is_empty()
+    }
+
+    /// Returns whether open runs would keep an engine from starting, or be quarantined.
+    pub fn is_breaking(&self) -> bool {
+        self.changes.values().flatten().any(|change| matches!(change, Change::Breaking(_)))
+    }
+}
+
+fn removal(entry: &Entry, added: &BTreeMap<&Item, &Snapshot>) -> Change {
+    if let Item::Saga { .. } = entry.item {
+        let text = "it is gone: keep it registered until its runs have ended, or name it in `continues`; after a rename, \
+                    declare the old name with `name = \"..\"`";
+        return Change::Breaking(text.to_owned());
+    }
+    match added.iter().find(|(item, snapshot)| matches!(item, Item::Part(_)) && compare(entry, snapshot).is_empty()) {
+        Some((item, _)) => Change::Compatible(format!("it is now {item}")),
+        None => Change::Breaking("it is gone: after a rename, declare the old name with `name = \"..\"`".to_owned()),
+    }
+}
+
+fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
+    let mut changes = Vec::new();
+    if let Err(difference) = new.revision.can_continue(&old.revision) {
+        // The shapes would repeat a renamed input.
+        return vec![Change::Breaking(difference.located_in(new.parts.iter().copied()).to_string())];
+    }
+    for (part, version) in
+        new.revision.parts.iter().filter(|(part, version)| old.revision.parts.get(*part) != Some(version))
+    {
+        changes.push(Change::Compatible(format!(
+            "the part `{part}` has version {version}. After a rollback, the runs that started with it wait for this code"
+        )));
+    }
+    if changes.is_empty() && new.revision != old.revision {
+        changes.push(Change::Compatible("the control flow has changed, but it makes the same calls".to_owned()));
+    }
+    for (title, shape) in &new.payloads {
+        match old.shapes.get(title) {
+            Some(stored) if stored != shape => changes.extend(compare_shapes(title, stored, shape)),
+            Some(_) => {}
+            None => changes.push(Change::Compatible(format!("{title} is new"))),
+        }
+    }
+    changes
+}
+
+fn compare_shapes(title: &str, old: &JsonShape, new: &JsonShape) -> Vec<Change> {
+    let mut changes = Vec::from_iter(new.losses(old).into_iter().map(|loss| match loss.remedy {
+        Some(remedy) => Change::Breaking(format!("in {title}, {}: {remedy}", loss.change)),
+        None => Change::Compatible(format!("in {title}, {}", loss.change)),
+    }));
+    if changes.iter().all(|change| matches!(change, Change::Compatible(_))) {
+        let rollback = old.losses(new).into_iter().map(|loss| {
+            let consequence = if loss.remedy.is_some() { ", so new runs may be quarantined" } else { "" };
+            format!(". After a rollback, {}{consequence}", loss.change)
+        });
+        changes.insert(0, Change::Compatible(format!("{title} has changed{}", String::from_iter(rollback))));
+    }
+    changes
+}
+
+impl fmt::Display for LockReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (item, changes) in &self.changes {
+            writeln!(f, "{item}")?;
+            for change in changes {
+                match change {
+                    Change::Compatible(text) => writeln!(f, "  compatible: {text}")?,
+                    Change::Breaking(text) => writeln!(f, "  BREAKING: {text}")?,
+                }
+            }
+        }
+        Ok(())
+    }
+}

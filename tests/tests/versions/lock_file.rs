@@ -1,0 +1,109 @@
+//! A lock file gives the author of a part, and the application that calls it, the verdict that the deploy would give.
+
+use super::library::{self, first};
+use super::library_releases::v2;
+use crate::fixtures::FakeRemote;
+use crate::harness::Failed;
+use saga_core::testing::{LockFile, LockReport, lock_file};
+use saga_core::{Saga, StepError, child, saga};
+use std::process::Command;
+
+type Listing = fn(LockFile<FakeRemote>) -> LockFile<FakeRemote>;
+
+fn compare(old: Listing, new: Listing) -> LockReport {
+    let folder = tempfile::tempdir().unwrap();
+    let file = || lock_file(folder.path().join("sagas.lock"));
+    old(file()).write().unwrap();
+    new(file()).compare().unwrap()
+}
+
+macro_rules! verdicts {
+    ($($release:ident: $is_breaking:literal, $text:literal;)*) => {$(
+        #[test]
+        fn $release() {
+            let author = compare(LockFile::part::<first::secure>, LockFile::part::<library::$release::secure>);
+            let application = compare(LockFile::saga::<first::order>, LockFile::saga::<library::$release::order>);
+            for report in [author, application] {
+                assert_eq!(report.is_breaking(), $is_breaking, "{report}");
+                assert!(report.to_string().contains($text), "{report}");
+            }
+        }
+    )*};
+}
+
+verdicts! {
+    moves_the_module: false, "";
+    renames_an_undo: false, "";
+    renames_the_part: false, "";
+    changes_a_timeout: false, "";
+    adds_an_optional_field: false, "the output of `hold` has changed. After a rollback, the field `fee` is ignored";
+    adds_a_field_with_a_default: false, "`fee`";
+    renames_a_step: false, "";
+    validates_an_input: false, "";
+    extracts_a_part: false, "";
+    adds_a_check: false, "";
+    appends_a_step: false, "the part `secure` has version 2";
+    inserts_a_step: false, "the output of `screen` is new";
+    replaces_a_step: false, "the part `secure` has version 3";
+    forgets_the_default: true, "in the output of `hold`, the field `fee` is required";
+    forgets_the_step_name: true, "the step `hold` is gone";
+    forgets_the_parameter_name: true, "#[name";
+    changes_a_contract: true, "another contract";
+    forgets_the_version: true, "the step `screen` is new";
+    forgets_one_guard: true, "no longer follows the wait for `Go`";
+    repeats_a_step: true, "can now follow";
+}
+
+#[test]
+fn a_version_must_stay_registered_or_be_continued() {
+    assert!(!compare(LockFile::saga::<first::order>, LockFile::saga::<v2::order>).is_breaking());
+    let report = compare(LockFile::saga::<v2::order>, LockFile::saga::<library::inserts_a_step::order>).to_string();
+    assert!(report.starts_with("the saga `order` v2\n  BREAKING: it is gone"), "{report}");
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn parent(cx: &mut Saga) -> Result<(), StepError<Failed>> {
+    child(cx, first::order()).await
+}
+
+#[test]
+fn a_damaged_file_and_an_incomplete_listing_are_errors() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("sagas.lock");
+    let error = |listing: Listing| listing(lock_file(&path)).compare().unwrap_err().to_string();
+    assert!(error(|file| file).contains("at least one"));
+    assert!(error(LockFile::saga::<parent>).contains("starts the saga `order` v1"));
+    assert!(error(|file| file.saga::<first::order>().saga::<library::adds_a_check::order>()).contains("listed twice"));
+    for (text, expected) in [("<<<<<<< HEAD", "restore"), ("", "restore"), (r#"{"format":2}"#, "update typed-sagas")] {
+        std::fs::write(&path, text).unwrap();
+        assert!(error(LockFile::saga::<first::order>).contains(expected));
+    }
+}
+
+/// The test runs itself in other processes, as a user's test with a release in `RELEASE`.
+#[test]
+fn the_variable_updates_the_file_unless_the_change_is_breaking() {
+    let file = lock_file::<FakeRemote>("sagas.lock");
+    match std::env::var("RELEASE").as_deref() {
+        Ok("first") => return file.saga::<first::order>().assert(),
+        Ok("breaking") => return file.saga::<library::forgets_the_default::order>().assert(),
+        _ => {}
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let steps = [
+        ("first", "", "SAGA_LOCK=update"),
+        ("first", "yes", "must be `update` or `force`"),
+        ("first", "update", "1 passed"),
+        ("first", "", "1 passed"),
+        ("breaking", "update", "SAGA_LOCK=force"),
+        ("breaking", "", "BREAKING"),
+        ("breaking", "force", "1 passed"),
+        ("breaking", "", "1 passed"),
+    ];
+    for (release, mode, expected) in steps {
+        let mut test = Command::new(std::env::current_exe().unwrap());
+        test.arg("the_variable_updates_the_file").current_dir(&folder).env("RELEASE", release).env("SAGA_LOCK", mode);
+        let printed = String::from_utf8(test.output().unwrap().stdout).unwrap();
+        assert!(printed.contains(expected), "{release} {mode}: {printed}");
+    }
+}
