@@ -2,10 +2,12 @@
 
 use crate::authoring::SagaType;
 use crate::runtime::body::Body;
-use crate::runtime::registry::needs_history;
+use crate::runtime::registry::{definition_of, needs_history};
 use crate::storage::codec;
 use crate::storage::encoding::{Encoding, PayloadCodec};
 use saga_model::decide::{BodyState, Next, check_open_call, recorded_answer};
+use saga_model::definition::PartVersions;
+use saga_model::journal::Run;
 use saga_store::ExportedRun;
 use std::fmt;
 use std::marker::PhantomData;
@@ -14,7 +16,7 @@ use std::marker::PhantomData;
 ///
 /// `journals` is the output of `saga run journal --open`. Runs of other sagas are skipped.
 pub fn replay<S: SagaType>(journals: &str) -> Replay<'_, S> {
-    Replay { journals, encoding: Encoding::default(), saga: PhantomData }
+    Replay { journals, encoding: Encoding::default(), allows_revisions: false, saga: PhantomData }
 }
 
 /// A builder for a replay, returned by [`replay`].
@@ -23,6 +25,7 @@ pub fn replay<S: SagaType>(journals: &str) -> Replay<'_, S> {
 pub struct Replay<'a, S> {
     journals: &'a str,
     encoding: Encoding,
+    allows_revisions: bool,
     saga: PhantomData<fn() -> S>,
 }
 
@@ -46,6 +49,14 @@ impl<S: SagaType> Replay<'_, S> {
     /// Sets the codec with which the payloads were stored.
     pub fn codec(self, codec: impl PayloadCodec) -> Self {
         Replay { encoding: self.encoding.with_codec(codec), ..self }
+    }
+
+    /// Accepts runs of the saga's own version that have another fingerprint, such as those of a library's last release.
+    ///
+    /// An export does not tell whether a worker would take them over: a lock file test does. Nor does it have the
+    /// versions of a run's parts, so the run passes if any of them explains its journal.
+    pub fn other_revisions(self) -> Self {
+        Replay { allows_revisions: true, ..self }
     }
 
     /// Replays each run to the end of its journal, and returns the number of runs.
@@ -79,19 +90,40 @@ impl<S: SagaType> Replay<'_, S> {
         let run = codec::fold(None, exported.row.run, &exported.journal, &self.encoding)
             .map_err(|broken| broken.to_string())?;
         let run = run.ok_or("its journal is empty")?;
+        let current = S::SINCE.part_versions();
+        let replayed = Self::replay_with(&run, current.clone());
+        let mut versions = S::continued().into_iter().chain([definition_of::<S>()]);
+        if !versions.any(|known| known.version == run.version && known.fingerprint() != run.fingerprint) {
+            return replayed;
+        }
+        if !combinations(current).into_iter().any(|parts| Self::replay_with(&run, parts).is_ok()) {
+            return replayed;
+        }
+        if run.version == S::DEFINITION.version && !self.allows_revisions {
+            return Err(
+                "the body has changed but its version has not, so a worker may refuse to start: raise `version`, \
+                        or add `.other_revisions()` if a lock file test accepts the change"
+                    .to_owned(),
+            );
+        }
+        Ok(())
+    }
+
+    fn replay_with(run: &Run, parts: PartVersions) -> Result<(), String> {
         let mut body = Body::of::<S>(run.id, run.inputs.clone());
-        if needs_history(&run, S::DEFINITION.version, S::HAS_PARTS) {
-            body.set_history(&run);
+        body.set_part_versions(parts);
+        if needs_history(run, S::DEFINITION.version, S::HAS_PARTS) {
+            body.set_history(run);
         }
         loop {
             body.poll();
-            body.catch_up(&run);
+            body.catch_up(run);
             let requests = match &body.state {
                 BodyState::Pending(requests) => requests,
                 BodyState::Stuck(reason) | BodyState::Incompatible(reason) => return Err(reason.clone()),
                 BodyState::Returned(..) | BodyState::Unknown => break,
             };
-            match recorded_answer(&run, requests) {
+            match recorded_answer(run, requests) {
                 Some(Next::Answer(call, answer)) => body.answer(call, answer),
                 Some(Next::Diverged(reason)) => return Err(reason),
                 _ => {
@@ -106,11 +138,18 @@ impl<S: SagaType> Replay<'_, S> {
             next if (next.0 as usize) < run.calls.len() => {
                 Err(format!("the journal has call {next}, but the body does not reach that call"))
             }
-            _ if run.version == S::DEFINITION.version && run.fingerprint != S::DEFINITION.fingerprint() => {
-                Err("the body has changed but its version has not, so a worker would refuse to start: raise `version`"
-                    .to_owned())
-            }
             _ => Ok(()),
         }
     }
+}
+
+/// Returns every choice of versions up to these.
+fn combinations(highest: PartVersions) -> Vec<PartVersions> {
+    let mut all = vec![PartVersions::new()];
+    for (part, highest) in highest {
+        let extend =
+            |others: &PartVersions, version| others.clone().into_iter().chain([(part.clone(), version)]).collect();
+        all = (1..=highest).flat_map(|version| all.iter().map(move |others| extend(others, version))).collect();
+    }
+    all
 }

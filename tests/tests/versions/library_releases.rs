@@ -3,6 +3,7 @@
 use super::library::{self, first, inserts_a_step, replaces_a_step};
 use crate::fixtures::FakeRemote;
 use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship};
+use saga_core::operator::Role;
 use saga_core::simulate::explore;
 use saga_core::store::{RunFilter, Store};
 use saga_core::time::{millis, minutes, seconds};
@@ -190,4 +191,16 @@ fn the_simulator_plays_the_deploy_and_the_rollback_of_a_release() {
         .output::<library::screen>(|| 0)
         .output::<ship>(|| 2);
     simulation.signal(Go).faults(0).events(2).prove();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replay_covers_the_runs_of_earlier_releases() {
+    let harness = Harness::new();
+    let _runs = (open(&harness, first::order()).await, open(&harness, inserts_a_step::order()).await);
+    let admin = harness.person("ada", Role::Admin);
+    let runs = admin.export(RunFilter::default(), "before a deploy").await.unwrap().unwrap().next(9).await.unwrap();
+    let lines: String = runs.iter().map(|run| run.to_line().unwrap() + "\n").collect();
+    assert!(replay::<replaces_a_step::order>(&lines).run().unwrap_err().to_string().contains("`.other_revisions()`"));
+    assert_eq!(replay::<replaces_a_step::order>(&lines).other_revisions().run(), Ok(2));
+    assert_eq!(replay::<first::order>(&lines).other_revisions().run().unwrap_err().misfits.len(), 1);
 }
