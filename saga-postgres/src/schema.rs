@@ -47,6 +47,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
             include_str!("migrations/011/starts.sql"),
         ),
     ),
+    ("latest_revision", include_str!("migrations/012_latest_revision.sql")),
 ];
 
 const NEWEST: u32 = MIGRATIONS.len() as u32;

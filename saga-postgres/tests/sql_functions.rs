@@ -3,12 +3,13 @@
 use crate::caller_transaction::Shop;
 use crate::common::{claim, commit_one, new_run, run_sql};
 use saga_cluster::Cluster;
-use saga_core::RunOutcome;
 use saga_core::store::{NewRun, Write};
 use saga_core::time::days;
+use saga_core::{Engine, RunOutcome};
 use saga_faults::shop::{Line, Paid, order};
 use saga_postgres::PgStore;
 use sqlx::{AssertSqlSafe, Executor};
+use std::sync::Arc;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_start_in_sql_is_the_same_as_one_in_rust() {
@@ -193,4 +194,41 @@ async fn a_signal_or_cancel_does_not_move_a_due_run_back_in_the_queue() {
 
 fn sqlstate(error: sqlx::Error) -> String {
     error.as_database_error().unwrap().code().unwrap().into_owned()
+}
+
+/// Two releases of a part, and a saga that returns the release with which its run started.
+mod releases {
+    use saga_core::{Saga, part, saga, since};
+
+    #[part]
+    async fn quote(_cx: &mut Saga) -> Result<u32, String> {
+        Ok(1)
+    }
+
+    #[part(version = 2, name = "quote")]
+    async fn new_quote(cx: &mut Saga) -> Result<u32, String> {
+        Ok(if since(cx, 2).await { 2 } else { 1 })
+    }
+
+    #[saga(version = 1, owner = "shop", name = "shop.offer", parts(quote))]
+    pub(super) async fn old(cx: &mut Saga) -> Result<u32, String> {
+        quote(cx).await
+    }
+
+    #[saga(version = 1, owner = "shop", name = "shop.offer", parts(new_quote))]
+    pub(super) async fn new(cx: &mut Saga) -> Result<u32, String> {
+        new_quote(cx).await
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_start_uses_the_latest_release_of_a_part() {
+    let shop = Shop::open().await;
+    let worker = || Engine::builder(Arc::new(PgStore::clone(&shop.store)), ());
+    let _old = worker().saga::<releases::old>().start().await.unwrap();
+    let new = worker().saga::<releases::new>().start().await.unwrap();
+    let _restarted = worker().saga::<releases::old>().start().await.unwrap();
+    shop.pool.execute("SELECT saga.saga_start('shop.offer', 'a')").await.unwrap();
+    let run = new.find::<releases::new>("a").await.unwrap().unwrap();
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(2));
 }
