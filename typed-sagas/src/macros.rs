@@ -312,6 +312,9 @@ pub use saga_macros::typed_saga as saga;
 /// }
 /// ```
 ///
+/// To add or remove calls while its callers have open runs, give the part its own version, `#[part(version = 2)]`, and
+/// guard the change with [`since`](crate::since()). `name = ".."` sets the name under which that version is stored.
+///
 /// Sending a signal that neither the saga nor its parts wait for fails `cargo build`, but passes `cargo check`:
 ///
 /// ```compile_fail,E0080

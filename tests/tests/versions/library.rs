@@ -161,6 +161,7 @@ releases! {
     }
     mod inserts_a_step {
         use super::first::hold;
+        // ANCHOR: versioned
         #[part(version = 2)]
         pub async fn secure(cx: &mut Saga, total: u64) -> Result<(), Failed> {
             if since(cx, 2).await {
@@ -170,6 +171,7 @@ releases! {
             signal::<Go>(cx).forever().await;
             Ok(())
         }
+        // ANCHOR_END: versioned
     }
     // Follows `inserts_a_step`. It also renames the part, and moves the first condition into a nested one.
     mod replaces_a_step {

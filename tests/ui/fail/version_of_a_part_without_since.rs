@@ -1,0 +1,12 @@
+use saga_tests::prelude::*;
+use typed_sagas::{part, since};
+
+#[part(version = 3)]
+pub async fn book(cx: &mut Saga) -> Result<u64, Refusal> {
+    if since(cx, 2).await {
+        thank(cx).await?;
+    }
+    Ok(*reserve(cx, 1).await?)
+}
+
+fn main() {}
