@@ -16,7 +16,7 @@ impl KeyMemory {
     /// Returns the step's key retention, or `None` if the step is read-only or not idempotent by key.
     pub fn of(contract: &StepContract) -> Option<KeyMemory> {
         let by_key = matches!(contract.idempotency, Idempotency::ByKey) && !contract.is_read_only();
-        by_key.then(|| KeyMemory { remembered: contract.remembered(), timeout: contract.timeout })
+        by_key.then(|| KeyMemory { remembered: contract.remembered(), timeout: contract.longest_timeout() })
     }
 
     /// Returns the time window in which a retry may start, counted from the step's intent. `None` means no limit.

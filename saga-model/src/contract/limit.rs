@@ -40,21 +40,24 @@ impl Limit {
     #[doc(hidden)]
     #[track_caller]
     pub const fn check(self) {
-        assert!(
-            !self.name.is_empty() && self.name.len() <= 200,
+        if let Some(flaw) = self.flaw() {
+            super::fail_compilation(flaw);
+        }
+    }
+
+    /// Returns the reason why the limit is invalid.
+    #[doc(hidden)]
+    pub const fn flaw(self) -> Option<&'static str> {
+        Some(if self.name.is_empty() || self.name.len() > 200 {
             "the name of this limit is empty or too long\nhelp: use 1 to 200 bytes"
-        );
-        assert!(
-            self.at_once.is_some() || self.rate.is_some(),
+        } else if self.at_once.is_none() && self.rate.is_none() {
             "this limit has no effect\nhelp: add `.at_once(10)` or `.rate(100, seconds(1))`"
-        );
-        assert!(
-            !matches!(self.at_once, Some(0)) && !matches!(self.rate, Some((0, _))),
+        } else if matches!(self.at_once, Some(0)) || matches!(self.rate, Some((0, _))) {
             "this limit allows no attempts\nhelp: use a number of 1 or more"
-        );
-        assert!(
-            !matches!(self.rate, Some((_, within)) if within.is_zero() || within.as_secs() > 86_400),
+        } else if matches!(self.rate, Some((_, within)) if within.is_zero() || within.as_secs() > 86_400) {
             "the window of this rate is out of range\nhelp: make it longer than zero and at most one day"
-        );
+        } else {
+            return None;
+        })
     }
 }

@@ -8,6 +8,7 @@ mod intent;
 mod key_memory;
 mod limit;
 pub mod outline;
+mod policy;
 mod retry;
 mod settle_window;
 
@@ -16,8 +17,9 @@ pub use intent::Keep;
 pub use key_memory::KeyMemory;
 pub use limit::Limit;
 pub use outline::Names;
-pub use retry::Retry;
-pub use settle_window::SettleWindow;
+pub use policy::StepPolicy;
+pub use retry::{Retry, RetryFlaw};
+pub use settle_window::{RaisedTimeout, SettleWindow};
 
 use core::time::Duration;
 use outline::DeclaredRetries;
@@ -174,6 +176,22 @@ impl StepContract {
         self.inputs.0.declared_retries
     }
 
+    /// Returns the time for which a request may be in progress. A shorter configured timeout does not reduce it: the
+    /// service is no faster, and an attempt may have been sent under the longer timeout.
+    #[doc(hidden)]
+    pub fn longest_timeout(&self) -> Duration {
+        self.timeout.max(self.inputs.0.earlier_timeout)
+    }
+
+    /// Records that attempts may have been sent with this timeout.
+    #[doc(hidden)]
+    pub fn with_earlier_timeout(mut self, timeout: Duration) -> StepContract {
+        if timeout > self.longest_timeout() {
+            self.inputs.0.earlier_timeout = timeout;
+        }
+        self
+    }
+
     /// Returns the `settle` time of the step's check, if the step declares one.
     pub(crate) fn declared_settle(&self) -> Option<Duration> {
         self.verification.filter(Verification::declares_settle).map(|verification| verification.settle)
@@ -211,4 +229,10 @@ impl StepContract {
     pub fn shows(&self, input: &str) -> bool {
         !self.redacted.contains(&input)
     }
+}
+
+#[track_caller]
+#[allow(clippy::panic, reason = "a constant reports an error by panicking")]
+const fn fail_compilation(message: &str) {
+    panic!("{}", message)
 }

@@ -59,6 +59,8 @@ pub(super) struct PrivateFields {
     names: &'static str,
     pub(super) remembered: Option<Duration>,
     pub(super) undone_within: Option<Duration>,
+    /// A longer timeout that the application has replaced, or zero.
+    pub(super) earlier_timeout: Duration,
     pub(super) declared_retries: DeclaredRetries,
     pub(super) is_provisional: bool,
     /// The Rust path of a step or child that declares `name`, or `""`.
@@ -92,6 +94,7 @@ impl Names {
             names,
             remembered: None,
             undone_within: None,
+            earlier_timeout: Duration::ZERO,
             declared_retries: DeclaredRetries::NONE,
             is_provisional: false,
             function: "",

@@ -20,6 +20,31 @@ pub struct Retry {
     pub jitter: bool,
 }
 
+/// The field that makes a retry policy invalid.
+#[derive(Debug, Clone, Copy)]
+#[allow(missing_docs, reason = "the variants name the fields")]
+pub enum RetryFlaw {
+    Times,
+    Factor,
+    Base,
+    Cap,
+}
+
+impl RetryFlaw {
+    pub(super) const fn message(self) -> &'static str {
+        match self {
+            RetryFlaw::Times => {
+                "this policy allows no attempt\nhelp: `times` counts the first one too, so set it to 1 or more"
+            }
+            RetryFlaw::Factor => "the `factor` of this policy is out of range\nhelp: use a number from 1 to 1000",
+            RetryFlaw::Base => {
+                "the `base` of this policy is zero\nhelp: set it above zero, so that there is a pause between attempts"
+            }
+            RetryFlaw::Cap => "the `cap` of this policy is shorter than its `base`\nhelp: set `cap` too",
+        }
+    }
+}
+
 impl Retry {
     /// A single attempt, without retries.
     pub const ONCE: Retry = Retry { times: 1, jitter: false, ..Retry::DEFAULT };
@@ -47,22 +72,25 @@ impl Retry {
     #[doc(hidden)]
     #[track_caller]
     pub const fn check(self) {
-        assert!(
-            self.times > 0,
-            "this policy allows no attempt\nhelp: `times` counts the first one too, so set it to 1 or more"
-        );
-        assert!(
-            self.factor >= 1.0 && self.factor <= 1_000.0,
-            "the `factor` of this policy is out of range\nhelp: use a number from 1 to 1000"
-        );
-        assert!(
-            !self.base.is_zero(),
-            "the `base` of this policy is zero\nhelp: set it above zero, so that there is a pause between attempts"
-        );
-        assert!(
-            self.times == 1 || self.base.as_nanos() <= self.cap.as_nanos(),
-            "the `cap` of this policy is shorter than its `base`\nhelp: set `cap` too"
-        );
+        if let Some(flaw) = self.flaw() {
+            super::fail_compilation(flaw.message());
+        }
+    }
+
+    /// Returns the first field that is out of range.
+    #[doc(hidden)]
+    pub const fn flaw(self) -> Option<RetryFlaw> {
+        Some(if self.times == 0 {
+            RetryFlaw::Times
+        } else if !(self.factor >= 1.0 && self.factor <= 1_000.0) {
+            RetryFlaw::Factor
+        } else if self.base.is_zero() {
+            RetryFlaw::Base
+        } else if self.times > 1 && self.base.as_nanos() > self.cap.as_nanos() {
+            RetryFlaw::Cap
+        } else {
+            return None;
+        })
     }
 
     /// Returns whether another attempt is allowed after `made` attempts.

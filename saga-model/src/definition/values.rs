@@ -4,7 +4,7 @@
 //! The metadata can change while the fingerprint stays the same, so a reader reloads it before rejecting any input.
 
 use super::{Lasting, Revision, StoredDefinition};
-use crate::contract::{KeyMemory, SettleWindow};
+use crate::contract::{KeyMemory, RaisedTimeout, SettleWindow};
 use crate::shape::JsonShape;
 use crate::shape::basic::BasicShape;
 use serde::{Deserialize, Serialize};
@@ -30,6 +30,9 @@ pub struct Values {
     /// The settle windows of the steps that have an effect, by name.
     #[serde(default)]
     pub settle_windows: BTreeMap<String, SettleWindow>,
+    /// The configured timeouts that exceed the declared ones, by step name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub raised_timeouts: BTreeMap<String, RaisedTimeout>,
     /// Whether the saga has an `alone` key; `None` if an older version of this library wrote the metadata.
     #[serde(default)]
     pub is_exclusive: Option<bool>,
@@ -184,6 +187,7 @@ impl Values {
         fill(values.signals.get_or_insert_default(), later.signals.unwrap_or_default());
         fill(&mut values.keys, later.keys);
         fill(&mut values.settle_windows, later.settle_windows);
+        fill(&mut values.raised_timeouts, later.raised_timeouts);
         fill(&mut values.signal_notes, later.signal_notes);
         fill(&mut values.step_notes, later.step_notes);
         values.lasting.extend(later.lasting);

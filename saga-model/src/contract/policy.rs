@@ -1,0 +1,152 @@
+//! The settings of a step that an application can override, and their checks.
+
+use super::duration::LONGEST;
+use super::{KeyMemory, Limit, Retry, StepContract, Verification};
+use core::time::Duration;
+
+/// Overrides for one step, set with `EngineBuilder::step_policy`. Anything that is not set stays as declared.
+///
+/// Facts about the remote service, such as reversibility, idempotency and `settle`, cannot be overridden.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+#[must_use]
+pub struct StepPolicy {
+    timeout: Option<Duration>,
+    total_timeout: Option<Duration>,
+    retry: Option<Retry>,
+    max_attempts: Option<u32>,
+    undo_retry: Option<Retry>,
+    check_retry: Option<Retry>,
+    #[doc(hidden)]
+    pub limit: Option<Limit>,
+    #[doc(hidden)]
+    pub owner: Option<String>,
+}
+
+impl StepPolicy {
+    /// Sets the timeout of one attempt of the step, its undo or its check.
+    ///
+    /// A shorter timeout ends attempts sooner. The engine still allows for a request that takes the declared time.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        StepPolicy { timeout: Some(timeout), ..self }
+    }
+
+    /// Sets the time limit for all attempts of the step together. It must be at least the timeout.
+    pub fn total_timeout(self, total_timeout: Duration) -> Self {
+        StepPolicy { total_timeout: Some(total_timeout), ..self }
+    }
+
+    /// Sets the retry policy of the step.
+    pub fn retry(self, retry: Retry) -> Self {
+        StepPolicy { retry: Some(retry), ..self }
+    }
+
+    /// Sets the number of attempts, including the first.
+    ///
+    /// The delays are those of [`StepPolicy::retry`], or else the declared ones, or else those of [`Retry::DEFAULT`].
+    pub fn max_attempts(self, max_attempts: u32) -> Self {
+        StepPolicy { max_attempts: Some(max_attempts), ..self }
+    }
+
+    /// Sets the retry policy of the step's undo.
+    pub fn undo_retry(self, undo_retry: Retry) -> Self {
+        StepPolicy { undo_retry: Some(undo_retry), ..self }
+    }
+
+    /// Sets the retry policy of the step's check.
+    pub fn check_retry(self, check_retry: Retry) -> Self {
+        StepPolicy { check_retry: Some(check_retry), ..self }
+    }
+
+    /// Puts the step under this limit, instead of the declared one.
+    pub fn limit(self, limit: Limit) -> Self {
+        StepPolicy { limit: Some(limit), ..self }
+    }
+
+    /// Sets the owner of the reviews about the step.
+    pub fn owner(self, owner: impl Into<String>) -> Self {
+        StepPolicy { owner: Some(owner.into()), ..self }
+    }
+
+    /// Combines two policies. The values of `later` take precedence.
+    #[doc(hidden)]
+    pub fn followed_by(self, later: &StepPolicy) -> StepPolicy {
+        StepPolicy {
+            timeout: later.timeout.or(self.timeout),
+            total_timeout: later.total_timeout.or(self.total_timeout),
+            retry: later.retry.or(self.retry),
+            max_attempts: later.max_attempts.or(self.max_attempts.filter(|_| later.retry.is_none())),
+            undo_retry: later.undo_retry.or(self.undo_retry),
+            check_retry: later.check_retry.or(self.check_retry),
+            limit: later.limit.or(self.limit),
+            owner: later.owner.clone().or(self.owner),
+        }
+    }
+
+    /// Returns the contract with the timeouts and retries of this policy, or the reason why they do not suit it.
+    #[doc(hidden)]
+    pub fn apply(&self, declared: &StepContract) -> Result<StepContract, String> {
+        let with_attempts = |times| Retry { times, ..self.retry.unwrap_or(declared.retry) };
+        let retry = self.max_attempts.map(with_attempts).or(self.retry);
+        self.check_ranges(retry)?;
+        let check = |check: Verification| Verification { retry: self.check_retry.unwrap_or(check.retry), ..check };
+        let tuned = StepContract {
+            timeout: self.timeout.unwrap_or(declared.timeout),
+            within: self.total_timeout.or(declared.within),
+            retry: retry.unwrap_or(declared.retry),
+            undo_retry: self.undo_retry.unwrap_or(declared.undo_retry),
+            verification: declared.verification.map(check),
+            ..*declared
+        };
+        let timeout = tuned.timeout;
+        if let Some(total) = tuned.within.filter(|total| *total < timeout) {
+            return Err(format!(
+                "its `total_timeout` of {total:?} is shorter than its `timeout` of {timeout:?}\nhelp: raise \
+                 `total_timeout`, or lower `timeout`"
+            ));
+        }
+        if timeout > declared.timeout && KeyMemory::of(&tuned).and_then(|key| key.lasts(false)) == Some(Duration::ZERO)
+        {
+            return Err(format!(
+                "the service may forget its key within the `timeout` of {timeout:?}\nhelp: use a `timeout` below \
+                 `remembered`, which is {:?}",
+                declared.remembered().unwrap_or(super::DEFAULT_MEMORY)
+            ));
+        }
+        let flags = declared.declared_retries();
+        Ok(tuned.with_earlier_timeout(declared.timeout).with_declared_retries(
+            flags.step || retry.is_some(),
+            flags.undo || self.undo_retry.is_some(),
+            flags.check || self.check_retry.is_some(),
+        ))
+    }
+
+    /// Fails if the policy has a setting for a function that none of these versions of the step has.
+    #[doc(hidden)]
+    pub fn check_applies(&self, versions: &[&StepContract]) -> Result<(), &'static str> {
+        if self.undo_retry.is_some() && !versions.iter().any(|step| step.is_compensable()) {
+            return Err("it has no undo\nhelp: remove `undo_retry`");
+        }
+        if self.check_retry.is_some() && versions.iter().all(|step| step.verification.is_none()) {
+            return Err("it has no check\nhelp: remove `check_retry`");
+        }
+        Ok(())
+    }
+
+    fn check_ranges(&self, retry: Option<Retry>) -> Result<(), String> {
+        for (name, duration) in [("timeout", self.timeout), ("total_timeout", self.total_timeout)] {
+            if let Some(duration) = duration.filter(|value| !(Duration::from_micros(1)..=LONGEST).contains(value)) {
+                return Err(format!("`{name}` must be 1us to 36500d, but is {duration:?}"));
+            }
+        }
+        if self.max_attempts == Some(0) {
+            return Err("`max_attempts` must be at least 1, because it counts the first attempt".to_owned());
+        }
+        for (name, retry) in [("retry", retry), ("undo_retry", self.undo_retry), ("check_retry", self.check_retry)] {
+            if let Some(flaw) = retry.and_then(Retry::flaw) {
+                return Err(format!("`{name}`: {}", flaw.message()));
+            }
+        }
+        self.limit.and_then(Limit::flaw).map_or(Ok(()), |flaw| Err(flaw.to_owned()))
+    }
+}
