@@ -48,6 +48,9 @@ pub use driver::execution::key_of;
 pub use engine::adoption::{Adopted, Adopter, Adoption, UntypedAdoption};
 pub use engine::build_error::BuildError;
 pub use engine::builder::EngineBuilder;
+pub use engine::builder::registration::{ChildrenRunOn, Registrar};
+#[cfg(feature = "simulate")]
+pub use engine::builder::simulation::Declarations;
 #[doc(hidden)]
 pub use engine::builder::validate_retry;
 pub use engine::health::{EngineHealth, HealthProblem};

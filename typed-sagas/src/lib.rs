@@ -31,6 +31,7 @@
 //! | --- | --- |
 //! | choose a store | [`MemoryStore`], `SqliteStore`, `PgStore`, `MySqlStore` |
 //! | start a worker | [`Engine`], [`EngineBuilder`], [`Settings`], [`BuildError`], [`macro@main`] |
+//! | register and tune a library | [`Registrar`], [`ChildrenRunOn`], [`StepPolicy`] |
 //! | start runs | [`Client`], [`Start`], [`StartRun`], [`ClientError`] |
 //! | wait for a run, signal it or cancel it | [`Handle`], [`RunId`], [`RunOutcome`], [`OutcomeOrReview`] |
 //!
@@ -116,7 +117,7 @@ pub use saga_core::{
     outbox, participant, replay, shards, store, time, trace, undo_on_error,
 };
 #[doc(inline)]
-pub use saga_core::{EngineHealth, HealthProblem};
+pub use saga_core::{ChildrenRunOn, EngineHealth, HealthProblem, Registrar, StepPolicy};
 
 #[cfg(feature = "api")]
 #[doc(inline)]

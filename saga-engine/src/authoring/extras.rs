@@ -14,7 +14,7 @@ pub type Worth = fn(&InputReader<'_>) -> Result<Amount, DecodeError>;
 pub type Alone = (&'static str, fn(&InputReader<'_>) -> Result<String, DecodeError>);
 
 /// The declarations of a step that are not part of its contract.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub struct Extras {
     /// `worth(..)`.
     pub worth: Option<Worth>,

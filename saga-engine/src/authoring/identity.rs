@@ -19,6 +19,11 @@ impl Identity {
         (self.path)()
     }
 
+    /// Returns the type for advice that shows code: its name, or its path if it declares another name.
+    pub(crate) fn in_code(self) -> &'static str {
+        if self.path().rsplit("::").next() == Some(self.name) { self.name } else { self.path() }
+    }
+
     /// Fails if `other` is another type of the same name. `kind` is the attribute that declares both.
     pub(crate) fn check_apart(self, other: Identity, kind: &'static str) -> Result<(), NameClash> {
         if self.id == other.id || self.name != other.name {

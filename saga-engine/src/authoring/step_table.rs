@@ -122,8 +122,10 @@ impl<P> StepTable<P> {
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
     }
 
-    pub(crate) fn bind(self, environment: &Arc<P>) -> BoundSteps {
-        let steps = self.steps.into_iter().map(|(name, bind)| (name, bind(environment.clone()))).collect();
+    /// Without an environment, the result has only the steps' declarations.
+    pub(crate) fn bind(self, environment: Option<&Arc<P>>) -> BoundSteps {
+        let steps =
+            self.steps.into_iter().filter_map(|(name, bind)| Some((name, bind(environment?.clone())))).collect();
         BoundSteps { steps, extras: self.extras }
     }
 }

@@ -53,8 +53,8 @@ pub struct Client {
     pub(crate) completions: Arc<CompletionWaiters>,
     pub(crate) leases: Option<Arc<HeldLeases>>,
     pub(crate) signal_shapes: Arc<SignalShapeCache>,
-    /// The sagas of the engine that this client belongs to, if any.
-    pub(crate) local_sagas: Arc<Vec<(DefinitionRow, Identity)>>,
+    /// The sagas of the engine that this client belongs to, if any, each with its owner.
+    pub(crate) local_sagas: Arc<Vec<(DefinitionRow, Identity, &'static str)>>,
     /// Public so that the simulator can replace it. All other code uses [`Client::encoding()`].
     #[doc(hidden)]
     pub encoding: Encoding,

@@ -117,7 +117,8 @@ pub(crate) fn typed<S: SagaType>(started: ClientFuture<'_, UntypedHandle>) -> Cl
 pub struct UntypedStart {
     pub(crate) saga: &'static Definition,
     pub(crate) row: DefinitionRow,
-    identity: Identity,
+    pub(crate) identity: Identity,
+    owner: &'static str,
     labels: Option<Labels>,
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
     pub(crate) inputs: Result<Payload, EncodeError>,
@@ -132,6 +133,7 @@ impl UntypedStart {
             saga: definition_of::<S>(),
             row: row_of::<S>(),
             identity: identity_of::<S>(),
+            owner: S::DEFINITION.owner,
             labels: S::LABELS,
             can_begin: can_begin::<S>,
             inputs: start.inputs(),
@@ -143,10 +145,11 @@ impl UntypedStart {
         UntypedStart { or_existing, ..self }
     }
 
-    /// Fails if the client's engine would execute this start with the code of a namesake.
-    pub(crate) fn on(self, client: &Client) -> Result<UntypedStart, ClientError> {
-        if let Some((_, registered)) = client.local_sagas.iter().find(|(row, _)| *row == self.row) {
+    /// Takes the owner from the client's engine. Fails if it would execute this start with the code of a namesake.
+    pub(crate) fn on(mut self, client: &Client) -> Result<UntypedStart, ClientError> {
+        if let Some((_, registered, owner)) = client.local_sagas.iter().find(|(row, ..)| *row == self.row) {
             self.identity.check_apart(*registered, "saga")?;
+            self.owner = owner;
         }
         Ok(self)
     }
@@ -170,9 +173,17 @@ impl UntypedStart {
         (self.can_begin)(run, &inputs)?;
         let key = key.unwrap_or_else(|| run.to_string());
         let names = RunNames { run, tenant: tenant.unwrap_or_default(), key };
-        new_run::prepare_run(self.saga, self.row, names, &inputs, None, encoding, now)
-            .and_then(|prepared| prepared.delayed(delay, encoding)?.with_metadata(self.labels, encoding))
-            .map_err(ClientError::Journal)
+        new_run::prepare_run(
+            &Definition { owner: self.owner, ..*self.saga },
+            self.row,
+            names,
+            &inputs,
+            None,
+            encoding,
+            now,
+        )
+        .and_then(|prepared| prepared.delayed(delay, encoding)?.with_metadata(self.labels, encoding))
+        .map_err(ClientError::Journal)
     }
 }
 

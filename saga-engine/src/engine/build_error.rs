@@ -1,7 +1,9 @@
 //! The reasons why an engine does not start.
 
 use crate::authoring::NameClash;
+use crate::runtime::registry::Registry;
 use crate::runtime::revisions::Conflict;
+use saga_model::definition::Definition;
 use saga_store::{Capability, StoreError};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -53,7 +55,8 @@ pub enum BuildError {
     },
     /// A registered saga starts a child whose saga is not registered.
     #[error(
-        "`{parent}` starts `{child}` v{version} as a child, but that saga is not registered: add `.saga::<{child}>()`"
+        "`{parent}` starts `{child}` v{version} as a child, but that saga is not registered: add `.saga::<{}>()`",
+        BuildError::type_of_child(parent, child, *version)
     )]
     ChildMissing {
         /// The name of the registered saga.
@@ -90,6 +93,17 @@ pub enum BuildError {
         /// The capability that the store lacks.
         capability: Capability,
     },
+    /// An override, such as a [`step_policy`](crate::EngineBuilder::step_policy), is invalid or matches nothing.
+    #[error("cannot override the {kind} `{target}`: {reason}")]
+    #[non_exhaustive]
+    InvalidOverride {
+        /// The kind of the overridden item, such as `step` or `limit`.
+        kind: &'static str,
+        /// Its name or Rust path.
+        target: String,
+        /// The problem and its remedy.
+        reason: String,
+    },
     /// A setting is out of range.
     #[error("{setting} must be {range}")]
     Setting {
@@ -104,7 +118,27 @@ pub enum BuildError {
 /// `saga`, so that the errors of two engines in one process stay apart.
 static DETAILS: Mutex<BTreeMap<(usize, u32), String>> = Mutex::new(BTreeMap::new());
 
+/// The Rust types for the message of `ChildMissing`, which is released too, by parent, child and version.
+static MISSING_CHILDREN: Mutex<BTreeMap<(&str, &str, u32), &str>> = Mutex::new(BTreeMap::new());
+
 impl BuildError {
+    pub(super) fn child_missing(registry: &Registry, parent: &Definition, child: &Definition) -> BuildError {
+        let (parent, child, version) = (parent.name, child.name, child.version);
+        let parents = registry.sorted().filter(|saga| saga.definition.name == parent);
+        let mut started = parents.flat_map(|saga| &saga.types.children);
+        let found = started.find(|(other, _)| (other.name, other.version) == (child, version));
+        let entry = found.map(|(_, identity)| ((parent, child, version), identity.in_code()));
+        MISSING_CHILDREN.lock().unwrap_or_else(PoisonError::into_inner).extend(entry);
+        BuildError::ChildMissing { parent, child, version }
+    }
+
+    /// Returns the Rust type of the child in a `ChildMissing` with these fields.
+    #[doc(hidden)]
+    pub fn type_of_child(parent: &'static str, child: &'static str, version: u32) -> &'static str {
+        let types = MISSING_CHILDREN.lock().unwrap_or_else(PoisonError::into_inner);
+        types.get(&(parent, child, version)).copied().unwrap_or(child)
+    }
+
     pub(super) fn registered_twice(saga: &'static str, version: u32, [one, other]: [&'static str; 2]) -> BuildError {
         set_detail(saga, version, format!(", `{one}` and `{other}`: give one of them another `name` or `version`"));
         BuildError::RegisteredTwice { saga, version }

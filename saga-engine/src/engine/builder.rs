@@ -1,5 +1,10 @@
 //! Configures, validates and starts an engine.
 
+pub(crate) mod registration;
+#[cfg(feature = "simulate")]
+pub(crate) mod simulation;
+mod tuning;
+
 use super::build_error::BuildError;
 use super::once_keys;
 use super::{Engine, UntypedEngine};
@@ -10,6 +15,7 @@ use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limit_queue::Queue;
+use crate::runtime::overrides::{Overrides, Rejected};
 use crate::runtime::random::Random;
 use crate::runtime::registry::{RegisteredSaga, Registry, describe};
 use crate::runtime::settings::Settings;
@@ -21,7 +27,7 @@ use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
 use crate::worker::Worker;
 use crate::worker::notify::{AnyNotifier, Notifier};
-use saga_model::contract::Retry;
+use saga_model::contract::{Retry, RetryFlaw};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::Definition;
 use saga_model::journal::Phase;
@@ -39,9 +45,14 @@ use tokio::task::JoinHandle;
 #[must_use = "an engine that is not built does not run"]
 pub struct EngineBuilder<P> {
     store: Arc<dyn Store>,
-    environment: Arc<P>,
+    /// `None` if the simulator only reads the declarations.
+    environment: Option<Arc<P>>,
     registry: Registry,
     duplicate: Option<(&'static Definition, [&'static str; 2])>,
+    /// The sagas that are registered at the start, unless another saga executes their runs.
+    descendants: Vec<RegisteredSaga>,
+    overrides: Overrides,
+    rejected: Option<Rejected>,
     settings: Settings,
     notifier: Option<Arc<dyn AnyNotifier>>,
     encoding: Encoding,
@@ -61,9 +72,7 @@ impl<P> fmt::Debug for EngineBuilder<P> {
 impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Registers a saga with this worker. Compiles only if the environment provides what the saga's steps need.
     pub fn saga<S: RunsOn<P>>(mut self) -> Self {
-        if let Some(other) = self.registry.add(RegisteredSaga::of::<S, P>(&self.environment)) {
-            self.duplicate = Some((const { &S::DEFINITION }, [other.path(), std::any::type_name::<S>()]));
-        }
+        self.add(RegisteredSaga::of::<S, P>(self.environment.as_ref()));
         self
     }
 
@@ -127,7 +136,9 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
     pub fn simulated(self, worker: u32, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> EngineBuilder<()> {
-        let builder = self.without_environment();
+        // The application's own configuration must not reach people or real storage.
+        let builder =
+            EngineBuilder { notifier: None, encoding: Encoding::default(), ..self.without_environment() }.resolved();
         EngineBuilder { registry: builder.registry.wrapped(wrap), random: Random::deterministic(worker), ..builder }
     }
 
@@ -135,9 +146,12 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     fn without_environment(self) -> EngineBuilder<()> {
         EngineBuilder {
             store: self.store,
-            environment: Arc::new(()),
+            environment: None,
             registry: self.registry,
             duplicate: self.duplicate,
+            descendants: self.descendants,
+            overrides: self.overrides,
+            rejected: self.rejected,
             settings: self.settings,
             notifier: self.notifier,
             encoding: self.encoding,
@@ -162,8 +176,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Checks the registered sagas against the store, and starts the worker. Call it within a tokio runtime.
     ///
     /// # Errors
-    /// Fails if a setting is out of range, the store is unavailable or lacks a [`Capability`] that a saga needs, a
-    /// saga's body changed without a new version, or a saga starts a child that is not registered.
+    /// Fails if a setting or override is invalid, the store is unavailable or lacks a [`Capability`] that a saga
+    /// needs, a saga's body changed without a new version, or a saga starts a child that is not registered.
     pub async fn start(self) -> Result<Engine<P>, BuildError> {
         let environment = self.environment.clone();
         let (worker, client, loops) = self.without_environment().start_worker().await?;
@@ -177,7 +191,7 @@ type Started = (Worker, Client, Vec<JoinHandle<()>>);
 impl EngineBuilder<()> {
     /// Boxed, so that the worker is compiled in this crate instead of in every crate that awaits it.
     fn start_worker(self) -> Pin<Box<dyn Future<Output = Result<Started, BuildError>> + Send>> {
-        Box::pin(self.check_and_spawn())
+        Box::pin(self.resolved().check_and_spawn())
     }
 
     /// Fails if a registered saga needs `capability` and the store lacks it. This covers children and detached runs,
@@ -227,10 +241,13 @@ impl EngineBuilder<()> {
         }
         self.registry.check_names()?;
         if let Some((parent, child)) = self.registry.missing_child() {
-            return Err(BuildError::ChildMissing { parent: parent.name, child: child.name, version: child.version });
+            return Err(BuildError::child_missing(&self.registry, parent, child));
         }
         if let Some((parent, child, why)) = self.registry.unfit_child() {
             return Err(BuildError::ChildUnfit { parent: parent.name, child: child.name, version: child.version, why });
+        }
+        if let Some(Rejected { kind, target, reason }) = self.rejected {
+            return Err(BuildError::InvalidOverride { kind, target, reason });
         }
         let invalid = |setting, range| BuildError::Setting { setting, range };
         let mut limits =
@@ -248,6 +265,7 @@ impl EngineBuilder<()> {
         let worker = self.enroll().await?;
         // Descriptions let tools display a saga without its code. The simulator renders and stores them once itself.
         if !self.random.is_simulated() {
+            self.registry.inherit_timeouts(&*self.store).await?;
             describe(&*self.store, self.registry.described(self.encoding.has_codec())).await?;
         }
         let now = self.store.now().await?;
@@ -333,19 +351,15 @@ fn validate_settings(settings: &Settings) -> Result<(), BuildError> {
 /// Applies the rules that `Retry::check` applies to a declared policy at compile time.
 pub fn validate_retry(retry: Retry) -> Result<(), BuildError> {
     let invalid = |setting, range| Err(BuildError::Setting { setting, range });
-    if retry.times == 0 {
-        return invalid("`times` of default_retry", "at least 1, because it counts the first attempt");
+    match retry.flaw() {
+        Some(RetryFlaw::Times) => {
+            invalid("`times` of default_retry", "at least 1, because it counts the first attempt")
+        }
+        Some(RetryFlaw::Factor) => invalid("`factor` of default_retry", "1 to 1000"),
+        Some(RetryFlaw::Base) => invalid("`base` of default_retry", "more than zero"),
+        Some(RetryFlaw::Cap) => invalid("`cap` of default_retry", "at least its `base`"),
+        None => Ok(()),
     }
-    if !(1.0..=1_000.0).contains(&retry.factor) {
-        return invalid("`factor` of default_retry", "1 to 1000");
-    }
-    if retry.base.is_zero() {
-        return invalid("`base` of default_retry", "more than zero");
-    }
-    if retry.times > 1 && retry.cap < retry.base {
-        return invalid("`cap` of default_retry", "at least its `base`");
-    }
-    Ok(())
 }
 
 impl Engine<()> {
@@ -353,11 +367,20 @@ impl Engine<()> {
     ///
     /// Steps get `environment` from [`StepCx::env`](crate::authoring::StepCx::env). Pass `()` if they need none.
     pub fn builder<P: Send + Sync + 'static>(store: Arc<dyn Store>, environment: P) -> EngineBuilder<P> {
+        EngineBuilder::new(store, Some(Arc::new(environment)))
+    }
+}
+
+impl<P> EngineBuilder<P> {
+    fn new(store: Arc<dyn Store>, environment: Option<Arc<P>>) -> Self {
         EngineBuilder {
             store,
-            environment: Arc::new(environment),
+            environment,
             registry: Registry::default(),
             duplicate: None,
+            descendants: Vec::new(),
+            overrides: Overrides::default(),
+            rejected: None,
             settings: Settings::default(),
             notifier: None,
             encoding: Encoding::default(),

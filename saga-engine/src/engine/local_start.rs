@@ -127,7 +127,7 @@ impl<'a> UntypedEngine<'a> {
         let registered = shared.registry.get(definition).cloned();
         if registered.is_none() {
             info!(saga = definition.saga, "this engine does not run the saga: the run waits for a worker that does");
-            crate::telemetry::terminal::print_unregistered_saga(&definition.saga);
+            crate::telemetry::terminal::print_unregistered_saga(&definition.saga, start.identity.in_code());
         }
         let (Some(slot), Some(registered)) = (slot, registered) else {
             return client.untyped_start(start, options);

@@ -35,7 +35,7 @@ pub struct Engine<P = ()> {
     client: Client,
     loops: Mutex<Vec<JoinHandle<()>>>,
     /// Keeps the environment alive as long as the engine, even if no step uses it.
-    _environment: Arc<P>,
+    _environment: Option<Arc<P>>,
 }
 
 impl<P> fmt::Debug for Engine<P> {

@@ -10,6 +10,7 @@ pub(crate) mod key_scans;
 pub(crate) mod leases;
 pub(crate) mod limit_queue;
 pub(crate) mod names;
+pub(crate) mod overrides;
 pub(crate) mod paused_time;
 pub(crate) mod polling;
 pub(crate) mod random;

@@ -22,8 +22,8 @@ impl Registry {
         Ok(())
     }
 
-    pub(crate) fn identities(&self) -> Vec<(DefinitionRow, Identity)> {
-        self.sorted().map(|saga| (saga.row.clone(), saga.identity)).collect()
+    pub(crate) fn identities(&self) -> Vec<(DefinitionRow, Identity, &'static str)> {
+        self.sorted().map(|saga| (saga.row.clone(), saga.identity, saga.definition.owner)).collect()
     }
 
     pub(super) fn origin(&self, saga: &RegisteredSaga) -> Origin {

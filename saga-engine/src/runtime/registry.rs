@@ -8,7 +8,7 @@ use crate::authoring::{
     self, AfterUndo, Alone, Extras, Identity, Labels, RunsOn, SagaType, SignalShape, can_begin, identity_of,
 };
 use crate::storage::new_run;
-use saga_model::contract::{Keep, KeyMemory, Limit, SettleWindow};
+use saga_model::contract::{Keep, KeyMemory, Limit, RaisedTimeout, SettleWindow};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{Definition, On, Revision, SignalNotes, StepNotes, StoredDefinition, Values};
@@ -25,14 +25,17 @@ use std::sync::Arc;
 /// A registered saga, with its types erased.
 #[derive(Clone)]
 pub(crate) struct RegisteredSaga {
+    /// The definition with the application's overrides.
     pub(crate) definition: &'static Definition,
+    pub(crate) raised_timeouts: BTreeMap<String, RaisedTimeout>,
+    pub(crate) has_configured_owner: bool,
     pub(crate) row: DefinitionRow,
     pub(crate) steps: BoundSteps,
     pub(crate) after_undo: Option<AfterUndo>,
     pub(crate) labels: Option<Labels>,
     label_names: &'static [&'static str],
     input_uses: InputUses,
-    has_parts: bool,
+    pub(crate) has_parts: bool,
     pub(crate) keeps: &'static [Keep],
     pub(crate) alone: Option<Alone>,
     /// Whether `alone` comes from a later version of the saga.
@@ -44,7 +47,7 @@ pub(crate) struct RegisteredSaga {
     pub(crate) changed_keys: Arc<ChangedKeys>,
     /// The signals that declare `ask`.
     pub(crate) asked: Vec<SignalShape>,
-    build: fn(RunId, Payload) -> Body,
+    pub(crate) build: fn(RunId, Payload) -> Body,
     /// Checks that the saga can deserialize these inputs.
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
     /// Checks that the payload deserializes as the saga's output.
@@ -63,7 +66,7 @@ pub(crate) struct RegisteredSaga {
 }
 
 impl RegisteredSaga {
-    pub(crate) fn of<S: RunsOn<P>, P>(environment: &Arc<P>) -> RegisteredSaga {
+    pub(crate) fn of<S: RunsOn<P>, P>(environment: Option<&Arc<P>>) -> RegisteredSaga {
         let mut steps = StepTable::new();
         S::register(&mut steps);
         let types = std::mem::take(&mut steps.types);
@@ -71,6 +74,8 @@ impl RegisteredSaga {
         let signals = signals_of::<S>();
         RegisteredSaga {
             definition: definition_of::<S>(),
+            raised_timeouts: BTreeMap::new(),
+            has_configured_owner: false,
             row: row_of::<S>(),
             changed_keys: Arc::default(),
             limited: steps.names_with(|extras| extras.limit.is_some()),
@@ -173,7 +178,7 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
 
 #[derive(Default)]
 pub(crate) struct Registry {
-    sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
+    pub(crate) sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
     /// The retry policies for the steps, undos and checks that declare none.
     pub(crate) retries: RetryDefaults,
     /// The paths that were passed to `EngineBuilder::moved_from`.
@@ -385,6 +390,7 @@ impl Registry {
             signals: Some(signals.collect()),
             started: Entry::started_template(saga.definition, saga.row.version, saga.row.fingerprint),
             settle_windows: writes.clone().map(|step| (step.name.to_owned(), SettleWindow::of(step))).collect(),
+            raised_timeouts: saga.raised_timeouts.clone(),
             keys: writes.filter_map(|step| Some((step.name.to_owned(), KeyMemory::of(step)?))).collect(),
         }
     }

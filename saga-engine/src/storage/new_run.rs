@@ -78,7 +78,7 @@ impl PreparedRun {
 
 /// Prepares a run from encoded `inputs`. `now` is provisional: the store assigns the real start time.
 pub(crate) fn prepare_run(
-    definition: &'static Definition,
+    definition: &Definition,
     row: DefinitionRow,
     names: RunNames,
     inputs: &Payload,

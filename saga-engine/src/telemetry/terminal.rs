@@ -19,10 +19,10 @@ pub(crate) fn print_review(owner: &str, run: RunId, reason: &str) {
     });
 }
 
-pub(crate) fn print_unregistered_saga(saga: &str) {
+pub(crate) fn print_unregistered_saga(saga: &str, in_code: &str) {
     print_if_unlogged(|| {
         format!(
-            "this engine does not run `{saga}`: add `.saga::<{saga}>()` to it, or the run waits for a worker that does"
+            "this engine does not run `{saga}`: add `.saga::<{in_code}>()` to it, or the run waits for a worker that does"
         )
     });
 }

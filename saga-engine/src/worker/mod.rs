@@ -10,6 +10,7 @@ mod limits;
 pub(crate) mod notify;
 mod open_reviews;
 mod open_runs;
+mod owners;
 mod parked;
 mod renew;
 mod resume;
@@ -60,7 +61,7 @@ impl Worker {
         }
         if !shared.random.is_simulated() {
             shared.leases.polls.watch();
-            loops.push(spawn(shared, "open_reviews", open_reviews::open_reviews_loop(shared.clone())));
+            loops.push(spawn(shared, "open_reviews", open_reviews::open_reviews_loop(shared.clone(), client.clone())));
             loops.push(spawn(shared, "open_runs", open_runs::open_runs_loop(shared.clone())));
             for saga in shared.registry.with_amounts() {
                 loops.push(spawn(shared, "amounts", amounts::amounts_loop(shared.clone(), saga)));
@@ -76,7 +77,10 @@ impl Worker {
         for (old, version) in shared.registry.to_wake() {
             loops.push(spawn(shared, "continued", continued::wake_continued(client.clone(), old, version)));
         }
-        loops.extend(notifier.map(|notifier| spawn(shared, "notify", notify::notify_loop(shared.clone(), notifier))));
+        loops
+            .extend(notifier.map(|notifier| {
+                spawn(shared, "notify", notify::notify_loop(shared.clone(), client.clone(), notifier))
+            }));
         loops
     }
 }

@@ -4,6 +4,8 @@
 //! any worker can retry them after a failure, a panic or a crash.
 
 use super::alerts::{self, Alert, Resolution};
+use super::owners;
+use crate::client::Client;
 use crate::runtime::body::catch_async_panic;
 use crate::runtime::shared::Shared;
 use saga_model::definition::Values;
@@ -88,14 +90,14 @@ const CONCURRENCY: usize = 16;
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Notifies owners and resolves their alerts until a stop is requested.
-pub(crate) async fn notify_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
+pub(crate) async fn notify_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNotifier>) {
     let resolves = notifier.resolves() && shared.store.registers().is_some();
     if notifier.resolves() && !resolves {
         warn!("the store has no registers, so the notifier's alerts are not resolved");
     }
     tokio::select! {
         biased;
-        () = send_loop(shared.clone(), notifier.clone(), resolves) => {}
+        () = send_loop(shared.clone(), client, notifier.clone(), resolves) => {}
         () = resolve_loop(shared, notifier), if resolves => {}
     }
 }
@@ -157,7 +159,7 @@ async fn record_alert(shared: &Shared, notice: &Notice, hold: Duration) -> bool 
     recorded.inspect_err(|error| warn!(run = %notice.run, %error, "could not record an alert")).is_ok()
 }
 
-async fn send_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, resolves: bool) {
+async fn send_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNotifier>, resolves: bool) {
     let timeout = shared.settings.notify_within;
     let semaphore = Arc::new(Semaphore::new(CONCURRENCY));
     loop {
@@ -178,9 +180,12 @@ async fn send_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, resolves
         });
         let full = notices.len() == limit;
         for notice in notices {
-            let (shared, notifier, permit) = (shared.clone(), notifier.clone(), permits.pop());
+            let (shared, client, notifier, permit) = (shared.clone(), client.clone(), notifier.clone(), permits.pop());
             tokio::spawn(async move {
-                send_notice(&shared, &*notifier, notice, resolves).await;
+                // The new owner gets a notice of its own.
+                if !owners::reassign(&shared, &client, notice.run, notice.review, &notice.saga, &notice.owner).await {
+                    send_notice(&shared, &*notifier, notice, resolves).await;
+                }
                 drop(permit);
             });
         }

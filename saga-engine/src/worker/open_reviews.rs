@@ -1,10 +1,12 @@
 //! Updates the gauge of open reviews from the store. The gauge therefore includes reviews opened by programs that
-//! export no metrics, such as `saga reconcile`.
+//! export no metrics, such as `saga reconcile`. The same scan finds reviews with an outdated owner.
 
+use super::owners;
+use crate::client::Client;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use saga_model::journal::Reason;
-use saga_store::{Page, Store, StoreError, limits};
+use saga_store::{Page, StoreError, limits};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,12 +44,12 @@ impl Drop for Share {
     }
 }
 
-pub(crate) async fn open_reviews_loop(shared: Arc<Shared>) {
+pub(crate) async fn open_reviews_loop(shared: Arc<Shared>, client: Client) {
     let (mut share, mut pause) = (Share(Counts::new()), PAUSE);
     loop {
         shared.paused_time.sleep(pause).await;
         let started = Instant::now();
-        pause = match count(&*shared.store).await {
+        pause = match count(&shared, &client).await {
             Ok(counts) => {
                 share.set(counts);
                 metrics::counter!("saga_review_counts_total").increment(1);
@@ -62,11 +64,14 @@ pub(crate) async fn open_reviews_loop(shared: Arc<Shared>) {
     }
 }
 
-async fn count(store: &dyn Store) -> Result<Counts, StoreError> {
+async fn count(shared: &Shared, client: &Client) -> Result<Counts, StoreError> {
     let (mut counts, mut page) = (Counts::new(), Page::first(limits::LONGEST_BATCH));
     loop {
-        let reviews = store.reviews(true, page).await?;
+        let reviews = shared.store.reviews(true, page).await?;
         reviews.iter().for_each(|review| *counts.entry(review.reason).or_default() += 1);
+        for row in reviews.iter().filter(|row| row.level == 0) {
+            owners::reassign(shared, client, row.run, row.review, &row.saga, &row.owner).await;
+        }
         if reviews.len() < page.limit as usize {
             return Ok(counts);
         }

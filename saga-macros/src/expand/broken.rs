@@ -78,6 +78,7 @@ pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
                 fn register(_: &mut #krate::__private::StepTable<P>) {}
             }
             impl<M> #krate::Awaits<M> for #name {}
+            impl<P> #krate::ChildrenRunOn<P> for #name {}
             #site
         };
         #callee

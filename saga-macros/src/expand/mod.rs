@@ -1,6 +1,7 @@
 //! The last pass: generates code from the model. It finds no new errors in steps and sagas.
 
 mod broken;
+mod children;
 mod continues;
 mod hooks;
 mod input_uses;

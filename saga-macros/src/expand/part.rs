@@ -35,6 +35,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     let remainder =
         text::code(&part.settings, &[registration(graph, true), placeholder_macros(&part.graph), order].concat());
     let (shapes, of_parts) = (shapes(graph), signals_of_parts(krate, graph));
+    let children = text::code(&part.settings, &super::children::implementation(name, graph));
     quote! {
         #function
         #marker
@@ -53,6 +54,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
             }
             impl<P> #krate::__private::SiteOn<P> for #name #remainder
             #imports
+            #children
             #(#readings)*
             #(#assertions)*
             #warnings

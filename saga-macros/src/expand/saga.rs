@@ -88,6 +88,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let shows =
         graph.state.as_ref().map(|state| &state.args).map(|state| quote!(impl #krate::Shows<#state> for #name {}));
     let imports = imports(saga);
+    let children = text::code(&saga.settings, &super::children::implementation(name, graph));
     let (versions, continues) = (continues::items(saga, output), continues::assertion(saga, output, sound));
     quote! {
         #(#everywhere)*
@@ -110,6 +111,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             #awaits
             #shows
             #labels
+            #children
             #imports
             #reading
             #(#assertions)*

@@ -1,0 +1,96 @@
+//! Registers sagas together with their descendants, and completes the registry when the engine starts.
+
+use super::EngineBuilder;
+use crate::authoring::RunsOn;
+use crate::runtime::registry::RegisteredSaga;
+use saga_model::definition::Definition;
+
+/// The builder of an engine or of a simulation, with the environment `P`.
+///
+/// A library's `fn register<P: Provides<Bank>, B: Registrar<P>>(builder: B) -> B` serves both.
+pub trait Registrar<P: Send + Sync + 'static>: Sized {
+    /// Applies `configure` to the engine's builder. A simulation applies it to that of each worker.
+    fn configure(self, configure: impl Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync + 'static) -> Self;
+
+    /// See [`EngineBuilder::saga`].
+    fn saga<S: RunsOn<P>>(self) -> Self {
+        self.configure(EngineBuilder::saga::<S>)
+    }
+
+    /// See [`EngineBuilder::saga_with_children`].
+    fn saga_with_children<S: RunsOn<P> + ChildrenRunOn<P>>(self) -> Self {
+        self.configure(EngineBuilder::saga_with_children::<S>)
+    }
+}
+
+impl<P: Send + Sync + 'static> Registrar<P> for EngineBuilder<P> {
+    fn configure(self, configure: impl Fn(Self) -> Self + Send + Sync + 'static) -> Self {
+        configure(self)
+    }
+}
+
+/// A saga or part whose descendants can all run on an engine with environment `P`. Implemented by the macros.
+#[diagnostic::on_unimplemented(message = "`{Self}` is not a saga", label = "declare it with `#[saga(..)]`")]
+pub trait ChildrenRunOn<P> {
+    /// Adds the children and detached sagas, including those of parts.
+    #[doc(hidden)]
+    fn add_children(_builder: &mut EngineBuilder<P>) {}
+}
+
+impl<P: Send + Sync + 'static> EngineBuilder<P> {
+    /// Registers a saga, the children and detached sagas that it or its parts start, and all their descendants.
+    /// Compiles only if the environment provides what all their steps need.
+    ///
+    /// A descendant is skipped if you register a later version that `continues` it. An earlier version that no
+    /// registered saga starts is not included, so register it yourself while it has open runs.
+    pub fn saga_with_children<S: RunsOn<P> + ChildrenRunOn<P>>(mut self) -> Self {
+        S::add_children(&mut self);
+        self.saga::<S>()
+    }
+}
+
+impl<P> EngineBuilder<P> {
+    /// Used by generated code.
+    #[doc(hidden)]
+    pub fn add_descendant<S: RunsOn<P> + ChildrenRunOn<P>>(&mut self) {
+        let saga = RegisteredSaga::of::<S, P>(self.environment.as_ref());
+        // `check_names` reports a namesake that this skips.
+        if self.descendants.iter().all(|known| known.row != saga.row) {
+            self.descendants.push(saga);
+            S::add_children(self);
+        }
+    }
+
+    pub(super) fn add(&mut self, saga: RegisteredSaga) {
+        let (definition, path) = (saga.definition, saga.identity.path());
+        if let Some(other) = self.registry.add(saga) {
+            self.duplicate = Some((definition, [other.path(), path]));
+        }
+    }
+}
+
+impl EngineBuilder<()> {
+    /// Adds the descendants and applies the overrides. Doing it last makes the order of the user's calls irrelevant.
+    pub(super) fn resolved(mut self) -> Self {
+        self.register_descendants();
+        let overrides = std::mem::take(&mut self.overrides);
+        match overrides.check(&self.registry) {
+            Ok(()) => overrides.apply(&mut self.registry),
+            Err(rejected) => self.rejected = Some(rejected),
+        }
+        self
+    }
+
+    pub(super) fn register_descendants(&mut self) {
+        let mut unserved = std::mem::take(&mut self.descendants);
+        unserved.retain(|saga| self.registry.get(&saga.row).is_none());
+        while let Some(index) = unserved.iter().position(|saga| self.starts(saga.definition)) {
+            self.add(unserved.remove(index));
+        }
+    }
+
+    fn starts(&self, saga: &Definition) -> bool {
+        let mut children = self.registry.sagas.values().flat_map(|parent| parent.definition.children());
+        children.any(|child| (child.name, child.version) == (saga.name, saga.version))
+    }
+}

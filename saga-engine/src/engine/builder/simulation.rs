@@ -1,0 +1,91 @@
+//! Shows the simulator the sagas of a builder as its engine would run them.
+
+use super::EngineBuilder;
+use crate::authoring::{Alone, Once};
+use crate::runtime::body::Body;
+use crate::runtime::registry::RegisteredSaga;
+use crate::storage::new_run::row_of;
+use saga_model::contract::{Keep, Limit};
+use saga_model::decide::RetryDefaults;
+use saga_model::definition::Definition;
+use saga_model::payload::Payload;
+use saga_model::run::RunId;
+use saga_store::MemoryStore;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+type BuildBody = fn(RunId, Payload) -> Body;
+
+/// The definition of a registered saga, and the declarations that are not part of it.
+#[derive(Debug, Clone)]
+pub struct Declarations {
+    /// The definition with the application's overrides.
+    pub definition: &'static Definition,
+    /// The earlier versions whose open runs this version takes over.
+    pub continues: Vec<u32>,
+    /// The exclusive key.
+    pub alone: Option<Alone>,
+    /// The items of `keeps(..)`.
+    pub keeps: &'static [Keep],
+    /// The business keys, by step name.
+    pub once: BTreeMap<&'static str, Once>,
+    /// The limits, by step name.
+    pub limits: BTreeMap<&'static str, Limit>,
+    /// The largest amount that an operator can act on without a second person's approval, by step name.
+    pub two_people_above: BTreeMap<&'static str, u64>,
+    /// The signals that a person sends by answering a review.
+    pub asked: Vec<&'static str>,
+    /// Builds the body. `None` unless the saga has parts or branches.
+    pub body_with_compounds: Option<BuildBody>,
+}
+
+impl Declarations {
+    fn of(saga: &RegisteredSaga) -> Declarations {
+        let steps = || saga.steps.extras.iter();
+        Declarations {
+            definition: saga.definition,
+            continues: saga.earlier.iter().map(|(old, _)| old.version).collect(),
+            alone: saga.alone.filter(|_| !saga.inherits_alone),
+            keeps: saga.keeps,
+            once: steps().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),
+            limits: steps().filter_map(|(step, extras)| Some((*step, extras.limit?))).collect(),
+            two_people_above: steps().filter_map(|(step, extras)| Some((*step, extras.two_people_above?))).collect(),
+            asked: saga.asked.iter().map(|signal| signal.name).collect(),
+            body_with_compounds: (saga.has_parts || saga.definition.has_branches()).then_some(saga.build),
+        }
+    }
+
+    /// Whether a worker with this saga can execute runs of that name and version.
+    pub fn runs(&self, saga: &str, version: u32) -> bool {
+        self.definition.name == saga && (self.definition.version == version || self.continues.contains(&version))
+    }
+}
+
+#[doc(hidden)]
+impl<P: Send + Sync + 'static> EngineBuilder<P> {
+    /// Returns a builder without an environment, which serves only for [`EngineBuilder::declarations`].
+    pub fn unbound() -> Self {
+        EngineBuilder::new(Arc::new(MemoryStore::new()), None)
+    }
+
+    /// Returns the registered sagas, and the default retry policies.
+    pub fn declarations(self) -> (Vec<Declarations>, RetryDefaults) {
+        let registry = self.without_environment().resolved().registry;
+        let own = registry.sorted().filter(|saga| saga.row == row_of(saga.definition));
+        (own.map(Declarations::of).collect(), registry.retries)
+    }
+
+    /// Removes all versions of a saga, so that a worker from before a deploy can register an earlier one.
+    pub fn without_saga(mut self, name: &str) -> Self {
+        self.registry.sagas.retain(|row, _| row.saga != name);
+        self
+    }
+
+    /// Completes a worker from before a deploy, which lacks some of the steps that the overrides refer to.
+    pub fn before_deploy(self) -> EngineBuilder<()> {
+        let mut builder = self.without_environment();
+        builder.register_descendants();
+        std::mem::take(&mut builder.overrides).apply(&mut builder.registry);
+        builder
+    }
+}

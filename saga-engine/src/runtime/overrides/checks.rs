@@ -1,0 +1,101 @@
+//! Checks overrides against the registered sagas, before they are applied.
+
+use super::Overrides;
+use super::target::{Item, Rejected, Target, path_of, steps_of};
+use crate::runtime::registry::{RegisteredSaga, Registry};
+use saga_model::contract::StepContract;
+use saga_model::definition::{Definition, NodeKind};
+use saga_store::limits;
+
+impl Overrides {
+    pub(crate) fn check(&self, registry: &Registry) -> Result<(), Rejected> {
+        if self.is_empty() {
+            return Ok(());
+        }
+        let items = |of: &dyn Fn(&RegisteredSaga) -> Vec<(&'static str, String)>| -> Vec<Item> {
+            let of_saga = |own: &RegisteredSaga| {
+                let saga = own.definition.name;
+                of(own).into_iter().map(move |(name, path)| Item { name, path, saga })
+            };
+            registry.sorted().flat_map(of_saga).collect()
+        };
+        let steps = items(&|saga| steps_of(saga.definition).map(|step| (step.name, path_of(step))).collect());
+        for (target, policy) in &self.steps {
+            target.check_among("step", &steps)?;
+            let all = registry.sorted().flat_map(|saga| steps_of(saga.definition));
+            let versions: Vec<_> = all.filter(|step| target.is_step(step)).collect();
+            policy.check_applies(&versions).map_err(|reason| target.rejected("step", reason))?;
+            policy.owner.iter().try_for_each(|owner| check_owner("step", target, owner))?;
+        }
+        let sagas = items(&|saga| vec![(saga.definition.name, saga.identity.path().to_owned())]);
+        let asked = items(&|saga| saga.asked.iter().map(|it| (it.name, it.identity.path().to_owned())).collect());
+        for (kind, owners, items) in [("saga", &self.sagas, sagas), ("signal with `ask`", &self.signals, asked)] {
+            for (target, owner) in owners {
+                target.check_among(kind, &items)?;
+                check_owner(kind, target, owner)?;
+            }
+        }
+        let limits = items(&|saga| {
+            let limits = steps_of(saga.definition).filter_map(|step| self.limit_of(saga, step));
+            limits.map(|limit| (limit.name, limit.name.to_owned())).collect()
+        });
+        for limit in &self.limits {
+            let target = Target(limit.name.to_owned());
+            target.check_among("limit", &limits)?;
+            limit.flaw().map_or(Ok(()), |flaw| Err(target.rejected("limit", flaw)))?;
+        }
+        registry.sorted().try_for_each(|saga| self.check_steps(registry, saga.definition, &mut vec![], saga.definition))
+    }
+
+    /// Checks the steps of `member` and its descendants, which the deadline of `root` can undo.
+    fn check_steps(
+        &self,
+        registry: &Registry,
+        root: &Definition,
+        visited: &mut Vec<(&'static str, u32)>,
+        member: &Definition,
+    ) -> Result<(), Rejected> {
+        if visited.contains(&(member.name, member.version)) {
+            return Ok(());
+        }
+        visited.push((member.name, member.version));
+        for step in steps_of(member).filter(|step| self.steps.iter().any(|(target, _)| target.is_step(step))) {
+            let checked = self.policy_of(step).apply(step).and_then(|tuned| check_times(root, step, tuned));
+            checked.map_err(|reason| Target::step(step).rejected("step", reason))?;
+        }
+        // `step` skips the detached sagas.
+        for child in member.children().filter(|child| member.step(child.name).is_some()) {
+            self.check_steps(registry, root, visited, registry.serving(child).map_or(child, |saga| saga.definition))?;
+        }
+        Ok(())
+    }
+}
+
+/// Relates a step's new times to a saga's deadline. Logs the cases for which an attribute gets a warning.
+fn check_times(saga: &Definition, declared: &StepContract, tuned: StepContract) -> Result<(), String> {
+    let StepContract { name: step, timeout, retry, within, .. } = tuned;
+    if timeout > declared.timeout {
+        if saga.may_undo_too_late(&NodeKind::Step(super::interned::CONTRACTS.intern(tuned))) {
+            let until = tuned.undone_within().unwrap_or_default();
+            let longest = until.saturating_sub(saga.deadline.unwrap_or(until)).max(declared.timeout);
+            return Err(format!(
+                "it can be undone only for {until:?} (`until`), and with a `timeout` of {timeout:?}, the `deadline` of \
+                 `{}` may start the undo too late\nhelp: use a `timeout` of at most {longest:?}",
+                saga.name
+            ));
+        }
+        if saga.deadline.is_some_and(|deadline| timeout >= deadline) {
+            warn!(saga = saga.name, step, "with the configured timeout, one attempt may outlast the saga's deadline");
+        }
+    }
+    let has_changed = (retry, within) != (declared.retry, declared.within);
+    if has_changed && retry.times > 1 && within.is_some_and(|within| retry.base >= within) {
+        warn!(saga = saga.name, step, "the first retry delay leaves no time for a retry within the total timeout");
+    }
+    Ok(())
+}
+
+fn check_owner(kind: &'static str, target: &Target, owner: &str) -> Result<(), Rejected> {
+    let text = if owner.trim().is_empty() { "" } else { owner };
+    limits::name("an owner", text).map_err(|refused| target.rejected(kind, refused.to_string()))
+}

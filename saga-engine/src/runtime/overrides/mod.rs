@@ -1,0 +1,87 @@
+//! The timeouts, retries, limits and owners with which an application replaces the declared ones.
+
+mod checks;
+mod earlier_timeouts;
+mod interned;
+mod rewrite;
+mod target;
+
+pub(crate) use target::{Rejected, Target};
+
+use super::registry::{RegisteredSaga, Registry, asked};
+use rewrite::Rewrite;
+use saga_model::contract::{Limit, RaisedTimeout, StepContract, StepPolicy};
+use saga_model::definition::Definition;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use target::steps_of;
+
+/// The overrides in the order of the builder's calls. A later value replaces an earlier one.
+#[derive(Default)]
+pub(crate) struct Overrides {
+    pub(crate) steps: Vec<(Target, StepPolicy)>,
+    pub(crate) limits: Vec<Limit>,
+    /// The owners of sagas.
+    pub(crate) sagas: Vec<(Target, String)>,
+    /// The owners who are asked for signals.
+    pub(crate) signals: Vec<(Target, String)>,
+}
+
+impl Overrides {
+    fn is_empty(&self) -> bool {
+        self.steps.is_empty() && self.limits.is_empty() && self.sagas.is_empty() && self.signals.is_empty()
+    }
+
+    fn policy_of(&self, step: &StepContract) -> StepPolicy {
+        let matching = self.steps.iter().filter(|(target, _)| target.is_step(step));
+        matching.fold(StepPolicy::default(), |policy, (_, later)| policy.followed_by(later))
+    }
+
+    fn limit_of(&self, saga: &RegisteredSaga, step: &StepContract) -> Option<Limit> {
+        let limit = self.policy_of(step).limit.or_else(|| saga.steps.extras.get(step.name)?.limit)?;
+        Some(self.limits.iter().copied().rfind(|other| other.name == limit.name).unwrap_or(limit))
+    }
+
+    fn contract_of(&self, step: &StepContract) -> StepContract {
+        let policy = self.policy_of(step);
+        // `check` has accepted the policy for every step that runs. A parent may still refer to a replaced version.
+        let tuned = policy.apply(step).unwrap_or(*step);
+        StepContract { owner: policy.owner.as_deref().map(intern).or(step.owner), ..tuned }
+    }
+
+    /// Applies overrides that [`Overrides::check`] has accepted.
+    pub(crate) fn apply(&self, registry: &mut Registry) {
+        if self.is_empty() {
+            return;
+        }
+        let mut owners = BTreeMap::new();
+        for (target, owner) in &self.sagas {
+            let sagas = registry.sorted().filter(|saga| target.is(saga.definition.name, saga.identity.path()));
+            owners.extend(sagas.map(|saga| (saga.definition.name, intern(owner))));
+        }
+        let owner = |saga: &Definition| owners.get(saga.name).copied().unwrap_or(saga.owner);
+        for saga in registry.sagas.values_mut().map(Arc::make_mut) {
+            for step in steps_of(saga.definition) {
+                if let Some(limit) = self.limit_of(saga, step) {
+                    saga.steps.extras.entry(step.name).or_default().limit = Some(limit);
+                }
+                let timeout = self.contract_of(step).timeout;
+                if timeout > step.timeout {
+                    saga.raised_timeouts.insert(step.name.to_owned(), RaisedTimeout { timeout, lowered: None });
+                }
+            }
+            saga.limited = saga.steps.names_with(|extras| extras.limit.is_some());
+            for signal in saga.signals.iter_mut().filter(|signal| signal.form.ask.is_some()) {
+                let found = self.signals.iter().rfind(|(target, _)| target.is(signal.name, signal.identity.path()));
+                signal.form.ask = found.map(|(_, owner)| intern(owner)).or(signal.form.ask);
+            }
+            saga.asked = asked(&saga.signals);
+            saga.has_configured_owner = owners.contains_key(saga.definition.name);
+            Rewrite { contract: &|step| self.contract_of(step), owner: &owner }.saga(saga);
+        }
+    }
+}
+
+fn intern(owner: &str) -> &'static str {
+    interned::OWNERS.intern(owner.to_owned())
+}
