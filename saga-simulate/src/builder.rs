@@ -5,16 +5,18 @@ use super::driver::Simulation;
 use super::invariants::base::End;
 use super::long_retries::MAX_ATTEMPTS;
 use super::other_store::OtherStore;
+use super::registration::{Registration, Registrations};
 use super::report::{Counterexample, Summary};
-use super::sagas::{Environment, MakeStart, OtherSagas, Registration, SagaSet, untyped};
+use super::sagas::{Environment, MakeStart, SagaSet, untyped};
 use super::setup::{Setup, Starter};
 use super::world::World;
-use saga_engine::Completion;
 use saga_engine::authoring::{Awaits, DecodeError, RunsOn, SagaType, Signal, Start, Step};
 use saga_engine::storage::codec::encode_command;
 use saga_engine::storage::encoding::Encoding;
+use saga_engine::{ChildrenRunOn, Completion, EngineBuilder, Registrar};
 use saga_model::contract::Retry;
 use saga_model::decide::{Command, RetryDefaults};
+use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_store::{ManualClock, OperatorStore, StoreFuture};
 use std::fmt;
@@ -28,7 +30,8 @@ pub struct Explore<S, P = ()> {
     start: MakeStart,
     saga: PhantomData<fn() -> S>,
     environment: Environment<P>,
-    others: OtherSagas<P>,
+    others: Registrations<P>,
+    old_start: Option<MakeStart>,
     setup: Setup,
     config_error: Option<String>,
 }
@@ -51,7 +54,8 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
         start: untyped(start),
         saga: PhantomData,
         environment: Box::new(|_| ()),
-        others: OtherSagas::default(),
+        others: Registrations::default(),
+        old_start: None,
         setup: Setup { lease, faults: 2, turns: 2, max_schedules: 1_000_000, ..Setup::default() },
         config_error: None,
     }
@@ -65,10 +69,20 @@ impl<S: SagaType> Explore<S> {
     pub fn environment<P>(self, environment: impl Fn(&World) -> P + Send + Sync + 'static) -> Explore<S, P> {
         let Explore { start, saga, others, setup, config_error, .. } = self;
         let before_child = "call `.environment(..)` before `.child(..)`: children use the same environment";
-        let config_error = config_error.or_else(|| (!others.children.is_empty()).then(|| before_child.to_owned()));
+        let config_error = config_error.or_else(|| (!others.new.is_empty()).then(|| before_child.to_owned()));
         let old = "call `.environment(..)` before `.deploy_from(..)` and `.old_child(..)`: old workers use it too";
         let config_error = config_error.or_else(|| (!others.old.is_empty()).then(|| old.to_owned()));
-        Explore { start, saga, environment: Box::new(environment), others: OtherSagas::default(), setup, config_error }
+        let early = "call `.environment(..)` before registering or configuring sagas";
+        let config_error = config_error.or_else(|| (!others.configured.is_empty()).then(|| early.to_owned()));
+        Explore {
+            start,
+            saga,
+            environment: Box::new(environment),
+            others: Registrations::default(),
+            old_start: None,
+            setup,
+            config_error,
+        }
     }
 }
 
@@ -113,7 +127,28 @@ impl<S: SagaType, P> Explore<S, P> {
     where
         P: Send + Sync + 'static,
     {
-        self.others.children.push(Registration::of::<C>());
+        self.others.new.push(Registration::of::<C>());
+        self
+    }
+
+    /// Registers all descendants of the explored saga, as `EngineBuilder::saga_with_children` does.
+    pub fn with_children(self) -> Self
+    where
+        S: RunsOn<P> + ChildrenRunOn<P>,
+        P: Send + Sync + 'static,
+    {
+        self.saga_with_children::<S>()
+    }
+
+    /// Applies the function that configures your engine to each simulated worker: `.configure(payments::register)`.
+    ///
+    /// The simulation uses its sagas, overrides and default retry policy. It replaces the settings, notifier, codec and
+    /// blob store with its own.
+    pub fn configure(
+        mut self,
+        configure: impl Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync + 'static,
+    ) -> Self {
+        self.others.configured.push(Box::new(configure));
         self
     }
 
@@ -149,11 +184,11 @@ impl<S: SagaType, P> Explore<S, P> {
         if old != new {
             self.config_error =
                 Some(format!("`.deploy_from(..)` expects an earlier version of `{new}`, but got `{old}`"));
-        } else if self.others.old_start.is_some() {
+        } else if self.old_start.is_some() {
             self.config_error =
                 Some("`.deploy_from(..)` is called twice: an exploration has one old version".to_owned());
         }
-        self.others.old_start = Some(untyped(start));
+        self.old_start = Some(untyped(start));
         self.old_child::<Old>()
     }
 
@@ -250,7 +285,7 @@ impl<S: SagaType, P> Explore<S, P> {
     /// If a step keeps failing, faults are injected only into its first four attempts and its last one. The policy is
     /// cut to 100 attempts.
     pub fn default_retry(mut self, retry: Retry) -> Self {
-        self.setup.retries = RetryDefaults::new(Retry { times: retry.times.min(MAX_ATTEMPTS), ..retry });
+        self.setup.retries = bounded_defaults(retry);
         self
     }
 
@@ -362,12 +397,26 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
     where
         S: RunsOn<P>,
     {
-        let Explore { start, environment, mut others, setup, config_error, .. } = self;
+        let Explore { start, environment, mut others, old_start, mut setup, config_error, .. } = self;
         if let Some(config_error) = config_error {
             return Err(Counterexample::without_schedule(config_error));
         }
-        others.children.insert(0, Registration::of::<S>());
+        others.new.insert(0, Registration::of::<S>());
         let read_outcome = |completion: Completion| completion.read::<S::Output, S::Error>().map(drop);
-        Ok(Simulation::new(SagaSet::new(start, read_outcome, environment, others), setup))
+        let sagas = SagaSet::new(start, read_outcome, environment, others, old_start);
+        if setup.retries == RetryDefaults::BUILT_IN {
+            setup.retries = bounded_defaults(sagas.retries.of(Phase::Forward));
+        }
+        Ok(Simulation::new(sagas, setup))
     }
+}
+
+impl<S: SagaType, P: Send + Sync + 'static> Registrar<P> for Explore<S, P> {
+    fn configure(self, configure: impl Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync + 'static) -> Self {
+        Explore::configure(self, configure)
+    }
+}
+
+fn bounded_defaults(retry: Retry) -> RetryDefaults {
+    RetryDefaults::new(Retry { times: retry.times.min(MAX_ATTEMPTS), ..retry })
 }

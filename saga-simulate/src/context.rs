@@ -2,12 +2,12 @@
 
 use super::choice::Choice;
 use super::chooser::Chooser;
-use super::declarations::Declarations;
 use super::pace::Pace;
 use super::record::Record;
 use super::runs::{RunSnapshot, Runs, effect_key};
 use super::sagas::SagaSet;
 use super::world::{KEY, World};
+use saga_engine::Declarations;
 use saga_engine::Engine;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::storage::codec::{LoadError, decode, encode_command, load_remaining};

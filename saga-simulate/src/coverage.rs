@@ -1,9 +1,9 @@
 //! The features that a saga uses but the simulation skipped, so that a passing test does not overstate its coverage.
 
-use super::declarations::Declarations;
 use super::events::competitors;
 use super::sagas::SagaSet;
 use super::setup::Setup;
+use saga_engine::Declarations;
 use saga_model::definition::{ANSWERS, Definition, NodeKind};
 use std::collections::BTreeMap;
 

@@ -138,7 +138,10 @@ impl<'a> Fleet<'a> {
 fn describe_build_error(error: &BuildError) -> String {
     // Users' tests compare the engine's advice, so it must stay.
     let advice = match error {
-        BuildError::ChildMissing { child, .. } => format!(" to an engine, and `.child::<{child}>()` to a simulation"),
+        BuildError::ChildMissing { parent, child, version } => {
+            let child = BuildError::type_of_child(parent, child, *version);
+            format!(" to an engine, and `.child::<{child}>()` to a simulation")
+        }
         _ => String::new(),
     };
     format!("the simulated worker cannot start: {error}{advice}")

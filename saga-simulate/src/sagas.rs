@@ -1,15 +1,17 @@
 //! Type erasure for the explored saga and its children, so that the simulator is compiled once instead of per saga.
 
-use super::declarations::Declarations;
 use super::record::Generation;
+use super::registration::Registrations;
 use super::world::{KEY, World};
 use saga_engine::authoring::step_table::AnyStep;
-use saga_engine::authoring::{RunsOn, SagaType, Start};
+use saga_engine::authoring::{SagaType, Start};
 use saga_engine::storage::encoding::Encoding;
 use saga_engine::{
-    Client, ClientError, Completion, Engine, EngineBuilder, PreparedRun, StartOptions, UntypedAdoption, UntypedStart,
+    Client, ClientError, Completion, Declarations, Engine, EngineBuilder, PreparedRun, StartOptions, UntypedAdoption,
+    UntypedStart,
 };
 use saga_model::contract::Limit;
+use saga_model::decide::RetryDefaults;
 use saga_model::definition::Definition;
 use saga_model::journal::Delay;
 use saga_model::payload::Payload;
@@ -32,21 +34,6 @@ type BuildWorker = Box<dyn Fn(u32, Generation, Arc<dyn Store>, &World, Wrap<'_>)
 /// Decodes the outcome of a run, as the saga's handle does.
 type ReadOutcome = fn(Completion) -> Result<(), ClientError>;
 
-pub(crate) struct Registration<P> {
-    register: fn(EngineBuilder<P>) -> EngineBuilder<P>,
-    declarations: Declarations,
-}
-
-impl<P: Send + Sync + 'static> Registration<P> {
-    pub(crate) fn of<S: RunsOn<P>>() -> Registration<P> {
-        Registration { register: EngineBuilder::saga::<S>, declarations: Declarations::of::<S, P>() }
-    }
-
-    fn name(&self) -> &'static str {
-        self.declarations.definition.name
-    }
-}
-
 pub(crate) type MakeStart = Box<dyn Fn() -> UntypedStart + Send + Sync>;
 
 pub(crate) fn untyped<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> MakeStart {
@@ -57,26 +44,14 @@ fn options(key: &str, delay: Option<Duration>) -> StartOptions {
     StartOptions { key: Some(key.to_owned()), tenant: None, delay: delay.map(Delay::After) }
 }
 
-/// The sagas that a test names besides the explored one.
-pub(crate) struct OtherSagas<P> {
-    pub(crate) children: Vec<Registration<P>>,
-    /// The old versions of the saga and of its children.
-    pub(crate) old: Vec<Registration<P>>,
-    pub(crate) old_start: Option<MakeStart>,
-}
-
-impl<P> Default for OtherSagas<P> {
-    fn default() -> Self {
-        OtherSagas { children: Vec::new(), old: Vec::new(), old_start: None }
-    }
-}
-
 /// The sagas of an exploration and their environment, with their types erased.
 pub(crate) struct SagaSet {
     /// The sagas of new workers, starting with the explored one.
     pub(crate) declarations: Vec<Declarations>,
     /// The sagas of old workers. Empty if the test has no old version.
     pub(crate) old_declarations: Vec<Declarations>,
+    /// The defaults that the test's `configure` sets.
+    pub(crate) retries: RetryDefaults,
     pub(crate) build_worker: BuildWorker,
     pub(crate) make_start: MakeStart,
     old_start: Option<MakeStart>,
@@ -84,30 +59,24 @@ pub(crate) struct SagaSet {
 }
 
 impl SagaSet {
-    /// The caller must first insert the explored saga at the front of `others.children`.
+    /// The caller must first insert the explored saga at the front of `sagas.new`.
     pub(crate) fn new<P: Send + Sync + 'static>(
         make_start: MakeStart,
         read_outcome: ReadOutcome,
         environment: Environment<P>,
-        others: OtherSagas<P>,
+        mut sagas: Registrations<P>,
+        old_start: Option<MakeStart>,
     ) -> SagaSet {
-        let OtherSagas { children: new, old, old_start } = others;
-        // As in a real deploy, new workers also register each old version, unless a new saga can execute its runs (same
-        // version, or `continues`).
-        let is_kept = |old: &&Registration<P>| {
-            !new.iter().any(|new| new.declarations.runs(old.name(), old.declarations.definition.version))
-        };
-        let is_unchanged = |new: &&Registration<P>| !old.is_empty() && old.iter().all(|old| old.name() != new.name());
-        let split = |saga: &Registration<P>| (saga.register, saga.declarations.clone());
-        let (on_new, declarations): (Vec<_>, _) = new.iter().chain(old.iter().filter(is_kept)).map(split).unzip();
-        let (on_old, old_declarations): (Vec<_>, _) =
-            old.iter().chain(new.iter().filter(is_unchanged)).map(split).unzip();
+        sagas.keep_old_versions();
+        let ((declarations, retries), old_declarations) = (sagas.new_declarations(), sagas.old_declarations());
         let build_worker: BuildWorker = Box::new(move |number, generation, store, world, wrap| {
-            let sagas = if generation == Generation::Old { &on_old } else { &on_new };
             let builder = Engine::builder(store, environment(world));
-            sagas.iter().fold(builder, |builder, register| register(builder)).simulated(number, wrap)
+            match generation {
+                Generation::Old => sagas.old_worker(builder).simulated(number, wrap),
+                Generation::New => sagas.new_worker(builder).simulated(number, wrap),
+            }
         });
-        SagaSet { declarations, old_declarations, build_worker, make_start, old_start, read_outcome }
+        SagaSet { declarations, old_declarations, retries, build_worker, make_start, old_start, read_outcome }
     }
 
     pub(crate) fn definition(&self) -> &'static Definition {

@@ -60,7 +60,7 @@ pub(crate) struct RegisteredSaga {
     /// The versions that it continues.
     pub(crate) earlier: Vec<(&'static Definition, Identity)>,
     pub(crate) types: Types,
-    since: SinceCalls,
+    pub(crate) since: SinceCalls,
     /// Set if `row` has the fingerprint of other code, whose runs this entry continues.
     pub(crate) stored_revision: Option<Revision>,
 }

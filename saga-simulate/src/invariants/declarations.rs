@@ -3,9 +3,9 @@
 //! The journal supplies only the calls and their arguments. The engine's conclusions from it are what is being tested.
 
 use crate::context::Context;
-use crate::declarations::Declarations;
 use crate::record::Rollout;
 use crate::runs::{RunSnapshot, Runs};
+use saga_engine::Declarations;
 use saga_engine::authoring::AttemptCx;
 use saga_model::contract::StepContract;
 use saga_model::decide::State;

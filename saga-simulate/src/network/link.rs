@@ -147,7 +147,10 @@ pub(crate) async fn keep_in_progress(
 ) {
     let elapsed = context.record().attempt_starts.get(&(cx.run, cx.call)).map(Instant::elapsed).unwrap_or_default();
     let settle = contract.verification.filter(|verification| verification.declares_settle());
-    let left = contract.timeout.saturating_sub(elapsed).min(settle.map_or(LONGEST, |verification| verification.settle));
+    let left = contract
+        .longest_timeout()
+        .saturating_sub(elapsed)
+        .min(settle.map_or(LONGEST, |verification| verification.settle));
     if left < SHORTEST_PROGRESS {
         return arrival.await;
     }

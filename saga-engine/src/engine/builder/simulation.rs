@@ -7,7 +7,7 @@ use crate::runtime::registry::RegisteredSaga;
 use crate::storage::new_run::row_of;
 use saga_model::contract::{Keep, Limit};
 use saga_model::decide::RetryDefaults;
-use saga_model::definition::Definition;
+use saga_model::definition::{Definition, PartVersions};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::MemoryStore;
@@ -23,6 +23,8 @@ pub struct Declarations {
     pub definition: &'static Definition,
     /// The earlier versions whose open runs this version takes over.
     pub continues: Vec<u32>,
+    /// The versions of its parts.
+    pub part_versions: PartVersions,
     /// The exclusive key.
     pub alone: Option<Alone>,
     /// The items of `keeps(..)`.
@@ -46,6 +48,7 @@ impl Declarations {
             definition: saga.definition,
             continues: saga.earlier.iter().map(|(old, _)| old.version).collect(),
             alone: saga.alone.filter(|_| !saga.inherits_alone),
+            part_versions: saga.since.part_versions(),
             keeps: saga.keeps,
             once: steps().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),
             limits: steps().filter_map(|(step, extras)| Some((*step, extras.limit?))).collect(),
