@@ -39,7 +39,7 @@ pub(crate) fn skipped(sagas: &SagaSet, setup: &Setup, occurred: &BTreeMap<&str, 
         ("competition for `alone` keys", any(&|saga| saga.alone.is_some()) && never("compete")),
         ("competition for `once` keys", sagas.has_once() && never("compete")),
         ("deploys", has_versions && never("deploy")),
-        ("adoption", has_steps && (never("adopt") || !setup.mocks.is_empty())),
+        ("adoption", has_steps && (never("adopt") || !setup.mocks.is_empty() || setup.has_record_ids)),
         ("archiving", has_more_runs && lacks("archive")),
         ("signals that the test does not send", lacks_a_signal),
     ];

@@ -370,7 +370,9 @@ impl<'a> Driver<'a> {
         let (context, setup) = (&*self.context, &self.simulation.setup);
         let (runs, reviews) = (context.runs().await, context.open_reviews().await);
         let end = base::build_end(context, &runs, &reviews)?;
-        let mut violation = base::check_end(context, &end, &runs, &reviews)
+        let mut violation = invariants::inbox::check(context, &runs)
+            .await
+            .or_else(|| base::check_end(context, &end, &runs, &reviews))
             .or_else(|| base::check_unprovoked_reviews(context, &end))
             .or_else(|| invariants::compounds::check(context, &runs))
             .or_else(|| invariants::declarations::check_leftovers(context, &runs))

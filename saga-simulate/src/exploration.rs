@@ -33,13 +33,17 @@ const VERSION: &str = "v2";
 impl Simulation {
     pub(crate) fn new(sagas: SagaSet, setup: Setup) -> Simulation {
         let mut simulation = Simulation { sagas: Arc::new(sagas), setup, adoptable: Adoptable::default() };
-        // Adoption needs step outputs, which only an execution can provide. A mock would not know the adopted effects.
+        // Adoption needs step outputs, which only an execution can provide. A mock would not know the adopted effects,
+        // and the simulator does not know the IDs of their records.
         if simulation.setup.events.is_some()
             && simulation.setup.mocks.is_empty()
             && simulation.setup.starter.is_program()
             && let ScheduleEnd::Idle(end, _) = simulation.execute(&Schedule::default(), Strategy::HappyPath, None).end
         {
-            simulation.adoptable = Adoptable::of(&end.run, simulation.sagas.definition());
+            simulation.setup.has_record_ids = !end.world.resources(|resources| resources.is_empty());
+            if !simulation.setup.has_record_ids {
+                simulation.adoptable = Adoptable::of(&end.run, simulation.sagas.definition());
+            }
         }
         simulation
     }

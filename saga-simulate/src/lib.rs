@@ -37,6 +37,7 @@ mod record;
 mod reduction;
 mod registration;
 mod report;
+mod resources;
 mod runs;
 mod sagas;
 #[cfg(feature = "schedules")]

@@ -44,7 +44,8 @@ impl RealAttempt<'_> {
         let link = Arc::new(Link::new(self.context.clone(), contract, phase, cx.clone(), self.has_faults));
         let http = HttpAttempt::new(link.clone(), self.outside.traffic.clone(), self.step.clone(), &input);
         let (key, has_output) = (link.effect_name(), input.made.is_some());
-        let existed = world.has_effect(&key);
+        // A late request may find that a later step has deleted its record.
+        let existed = world.has_effect(&key) && !world.resources(|resources| resources.was_superseded(&key));
         world.announce(&cx.effect_key, cx.effect_target());
         world.announce(&cx.key, cx.target());
         let sent = world.sent(&key);
@@ -91,6 +92,13 @@ impl RealAttempt<'_> {
                  separate step",
                 link.subject()
             )));
+        }
+        match (&outcome, phase) {
+            (Outcome::Undone, _) => world.resources(|resources| resources.note_undone(&key)),
+            (Outcome::Failed(report, _), Phase::Forward) if report.class == Class::Refused && !existed => {
+                world.resources(|resources| resources.note_refused(&key));
+            }
+            _ => {}
         }
         http.check_requests(&outcome).await;
         let is_observed = world.is_used_by(contract.function()) || http.record_effects(&outcome).await;

@@ -20,6 +20,8 @@ type Check = Box<dyn Fn(&End) -> bool + Send + Sync>;
 pub(crate) struct Setup {
     pub(crate) declared: Vec<(&'static StepContract, Declared)>,
     pub(crate) mocks: Mocks,
+    /// Whether a fake writes records by ID on the happy path. Known only if adoption could be simulated otherwise.
+    pub(crate) has_record_ids: bool,
     pub(crate) messages: Vec<Message>,
     pub(crate) checks: Vec<(String, Check)>,
     pub(crate) form: Option<Form>,

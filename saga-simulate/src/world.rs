@@ -8,6 +8,8 @@
 
 use super::names::StepPath;
 use super::record::hash;
+use super::resources::{Resources, WRITER, Writer};
+use saga_model::journal::Phase;
 use saga_model::key::{KeyForm, KeyTarget};
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +21,10 @@ pub(crate) const KEY: &str = "simulated";
 
 pub(crate) type Form = Arc<dyn Fn(&str) -> String + Send + Sync>;
 
-/// The effects that exist in the simulated services, by idempotency key.
+/// The effects that exist in the simulated services, by idempotency key or by record ID.
+///
+/// Unless a step declares `idempotent(key)`, its fake may pass the ID of a record wherever a method takes a key. The
+/// write counts as the effect of the call that makes it.
 ///
 /// Clones share the same state. Put one in your steps' environment.
 #[derive(Debug, Clone, Default)]
@@ -48,6 +53,9 @@ impl fmt::Debug for Shared {
 #[derive(Debug, Default)]
 struct Ledger {
     effects: BTreeMap<String, Effect>,
+    resources: Resources,
+    /// The requests whose effect the simulator has assumed, without knowing its record.
+    assumed: BTreeSet<String>,
     accesses: u64,
     /// The keys passed to `apply` and `add`, in call order.
     sent: Vec<String>,
@@ -67,6 +75,24 @@ struct Ledger {
 }
 
 impl Ledger {
+    /// Returns the running attempt, if `text` is the ID of a record instead of a key.
+    fn writer_of(&self, text: &str) -> Option<Writer> {
+        if self.requests.contains_key(text) || self.aliases.contains_key(text) || self.effects.contains_key(text) {
+            return None;
+        }
+        WRITER.try_with(Writer::clone).ok().filter(|writer| !writer.is_keyed || self.resources.knows(text))
+    }
+
+    /// Like [`Ledger::writer_of`], and counts the request. A check must not write, so its ID stays an unknown key.
+    fn send(&mut self, text: &str) -> Option<Writer> {
+        let writer = self.writer_of(text).filter(|writer| writer.phase != Phase::Check);
+        match &writer {
+            Some(writer) => self.sent.extend(self.resources.starts_request(writer).then(|| writer.own.clone())),
+            None => self.sent.push(text.to_owned()),
+        }
+        writer
+    }
+
     /// Returns the name of a request, and the other formats of its key that steps have used.
     fn key_forms<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         let aliases = self.aliases.iter().filter(move |(_, (request, _))| request == name);
@@ -172,7 +198,9 @@ impl World {
     /// Returns `false` if the effect already exists or has been reverted.
     pub fn apply(&self, key: &str) -> bool {
         let (mut ledger, key) = self.entry_for(key);
-        ledger.sent.push(key.clone());
+        if let Some(writer) = ledger.send(&key) {
+            return ledger.resources.apply(&writer, &key);
+        }
         let effect = ledger.effects.entry(key).or_default();
         let new = effect.count == 0 && !effect.reverted;
         effect.count += u32::from(new);
@@ -182,7 +210,9 @@ impl World {
     /// Applies an effect at a service that ignores keys. Each call adds another effect.
     pub fn add(&self, key: &str) {
         let (mut ledger, key) = self.entry_for(key);
-        ledger.sent.push(key.clone());
+        if let Some(writer) = ledger.send(&key) {
+            return ledger.resources.add(&writer, &key);
+        }
         ledger.effects.entry(key).or_default().count += 1;
     }
 
@@ -191,6 +221,12 @@ impl World {
     /// Returns whether an effect existed.
     pub fn revert(&self, key: &str) -> bool {
         let (mut ledger, key) = self.entry_for(key);
+        if let Some(writer) = ledger.writer_of(&key) {
+            if ledger.assumed.contains(&writer.step) {
+                ledger.change_all(&writer.step, |effect| (effect.count, effect.reverted) = (0, true));
+            }
+            return ledger.resources.revert(&writer, &key);
+        }
         let effect = ledger.effects.entry(key).or_default();
         let existed = effect.count > 0;
         *effect = Effect { count: 0, reverted: true, ..*effect };
@@ -205,11 +241,25 @@ impl World {
     /// Returns how many effects exist under this key.
     pub fn times(&self, key: &str) -> u32 {
         let (ledger, key) = self.entry_for(key);
-        ledger.effects.get(&key).map_or(0, |effect| effect.count)
+        ledger.effects.get(&key).map_or_else(|| ledger.resources.times(&key), |effect| effect.count)
     }
 
-    /// Returns the keys under which an effect exists.
+    /// Returns the keys under which an effect exists, and the IDs of the existing records.
     pub fn keys(&self) -> Vec<String> {
+        let ids = self.resources(|resources| resources.ids());
+        self.effect_keys().into_iter().chain(ids).collect()
+    }
+
+    pub(crate) fn resources<T>(&self, access: impl FnOnce(&mut Resources) -> T) -> T {
+        access(&mut self.0.locked().resources)
+    }
+
+    /// Returns `writer` for one more delivery of its request.
+    pub(crate) fn delivery(&self, writer: Writer) -> Writer {
+        Writer { delivery: Some(self.resources(Resources::next_delivery)), ..writer }
+    }
+
+    pub(crate) fn effect_keys(&self) -> Vec<String> {
         let existing = |(key, effect): (&String, &Effect)| (effect.count > 0).then(|| key.clone());
         self.ledger().effects.iter().filter_map(existing).collect()
     }
@@ -239,7 +289,8 @@ impl World {
     }
 
     pub(crate) fn count(&self, name: &str) -> u32 {
-        self.0.locked().effects_of(name).map(|effect| effect.count).sum()
+        let ledger = self.0.locked();
+        ledger.resources.count(name).max(ledger.effects_of(name).map(|effect| effect.count).sum())
     }
 
     /// Returns the name of the request whose key a step has sent as `text`.
@@ -272,6 +323,7 @@ impl World {
     /// Reverts the effect of a request on behalf of its undo.
     pub(crate) fn revert_any_form(&self, name: &str) {
         self.accept_any_form(name);
+        self.resources(|resources| resources.undo(name));
         self.0.locked().change_all(name, |effect| (effect.count, effect.reverted) = (0, true));
     }
 
@@ -284,12 +336,17 @@ impl World {
     }
 
     pub(crate) fn lose(&self, key: &str) {
+        self.resources(|resources| resources.lose(key));
         self.0.locked().change_all(key, |effect| effect.count = 0);
     }
 
     /// Recreates a lost effect, unless it has been reverted.
     pub(crate) fn restore(&self, key: &str) {
         let mut ledger = self.0.locked();
+        if ledger.resources.restore(key) {
+            return;
+        }
+        ledger.assumed.insert(key.to_owned());
         let text = ledger.first_sent(key).to_owned();
         let effect = ledger.effects.entry(text).or_default();
         effect.count = u32::from(!effect.reverted);
@@ -300,7 +357,8 @@ impl World {
         let mut effects = all.effects.clone();
         effects.retain(|text, _| keys.iter().all(|key| key != all.name_of(text)));
         let (aliases, in_any_form) = (all.aliases.clone(), all.in_any_form.clone());
-        let ledger = Mutex::new(Ledger { effects, aliases, in_any_form, ..Ledger::default() });
+        let resources = all.resources.without(keys);
+        let ledger = Mutex::new(Ledger { effects, resources, aliases, in_any_form, ..Ledger::default() });
         World(Arc::new(Shared { ledger, form: self.0.form.clone(), states: self.0.states.clone() }))
     }
 
@@ -311,7 +369,8 @@ impl World {
 
     /// Whether this key was reverted, even if it had no effect.
     pub(crate) fn was_reverted(&self, key: &str) -> bool {
-        self.0.locked().effects_of(key).any(|effect| effect.reverted)
+        let ledger = self.0.locked();
+        ledger.resources.was_undone(key) || ledger.effects_of(key).any(|effect| effect.reverted)
     }
 
     /// Counts the calls of the public methods, to detect whether a step uses the world.
@@ -360,6 +419,6 @@ impl World {
         entries.sort_by(|left, right| left.0.cmp(&right.0));
         let deliveries: BTreeMap<_, _> =
             ledger.deliveries.iter().map(|(key, kinds)| (normalized(key), kinds)).collect();
-        hash((entries, deliveries))
+        hash((entries, deliveries, ledger.resources.digest(normalized)))
     }
 }

@@ -7,7 +7,7 @@ use crate::world::World;
 use saga_engine::authoring::AttemptCx;
 use saga_engine::authoring::step_table::UNRECORDABLE;
 use saga_engine::key_of;
-use saga_model::contract::{Idempotency, StepContract};
+use saga_model::contract::{Idempotency, Reversibility, StepContract};
 use saga_model::decide::State;
 use saga_model::definition::Definition;
 use saga_model::journal::{Phase, Reason, Run, RunPhase, StepStatus};
@@ -113,7 +113,7 @@ pub(crate) fn check_end(context: &Context, end: &End, runs: &Runs, reviews: &[Re
             ));
         }
     }
-    if let Some(stray) = end.world.keys().into_iter().find(|key| !known.contains(&end.world.name_of(key))) {
+    if let Some(stray) = end.world.effect_keys().into_iter().find(|key| !known.contains(&end.world.name_of(key))) {
         return Some(format!(
             "an effect exists under `{stray}`, which is not the key of any call: pass `cx.key()` on unchanged; if the \
              remote service needs another key format, derive it deterministically and declare it with `.keys(..)`"
@@ -124,7 +124,7 @@ pub(crate) fn check_end(context: &Context, end: &End, runs: &Runs, reviews: &[Re
         let is_held = |end: &End| {
             runs.by_id(end.run.id).is_some_and(|run| liveness::is_held_by_others(context, runs, run, reviews))
         };
-        check_final_state(context, run, is_held(run))
+        check_final_state(run, is_held(run))
             .or_else(|| check_effects(context, run, definition))
             .or_else(|| check_children(run, &end.children, &is_held))
             .or_else(|| check_detached(run, &end.children))
@@ -234,13 +234,24 @@ fn check_effects(context: &Context, end: &End, definition: &Definition) -> Optio
                 step.step
             ));
         }
-        let count = end.world.count(&context.world_key(&end.run, call));
+        let key = context.world_key(&end.run, call);
+        let count = end.world.count(&key);
+        // An undo may delete a record that other steps have written, unless a completed run relies on their writes.
+        let is_needed = end.state == State::Completed && contract.reversibility != Reversibility::Kept;
+        if count == 0 && !is_needed && end.world.resources(|resources| resources.was_removed_by_another(&key)) {
+            continue;
+        }
         // The provider has lost the effect, and a review has reported that.
         if count == 0 && context.record().missing.contains(&(end.run.id, call)) {
             continue;
         }
         if let Some(violation) = check_call(end, contract, call, count) {
-            return Some(format!("`{}` ({call}): {violation}", step.step));
+            let hint = if count == 0 && end.world.sent(&key) == 0 && end.world.is_network_user(contract.function()) {
+                ": let the fake call `world.apply` with the step's key, or with the ID of the record"
+            } else {
+                end.world.resources(|resources| resources.hint(&key))
+            };
+            return Some(format!("`{}` ({call}): {violation}{hint}", step.step));
         }
     }
     if end.state == State::Review && end.review.as_ref().is_none_or(|review| review.owner.is_empty()) {
@@ -249,19 +260,8 @@ fn check_effects(context: &Context, end: &End, definition: &Definition) -> Optio
     None
 }
 
-/// Checks that the run consumed no message twice, honoured an accepted cancel, and is not stuck.
-fn check_final_state(context: &Context, end: &End, is_held: bool) -> Option<String> {
-    let run = &end.run;
-    let mut taken = run.inbox_taken.clone();
-    // Several entries of one commit may consume the same operator action or report, but only one may consume a signal.
-    let is_a_signal = |item: u64| context.record().messages.iter().any(|sent| (sent.run, sent.item) == (run.id, item));
-    // Without events, that happens only if a cancel also settles the review of a `once` conflict.
-    let may_share = context.has_events || context.sagas.has_once() && run.cancel.is_some();
-    taken.dedup_by(|item, before| may_share && item == before && !is_a_signal(*item));
-    taken.sort_unstable();
-    if taken.windows(2).any(|pair| pair[0] == pair[1]) {
-        return Some("a message was consumed twice".to_owned());
-    }
+/// Checks that the run honoured an accepted cancel, and is not stuck.
+fn check_final_state(end: &End, is_held: bool) -> Option<String> {
     if end.cancelled && end.state == State::Completed {
         return Some("a cancel was accepted, but the run completed".to_owned());
     }

@@ -13,6 +13,7 @@ mod commit;
 pub(super) mod compounds;
 mod decisions;
 pub(super) mod declarations;
+pub(super) mod inbox;
 pub(super) mod keys;
 pub(super) mod limits;
 pub(super) mod liveness;

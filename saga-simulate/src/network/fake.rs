@@ -2,6 +2,7 @@
 
 use super::link::{Link, arrive_late, keep_in_progress, late_delay};
 use crate::choice::Choice;
+use crate::resources::WRITER;
 use crate::world::World;
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +13,7 @@ tokio::task_local! {
 
 /// Connects the [`World::send`] and [`World::query`] calls of `attempt` to `link`.
 pub(crate) fn scope<F: Future>(link: Arc<Link>, attempt: F) -> impl Future<Output = F::Output> {
-    LINK.scope(link, attempt)
+    WRITER.scope(link.writer(), LINK.scope(link, attempt))
 }
 
 /// A fault that the simulator has injected into a request. Convert it to the error that your real client returns in
@@ -74,6 +75,9 @@ impl World {
         mut handle: impl FnMut(&World) -> T + Send + 'static,
     ) -> Result<T, Fault> {
         let Ok(link) = LINK.try_with(Arc::clone) else { return Ok(handle(self)) };
+        // A late request is handled in another task.
+        let writer = link.writer();
+        let mut handle = move |world: &World| WRITER.sync_scope(world.delivery(writer.clone()), || handle(world));
         self.add_network_user(link.contract.function());
         if has_effect {
             // The request may be lost before it touches the world, and the step's effect must not be modelled then.

@@ -3,6 +3,7 @@
 use crate::choice::Choice;
 use crate::context::Context;
 use crate::reduction;
+use crate::resources::Writer;
 use saga_engine::authoring::AttemptCx;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Idempotency, StepContract};
@@ -78,6 +79,12 @@ impl Link {
     /// The key under which the world records the step's effect.
     pub(crate) fn effect_name(&self) -> String {
         self.context.world.sent_as(&self.cx.effect_key)
+    }
+
+    pub(crate) fn writer(&self) -> Writer {
+        let (step, phase) = (self.effect_name(), self.phase);
+        let own = if phase == Phase::Undo { self.context.world.sent_as(&self.cx.key) } else { step.clone() };
+        Writer { step, own, phase, is_keyed: self.contract.idempotency == Idempotency::ByKey, delivery: None }
     }
 
     /// Names the function that is running, for messages.

@@ -6,6 +6,7 @@ use super::{effects, lookup, playback, repeats, wall_clock};
 use crate::choice::Choice;
 use crate::network::link::{Link, arrive_late, keep_in_progress, late_delay};
 use crate::record::hash;
+use crate::resources::WRITER;
 use bytes::Bytes;
 use http::{Method, StatusCode};
 use saga_engine::authoring::step_table::{AnyStep, AttemptInput};
@@ -204,7 +205,8 @@ impl HttpAttempt {
 
     async fn deliver(&self, service: &Transport, exchange: Exchange) -> Reply {
         self.has_unrecorded_write.fetch_or(exchange.outgoing.has_effect, Ordering::Relaxed);
-        let reply = service.send(exchange.request().clone()).await;
+        let writer = self.link.context.world.delivery(self.link.writer());
+        let reply = WRITER.scope(writer, async { service.send(exchange.request().clone()).await }).await;
         if exchange.outgoing.has_effect {
             // The mock's state is hidden, so the search tells states apart by the requests that have changed it.
             let status = reply.as_ref().ok().map(http::Response::status);
