@@ -8,12 +8,14 @@ mod blob_store;
 mod branches;
 mod broken;
 mod children;
+mod configuration;
 mod dead_ends;
 mod declarations;
 mod events;
 mod keys;
 mod namesakes;
 mod partial_failures;
+mod record_ids;
 mod starts;
 mod unproven;
 

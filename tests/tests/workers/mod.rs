@@ -1,7 +1,9 @@
 //! Workers: commits, caching, claims, leases and takeovers.
 
 pub mod commits;
+pub mod overrides;
 pub mod pacing;
+pub mod registration;
 pub mod run_cache;
 pub mod stalls;
 pub mod takeover;
