@@ -68,6 +68,8 @@ pub mod tenants;
 pub mod testing;
 #[path = "../examples/transactional.rs"]
 pub mod transactional;
+#[path = "../examples/tuning.rs"]
+pub mod tuning;
 #[path = "../examples/undo_on_error.rs"]
 pub mod undo_on_error;
 #[path = "../examples/versions.rs"]
