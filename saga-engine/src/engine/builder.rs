@@ -45,7 +45,7 @@ use tokio::task::JoinHandle;
 #[must_use = "an engine that is not built does not run"]
 pub struct EngineBuilder<P> {
     store: Arc<dyn Store>,
-    /// `None` if the simulator only reads the declarations.
+    /// `None` if a test only reads the declarations.
     environment: Option<Arc<P>>,
     registry: Registry,
     duplicate: Option<(&'static Definition, [&'static str; 2])>,
@@ -236,19 +236,7 @@ impl EngineBuilder<()> {
     async fn check_and_spawn(mut self) -> Result<Started, BuildError> {
         validate_settings(&self.settings)?;
         validate_retry(self.registry.retries.of(Phase::Forward))?;
-        if let Some((saga, paths)) = self.duplicate {
-            return Err(BuildError::registered_twice(saga.name, saga.version, paths));
-        }
-        self.registry.check_names()?;
-        if let Some((parent, child)) = self.registry.missing_child() {
-            return Err(BuildError::child_missing(&self.registry, parent, child));
-        }
-        if let Some((parent, child, why)) = self.registry.unfit_child() {
-            return Err(BuildError::ChildUnfit { parent: parent.name, child: child.name, version: child.version, why });
-        }
-        if let Some(Rejected { kind, target, reason }) = self.rejected {
-            return Err(BuildError::InvalidOverride { kind, target, reason });
-        }
+        self.check_registry()?;
         let invalid = |setting, range| BuildError::Setting { setting, range };
         let mut limits =
             self.registry.limits().ok_or(invalid("all limits with one name", "the same: share one constant"))?;

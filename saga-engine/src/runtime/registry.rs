@@ -52,8 +52,10 @@ pub(crate) struct RegisteredSaga {
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
     /// Checks that the payload deserializes as the saga's output.
     pub(crate) can_be_output: fn(&Payload) -> Result<(), PayloadError>,
-    input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
-    output_shape: fn() -> JsonShape,
+    pub(super) input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
+    pub(super) output_shape: fn() -> JsonShape,
+    #[cfg(feature = "testing")]
+    pub(super) error_shape: fn() -> JsonShape,
     pub(crate) signals: Vec<SignalShape>,
     /// The saga that `row` stands for. It distinguishes two with the same name, version and graph.
     pub(crate) identity: Identity,
@@ -88,6 +90,8 @@ impl RegisteredSaga {
             can_be_output: |output| output.read::<S::Output>().map(drop),
             input_shapes: authoring::shapes::<S>,
             output_shape: S::Output::shape,
+            #[cfg(feature = "testing")]
+            error_shape: S::Error::shape,
             asked: asked(&signals),
             signals,
             label_names: S::LABEL_NAMES,

@@ -1,21 +1,19 @@
 //! Everything about a saga or part that its open runs depend on, for a lock file. It needs no environment.
 
-use super::registry::{definition_of, signals_of};
+use super::registry::RegisteredSaga;
 use crate::authoring::step_table::{PayloadShapes, Types};
-use crate::authoring::{Part, RunsOn, SignalShape, SiteOn, StepTable, definition_of_part, shapes};
-use saga_model::definition::notes::SinceCalls;
+use crate::authoring::{Part, SignalShape, SiteOn, StepTable, definition_of_part};
 use saga_model::definition::{Definition, Revision};
-use saga_model::journaled::Journaled;
 use saga_model::shape::JsonShape;
 use std::collections::BTreeMap;
 
 /// One version of a saga, or a part.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct Snapshot {
-    /// The definition whose runs the snapshot describes.
-    pub definition: &'static Definition,
-    /// Whether a later version executes those runs.
-    pub is_continued: bool,
+    /// Its name in the store.
+    pub name: &'static str,
+    /// The version whose runs the snapshot describes. A later one may execute them.
+    pub version: u32,
     /// The calls.
     pub revision: Revision,
     /// The shapes of the stored values, by a title such as "the output of `hold`".
@@ -25,36 +23,26 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Returns the snapshots of a saga, and of the versions that it continues.
-    pub fn of_saga<S: RunsOn<P>, P>() -> Vec<Snapshot> {
-        let mut table = StepTable::<P>::new();
-        S::register(&mut table);
-        let mut own = Snapshot::new(definition_of::<S>(), &S::SINCE, &table.types, &signals_of::<S>());
-        own.add(
-            "the saga",
-            PayloadShapes { inputs: shapes::<S>(), output: S::Output::shape(), error: S::Error::shape() },
-        );
-        let continued = |definition| Snapshot {
-            definition,
-            is_continued: true,
-            revision: Revision::of(definition, &S::SINCE),
-            ..own.clone()
-        };
-        S::continued().into_iter().map(continued).chain([own.clone()]).collect()
+    pub(crate) fn of_saga(saga: &RegisteredSaga) -> Snapshot {
+        let mut snapshot = Snapshot::new(saga.definition, saga.revision(), &saga.types, &saga.signals);
+        let (inputs, output, error) = ((saga.input_shapes)(), (saga.output_shape)(), (saga.error_shape)());
+        snapshot.add("the saga", PayloadShapes { inputs, output, error });
+        Snapshot { version: saga.row.version, ..snapshot }
     }
 
     /// Returns the snapshot of a part.
     pub fn of_part<T: Part + SiteOn<P>, P>() -> Snapshot {
         let mut table = StepTable::<P>::new();
         T::register(&mut table);
-        Snapshot::new(definition_of_part::<T>(), &T::SINCE, &table.types, &T::signals())
+        let definition = definition_of_part::<T>();
+        Snapshot::new(definition, Revision::of(definition, &T::SINCE), &table.types, &T::signals())
     }
 
-    fn new(definition: &'static Definition, since: &SinceCalls, types: &Types, signals: &[SignalShape]) -> Snapshot {
+    fn new(definition: &'static Definition, revision: Revision, types: &Types, signals: &[SignalShape]) -> Snapshot {
         let mut snapshot = Snapshot {
-            definition,
-            is_continued: false,
-            revision: Revision::of(definition, since),
+            name: definition.name,
+            version: definition.version,
+            revision,
             payloads: signals
                 .iter()
                 .map(|signal| (format!("the signal `{}`", signal.name), (signal.shape)()))

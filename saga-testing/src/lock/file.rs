@@ -1,7 +1,7 @@
 //! The format of a lock file: JSON, with one line for each short value so that diffs are readable.
 
 use saga_engine::runtime::snapshot::Snapshot;
-use saga_model::definition::{Definition, Revision};
+use saga_model::definition::Revision;
 use saga_model::shape::JsonShape;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -17,12 +17,6 @@ const WIDTH: usize = 110;
 pub(super) enum Item {
     Saga { name: String, version: u32 },
     Part(String),
-}
-
-impl Item {
-    pub(super) fn saga(definition: &Definition) -> Item {
-        Item::Saga { name: definition.name.to_owned(), version: definition.version }
-    }
 }
 
 impl fmt::Display for Item {
@@ -48,8 +42,8 @@ pub(super) struct Entries {
 }
 
 impl Entries {
-    pub(super) fn of(snapshots: &BTreeMap<&Item, &Snapshot>) -> Entries {
-        let items = snapshots.iter().map(|(&item, snapshot)| Entry {
+    pub(super) fn of(snapshots: &BTreeMap<Item, Snapshot>) -> Entries {
+        let items = snapshots.iter().map(|(item, snapshot)| Entry {
             item: item.clone(),
             revision: snapshot.revision.clone(),
             shapes: snapshot.payloads.clone(),

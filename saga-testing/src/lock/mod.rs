@@ -9,8 +9,8 @@ use crate::fail;
 use file::{Entries, Item};
 use saga_engine::authoring::{Part, RunsOn, SiteOn};
 use saga_engine::runtime::snapshot::Snapshot;
+use saga_engine::{ChildrenRunOn, EngineBuilder, Registrar};
 use std::collections::BTreeMap;
-use std::marker::PhantomData;
 use std::path::PathBuf;
 use std::{fmt, io};
 
@@ -21,16 +21,18 @@ const VARIABLE: &str = "SAGA_LOCK";
 /// `P` is an environment that provides what their steps need. Cargo runs a test in its package's folder, so a relative
 /// path starts there.
 pub fn lock_file<P>(path: impl Into<PathBuf>) -> LockFile<P> {
-    LockFile { path: path.into(), listed: Vec::new(), environment: PhantomData }
+    LockFile { path: path.into(), registrations: Vec::new(), parts: Vec::new() }
 }
 
 /// A lock file, and the code to compare it with. Returned by [`lock_file`].
 #[must_use = "nothing is compared until you call `assert`"]
 pub struct LockFile<P> {
     path: PathBuf,
-    listed: Vec<(Item, Snapshot)>,
-    environment: PhantomData<fn(P)>,
+    registrations: Vec<Registration<P>>,
+    parts: Vec<Snapshot>,
 }
+
+type Registration<P> = Box<dyn Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync>;
 
 impl<P> fmt::Debug for LockFile<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -38,17 +40,30 @@ impl<P> fmt::Debug for LockFile<P> {
     }
 }
 
-impl<P> LockFile<P> {
-    /// Adds a saga, with its parts and the versions that it continues.
-    pub fn saga<S: RunsOn<P>>(mut self) -> Self {
-        self.listed.extend(Snapshot::of_saga::<S, P>().into_iter().map(|saga| (Item::saga(saga.definition), saga)));
-        self
+impl<P: Send + Sync + 'static> Registrar<P> for LockFile<P> {
+    fn configure(self, configure: impl Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync + 'static) -> Self {
+        LockFile::configure(self, configure)
+    }
+}
+
+impl<P: Send + Sync + 'static> LockFile<P> {
+    /// Adds a saga, with its parts, its descendants and the versions that it continues.
+    pub fn saga<S: RunsOn<P> + ChildrenRunOn<P>>(self) -> Self {
+        self.configure(EngineBuilder::saga_with_children::<S>)
     }
 
-    /// Adds a part that other crates call.
-    pub fn part<T: Part + SiteOn<P>>(mut self) -> Self {
-        let part = Snapshot::of_part::<T, P>();
-        self.listed.push((Item::Part(part.definition.name.to_owned()), part));
+    /// Adds a part that other crates call, with the sagas that it starts.
+    pub fn part<T: Part + SiteOn<P> + ChildrenRunOn<P> + 'static>(mut self) -> Self {
+        self.parts.push(Snapshot::of_part::<T, P>());
+        self.configure(EngineBuilder::children_of_part::<T>)
+    }
+
+    /// Adds the sagas that this function registers with the application's engine. Its overrides are checked too.
+    pub fn configure(
+        mut self,
+        configure: impl Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync + 'static,
+    ) -> Self {
+        self.registrations.push(Box::new(configure));
         self
     }
 
@@ -89,7 +104,7 @@ impl<P> LockFile<P> {
     /// Returns the differences between the file and the code. A missing file counts as empty.
     ///
     /// # Errors
-    /// Fails if the file cannot be read, a child is not listed, or two listed items have one name.
+    /// Fails if the file cannot be read, two parts have one name, or an engine would refuse these sagas.
     pub fn compare(&self) -> io::Result<LockReport> {
         Ok(LockReport::of(&Entries::read(&self.path)?, &self.snapshots()?))
     }
@@ -97,28 +112,23 @@ impl<P> LockFile<P> {
     /// Replaces the file, whatever has changed.
     ///
     /// # Errors
-    /// Fails if the file cannot be written, a child is not listed, or two listed items have one name.
+    /// Fails if the file cannot be written, two parts have one name, or an engine would refuse these sagas.
     pub fn write(&self) -> io::Result<()> {
         Entries::of(&self.snapshots()?).write(&self.path)
     }
 
-    fn snapshots(&self) -> io::Result<BTreeMap<&Item, &Snapshot>> {
-        let mut snapshots = BTreeMap::new();
-        // As in an engine, a version that is listed itself keeps its runs.
-        let (continued, own): (Vec<_>, Vec<_>) = self.listed.iter().partition(|(_, listed)| listed.is_continued);
-        for (item, snapshot) in &own {
-            if snapshots.insert(item, snapshot).is_some_and(|other| other.definition != snapshot.definition) {
-                return Err(io::Error::other(format!("{item} is listed twice: give one of them another `name`")));
-            }
-        }
-        for (item, snapshot) in continued {
-            snapshots.entry(item).or_insert(snapshot);
-        }
-        for (item, snapshot) in own {
-            if let Some(child) =
-                snapshot.definition.children().map(Item::saga).find(|child| !snapshots.contains_key(child))
-            {
-                return Err(io::Error::other(format!("{item} starts {child}: add it with `.saga::<..>()`")));
+    fn snapshots(&self) -> io::Result<BTreeMap<Item, Snapshot>> {
+        let builder = self.registrations.iter().fold(EngineBuilder::unbound(), |builder, register| register(builder));
+        let sagas = builder.snapshots().map_err(io::Error::other)?.into_iter();
+        let mut snapshots = BTreeMap::from_iter(
+            sagas.map(|saga| (Item::Saga { name: saga.name.to_owned(), version: saga.version }, saga)),
+        );
+        for part in &self.parts {
+            if snapshots.insert(Item::Part(part.name.to_owned()), part.clone()).is_some_and(|other| other != *part) {
+                return Err(io::Error::other(format!(
+                    "two parts are called `{}`: give one of them another `name`",
+                    part.name
+                )));
             }
         }
         if snapshots.is_empty() {

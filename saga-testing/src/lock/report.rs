@@ -19,11 +19,11 @@ enum Change {
 }
 
 impl LockReport {
-    pub(super) fn of(locked: &Entries, code: &BTreeMap<&Item, &Snapshot>) -> LockReport {
+    pub(super) fn of(locked: &Entries, code: &BTreeMap<Item, Snapshot>) -> LockReport {
         let mut added = code.clone();
-        added.retain(|item, _| locked.items.iter().all(|entry| entry.item != **item));
+        added.retain(|item, _| locked.items.iter().all(|entry| entry.item != *item));
         let mut changes = BTreeMap::from_iter(
-            added.keys().map(|&item| (item.clone(), vec![Change::Compatible("it is new".to_owned())])),
+            added.keys().map(|item| (item.clone(), vec![Change::Compatible("it is new".to_owned())])),
         );
         for entry in &locked.items {
             let found = match code.get(&entry.item) {
@@ -47,7 +47,7 @@ impl LockReport {
     }
 }
 
-fn removal(entry: &Entry, added: &BTreeMap<&Item, &Snapshot>) -> Change {
+fn removal(entry: &Entry, added: &BTreeMap<Item, Snapshot>) -> Change {
     if let Item::Saga { .. } = entry.item {
         let text = "it is gone: keep it registered until its runs have ended, or name it in `continues`; after a rename, \
                     declare the old name with `name = \"..\"`";

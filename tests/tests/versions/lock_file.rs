@@ -5,7 +5,7 @@ use super::library_releases::v2;
 use crate::fixtures::FakeRemote;
 use crate::harness::Failed;
 use saga_core::testing::{LockFile, LockReport, lock_file};
-use saga_core::{Saga, StepError, child, saga};
+use saga_core::{Saga, StepError, child, part, saga};
 use std::process::Command;
 
 type Listing = fn(LockFile<FakeRemote>) -> LockFile<FakeRemote>;
@@ -66,14 +66,30 @@ pub async fn parent(cx: &mut Saga) -> Result<(), StepError<Failed>> {
     child(cx, first::order()).await
 }
 
+#[part]
+pub async fn delegate(cx: &mut Saga) -> Result<(), StepError<StepError<Failed>>> {
+    child(cx, parent()).await
+}
+
+#[test]
+fn the_descendants_of_sagas_and_parts_are_included() {
+    for listing in [LockFile::saga::<parent> as Listing, LockFile::part::<delegate>] {
+        let report = compare(listing, LockFile::saga::<library::forgets_the_default::order>).to_string();
+        assert!(report.contains("`fee` is required"), "{report}");
+    }
+}
+
 #[test]
 fn a_damaged_file_and_an_incomplete_listing_are_errors() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.lock");
     let error = |listing: Listing| listing(lock_file(&path)).compare().unwrap_err().to_string();
     assert!(error(|file| file).contains("at least one"));
-    assert!(error(LockFile::saga::<parent>).contains("starts the saga `order` v1"));
-    assert!(error(|file| file.saga::<first::order>().saga::<library::adds_a_check::order>()).contains("listed twice"));
+    assert!(error(|file| file.configure(|engine| engine.saga::<parent>())).contains("not registered"));
+    assert!(
+        error(|file| file.saga::<first::order>().saga::<library::adds_a_check::order>()).contains("registered twice")
+    );
+    assert!(error(|file| file.part::<first::secure>().part::<library::adds_a_check::secure>()).contains("two parts"));
     for (text, expected) in [("<<<<<<< HEAD", "restore"), ("", "restore"), (r#"{"format":2}"#, "update typed-sagas")] {
         std::fs::write(&path, text).unwrap();
         assert!(error(LockFile::saga::<first::order>).contains(expected));

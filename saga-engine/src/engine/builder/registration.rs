@@ -2,12 +2,16 @@
 
 use super::EngineBuilder;
 use crate::authoring::RunsOn;
+use crate::engine::build_error::BuildError;
+use crate::runtime::overrides::Rejected;
 use crate::runtime::registry::RegisteredSaga;
+#[cfg(feature = "testing")]
+use crate::runtime::snapshot::Snapshot;
 use saga_model::definition::Definition;
 
-/// The builder of an engine or of a simulation, with the environment `P`.
+/// The builder of an engine, a simulation or a lock file, with the environment `P`.
 ///
-/// A library's `fn register<P: Provides<Bank>, B: Registrar<P>>(builder: B) -> B` serves both.
+/// A library's `fn register<P: Provides<Bank>, B: Registrar<P>>(builder: B) -> B` serves all three.
 pub trait Registrar<P: Send + Sync + 'static>: Sized {
     /// Applies `configure` to the engine's builder. A simulation applies it to that of each worker.
     fn configure(self, configure: impl Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync + 'static) -> Self;
@@ -81,6 +85,24 @@ impl EngineBuilder<()> {
         self
     }
 
+    /// Applies the checks of the registered sagas that need no store.
+    pub(super) fn check_registry(&mut self) -> Result<(), BuildError> {
+        if let Some((saga, paths)) = self.duplicate {
+            return Err(BuildError::registered_twice(saga.name, saga.version, paths));
+        }
+        self.registry.check_names()?;
+        if let Some((parent, child)) = self.registry.missing_child() {
+            return Err(BuildError::child_missing(&self.registry, parent, child));
+        }
+        if let Some((parent, child, why)) = self.registry.unfit_child() {
+            return Err(BuildError::ChildUnfit { parent: parent.name, child: child.name, version: child.version, why });
+        }
+        if let Some(Rejected { kind, target, reason }) = self.rejected.take() {
+            return Err(BuildError::InvalidOverride { kind, target, reason });
+        }
+        Ok(())
+    }
+
     pub(super) fn register_descendants(&mut self) {
         let mut unserved = std::mem::take(&mut self.descendants);
         unserved.retain(|saga| self.registry.get(&saga.row).is_none());
@@ -92,5 +114,33 @@ impl EngineBuilder<()> {
     fn starts(&self, saga: &Definition) -> bool {
         let mut children = self.registry.sagas.values().flat_map(|parent| parent.definition.children());
         children.any(|child| (child.name, child.version) == (saga.name, saga.version))
+    }
+}
+
+#[cfg(any(feature = "testing", feature = "simulate"))]
+#[doc(hidden)]
+impl<P: Send + Sync + 'static> EngineBuilder<P> {
+    /// Returns a builder without an environment. It can describe its sagas, but not run them.
+    pub fn unbound() -> Self {
+        EngineBuilder::new(std::sync::Arc::new(saga_store::MemoryStore::new()), None)
+    }
+
+    /// Registers the sagas that a part starts, and their descendants.
+    pub fn children_of_part<T: crate::authoring::Part + ChildrenRunOn<P>>(mut self) -> Self {
+        T::add_children(&mut self);
+        for row in crate::authoring::definition_of_part::<T>().children().map(crate::storage::new_run::row_of) {
+            if let Some(child) = self.descendants.iter().find(|saga| saga.row == row) {
+                self.add(child.clone());
+            }
+        }
+        self
+    }
+
+    /// Returns a snapshot for each version whose runs the engine would execute.
+    #[cfg(feature = "testing")]
+    pub fn snapshots(self) -> Result<Vec<Snapshot>, BuildError> {
+        let mut builder = self.without_environment().resolved();
+        builder.check_registry()?;
+        Ok(builder.registry.sorted().map(Snapshot::of_saga).collect())
     }
 }

@@ -10,9 +10,7 @@ use saga_model::decide::RetryDefaults;
 use saga_model::definition::{Definition, PartVersions};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
-use saga_store::MemoryStore;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 type BuildBody = fn(RunId, Payload) -> Body;
 
@@ -66,11 +64,6 @@ impl Declarations {
 
 #[doc(hidden)]
 impl<P: Send + Sync + 'static> EngineBuilder<P> {
-    /// Returns a builder without an environment, which serves only for [`EngineBuilder::declarations`].
-    pub fn unbound() -> Self {
-        EngineBuilder::new(Arc::new(MemoryStore::new()), None)
-    }
-
     /// Returns the registered sagas, and the default retry policies.
     pub fn declarations(self) -> (Vec<Declarations>, RetryDefaults) {
         let registry = self.without_environment().resolved().registry;
