@@ -47,6 +47,7 @@ pub(crate) fn ask(
 ) -> Option<Vec<Entry>> {
     let (body, fresh, permits) = (&body.0, Uuid::nil(), decide::Permits::default());
     match walk::ask(&Situation {
+        types: Default::default(),
         keeps: &[],
         run,
         definition,
@@ -120,6 +121,6 @@ impl BodyRequest {
         needs: Vec<CallNumber>,
         consumes: Vec<CallNumber>,
     ) -> BodyRequest {
-        BodyRequest(RequestKind::Step { name, inputs: WrittenInputs { payload, needs, consumes } })
+        BodyRequest(RequestKind::Step { name, inputs: WrittenInputs { payload, needs, consumes, callee: None } })
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::payload::{Payload, PayloadError};
 use crate::shape::JsonShape;
+use crate::value_tree::ValueTree;
 use serde::{Serialize, de::DeserializeOwned};
 
 /// A value that can be written to the journal and read back. It is implemented for every type that implements
@@ -32,6 +33,12 @@ pub trait Journaled: Sized {
     fn shape() -> JsonShape {
         JsonShape::Any
     }
+
+    /// Serializes the value in the form in which it is compared.
+    #[doc(hidden)]
+    fn value_tree(&self) -> Option<ValueTree> {
+        Some(ValueTree::untyped(self.journal().ok()?.bytes()))
+    }
 }
 
 #[diagnostic::do_not_recommend]
@@ -54,6 +61,10 @@ impl<T: Serialize + DeserializeOwned> Journaled for T {
 
     fn shape() -> JsonShape {
         JsonShape::of::<T>()
+    }
+
+    fn value_tree(&self) -> Option<ValueTree> {
+        ValueTree::of(self)
     }
 }
 

@@ -12,7 +12,7 @@
 //! | [`journal`] | the entries of a journal, and the fold that turns them into the state of a run |
 //! | [`decide`] | the decision function: from a run, its definition and its inbox to the next action |
 //! | [`exchange`] | the requests of a saga's body, the answers to them, and step failures |
-//! | [`payload`], [`journaled`], [`canonical`] | serialized values, and their comparison |
+//! | [`payload`], [`journaled`], [`canonical`], [`value_tree`] | serialized values, and their comparison |
 //! | [`shape`] | JSON schemas inferred from types, to validate what operators enter |
 //! | [`run`], [`key`] | run IDs, call numbers, timestamps and idempotency keys |
 //! | [`period`] | the dates and times that people type |
@@ -40,3 +40,4 @@ pub mod schedule;
 pub mod shape;
 pub mod sorted;
 pub mod sparse;
+pub mod value_tree;

@@ -289,6 +289,7 @@ impl StateHasher<'_> {
         // The undo attempts of a settled or failed step do not affect the future.
         if !is_settled && !matches!(step.status, StepStatus::Failed { .. }) {
             self.attempts(&step.undo);
+            self.add([Phase::Forward, Phase::Undo].map(|phase| run.converted(call, phase) == Default::default()));
             self.first_writes(&run.key_forms(call, Phase::Undo));
             self.add(self.context.chooser.has_disturbed((run.id, call, Phase::Undo)));
         }

@@ -1,11 +1,13 @@
 //! The future that a call of a step returns.
 
 use super::evidence::{Done, recorded};
-use super::inputs::InputWriter;
-use super::step::Step;
-use saga_model::exchange::{Answer, BodyFault, RequestKind, Saga, StepError, StepErrorRecord, Unanswered};
+use super::inputs::{InputReader, InputWriter};
+use super::step::{Attempt, Operation, Step};
+use saga_model::decide::StepReader;
+use saga_model::exchange::{Answer, BodyFault, Callee, RequestKind, Saga, StepError, StepErrorRecord, Unanswered};
 use saga_model::journaled::Journaled;
 use saga_model::run::CallNumber;
+use saga_model::value_tree::{Reread, ValueReader};
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
@@ -28,10 +30,17 @@ enum CallState {
 
 impl CallState {
     /// Submits the request to the run's driver on the first poll, and returns the driver's answer once it is available.
-    fn advance(&mut self, saga: &Saga, step: &'static str, waker: &Waker) -> Option<(CallNumber, Answer)> {
+    fn advance(
+        &mut self,
+        saga: &Saga,
+        step: &'static str,
+        callee: &'static Callee,
+        waker: &Waker,
+    ) -> Option<(CallNumber, Answer)> {
         match std::mem::replace(self, CallState::Finished) {
             CallState::Ready(inputs) => match inputs.finish() {
-                Ok(inputs) => {
+                Ok(mut inputs) => {
+                    inputs.callee = Some(callee);
                     *self = CallState::Submitted(saga.exchange.ask(RequestKind::Step { name: step, inputs }, waker))
                 }
                 Err(source) => {
@@ -67,6 +76,17 @@ impl<'a, S: Step> Call<'a, S> {
     }
 }
 
+const fn inputs_reader<S: Step>() -> ValueReader {
+    ValueReader(|inputs, evidence| {
+        InputReader::reread(inputs, evidence, |inputs| Attempt::<S>::prepared(inputs, Operation::Read).map(drop))
+    })
+}
+
+/// Returns the functions that read the recorded calls of a step with its current types.
+pub(super) fn step_reader<S: Step>() -> StepReader {
+    StepReader { name: S::CONTRACT.name, inputs: inputs_reader::<S>(), output: Reread::of::<S::Output> }
+}
+
 /// Deserializes the answer to a call of a step or a child.
 pub(super) fn step_result<T: Journaled, E: Journaled>(
     call: CallNumber,
@@ -85,8 +105,9 @@ impl<S: Step> Future for Call<'_, S> {
     type Output = Result<Done<S>, StepError<S::Error>>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let callee = const { &Callee::of::<S>(inputs_reader::<S>()) };
         let Call { saga, state, .. } = &mut *self;
-        if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name, context.waker()) {
+        if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name, callee, context.waker()) {
             match step_result(call, answer) {
                 Ok(result) => return Poll::Ready(result.map(|output| recorded(saga.exchange.run(), call, output))),
                 Err(fault) => saga.exchange.fail(fault),

@@ -3,10 +3,12 @@
 //! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
 use crate::sync::Mutex;
-use saga_model::exchange::{DecodeError, EncodeError, WrittenInputs};
+use saga_model::exchange::{DecodeError, EncodeError, WrittenInputs, catch_panic};
+use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError, encoded, unreadable};
 use saga_model::run::{CallNumber, RunId};
 use saga_model::shape::JsonShape;
+use saga_model::value_tree::{Evidence, Reread, ValueTree};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::value::RawValue;
 use std::any::Any;
@@ -64,7 +66,12 @@ impl InputWriter {
             return Err(error);
         }
         self.text.push(b'}');
-        Ok(WrittenInputs { payload: Payload::from_bytes(self.text), needs: self.needs, consumes: self.consumes })
+        Ok(WrittenInputs {
+            payload: Payload::from_bytes(self.text),
+            needs: self.needs,
+            consumes: self.consumes,
+            callee: None,
+        })
     }
 }
 
@@ -110,6 +117,8 @@ pub struct InputReader<'a> {
     pub(super) evidence: &'a [(CallNumber, Payload)],
     /// Set if the reader only collects the names and shapes of the inputs.
     pub(super) shapes: Option<Mutex<Vec<(&'static str, JsonShape)>>>,
+    /// Set if the reader collects the values that it deserializes.
+    values: Option<&'a Mutex<Vec<(String, Reread)>>>,
 }
 
 impl<'a> InputReader<'a> {
@@ -120,15 +129,67 @@ impl<'a> InputReader<'a> {
             b"{}" => Members(Vec::new()),
             _ => serde_json::from_slice(text).map_err(|error| DecodeError::NotAnObject(unreadable(&error)))?,
         };
-        Ok(InputReader { run, members, evidence, shapes: None })
+        Ok(InputReader { run, members, evidence, shapes: None, values: None })
     }
 
     /// Calls `read` with a reader that has no inputs, and returns the shapes that `read` records in the reader.
     pub(super) fn collect_shapes(read: impl FnOnce(&InputReader<'_>)) -> Vec<(&'static str, JsonShape)> {
         let run = RunId(uuid::Uuid::nil());
-        let reader = InputReader { run, members: Vec::new(), evidence: &[], shapes: Some(Mutex::default()) };
+        let reader =
+            InputReader { run, members: Vec::new(), evidence: &[], shapes: Some(Mutex::default()), values: None };
         read(&reader);
         reader.shapes.map_or_else(Vec::new, |shapes| std::mem::take(&mut shapes.lock()))
+    }
+
+    /// Returns the values that `read` deserializes from these inputs, beside the recorded ones.
+    pub(super) fn reread(
+        payload: &Payload,
+        evidence: &Evidence,
+        read: for<'r> fn(&'r InputReader<'r>) -> Result<(), DecodeError>,
+    ) -> Option<Reread> {
+        let values = Mutex::default();
+        let reader = InputReader::new(RunId(uuid::Uuid::nil()), payload, evidence).ok()?;
+        let reader = InputReader { values: Some(&values), ..reader };
+        catch_panic(|| read(&reader))?.ok()?;
+        let mut values = std::mem::take(&mut *values.lock());
+        // A `&str`, or a parameter that only another version has, is compared as JSON.
+        for Member { name, text, .. } in &reader.members {
+            if values.iter().all(|(typed, _)| typed != name) {
+                let json = text.get().as_bytes();
+                values.push((name.to_string(), Reread::new(json, ValueTree::untyped(json))));
+            }
+        }
+        Some(Reread::named(values))
+    }
+
+    /// Passes on a deserialized input, and collects its tree during [`InputReader::reread`].
+    fn noted<T>(&self, name: &'static str, value: T, tree: fn(&T) -> Option<ValueTree>) -> T {
+        if self.values.is_some()
+            && let Ok(member) = self.member(name)
+        {
+            self.note(name, member.text.get().as_bytes(), &|| tree(&value));
+        }
+        value
+    }
+
+    /// Collects the tree of the value that was deserialized from `json`, during [`InputReader::reread`].
+    pub(super) fn note(&self, name: &str, json: &[u8], tree: &dyn Fn() -> Option<ValueTree>) {
+        if let Some(values) = self.values
+            && let Some(tree) = tree()
+        {
+            values.lock().push((name.to_owned(), Reread::new(json, tree)));
+        }
+    }
+
+    /// Deserializes an input that is one value.
+    pub(super) fn value<T: Journaled>(&self, name: &'static str) -> Result<T, DecodeError> {
+        Ok(self.noted(name, self.deserialize(name, T::recall)?, T::value_tree))
+    }
+
+    /// Deserializes an input that is a slice.
+    pub(super) fn items<T: Journaled>(&self, name: &'static str) -> Result<Vec<T>, DecodeError> {
+        let tree = |items: &Vec<T>| items.iter().map(T::value_tree).collect::<Option<_>>().map(ValueTree::List);
+        Ok(self.noted(name, self.deserialize(name, T::recall_items)?, tree))
     }
 
     fn member(&self, name: &'static str) -> Result<&Member<'a>, DecodeError> {

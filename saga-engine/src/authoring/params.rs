@@ -16,7 +16,7 @@ use std::marker::PhantomData;
 pub struct Owned<T> {
     name: &'static str,
     write: fn(&T) -> Result<Payload, PayloadError>,
-    read: fn(&[u8]) -> Result<T, PayloadError>,
+    read: fn(&InputReader<'_>, &'static str) -> Result<T, DecodeError>,
     shape: fn() -> JsonShape,
 }
 
@@ -39,17 +39,12 @@ pub struct Text(&'static str);
 
 /// Describes a parameter of type `T`.
 pub const fn owned<T: Journaled>(name: &'static str) -> Owned<T> {
-    Owned { name, write: T::journal, read: T::recall, shape: T::shape }
+    Owned { name, write: T::journal, read: |inputs, name| inputs.value(name), shape: T::shape }
 }
 
 /// Describes a parameter of type `&T`.
 pub const fn lent<T: Journaled + Send + Sync + 'static>(name: &'static str) -> Lent<T> {
-    Lent {
-        name,
-        write: T::journal,
-        read: |inputs, name| inputs.lend(name, inputs.deserialize(name, T::recall)?),
-        shape: T::shape,
-    }
+    Lent { name, write: T::journal, read: |inputs, name| inputs.lend(name, inputs.value(name)?), shape: T::shape }
 }
 
 /// Describes a parameter of type `&[T]`.
@@ -57,7 +52,7 @@ pub const fn items<T: Journaled + Send + Sync + 'static>(name: &'static str) -> 
     Lent {
         name,
         write: T::journal_items,
-        read: |inputs, name| inputs.lend(name, inputs.deserialize(name, T::recall_items)?).map(Vec::as_slice),
+        read: |inputs, name| inputs.lend(name, inputs.items(name)?).map(Vec::as_slice),
         shape: || JsonShape::List(Box::new(T::shape())),
     }
 }
@@ -83,7 +78,7 @@ impl<T> Input<'_> for Owned<T> {
         inputs.payload(self.name, (self.write)(&given));
     }
     fn read(self, inputs: &InputReader<'_>) -> Result<T, DecodeError> {
-        inputs.deserialize(self.name, self.read)
+        (self.read)(inputs, self.name)
     }
     fn shape(&self) -> (&'static str, JsonShape) {
         (self.name, (self.shape)())

@@ -33,6 +33,7 @@ pub struct StepTable<P> {
 #[derive(Clone, Default)]
 pub(crate) struct Types {
     pub(crate) steps: Vec<Identity>,
+    pub(crate) readers: Vec<saga_model::decide::StepReader>,
     /// The children and the detached sagas.
     pub(crate) children: Vec<(&'static Definition, Identity)>,
     /// The parts, including nested ones.
@@ -118,6 +119,7 @@ impl<P> StepTable<P> {
             output: S::Output::shape(),
             error: S::Error::shape(),
         });
+        self.types.readers.push(super::call::step_reader::<S>());
         self.types.environments.insert(std::any::type_name::<S::Env>());
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
     }

@@ -5,12 +5,14 @@
 use super::call::step_result;
 use super::evidence::Done;
 use super::inputs::InputWriter;
+use super::saga_inputs::saga_reader;
 use super::saga_type::{SagaType, Start, can_begin};
 use super::signals::{Matching, Signal, compared};
 use super::step::Step;
 use saga_model::contract::duration::LONGEST;
 use saga_model::exchange::{
-    Answer, BodyFault, DecodeError, EncodeError, Limit, RequestKind, Saga, SignalReader, StepError, WrittenInputs,
+    Answer, BodyFault, Callee, DecodeError, EncodeError, Limit, RequestKind, Saga, SignalReader, StepError,
+    WrittenInputs,
 };
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -186,7 +188,8 @@ pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S
     let name = S::DEFINITION.name;
     match start.inputs() {
         Ok(payload) => {
-            let inputs = WrittenInputs { payload, needs: Vec::new(), consumes: Vec::new() };
+            let callee = Some(const { &Callee::of::<S>(saga_reader::<S>()) });
+            let inputs = WrittenInputs { payload, needs: Vec::new(), consumes: Vec::new(), callee };
             ask(saga, RequestKind::Step { name, inputs }, step_result)
         }
         Err(source) => cannot_ask(saga, name, source),

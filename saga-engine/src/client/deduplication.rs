@@ -9,25 +9,25 @@ use crate::storage::encoding::Encoding;
 use saga_model::decide::Command;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
+use saga_model::value_tree::Reread;
 use saga_store::{InboxItem, Refused};
 
 /// A signal or a request that the codec has not encoded yet.
 pub(crate) struct Message {
     pub(crate) name: &'static str,
     pub(crate) payload: Payload,
-    /// Re-serializes a stored message with this program's type, which fills in defaults that its sender omitted.
-    normalize: fn(&Payload) -> Option<Payload>,
+    /// Reads a stored message with this program's type, which fills in defaults that its sender omitted.
+    read: fn(&Payload) -> Option<Reread>,
 }
 
 impl Message {
     pub(crate) fn of<M: Signal>(message: &M) -> Result<Message, ClientError> {
-        let normalize = |stored: &Payload| Payload::of(&stored.read::<M>().ok()?).ok();
-        Ok(Message { name: M::NAME, payload: Payload::round_tripped(message)?, normalize })
+        Ok(Message { name: M::NAME, payload: Payload::round_tripped(message)?, read: Reread::of::<M> })
     }
 
     #[cfg(feature = "simulate")]
     pub(crate) fn untyped(name: &'static str, payload: Payload) -> Message {
-        Message { name, payload, normalize: |_| None }
+        Message { name, payload, read: |_| None }
     }
 
     /// Fails unless this message equals `stored`, the inbox item with the deduplication ID `once`.
@@ -38,10 +38,7 @@ impl Message {
         stored: &InboxItem,
         encoding: &Encoding,
     ) -> Result<(), ClientError> {
-        let is_same = |theirs: &Payload| {
-            theirs.same_value(&self.payload)
-                || (self.normalize)(theirs).is_some_and(|theirs| theirs.same_value(&self.payload))
-        };
+        let is_same = |theirs: &Payload| Reread::is_same(theirs, &self.payload, self.read);
         match codec::decode_item(stored, encoding)?.command {
             Command::Signal { name, payload } if name == self.name && is_same(&payload) => Ok(()),
             _ => Err(Refused::DeduplicationIdTaken { id: once.to_owned(), run }.into()),

@@ -10,21 +10,24 @@ use crate::storage::codec::{self, LoadError};
 use crate::storage::encoding::Encoding;
 use saga_model::contract::duration::LONGEST;
 use saga_model::definition::Definition;
-use saga_model::journal::{Broken, Delay, Entry};
+use saga_model::journal::{Broken, Delay, Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
+use saga_model::value_tree::{Reread, ValueReader};
 use saga_store::{Refused, RunRow, StoredEntry};
 
 /// The compared fields of a start request, besides its saga and key.
 pub(crate) struct StartRequest {
     pub(crate) inputs: Payload,
+    pub(crate) reader: ValueReader,
     pub(crate) delay: Option<Delay>,
     /// Whether differences are reported to the caller, instead of failing the request.
     pub(crate) or_existing: bool,
 }
 
 impl StartRequest {
-    /// Fails unless this request accepts the existing `run`. `entries` are the run's first two entries.
+    /// Fails unless this request accepts the existing `run`. `entries` are the run's first entries. If it is a
+    /// later turn of an endless saga, `first_turn` is the start of the first turn, where that is available.
     ///
     /// The inputs are compared here, because with a codec the store keeps no digest of them. A digest would let anyone
     /// confirm a guess of the input.
@@ -34,10 +37,11 @@ impl StartRequest {
         run: RunId,
         origin: Origin,
         entries: &[StoredEntry],
+        first_turn: Option<&Run>,
         encoding: &Encoding,
     ) -> Result<Ignored, ClientError> {
-        let input = match codec::first_input_digest(run, entries, encoding) {
-            Ok(digest) => digest != self.inputs.digest(),
+        let input = match beginning(run, entries, encoding) {
+            Ok(existing) => !self.has_same_input(first_turn.unwrap_or(&existing)),
             // The caller accepts any input, so one that cannot be compared is no reason to fail.
             Err(LoadError::Broken(Broken::Undecodable { .. })) if self.or_existing => true,
             Err(error) => return Err(error.into()),
@@ -63,6 +67,13 @@ impl StartRequest {
         Ok(ignored)
     }
 
+    fn has_same_input(&self, existing: &Run) -> bool {
+        match existing.previous_turn {
+            None => Reread::is_same(&existing.inputs, &self.inputs, |inputs| self.reader.0(inputs, &[])),
+            Some(_) => existing.first_input_digest() == self.inputs.digest(),
+        }
+    }
+
     fn has_same_start_time(&self, entries: &[StoredEntry], encoding: &Encoding) -> Result<bool, LoadError> {
         let second = entries.get(1).map(|stored| codec::decode(stored, &encoding.clone().lenient())).transpose()?;
         Ok(match (second, self.delay) {
@@ -77,7 +88,22 @@ impl StartRequest {
     }
 }
 
+/// Folds the first entries of a run.
+fn beginning(run: RunId, entries: &[StoredEntry], encoding: &Encoding) -> Result<Run, LoadError> {
+    Ok(codec::fold(None, run, entries, encoding)?.ok_or(Broken::NoBeginning)?)
+}
+
 impl Client {
+    /// Returns the start of the first turn, if `entries` begin a later one and the first has not been purged or erased.
+    async fn first_turn(&self, run: RunId, entries: &[StoredEntry]) -> Result<Option<Run>, ClientError> {
+        let decode = |stored: &StoredEntry| codec::decode(stored, &self.encoding).ok();
+        let Some(Entry::TurnBegan { .. }) = entries.get(1).and_then(decode) else { return Ok(None) };
+        let third = self.store.journal(run, 2, 1).await?;
+        let Some(Entry::FirstTurn { run: first, .. }) = third.first().and_then(decode) else { return Ok(None) };
+        let entries = self.encoding.read_journal(&*self.store, first, 0, 1).await?;
+        Ok(beginning(first, &entries, &self.encoding).ok())
+    }
+
     /// Handles a request that created no run. If the request accepts the existing run, returns a handle to it.
     pub(crate) async fn existing(
         &self,
@@ -85,18 +111,28 @@ impl Client {
         result: Result<Box<RunRow>, Refused>,
         request: &StartRequest,
     ) -> Result<UntypedHandle, ClientError> {
-        // With a codec, equal inputs have different stored digests if the run was created before the codec was set.
         let store_decides = !request.or_existing && !self.encoding().has_codec();
+        let has_other_digest = matches!(result, Err(Refused::KeyTaken { other: "input", .. }));
         let row = match result {
             Ok(row) if store_decides && !row.is_cancelled() => return self.handle(saga, *row).await,
             Ok(row) => *row,
-            Err(Refused::KeyTaken { run, other, .. }) if other == "version" || other == "input" && !store_decides => {
+            // Equal inputs have different digests after a change of their type or of the codec, or if they have a set.
+            Err(Refused::KeyTaken { run, other: "version" | "input", .. }) => {
                 self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?
             }
             Err(refused) => return Err(refused.into()),
         };
         let entries = self.encoding.read_journal(&*self.store, row.run, 0, 2).await?;
-        let ignored = request.check(&row.key, row.run, Origin::of(&row), &entries, &self.encoding)?;
+        let first_turn = match beginning(row.run, &entries, &self.encoding) {
+            Ok(existing) if !request.has_same_input(&existing) => self.first_turn(row.run, &entries).await?,
+            // This client cannot read the input, so the store's verdict stands.
+            Err(_) if store_decides && has_other_digest => {
+                return Err(Refused::KeyTaken { key: row.key, run: row.run, other: "input" }.into());
+            }
+            _ => None,
+        };
+        let ignored =
+            request.check(&row.key, row.run, Origin::of(&row), &entries, first_turn.as_ref(), &self.encoding)?;
         Ok(UntypedHandle { ignored, ..self.handle(saga, row).await? })
     }
 }

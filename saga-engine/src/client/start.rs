@@ -5,7 +5,7 @@ use super::error::{ClientError, ClientFuture};
 use super::handle::Handle;
 use super::repeated_start::StartRequest;
 use super::untyped_handle::UntypedHandle;
-use crate::authoring::{Identity, Labels, SagaType, Start, can_begin, identity_of};
+use crate::authoring::{Identity, Labels, SagaType, Start, can_begin, identity_of, saga_reader};
 use crate::runtime::registry::{definition_of, row_of};
 use crate::storage::encoding::Encoding;
 use crate::storage::new_run::{self, PreparedRun, RunNames};
@@ -14,6 +14,7 @@ use saga_model::exchange::{DecodeError, EncodeError};
 use saga_model::journal::Delay;
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
+use saga_model::value_tree::ValueReader;
 use saga_store::{DefinitionRow, Write, Written, limits};
 use std::pin::Pin;
 use std::time::Duration;
@@ -121,6 +122,7 @@ pub struct UntypedStart {
     owner: &'static str,
     labels: Option<Labels>,
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
+    pub(crate) reader: ValueReader,
     pub(crate) inputs: Result<Payload, EncodeError>,
     /// Whether the caller accepts an existing run that differs from this start.
     pub(crate) or_existing: bool,
@@ -136,6 +138,7 @@ impl UntypedStart {
             owner: S::DEFINITION.owner,
             labels: S::LABELS,
             can_begin: can_begin::<S>,
+            reader: saga_reader::<S>(),
             inputs: start.inputs(),
             or_existing: false,
         }
@@ -191,10 +194,10 @@ impl Client {
     /// Stores a run for any worker to claim.
     #[doc(hidden)]
     pub fn untyped_start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
-        let (saga, delay, or_existing) = (start.saga, options.delay, start.or_existing);
+        let (saga, reader, delay, or_existing) = (start.saga, start.reader, options.delay, start.or_existing);
         let prepared = start.on(&self).and_then(|start| start.prepare(options, self.encoding(), Timestamp(0)));
-        let prepared =
-            prepared.map(|PreparedRun { new, run, .. }| (new, StartRequest { inputs: run.inputs, delay, or_existing }));
+        let prepared = prepared
+            .map(|PreparedRun { new, run, .. }| (new, StartRequest { inputs: run.inputs, reader, delay, or_existing }));
         Box::pin(async move {
             let (mut new, request) = prepared?;
             self.encoding().offload_run(&mut new).await?;

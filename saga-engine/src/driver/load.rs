@@ -11,8 +11,8 @@ use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use crate::telemetry::run_log::log_committed;
-use saga_model::decide::AttemptStart;
 use saga_model::decide::directive::Directive;
+use saga_model::decide::{AttemptStart, ConversionCache};
 use saga_model::journal::{Broken, Entry, Phase, Run};
 use saga_model::key::FormSet;
 use saga_model::run::Timestamp;
@@ -23,6 +23,8 @@ impl RunDriver {
     fn new(run: Run, registered: Arc<RegisteredSaga>, lease: Arc<HeldLease>) -> Self {
         RunDriver {
             journal: JournalBuffer::after(run.length),
+            inherited_calls: run.calls.len(),
+            conversions: ConversionCache::default(),
             run,
             registered,
             lease,
@@ -190,6 +192,7 @@ impl RunDriver {
         let mut stored = codec::load(&*shared.store, &shared.encoding, self.id()).await?;
         stored.keep_key_forms(&self.run);
         self.run = stored;
+        self.conversions = ConversionCache::default();
         if self.run.length != self.journal.stored() {
             facts.clear();
         }

@@ -43,7 +43,8 @@ use crate::storage::{family, metadata};
 use crate::telemetry::metrics::count_reviews;
 use crate::telemetry::{spans, terminal, trace};
 use saga_model::decide::{
-    Blocker, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation, child_effects, next, to_perform,
+    Blocker, BodyState, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation,
+    StepTypes, child_effects, dropped_input, next, to_perform,
 };
 use saga_model::journal::{Entry, Reason, Run};
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -66,6 +67,9 @@ pub(crate) struct RunDriver {
     attempts: Attempts,
     /// The waits for signals that were open when the run was loaded.
     inherited_waits: Vec<CallNumber>,
+    /// The number of calls that the run had when it was loaded.
+    inherited_calls: usize,
+    conversions: ConversionCache,
     /// The end of the lease of the worker whose attempts were unfinished at the claim, if it may not have passed yet.
     previous_lease_end: Option<Timestamp>,
     /// `Some` until the commit that creates the run.
@@ -319,6 +323,7 @@ impl RunDriver {
             }
             Next::Poll => self.poll(shared),
             Next::Answer(call, answer) => {
+                self.warn_of_dropped_input(call);
                 self.body.answer(call, answer);
                 self.poll(shared);
             }
@@ -339,6 +344,15 @@ impl RunDriver {
             Next::Ended => return Ok(Some(WaitFor::End)),
         }
         Ok(None)
+    }
+
+    fn warn_of_dropped_input(&self, call: CallNumber) {
+        if (call.0 as usize) < self.inherited_calls
+            && let BodyState::Pending(requests) = self.body.state()
+            && let Some(field) = dropped_input(&self.run, self.registered.definition, requests, call)
+        {
+            warn!(run = %self.id(), call = call.0, field, "a changed type drops a recorded value: the run continues without it");
+        }
     }
 
     fn diverged(&self, divergence: &str) -> Stop {
@@ -377,6 +391,11 @@ impl RunDriver {
             run: &self.run,
             definition: self.registered.definition,
             keeps: self.registered.keeps,
+            types: StepTypes {
+                readers: &self.registered.types.readers,
+                inherited_calls: self.inherited_calls,
+                cache: Some(&self.conversions),
+            },
             body: self.body.state(),
             inbox: &self.inbox.items,
             arrived: &self.inbox.arrived,

@@ -35,7 +35,7 @@ impl RunDriver {
         // A new inbox item need not delay an undo or a check. Let unseen items fail the commit (`guarded`) only if they
         // could change a decision.
         let is_independent = |entry: &Entry| match entry {
-            Entry::AttemptStarted { phase, .. } => *phase != Phase::Forward,
+            Entry::AttemptStarted { phase, .. } | Entry::ValuesConverted { phase, .. } => *phase != Phase::Forward,
             Entry::AttemptLost { .. } | Entry::TakenOver { .. } | Entry::StepFailed { .. } | Entry::Kept { .. } => true,
             _ => false,
         };

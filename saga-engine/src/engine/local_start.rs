@@ -115,7 +115,7 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
 impl<'a> UntypedEngine<'a> {
     fn start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'a, UntypedHandle> {
         let (shared, client) = (&self.worker.shared, self.client.clone());
-        let (saga, definition, or_existing) = (start.saga, &start.row, start.or_existing);
+        let (saga, reader, definition, or_existing) = (start.saga, start.reader, &start.row, start.or_existing);
         // If the tenant has a limit, enqueue the run: only the store knows how many runs of the tenant are in flight.
         let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
         let must_enqueue = is_limited
@@ -146,7 +146,8 @@ impl<'a> UntypedEngine<'a> {
                 CreateResult::Refused(refused) => Err(refused),
             };
             // A delayed start never takes this path.
-            Box::pin(handle.client.existing(saga, existing, &StartRequest { inputs, delay: None, or_existing })).await
+            let request = StartRequest { inputs, reader, delay: None, or_existing };
+            Box::pin(handle.client.existing(saga, existing, &request)).await
         })
     }
 }

@@ -145,11 +145,6 @@ pub(crate) async fn last_entry(
     Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, encoding)?)
 }
 
-/// Returns the digest of the input with which the run's key was first used. Needs the first two journal entries.
-pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], encoding: &Encoding) -> Result<String, LoadError> {
-    Ok(fold(None, id, entries, encoding)?.ok_or(Broken::NoBeginning)?.first_input_digest())
-}
-
 /// Encodes a command as the body of an inbox item.
 pub fn encode_command(command: &mut Command, encoding: &Encoding) -> Result<Vec<u8>, PayloadError> {
     // Only a child's output may go to the blob store. A blob belongs to one run, but signals pass to the next turn.

@@ -127,6 +127,7 @@ mod tests {
         let nodes = const { &[node(&SEAT), node(&SOFA), node(&PERK), node(&NOTE), node(&RIDE)] };
         let request = Request { call: CallNumber(run.calls.len().try_into().unwrap()), kind };
         let decision = next(&Situation {
+            types: Default::default(),
             run: &run,
             definition: &Definition { name: "s", version: 1, owner: "shop", deadline: None, nodes, edges: &[] },
             keeps,
@@ -153,8 +154,12 @@ mod tests {
     #[test]
     fn a_step_needs_a_standing_effect_of_one_alternative() {
         let ride = |steps, later| {
-            let inputs =
-                WrittenInputs { payload: Payload::from_bytes(*b"{}"), needs: Vec::new(), consumes: Vec::new() };
+            let inputs = WrittenInputs {
+                payload: Payload::from_bytes(*b"{}"),
+                needs: Vec::new(),
+                consumes: Vec::new(),
+                callee: None,
+            };
             violation(steps, later, &[], RequestKind::Step { name: "ride", inputs })
         };
         const UNDONE: &str = r#"{"undone":{"call":0,"by":"reply"}}"#;

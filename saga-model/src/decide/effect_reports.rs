@@ -199,6 +199,11 @@ pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> O
     };
     let contract = at.definition.step(&step.step);
     let is_idempotent = contract.is_some_and(|contract| contract.may_be_sent_again());
+    if let (Some([reported]), Some(recorded)) = (&mut report.applied, step.output())
+        && at.types.is_same_output(step, reported, recorded)
+    {
+        reported.clone_from(recorded);
+    }
     let verdict = judge(run, step, &report, is_idempotent);
     // The effect of an earlier attempt exists, and the latest attempt may have made another one.
     let is_doubled = !is_idempotent && step.doubt.is_some() && scope(run, step, &report) == Scope::Earlier;

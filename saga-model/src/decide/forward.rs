@@ -3,6 +3,7 @@
 //! Concurrent branches can have several open calls, and each is decided independently. An unwind or a review affects
 //! the whole run, so neither starts while an attempt is in flight.
 
+use super::changed_types::{prefers_check, risk_of_step};
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
 use super::key_expiry::has_key_expired;
 use super::requests::{self, journal_limit};
@@ -185,8 +186,10 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     // A read-only step is always safe to retry, and has no effect to verify.
     let is_read_only = contract.is_read_only();
     let is_expired = has_key_expired(at, step, contract);
-    let may_be_sent_again =
-        is_read_only || contract.may_be_sent_again() && contract.unknown == OnUnknown::Resolve && !is_expired;
+    let type_risk = risk_of_step(at, call, step, contract);
+    let is_same_request = || type_risk.is_none() && !prefers_check(at, call, step, contract);
+    let may_be_sent_again = is_read_only
+        || contract.may_be_sent_again() && contract.unknown == OnUnknown::Resolve && !is_expired && is_same_request();
     let retry = || start(at, call, Phase::Forward, step);
     let retry_after_backoff = || match journal_limit(at) {
         Some(report) => {
@@ -200,7 +203,9 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         RetryCause::Asked if is_expired => {
             return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
         }
-        RetryCause::Asked => return retry(),
+        RetryCause::Asked => {
+            return type_risk.map_or_else(retry, |risk| at.review(Some(call), Reason::UnknownOutcome, risk));
+        }
         RetryCause::Repeat if forward.lost >= CRASH_LIMIT => {
             let review = || at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Forward));
             return after_lost_request(at, call, review);

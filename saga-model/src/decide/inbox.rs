@@ -116,9 +116,10 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
         return refused("a note with the evidence is required");
     }
     if let Decision::MarkApplied { output } = decision
-        && let Some(recorded) = open.call.and_then(|call| at.run.step(call)?.output())
+        && let Some(step) = open.call.and_then(|call| at.run.step(call))
+        && let Some(recorded) = step.output()
         && output.bytes() != b"null"
-        && !output.same_value(recorded)
+        && !at.types.is_same_output(step, output, recorded)
     {
         return refused("the step has another result already: to keep its effect, give that result or `null`");
     }

@@ -9,6 +9,7 @@
 mod actions;
 mod answers;
 mod blob_store;
+mod changed_types;
 mod children;
 mod command;
 mod deadline;
@@ -32,6 +33,7 @@ mod reports;
 mod requests;
 mod retries;
 pub mod rewind;
+mod step_types;
 mod summary;
 mod takeover;
 #[cfg(test)]
@@ -56,8 +58,9 @@ pub use pending::PendingRequests;
 pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
 pub use reports::ChildReports;
-pub use requests::{check_open_call, recorded_answer};
+pub use requests::{check_open_call, dropped_input, recorded_answer};
 pub use retries::RetryDefaults;
+pub use step_types::{ConversionCache, StepReader, StepTypes};
 pub use summary::{RunSummary, State};
 #[doc(hidden)]
 pub use takeover::EARLY_TAKEOVERS;
@@ -92,6 +95,9 @@ pub struct Situation<'a> {
     /// The items of the saga's `keeps(..)`.
     #[doc(hidden)]
     pub keeps: &'a [Keep],
+    /// The current types of the steps' inputs and outputs.
+    #[doc(hidden)]
+    pub types: StepTypes<'a>,
     /// The result of the last poll of the body.
     #[doc(hidden)]
     pub body: &'a BodyState,
@@ -166,7 +172,8 @@ pub enum Next {
 
 /// Decides what the run does next.
 pub fn next(at: &Situation<'_>) -> Next {
-    once::settle_first(at, permits::require_key(at, late_requests::keep_order(at, next_with_key(at))))
+    let next = once::settle_first(at, permits::require_key(at, late_requests::keep_order(at, next_with_key(at))));
+    changed_types::record(at, next)
 }
 
 /// Decides as if the run held its `alone` key.

@@ -163,6 +163,10 @@ fn not_found(
     if started >= settled_at && may_outlast_its_timeout(run, call, step, contract) {
         return Entry::Looked { call, found: Look::Pending, again_in: next_check_delay(step, contract, jitter) };
     }
+    // The check may have looked in the wrong place.
+    if started >= settled_at && run.converted(call, Phase::Check).is_lossy {
+        return Entry::Looked { call, found: Look::CannotTell, again_in: None };
+    }
     if started >= settled_at {
         return Entry::Looked { call, found: Look::NotApplied, again_in: None };
     }

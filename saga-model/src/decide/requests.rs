@@ -1,20 +1,22 @@
 //! Serves the body's requests: replays an answer from the journal, or starts a new call.
 
+use super::changed_types::visible_path;
 use super::{JOURNAL_LIMIT, Next, PendingRequests, Situation, declarations};
 use crate::contract::Class;
-use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind};
-use crate::journal::{By, CallState, Entry, Reason, Run, StepStatus, ValueKind, WaitKind, WaitName};
+use crate::definition::Definition;
+use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind, WrittenInputs};
+use crate::journal::{By, CallState, Entry, Reason, Run, StepState, StepStatus, ValueKind, WaitKind, WaitName};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
 /// Returns the next answer from the journal. Answers follow the order in which the calls got their results, so that a
 /// replay issues its requests in the original order.
 pub fn recorded_answer(run: &Run, requests: &PendingRequests) -> Option<Next> {
-    requests.first_recorded(run).map(|(request, known)| answer(request, known))
+    requests.first_recorded(run).map(|(request, known)| answer(run, request, known))
 }
 
 /// Checks that a request matches `known`, the journal's call with the same number, which has no result yet.
-pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), String> {
+pub fn check_open_call(run: &Run, request: &Request, known: &CallState) -> Result<(), String> {
     let mut known = known.clone();
     match &mut known {
         CallState::Step(step) => {
@@ -23,7 +25,7 @@ pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), Strin
         CallState::Wait(wait) => wait.ended = Some(None),
         CallState::Value(_) => {}
     }
-    match answer(request, &known) {
+    match answer(run, request, &known) {
         Next::Diverged(reason) if request.kind != RequestKind::Withdrawn => Err(reason),
         _ => Ok(()),
     }
@@ -140,15 +142,45 @@ fn record_value<T: crate::journaled::Journaled>(call: CallNumber, kind: ValueKin
     }
 }
 
-fn answer(request: &Request, known: &CallState) -> Next {
+/// Describes how the inputs of a request differ from the recorded ones, as the current types read both.
+fn input_difference(run: &Run, step: &StepState, inputs: &WrittenInputs) -> Option<String> {
+    if step.consumes == inputs.consumes && step.inputs.same_value(&inputs.payload) {
+        return None;
+    }
+    if (&step.needs, &step.consumes) != (&inputs.needs, &inputs.consumes) {
+        return Some("the evidence is from another call".to_owned());
+    }
+    let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
+    match [&step.inputs, &inputs.payload].map(|payload| inputs.callee?.inputs.0(payload, &evidence)) {
+        [Some(recorded), Some(new)] => {
+            new.current.difference(&recorded.current).map(|field| format!("`{field}` differs"))
+        }
+        _ => Some("this code cannot deserialize them".to_owned()),
+    }
+}
+
+/// Returns the path of a field that has a value in the recorded inputs of a replayed call, but not in the current type.
+pub fn dropped_input(
+    run: &Run,
+    definition: &Definition,
+    requests: &PendingRequests,
+    call: CallNumber,
+) -> Option<String> {
+    let RequestKind::Step { name, inputs } = &requests.get(call)?.kind else { return None };
+    let step = run.step(call).filter(|step| step.inputs != inputs.payload)?;
+    let recorded = inputs.callee?.inputs.0(&step.inputs, &run.outputs(step.needs.iter().chain(&step.consumes)))?;
+    Some(visible_path(definition.step(name)?, &recorded.dropped_field()?).to_owned())
+}
+
+fn answer(run: &Run, request: &Request, known: &CallState) -> Next {
     let diverged = |has: String| {
         let (call, requested) = (request.call, describe_request(request));
         Next::Diverged(format!("at call {call} the journal has {has}, but the body asks for {requested}"))
     };
     match (&request.kind, known) {
         (RequestKind::Step { name, inputs }, CallState::Step(step)) if step.step == **name => {
-            if !step.inputs.same_value(&inputs.payload) || step.consumes != inputs.consumes {
-                return diverged(format!("`{}` with other inputs", step.step));
+            if let Some(difference) = input_difference(run, step, inputs) {
+                return diverged(format!("`{}` with other inputs ({difference})", step.step));
             }
             match &step.status {
                 StepStatus::Done { output, .. } => Next::Answer(request.call, Answer::Done(output.clone())),

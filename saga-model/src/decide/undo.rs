@@ -5,7 +5,7 @@ use super::key_expiry::risk_of_undo;
 use super::late_requests::earliest_undo;
 use super::retries::allows_retry;
 use super::takeover::after_lost_request;
-use super::{CRASH_LIMIT, Next, Situation, start};
+use super::{CRASH_LIMIT, Next, Situation, changed_types, start};
 use crate::contract::{Class, StepContract};
 use crate::journal::{Phase, Reason, RetryCause, StepState};
 use crate::run::{CallNumber, Timestamp};
@@ -25,6 +25,9 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
         Some(risk) => {
             let last = step.undo.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone());
             at.review(Some(call), Reason::UndoFailed, undo_key_expired(risk, &last))
+        }
+        None if let Some(risk) = changed_types::risk_of_undo(at, call, step, contract) => {
+            after_lost_request(at, call, || at.review(Some(call), Reason::UndoFailed, risk))
         }
         None => after_lost_request(at, call, || {
             at.not_before(earliest_undo(at, call, contract), || start(at, call, Phase::Undo, step))

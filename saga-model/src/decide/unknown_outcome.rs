@@ -1,5 +1,6 @@
 //! Resolves unknown outcomes: by a check, by a precautionary undo, or by a review.
 
+use super::changed_types::risk_of_step;
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
 use super::key_expiry::has_key_expired;
 use super::retries::allows_retry;
@@ -56,6 +57,13 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
     {
         let report = if has_key_expired(at, step, contract) { key_expired(report) } else { report.clone() };
         return at.review(Some(call), Reason::UnknownOutcome, report);
+    }
+    // A deploy alone must not fail a step that a retry or a check might have completed.
+    if at.run.goes_forward(call)
+        && !has_key_expired(at, step, contract)
+        && let Some(risk) = risk_of_step(at, call, step, contract)
+    {
+        return at.review(Some(call), Reason::UnknownOutcome, risk);
     }
     // An undo would make the step return `Err`, which a retriable step must never do.
     let must_succeed = at.run.goes_forward(call) && contract.retriable;

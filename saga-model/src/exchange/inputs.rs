@@ -2,6 +2,8 @@
 
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId};
+use crate::value_tree::ValueReader;
+use std::any::{TypeId, type_name};
 
 /// An error from serializing the inputs of a call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -69,4 +71,30 @@ pub struct WrittenInputs {
     pub needs: Vec<CallNumber>,
     /// The calls whose evidence is consumed.
     pub consumes: Vec<CallNumber>,
+    /// The step or saga that gets the inputs, if the call has a Rust type.
+    pub callee: Option<&'static Callee>,
+}
+
+/// The Rust type of a step or saga.
+#[derive(Debug)]
+pub struct Callee {
+    /// The ID of the type.
+    pub id: TypeId,
+    /// Returns its path.
+    pub path: fn() -> &'static str,
+    /// Reads its inputs.
+    pub inputs: ValueReader,
+}
+
+impl Callee {
+    /// Describes the type `T`.
+    pub const fn of<T: 'static>(inputs: ValueReader) -> Callee {
+        Callee { id: TypeId::of::<T>(), path: type_name::<T>, inputs }
+    }
+}
+
+impl PartialEq for Callee {
+    fn eq(&self, other: &Callee) -> bool {
+        self.id == other.id
+    }
 }

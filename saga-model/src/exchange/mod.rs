@@ -11,7 +11,7 @@ pub use failure::{
     BLOB_STORE_FAILED, Failure, FailureReport, Found, KEY_MISMATCH, KEY_REUSED, StepError, StepErrorRecord, Unanswered,
     catch_panic, cut, display_safely,
 };
-pub use inputs::{DecodeError, EncodeError, WrittenInputs};
+pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
 
 use crate::definition::PartVersions;
 use crate::payload::{Payload, PayloadError};

@@ -60,6 +60,7 @@ impl Entry {
             Entry::PauseEnded { .. } => "pause_ended",
             Entry::FailureIdentified { .. } => "failure_identified",
             Entry::KeyRenewed { .. } => "key_renewed",
+            Entry::ValuesConverted { .. } => "values_converted",
             Entry::ClaimRequested { .. } => "claim_requested",
             Entry::ClaimTaken { .. } => "claim_taken",
             Entry::ClaimDenied { .. } => "claim_denied",
@@ -93,6 +94,7 @@ impl Entry {
             | Entry::Undone { call, .. }
             | Entry::Kept { call }
             | Entry::KeyRenewed { call }
+            | Entry::ValuesConverted { call, .. }
             | Entry::ClaimRequested { call, .. }
             | Entry::ClaimTaken { call }
             | Entry::ClaimDenied { call, .. }
@@ -146,6 +148,7 @@ impl Entry {
             | Entry::AttemptLost { .. }
             | Entry::TakenOver { .. }
             | Entry::KeyRenewed { .. }
+            | Entry::ValuesConverted { .. }
             | Entry::ClaimRequested { .. }
             | Entry::ClaimTaken { .. }
             | Entry::ClaimDenied { .. }

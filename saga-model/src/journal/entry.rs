@@ -548,6 +548,21 @@ pub enum Entry {
         /// The call number of the step.
         call: CallNumber,
     },
+    /// From the attempt that has just started on, changed types read other values from the call's recorded inputs,
+    /// evidence or output. Since journal format 9.
+    #[non_exhaustive]
+    ValuesConverted {
+        /// The call number of the step.
+        call: CallNumber,
+        /// The phase that the attempt belongs to.
+        phase: Phase,
+        /// Identifies the values; `None` if they are the recorded ones. It is a payload, so a codec encodes it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        digest: Option<Payload>,
+        /// For a step: whether it lacks a recorded value. For a check or undo: whether only it or only the step does.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_lossy: bool,
+    },
     /// Newer code gives the run a deadline, or shortens its deadline. Since journal format 4.
     #[non_exhaustive]
     DeadlineSet {

@@ -7,8 +7,8 @@ use super::error::Broken;
 use super::long_failures::KEY_FORGOTTEN;
 use super::review::Review;
 use super::state::{
-    Attempts, CallState, ChildState, ClaimStatus, Index, RetryCause, RulesVersion, Run, RunPhase, StepState,
-    StepStatus, Takeover, ValueKind, ValueState,
+    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, Index, RetryCause, RulesVersion, Run, RunPhase,
+    StepState, StepStatus, Takeover, ValueKind, ValueState,
 };
 use crate::contract::Class;
 use crate::exchange::FailureReport;
@@ -303,6 +303,10 @@ impl Run {
                 self.begin_pause(*cause, by, "", at);
                 self.end_pauses(|known| known == *cause);
                 self.inbox_taken.extend(item);
+            }
+            &Entry::ValuesConverted { call, phase, ref digest, is_lossy } => {
+                self.running_mut(call, phase)?;
+                self.note_conversion(call, phase, ConvertedValues { digest: digest.clone(), is_lossy });
             }
             Entry::KeyRenewed { call } => self.renew_key(*call)?,
             Entry::ClaimRequested { call, name, key, remembered } => {

@@ -6,6 +6,7 @@
 mod accessors;
 mod amount;
 mod children;
+mod conversions;
 mod decisions;
 pub mod describe;
 mod effect_reports;
@@ -46,8 +47,8 @@ pub(crate) use fold::lost;
 pub use label::LabelValue;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
 pub use state::{
-    Attempts, CallState, ChildState, ClaimStatus, OnceClaim, RetryCause, RulesVersion, Run, RunPhase, StepState,
-    StepStatus, ValueKind, ValueState, WaitState,
+    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, OnceClaim, RetryCause, RulesVersion, Run, RunPhase,
+    StepState, StepStatus, ValueKind, ValueState, WaitState,
 };
 pub use trace::TraceContext;
 pub use violation::Violation;

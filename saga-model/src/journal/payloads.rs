@@ -29,6 +29,7 @@ impl Entry {
             Entry::TurnBegan { first_input: payload, .. } | Entry::BeganAgain { inputs: payload, .. } => Some(payload),
             Entry::StateShown { state: payload, .. } | Entry::RequestAnswered { answer: payload, .. } => Some(payload),
             Entry::StateCarriedOver { state } => Some(state),
+            Entry::ValuesConverted { digest, .. } => digest.as_mut(),
             Entry::Held { output } => Some(output),
             Entry::StepFailed { error: StepErrorRecord::Unanswered(_), .. }
             | Entry::UnwindStarted {

@@ -457,6 +457,15 @@ pub(super) struct Rare {
     pub(super) claims: BTreeMap<CallNumber, OnceClaim>,
     /// The calls whose claim has to be taken or released.
     pub(super) pending_claims: BTreeSet<CallNumber>,
+    /// See [`Run::converted`]. The key has the name of the phase.
+    pub(super) conversions: BTreeMap<(CallNumber, &'static str), ConvertedValues>,
+}
+
+/// The values that an attempt received instead of the recorded ones. See the entry `values_converted`.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct ConvertedValues {
+    pub(crate) digest: Option<Payload>,
+    pub(crate) is_lossy: bool,
 }
 
 /// The claim of a call whose step declares `once`.

@@ -11,6 +11,7 @@ use saga_model::exchange::cut;
 use saga_model::journal::{Run, StepState};
 use saga_model::payload::Payload;
 use saga_model::run::Timestamp;
+use saga_model::value_tree::{Reread, ValueReader};
 use saga_store::audit::{ActorKind, AuditRecord};
 use saga_store::{Change, InboxPost};
 use std::ops::RangeInclusive;
@@ -25,6 +26,7 @@ pub struct Report {
     step: &'static str,
     key: String,
     applied: Option<Result<Payload, String>>,
+    reader: ValueReader,
     /// The range of time in which the event happened.
     at: Option<RangeInclusive<Timestamp>>,
     evidence: String,
@@ -34,19 +36,27 @@ impl Report {
     /// Reports that the effect of step `S` under this key exists, and that the step would have returned `output`.
     pub fn applied<S: Step>(key: impl Into<String>, output: &S::Output) -> Report {
         let output = Payload::round_tripped(output).map_err(|error| error.to_string());
-        Report { applied: Some(output), ..Report::not_applied::<S>(key) }
+        let reader = ValueReader(|output, _| Reread::of::<S::Output>(output));
+        Report { applied: Some(output), reader, ..Report::not_applied::<S>(key) }
     }
 
     /// Reports that the effect of step `S` under this key does not exist and never will. Report only final outcomes:
     /// the saga sees the step as failed.
     pub fn not_applied<S: Step>(key: impl Into<String>) -> Report {
-        Report { step: S::CONTRACT.name, key: key.into(), applied: None, at: None, evidence: String::new() }
+        Report::of(S::CONTRACT.name, key.into(), None)
     }
 
     /// Creates a report without the step's type, for the simulator. An `output` of `None` means "not applied".
     #[doc(hidden)]
     pub fn of(step: &'static str, key: String, output: Option<Payload>) -> Report {
-        Report { step, key, applied: output.map(Ok), at: None, evidence: String::new() }
+        Report {
+            step,
+            key,
+            applied: output.map(Ok),
+            reader: ValueReader(|_, _| None),
+            at: None,
+            evidence: String::new(),
+        }
     }
 
     /// Sets the time of the event at the remote service. The report then covers only the attempts that started before
@@ -95,7 +105,7 @@ impl Operator {
 
     async fn process_report(
         &self,
-        Report { step, key, applied, at, evidence }: Report,
+        Report { step, key, applied, reader, at, evidence }: Report,
     ) -> Result<Reported, ClientError> {
         let resolved = self.resolve_key(&key).await?.filter(|key| !key.target.is_undo && key.fits(step));
         let target = resolved.map(|key| (key.target.run, key.target.call));
@@ -137,9 +147,12 @@ impl Operator {
             {
                 return self.refuse_report(record, refusal).await;
             }
+            let is_reported = |known: &&Payload| {
+                applied.as_ref().is_some_and(|[output]| Reread::is_same(output, known, |value| reader.0(value, &[])))
+            };
             let report = EffectReport {
                 call,
-                applied: applied.clone(),
+                applied: state.output().filter(is_reported).map(|known| [known.clone()]).or_else(|| applied.clone()),
                 at: at.as_ref().map(|at| *at.start()),
                 at_latest: at.as_ref().map(|at| *at.end()),
                 evidence: cut(&evidence),

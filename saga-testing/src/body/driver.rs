@@ -156,6 +156,7 @@ impl<'a> Driver<'a> {
         let mut under_way: Vec<_> = turn.run.running().map(|(call, _)| call).collect();
         under_way.sort_unstable();
         decide::next(&Situation {
+            types: Default::default(),
             run: &turn.run,
             definition: self.definition,
             keeps: self.keeps,

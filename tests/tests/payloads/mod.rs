@@ -1,6 +1,8 @@
-//! Payloads: codecs, redaction, large values and blob stores.
+//! Payloads: codecs, redaction, large values, blob stores and changed types.
 
 pub mod blob_stores;
+pub mod changed_types;
 pub mod codec;
 pub mod large;
 pub mod redaction;
+pub mod releases;

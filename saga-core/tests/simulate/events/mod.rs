@@ -2,6 +2,7 @@
 //! simulated.
 
 mod archive;
+mod changed_types;
 mod competition;
 mod deploys;
 mod disconnects;

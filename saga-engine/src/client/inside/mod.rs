@@ -13,7 +13,7 @@ use super::handle::{FindRun, Handle, RunOutcome};
 use super::repeated_start::StartRequest;
 use super::start::{StartRun, UntypedStart};
 use super::untyped_handle::{CancelAnswer, UntypedHandle};
-use crate::authoring::{SagaType, SentTo, Signal};
+use crate::authoring::{SagaType, SentTo, Signal, saga_reader};
 use crate::runtime::registry::definition_of;
 use crate::storage::new_run::PreparedRun;
 use saga_model::run::{RunId, Timestamp};
@@ -43,8 +43,10 @@ impl<S: SagaType> StartRun<S> {
             .on(&client)
             .and_then(|start| start.prepare(options, client.encoding(), Timestamp(0)));
         let operation = prepared.map(|PreparedRun { new, run, .. }| {
-            let (encoding, request) =
-                (client.encoding().clone(), StartRequest { inputs: run.inputs, delay, or_existing });
+            let (encoding, request) = (
+                client.encoding().clone(),
+                StartRequest { inputs: run.inputs, reader: saga_reader::<S>(), delay, or_existing },
+            );
             let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
             Operation::Start { new: Box::new(new), request, encoding, then }
         });

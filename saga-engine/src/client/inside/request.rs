@@ -143,7 +143,7 @@ async fn start(
         return Err(Refused::KeyTaken { key, run, other: "saga" }.into());
     }
     let (origin, entries) = (origin(open, run).await?, open.first_entries(run).await?);
-    let ignored = request.check(&key, run, origin, &entries, encoding)?;
+    let ignored = request.check(&key, run, origin, &entries, None, encoding)?;
     Ok(((run, definition), origin, ignored))
 }
 

@@ -27,7 +27,12 @@ impl Body {
     pub(super) fn of(script: &Script, contracts: &'static [StepContract]) -> Body {
         let step = |index: &usize| RequestKind::Step {
             name: contracts[*index].name,
-            inputs: WrittenInputs { payload: Payload::from_bytes(*b"{}"), needs: Vec::new(), consumes: Vec::new() },
+            inputs: WrittenInputs {
+                payload: Payload::from_bytes(*b"{}"),
+                needs: Vec::new(),
+                consumes: Vec::new(),
+                callee: None,
+            },
         };
         let wait = || {
             let (limit, reads) = (Some(Limit::After(Duration::from_secs(60))), SignalReader(|_| Ok(None)));

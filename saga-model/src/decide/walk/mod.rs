@@ -174,6 +174,7 @@ impl Walk {
         let mut calls: Vec<CallNumber> = self.in_flight.iter().map(|attempt| attempt.call).collect();
         calls.sort_unstable();
         let situation = Situation {
+            types: Default::default(),
             keeps: &[],
             run: &self.run,
             definition: self.definition,

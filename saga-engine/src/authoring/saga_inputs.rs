@@ -1,0 +1,14 @@
+//! Reads the recorded inputs of a saga with its current types, to compare them.
+
+use super::inputs::InputReader;
+use super::saga_type::SagaType;
+use saga_model::exchange::{Exchange, Saga};
+use saga_model::value_tree::ValueReader;
+
+pub(crate) const fn saga_reader<S: SagaType>() -> ValueReader {
+    ValueReader(|inputs, evidence| {
+        InputReader::reread(inputs, evidence, |inputs| {
+            S::body(&mut Saga { exchange: Exchange::new(inputs.run) }, inputs).0.map(drop)
+        })
+    })
+}

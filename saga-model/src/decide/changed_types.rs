@@ -1,0 +1,121 @@
+//! Attempts whose recorded values a deploy has converted, for example by adding or removing a field.
+//!
+//! An attempt deserializes the journal with the current types, so it may send another request than the attempt before
+//! it. That matters in two cases: the earlier request is in doubt under the same key, or a check or an undo lacks a
+//! value with which the effect was made. The journal records each conversion, so that retries by the same code go ahead.
+
+use super::step_types::{CallValues, Conversion};
+use super::{Next, Situation};
+use crate::contract::{Class, Idempotency, StepContract};
+use crate::exchange::FailureReport;
+use crate::journal::{Entry, Phase, RetryCause, StepState};
+use crate::run::CallNumber;
+use std::sync::Arc;
+
+/// The failure code of a review about converted values.
+const TYPE_CHANGED: &str = "type_changed";
+
+/// If `next` starts an attempt that receives other values than the previous one, adds the entry that records this.
+pub(super) fn record(at: &Situation<'_>, mut next: Next) -> Next {
+    if let Next::Write(entries) = &mut next
+        && let Some(entry) = entries.last().and_then(|start| entry_after(at, start))
+    {
+        entries.push(entry);
+    }
+    next
+}
+
+fn entry_after(at: &Situation<'_>, start: &Entry) -> Option<Entry> {
+    let (values, phase) = match start {
+        Entry::StepIntended { call, step, inputs, needs, consumes, child: None, .. } => {
+            (CallValues { call: *call, step, inputs, evidence: [needs, consumes] }, Phase::Forward)
+        }
+        Entry::AttemptStarted { call, phase, .. } => (CallValues::of(*call, at.run.step(*call)?), *phase),
+        _ => return None,
+    };
+    let (call, values) = (values.call, conversion(at, values, phase)?.record(phase));
+    let is_new = values != at.run.converted(call, phase);
+    is_new.then_some(Entry::ValuesConverted { call, phase, digest: values.digest, is_lossy: values.is_lossy })
+}
+
+fn conversion(at: &Situation<'_>, values: CallValues<'_>, phase: Phase) -> Option<Arc<Conversion>> {
+    let matters = at.types.may_convert(at.run, values) && !at.definition.step(values.step)?.is_read_only();
+    matters.then(|| at.types.conversion(at.run, values, phase))
+}
+
+/// Returns the conversion for the next attempt if it is new, and no operator has asked for that attempt after a warning.
+fn unaccepted(at: &Situation<'_>, call: CallNumber, step: &StepState, phase: Phase) -> Option<Arc<Conversion>> {
+    let latest_review = || at.run.reviews.iter().rfind(|review| review.call == Some(call));
+    let is_accepted = step.attempts(phase).urge == RetryCause::Asked
+        && latest_review().is_some_and(|review| review.last.code.as_deref() == Some(TYPE_CHANGED));
+    conversion(at, CallValues::of(call, step), phase)
+        .filter(|new| !is_accepted && new.record(phase) != at.run.converted(call, phase))
+}
+
+/// Returns the report for a step in doubt that a changed type keeps from being retried, or from trusting its check.
+pub(super) fn risk_of_step(
+    at: &Situation<'_>,
+    call: CallNumber,
+    step: &StepState,
+    contract: &StepContract,
+) -> Option<FailureReport> {
+    step.doubt?;
+    let new = unaccepted(at, call, step, Phase::Forward)?;
+    if !contract.may_be_sent_again() {
+        let risk =
+            "the check could miss the effect: verify with the earlier code, or look the effect up and mark the step";
+        return (new.may_miss_effect() && contract.verification.is_some()).then(|| report(contract, &new, risk));
+    }
+    // Without a key, the service recognizes a repetition by its values.
+    let is_harmless = contract.idempotency == Idempotency::Idempotent
+        && at.run.key_forms(call, Phase::Forward).is_empty()
+        && at.run.converted(call, Phase::Forward).digest.is_none()
+        && !new.changes_values;
+    let risk = "a retry could differ from the request that may have taken effect: look the effect up and mark the step, \
+                or retry if the request is unaffected or the earlier code is back";
+    (!is_harmless).then(|| report(contract, &new, risk))
+}
+
+/// Returns whether a step in doubt is checked before it is retried, because a retry may list a set in another order.
+///
+/// A step without a check is retried: its value is the same, and a service that rejects the retry leaves it in doubt.
+pub(super) fn prefers_check(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> bool {
+    step.doubt.is_some()
+        && contract.idempotency == Idempotency::ByKey
+        && contract.verification.is_some()
+        // Items with keys of their own can be sent in any order.
+        && !at.run.key_forms(call, Phase::Forward).items
+        && at.types.conversion(at.run, CallValues::of(call, step), Phase::Forward).has_random_order
+}
+
+/// Returns the report for an undo that a changed type could make miss its effect, or take effect twice.
+pub(super) fn risk_of_undo(
+    at: &Situation<'_>,
+    call: CallNumber,
+    step: &StepState,
+    contract: &StepContract,
+) -> Option<FailureReport> {
+    let new = unaccepted(at, call, step, Phase::Undo)?;
+    let risk = if at.run.undo_began(call).is_some() && !step.transactional {
+        "the undo could differ from an earlier attempt that may have taken effect"
+    } else {
+        new.may_miss_effect().then_some("the undo could miss the effect")?
+    };
+    let advice = "retry if the undo is unaffected or the earlier code is back, or else make sure that the effect is \
+                  undone and mark the step";
+    Some(report(contract, &new, &format!("{risk}: {advice}")))
+}
+
+fn report(contract: &StepContract, conversion: &Conversion, risk: &str) -> FailureReport {
+    let change = match (&conversion.dropped, &conversion.changed) {
+        (Some(field), _) => format!("drops the recorded value of `{}`", visible_path(contract, field)),
+        (None, Some(field)) => format!("converts `{}`", visible_path(contract, field)),
+        (None, None) => "reads other values than the last attempt received".to_owned(),
+    };
+    FailureReport::internal(Class::Unknown, TYPE_CHANGED, format!("a changed type {change}, so {risk}"))
+}
+
+/// Cuts a path into a redacted value down to the value's name. A key that only the journal has could be data.
+pub(super) fn visible_path<'a>(contract: &StepContract, path: &'a str) -> &'a str {
+    path.split(['.', '[']).next().filter(|input| !contract.shows(input)).unwrap_or(path)
+}

@@ -1,0 +1,159 @@
+//! How the current types of the steps convert the values that other code has recorded.
+
+use crate::journal::{By, ConvertedValues, Phase, Run, StepState, StepStatus};
+use crate::payload::{Payload, hex};
+use crate::run::CallNumber;
+use crate::value_tree::{Reread, ValueReader};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// Reads the recorded values of one step.
+#[derive(Debug, Clone, Copy)]
+pub struct StepReader {
+    /// The name of the step.
+    pub name: &'static str,
+    /// Reads its inputs and evidence.
+    pub inputs: ValueReader,
+    /// Reads its output.
+    pub output: fn(&Payload) -> Option<Reread>,
+}
+
+/// The current types of a saga's steps. The default converts nothing.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct StepTypes<'a> {
+    /// One reader for each step.
+    pub readers: &'a [StepReader],
+    /// The number of calls that the journal had when it was loaded. The current types wrote all later ones.
+    pub inherited_calls: usize,
+    /// Without a cache, each decision reads the values of every step that waits for a retry.
+    pub cache: Option<&'a ConversionCache>,
+}
+
+/// The conversions for the next attempts of one run.
+#[derive(Debug, Default)]
+pub struct ConversionCache(Mutex<BTreeMap<NextAttempt, Arc<Conversion>>>);
+
+/// A call, the name of a phase, the number of its attempts so far, and whether the call has an output.
+type NextAttempt = (CallNumber, &'static str, u32, bool);
+
+/// The difference between the recorded values of a call and those that an attempt would receive now.
+#[derive(Debug, Default)]
+pub(super) struct Conversion {
+    /// The path of the first field that differs.
+    pub(super) changed: Option<String>,
+    /// The path of a field whose value the step had, but the attempt would lack.
+    pub(super) dropped: Option<String>,
+    /// Whether the inputs lack a recorded value, even one that the step did not receive either.
+    lacks_input: bool,
+    /// Whether the step lacked a recorded value, and the attempt would receive other inputs than the step.
+    restores_input: bool,
+    /// Whether more differs than names and empty fields.
+    pub(super) changes_values: bool,
+    pub(super) has_random_order: bool,
+    /// The digests of the inputs and of the output, for those that differ.
+    digests: Vec<String>,
+}
+
+impl Conversion {
+    fn digest(&self) -> Option<Payload> {
+        self.changed.as_ref().and_then(|_| Payload::written(&self.digests).ok())
+    }
+
+    /// Returns the part that the journal records.
+    pub(super) fn record(&self, phase: Phase) -> ConvertedValues {
+        let is_lossy = if phase == Phase::Forward { self.lacks_input } else { self.may_miss_effect() };
+        ConvertedValues { digest: self.digest(), is_lossy }
+    }
+
+    /// Returns whether only one of the step and this attempt has a recorded value.
+    pub(super) fn may_miss_effect(&self) -> bool {
+        self.dropped.is_some() || self.restores_input
+    }
+
+    /// Returns whether the latest attempt of this phase received the same values.
+    fn repeats(&self, run: &Run, call: CallNumber, phase: Phase) -> bool {
+        run.converted(call, phase).digest == self.digest()
+    }
+
+    /// Adds the differences of `values`, and returns whether they have any.
+    fn add(&mut self, values: &Reread) -> bool {
+        let Some(field) = values.changed_field() else { return false };
+        self.changed.get_or_insert(field);
+        self.changes_values |= !values.keeps_values();
+        self.digests.push(hex(&values.current.digest()));
+        true
+    }
+}
+
+/// The recorded values of a call, which need not be in the journal yet.
+#[derive(Clone, Copy)]
+pub(super) struct CallValues<'a> {
+    pub(super) call: CallNumber,
+    pub(super) step: &'a str,
+    pub(super) inputs: &'a Payload,
+    /// The calls whose evidence it needs, and those whose evidence it consumes.
+    pub(super) evidence: [&'a [CallNumber]; 2],
+}
+
+impl<'a> CallValues<'a> {
+    pub(super) fn of(call: CallNumber, step: &'a StepState) -> CallValues<'a> {
+        CallValues { call, step: &step.step, inputs: &step.inputs, evidence: [&step.needs, &step.consumes] }
+    }
+}
+
+/// Returns whether the output came from a person or a report, so that no type has serialized it.
+fn has_entered_output(step: &StepState) -> bool {
+    matches!(step.status, StepStatus::Done { by, .. } if !matches!(by, By::Reply | By::Check))
+}
+
+impl StepTypes<'_> {
+    fn reader(&self, step: &str) -> Option<&StepReader> {
+        self.readers.iter().find(|reader| reader.name == step)
+    }
+
+    /// Returns whether two outputs of a step are the same value of its current type.
+    pub(super) fn is_same_output(&self, step: &StepState, left: &Payload, right: &Payload) -> bool {
+        Reread::is_same(left, right, |output| (self.reader(&step.step)?.output)(output))
+    }
+
+    /// Returns whether anything but the current types may have written one of the values.
+    pub(super) fn may_convert(&self, run: &Run, values: CallValues<'_>) -> bool {
+        let mut calls = values.evidence.into_iter().flatten().chain([&values.call]);
+        calls.any(|call| (call.0 as usize) < self.inherited_calls || run.step(*call).is_some_and(has_entered_output))
+    }
+
+    /// Returns the conversion for the next attempt of a phase. The driver starts no attempt with unreadable values.
+    pub(super) fn conversion(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Arc<Conversion> {
+        let convert = || Arc::new(self.convert(run, values, phase).unwrap_or_default());
+        let Some((cache, step)) = self.cache.zip(run.step(values.call)) else { return convert() };
+        // A default can be random, so a conversion holds for only one attempt.
+        let attempt = (values.call, phase.name(), step.attempts(phase).started, step.output().is_some());
+        cache.0.lock().unwrap_or_else(PoisonError::into_inner).entry(attempt).or_insert_with(convert).clone()
+    }
+
+    fn convert(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Option<Conversion> {
+        let reader = self.reader(values.step)?;
+        let inputs = reader.inputs.0(values.inputs, &run.outputs(values.evidence.into_iter().flatten()))?;
+        let mut conversion =
+            Conversion { has_random_order: inputs.current.has_random_order(), ..Conversion::default() };
+        if !self.may_convert(run, values) {
+            return Some(conversion);
+        }
+        let dropped = conversion.add(&inputs).then(|| inputs.dropped_field()).flatten();
+        conversion.lacks_input = dropped.is_some();
+        // The effect cannot depend on a field that the step did not receive either.
+        if !conversion.repeats(run, values.call, Phase::Forward) {
+            conversion.dropped = dropped;
+            conversion.restores_input = run.converted(values.call, Phase::Forward).is_lossy;
+        }
+        if let Some(step) = run.step(values.call).filter(|_| phase == Phase::Undo)
+            && let Some(output) = step.output()
+        {
+            let output = Reread::named([("output".to_owned(), (reader.output)(output)?)]);
+            if conversion.add(&output) && !has_entered_output(step) && conversion.dropped.is_none() {
+                conversion.dropped = output.dropped_field();
+            }
+        }
+        Some(conversion)
+    }
+}

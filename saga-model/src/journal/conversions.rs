@@ -1,0 +1,17 @@
+//! The form in which the latest attempts of a call received its recorded values.
+
+use super::entry_fields::Phase;
+use super::state::{ConvertedValues, Run};
+use crate::run::CallNumber;
+
+impl Run {
+    /// Returns how the values were converted for the latest attempt of this phase. The default means "as recorded".
+    #[doc(hidden)]
+    pub fn converted(&self, call: CallNumber, phase: Phase) -> ConvertedValues {
+        self.rare.as_ref().and_then(|rare| rare.conversions.get(&(call, phase.name()))).cloned().unwrap_or_default()
+    }
+
+    pub(super) fn note_conversion(&mut self, call: CallNumber, phase: Phase, values: ConvertedValues) {
+        self.rare().conversions.insert((call, phase.name()), values);
+    }
+}

@@ -1,0 +1,141 @@
+//! A journaled value beside the value that the current type reads from it.
+
+use super::tree::{Key, ValueTree, trimmed};
+use crate::exchange::catch_panic;
+use crate::journaled::Journaled;
+use crate::payload::Payload;
+use crate::run::CallNumber;
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// The scalars that stand for the absence of a value.
+const EMPTY: [&str; 5] = ["null", "false", "0", "0.0", "\"\""];
+
+/// The outputs of the calls that inputs refer to.
+pub type Evidence = [(CallNumber, Payload)];
+
+/// Reads the inputs or the output of one step or saga with its current types. Returns `None` if that fails.
+#[derive(Debug, Clone, Copy)]
+pub struct ValueReader(pub fn(&Payload, &Evidence) -> Option<Reread>);
+
+/// Readers always compare equal, because the name of the step or saga determines the reader.
+impl PartialEq for ValueReader {
+    fn eq(&self, _: &ValueReader) -> bool {
+        true
+    }
+}
+
+/// A value as the journal has it, and as the current type reads it.
+pub struct Reread {
+    recorded: ValueTree,
+    /// The value that the user's code receives.
+    pub(crate) current: ValueTree,
+}
+
+impl fmt::Debug for Reread {
+    /// Omits the values, to keep them out of logs.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Reread").finish_non_exhaustive()
+    }
+}
+
+impl Reread {
+    /// Pairs JSON with the value that was deserialized from it.
+    pub fn new(recorded: &[u8], current: ValueTree) -> Reread {
+        // A key that the type has dropped was a field: a map keeps all its keys.
+        Reread { recorded: ValueTree::parse(&String::from_utf8_lossy(recorded), Key::Field, 0), current }
+    }
+
+    /// Reads a payload as a `T`, if it is one.
+    pub fn of<T: Journaled>(payload: &Payload) -> Option<Reread> {
+        Some(Reread::new(payload.bytes(), catch_panic(|| payload.read::<T>().ok()?.value_tree())??))
+    }
+
+    /// Combines named values, such as the inputs of a call.
+    pub fn named(values: impl IntoIterator<Item = (String, Reread)>) -> Reread {
+        let split = |(name, value): (String, Reread)| {
+            ((name.clone(), (Key::Field, value.recorded)), (name, (Key::Field, value.current)))
+        };
+        let (recorded, current) = values.into_iter().map(split).unzip();
+        Reread { recorded: ValueTree::Object(recorded), current: ValueTree::Object(current) }
+    }
+
+    /// Returns whether two payloads are equal, or `read` reads the same value from both.
+    pub fn is_same(left: &Payload, right: &Payload, read: impl Fn(&Payload) -> Option<Reread>) -> bool {
+        left.same_value(right) || read(left).zip(read(right)).is_some_and(|(left, right)| left.current == right.current)
+    }
+
+    /// Returns the path of the first field that the current type adds, drops, renames or changes.
+    pub(crate) fn changed_field(&self) -> Option<String> {
+        self.current.difference(&self.recorded)
+    }
+
+    /// Returns whether the current type at most renames fields, and adds or drops empty ones.
+    pub(crate) fn keeps_values(&self) -> bool {
+        Contents::of(&self.recorded).values() == Contents::of(&self.current).values()
+    }
+
+    /// Returns the path of a recorded field that has a value, and that the current type has under no name.
+    pub(crate) fn dropped_field(&self) -> Option<String> {
+        let (recorded, current) = (Contents::of(&self.recorded), Contents::of(&self.current));
+        let mut renamed: BTreeMap<&str, usize> = BTreeMap::new();
+        current.missing_in(&recorded).for_each(|(_, value)| *renamed.entry(value).or_default() += 1);
+        let mut take_renamed = |value| renamed.get_mut(value).filter(|left| **left > 0).map(|left| *left -= 1);
+        let (path, _) = recorded.missing_in(&current).find(|(_, value)| take_renamed(*value).is_none())?;
+        let mut text = String::new();
+        for (index, name) in path.iter().enumerate() {
+            let key = current.keys.get(&path[..=index]);
+            text += &key.unwrap_or(&Key::Field).segment(name);
+            // No type tells whether the keys below a dropped field are data.
+            if key.is_none() {
+                break;
+            }
+        }
+        Some(trimmed(&text))
+    }
+}
+
+/// The keys from the root to a value. All items of a list or set have the same path.
+type Path<'a> = Vec<&'a str>;
+
+/// A flattened tree.
+#[derive(Default)]
+struct Contents<'a> {
+    keys: BTreeMap<Path<'a>, Key>,
+    /// The scalars that are not empty.
+    scalars: Vec<(Path<'a>, &'a str)>,
+}
+
+impl<'a> Contents<'a> {
+    fn of(tree: &'a ValueTree) -> Contents<'a> {
+        let mut contents = Contents::default();
+        contents.add(&[], tree);
+        contents
+    }
+
+    fn add(&mut self, path: &[&'a str], tree: &'a ValueTree) {
+        match tree {
+            ValueTree::Scalar(json) if EMPTY.contains(&json.as_str()) => {}
+            ValueTree::Scalar(json) => self.scalars.push((path.to_vec(), json)),
+            ValueTree::List(items) | ValueTree::Set(items) => items.iter().for_each(|item| self.add(path, item)),
+            ValueTree::Object(members) => {
+                for (name, (key, value)) in members {
+                    let path = [path, &[name.as_str()]].concat();
+                    self.add(&path, value);
+                    self.keys.insert(path, *key);
+                }
+            }
+        }
+    }
+
+    /// Returns the scalars whose paths `other` does not have.
+    fn missing_in(&self, other: &Contents<'a>) -> impl Iterator<Item = &(Path<'a>, &'a str)> {
+        self.scalars.iter().filter(|(path, _)| !path.is_empty() && !other.keys.contains_key(path))
+    }
+
+    fn values(&self) -> Vec<&'a str> {
+        let mut values = Vec::from_iter(self.scalars.iter().map(|(_, value)| *value));
+        values.sort_unstable();
+        values
+    }
+}

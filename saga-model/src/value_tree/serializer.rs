@@ -1,0 +1,231 @@
+//! Serializes a value into a tree that has the structure of its JSON.
+
+use super::tree::{Key, ValueTree};
+use serde::ser::{self, Error as _, Serialize};
+use serde_json::{Error, Result};
+use std::any::type_name;
+use std::collections::BTreeMap;
+
+impl ValueTree {
+    /// Serializes a value, if it can be serialized.
+    pub(crate) fn of<T: Serialize>(value: &T) -> Option<ValueTree> {
+        value.serialize(TreeSerializer).ok()
+    }
+}
+
+/// Returns whether the type is a hash table, or an iterator over one.
+///
+/// Serde's data model has no sets, but a collection passes itself to `collect_seq`. Type names are not stable: after a
+/// missed match, a set is compared like a list, which can report a false difference but never hides one.
+fn is_hash_table(type_name: &str) -> bool {
+    let collection = type_name.split('<').find(|path| !path.starts_with("core::iter::")).unwrap_or_default();
+    collection.ends_with("::HashSet") || collection.trim_start_matches('&').starts_with("std::collections::hash::")
+}
+
+fn in_variant(variant: Option<&str>, value: ValueTree) -> ValueTree {
+    match variant {
+        Some(variant) => ValueTree::Object(BTreeMap::from([(variant.to_owned(), (Key::Data, value))])),
+        None => value,
+    }
+}
+
+/// Returns the text of a scalar without quotes, as JSON has it in a key.
+fn unquoted(tree: ValueTree) -> Result<String> {
+    match tree {
+        ValueTree::Scalar(json) => Ok(serde_json::from_str(&json).unwrap_or(json)),
+        _ => Err(Error::custom("key must be a string")),
+    }
+}
+
+struct TreeSerializer;
+
+macro_rules! scalars {
+    ($($method:ident $Type:ty),*) => {$(
+        fn $method(self, value: $Type) -> Result<ValueTree> {
+            serde_json::to_string(&value).map(ValueTree::Scalar)
+        }
+    )*};
+}
+
+impl ser::Serializer for TreeSerializer {
+    type Ok = ValueTree;
+    type Error = Error;
+    type SerializeSeq = Items;
+    type SerializeTuple = Items;
+    type SerializeTupleStruct = Items;
+    type SerializeTupleVariant = Items;
+    type SerializeMap = Members;
+    type SerializeStruct = Members;
+    type SerializeStructVariant = Members;
+
+    scalars! {
+        serialize_i8 i8, serialize_i16 i16, serialize_i32 i32, serialize_i64 i64, serialize_i128 i128,
+        serialize_u8 u8, serialize_u16 u16, serialize_u32 u32, serialize_u64 u64, serialize_u128 u128,
+        serialize_f32 f32, serialize_f64 f64, serialize_bool bool, serialize_char char, serialize_str &str
+    }
+
+    fn serialize_bytes(self, bytes: &[u8]) -> Result<ValueTree> {
+        self.collect_seq(bytes)
+    }
+
+    fn serialize_none(self) -> Result<ValueTree> {
+        self.serialize_unit()
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<ValueTree> {
+        value.serialize(self)
+    }
+
+    fn serialize_unit(self) -> Result<ValueTree> {
+        Ok(ValueTree::Scalar("null".to_owned()))
+    }
+
+    fn serialize_unit_struct(self, _: &'static str) -> Result<ValueTree> {
+        self.serialize_unit()
+    }
+
+    fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Result<ValueTree> {
+        self.serialize_str(variant)
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &'static str, value: &T) -> Result<ValueTree> {
+        value.serialize(self)
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        _: &'static str,
+        _: u32,
+        variant: &'static str,
+        value: &T,
+    ) -> Result<ValueTree> {
+        Ok(in_variant(Some(variant), value.serialize(self)?))
+    }
+
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(self, collection: I) -> Result<ValueTree> {
+        let mut items = Vec::new();
+        for item in collection {
+            items.push(item.serialize(TreeSerializer)?);
+        }
+        Ok(if is_hash_table(type_name::<I>()) { ValueTree::set(items) } else { ValueTree::List(items) })
+    }
+
+    fn serialize_seq(self, _: Option<usize>) -> Result<Items> {
+        Ok(Items::default())
+    }
+
+    fn serialize_tuple(self, _: usize) -> Result<Items> {
+        Ok(Items::default())
+    }
+
+    fn serialize_tuple_struct(self, _: &'static str, _: usize) -> Result<Items> {
+        Ok(Items::default())
+    }
+
+    fn serialize_tuple_variant(self, _: &'static str, _: u32, variant: &'static str, _: usize) -> Result<Items> {
+        Ok(Items { variant: Some(variant), ..Items::default() })
+    }
+
+    fn serialize_map(self, _: Option<usize>) -> Result<Members> {
+        Ok(Members::default())
+    }
+
+    fn serialize_struct(self, name: &'static str, _: usize) -> Result<Members> {
+        Ok(Members { is_raw: name.starts_with("$serde_json::"), ..Members::default() })
+    }
+
+    fn serialize_struct_variant(self, _: &'static str, _: u32, variant: &'static str, _: usize) -> Result<Members> {
+        Ok(Members { variant: Some(variant), ..Members::default() })
+    }
+}
+
+#[derive(Default)]
+struct Items {
+    variant: Option<&'static str>,
+    items: Vec<ValueTree>,
+}
+
+macro_rules! sequences {
+    ($($Trait:ident $method:ident),*) => {$(
+        impl ser::$Trait for Items {
+            type Ok = ValueTree;
+            type Error = Error;
+
+            fn $method<T: Serialize + ?Sized>(&mut self, item: &T) -> Result<()> {
+                self.items.push(item.serialize(TreeSerializer)?);
+                Ok(())
+            }
+
+            fn end(self) -> Result<ValueTree> {
+                Ok(in_variant(self.variant, ValueTree::List(self.items)))
+            }
+        }
+    )*};
+}
+
+sequences! {
+    SerializeSeq serialize_element, SerializeTuple serialize_element,
+    SerializeTupleStruct serialize_field, SerializeTupleVariant serialize_field
+}
+
+#[derive(Default)]
+struct Members {
+    variant: Option<&'static str>,
+    /// Whether the only member holds JSON text, which is how a `RawValue` and an exact number serialize themselves.
+    is_raw: bool,
+    members: BTreeMap<String, (Key, ValueTree)>,
+    next: Option<(String, Key)>,
+}
+
+impl Members {
+    fn add(&mut self, value: Result<ValueTree>) -> Result<()> {
+        let (name, key) = self.next.take().ok_or_else(|| Error::custom("a value has no key"))?;
+        self.members.insert(name, (key, value?));
+        Ok(())
+    }
+}
+
+impl ser::SerializeMap for Members {
+    type Ok = ValueTree;
+    type Error = Error;
+
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, name: &T) -> Result<()> {
+        // A struct with a flattened field is serialized as a map. No real map can have unsized keys.
+        let key = if type_name::<T>() == "str" { Key::Field } else { Key::Data };
+        self.next = Some((unquoted(name.serialize(TreeSerializer)?)?, key));
+        Ok(())
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<()> {
+        self.add(value.serialize(TreeSerializer))
+    }
+
+    fn end(mut self) -> Result<ValueTree> {
+        if self.is_raw
+            && let Some((_, (_, json))) = self.members.pop_first()
+        {
+            return Ok(ValueTree::untyped(unquoted(json)?.as_bytes()));
+        }
+        Ok(in_variant(self.variant, ValueTree::Object(self.members)))
+    }
+}
+
+macro_rules! structs {
+    ($($Trait:ident),*) => {$(
+        impl ser::$Trait for Members {
+            type Ok = ValueTree;
+            type Error = Error;
+
+            fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Result<()> {
+                self.next = Some((name.to_owned(), Key::Field));
+                self.add(value.serialize(TreeSerializer))
+            }
+
+            fn end(self) -> Result<ValueTree> {
+                ser::SerializeMap::end(self)
+            }
+        }
+    )*};
+}
+
+structs!(SerializeStruct, SerializeStructVariant);

@@ -1,0 +1,106 @@
+//! Tests of the comparison of values.
+
+use super::Reread;
+use crate::journaled::Journaled;
+use crate::payload::{Payload, hex};
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct Cart {
+    #[serde(alias = "cents")]
+    total: u64,
+    lines: Vec<Line>,
+    by_card: HashMap<String, Line>,
+    routes: HashSet<Vec<u8>>,
+    payment: Option<Payment>,
+    #[serde(flatten)]
+    first: Line,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct Line {
+    count: u32,
+    tags: HashSet<u8>,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Payment {
+    Cash,
+    #[serde(alias = "Credit")]
+    Card {
+        digits: u32,
+        holder: Option<String>,
+    },
+    Split(u8, u8),
+    Voucher(Line),
+}
+
+fn read<T: Journaled>(json: &str) -> Reread {
+    Reread::of::<T>(&Payload::from_bytes(json.as_bytes())).unwrap()
+}
+
+fn difference(left: &str, right: &str) -> Option<String> {
+    read::<Cart>(left).current.difference(&read::<Cart>(right).current)
+}
+
+#[test]
+fn defaults_aliases_unknown_fields_and_the_order_of_sets_are_no_difference() {
+    assert_eq!(difference(r#"{"cents":5,"gone":1}"#, r#"{"total":5,"lines":[]}"#), None);
+    assert_eq!(difference(r#"{"payment":{"Credit":{"digits":1}}}"#, r#"{"payment":{"Card":{"digits":1}}}"#), None);
+    for place in ["@", r#"{"lines":[@]}"#, r#"{"by_card":{"a":@}}"#, r#"{"payment":{"Voucher":@}}"#] {
+        let with = |tags| place.replace('@', &format!(r#"{{"tags":{tags}}}"#));
+        assert_eq!(difference(&with("[1,2,3,4,5,6,7,8]"), &with("[8,7,6,5,4,3,2,1]")), None, "{place}");
+    }
+}
+
+#[test]
+fn a_difference_names_fields_but_no_map_key_or_variant() {
+    for (template, left, right, path) in [
+        (r#"{"count":@}"#, "1", "2", "count"),
+        (r#"{"tags":@}"#, "[1,2]", "[1,3]", "tags"),
+        (r#"{"routes":[@]}"#, "[1,2]", "[2,1]", "routes"),
+        (r#"{"lines":@}"#, r#"[{"tags":[1]},{}]"#, r#"[{},{"tags":[1]}]"#, "lines[0].tags"),
+        (r#"{"by_card":{"4242":{"count":@}}}"#, "1", "2", "by_card.*.count"),
+        (r#"{"by_card":@}"#, "{}", r#"{"4242":{}}"#, "by_card"),
+        (r#"{"payment":@}"#, r#"{"Split":[1,2]}"#, r#"{"Voucher":{}}"#, "payment"),
+    ] {
+        assert_eq!(difference(&template.replace('@', left), &template.replace('@', right)).as_deref(), Some(path));
+    }
+}
+
+#[test]
+fn a_value_that_its_own_type_wrote_is_unchanged() {
+    let line = Line { count: 1, tags: (0..9).collect() };
+    let value = (
+        (u128::MAX, 0.1_f32, 1e300, '"', (), std::ffi::CString::new("a").unwrap()),
+        (BTreeMap::from([(-1, "\n\u{e9}".to_owned())]), BTreeMap::from([(true, serde_json::json!({"a\"": [1.0]}))])),
+        [Payment::Cash, Payment::Split(2, 1), Payment::Card { digits: 1, holder: None }, Payment::Voucher(line)],
+        Cart { routes: (0..9).map(|stop| vec![9, stop]).collect(), ..Cart::default() },
+        RawValue::from_string(r#"{ "a": "\u00e9" }"#.to_owned()).unwrap(),
+    );
+    let reread = Reread::new(value.journal().unwrap().bytes(), value.value_tree().unwrap());
+    assert_eq!((reread.changed_field(), reread.dropped_field()), (None, None));
+}
+
+#[test]
+fn only_a_field_with_a_value_and_without_a_new_name_counts_as_dropped() {
+    for (json, dropped) in [
+        (r#"{"cents":5,"coupon":null,"notes":[],"gift":false}"#, None),
+        (r#"{"payment":{"Credit":{"digits":1}}}"#, None),
+        (r#"{"total":5,"tip":5}"#, Some("tip")),
+        (r#"{"cents":5,"tip":5}"#, Some("tip")),
+        (r#"{"by_card":{"4242":{"limits":{"anna":1}}}}"#, Some("by_card.*.limits")),
+    ] {
+        let reread = read::<Cart>(json);
+        assert_eq!((reread.dropped_field().as_deref(), reread.keeps_values()), (dropped, dropped.is_none()), "{json}");
+    }
+}
+
+#[test]
+fn the_stored_digest_is_stable() {
+    assert_eq!(hex(&read::<Line>(r#"{"tags":[2,1]}"#).current.digest()[..8]), "930fec887e65bd47");
+}

@@ -1,0 +1,144 @@
+//! The tree of a serialized value, and the first difference between two trees.
+
+use serde_json::value::RawValue;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+
+/// JSON that is nested deeper than this is kept as text.
+const MAX_DEPTH: usize = 128;
+
+/// A serialized value. It has no `Debug`, to keep it out of logs.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ValueTree {
+    /// The JSON of a string, a number, a boolean or `null`.
+    Scalar(String),
+    /// Items whose order matters.
+    List(Vec<ValueTree>),
+    /// The sorted items of a hash set.
+    Set(Vec<ValueTree>),
+    /// A struct, a map, or a variant with data.
+    Object(BTreeMap<String, (Key, ValueTree)>),
+}
+
+/// The kind of an object's key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Key {
+    /// The name of a field or of a parameter.
+    Field,
+    /// The key of a map, or the name of a variant. It is part of the value, so no message may contain it.
+    Data,
+}
+
+impl Key {
+    /// Returns the key as a segment of a path.
+    pub(super) fn segment(self, name: &str) -> String {
+        format!(".{}", if self == Key::Field { name } else { "*" })
+    }
+}
+
+/// Tidies a path that was joined from segments.
+pub(super) fn trimmed(path: &str) -> String {
+    path.trim_end_matches(".*").trim_start_matches('.').to_owned()
+}
+
+impl ValueTree {
+    /// Parses JSON whose type is unknown.
+    pub fn untyped(json: &[u8]) -> ValueTree {
+        ValueTree::parse(&String::from_utf8_lossy(json), Key::Data, 0)
+    }
+
+    pub(super) fn parse(json: &str, keys: Key, depth: usize) -> ValueTree {
+        let (json, inner) = (json.trim(), |raw: &RawValue| ValueTree::parse(raw.get(), keys, depth + 1));
+        let parsed = match json.as_bytes().first().filter(|_| depth < MAX_DEPTH) {
+            Some(b'{') => serde_json::from_str(json).ok().map(|members: BTreeMap<String, &RawValue>| {
+                ValueTree::Object(members.into_iter().map(|(name, raw)| (name, (keys, inner(raw)))).collect())
+            }),
+            Some(b'[') => serde_json::from_str(json)
+                .ok()
+                .map(|items: Vec<&RawValue>| ValueTree::List(items.into_iter().map(inner).collect())),
+            // Another program may have chosen other escapes.
+            Some(b'"') if json.contains('\\') => {
+                serde_json::from_str(json).ok().map(|text: serde_json::Value| ValueTree::Scalar(text.to_string()))
+            }
+            _ => None,
+        };
+        parsed.unwrap_or_else(|| ValueTree::Scalar(json.to_owned()))
+    }
+
+    /// Returns the path of the first difference, such as `cart.lines[2].count`. The path contains no value.
+    ///
+    /// `other` is a tree of the same type, or the parsed JSON from which this value was read.
+    pub fn difference(&self, other: &ValueTree) -> Option<String> {
+        self.path_to_difference(other).map(|path| trimmed(&path))
+    }
+
+    fn path_to_difference(&self, other: &ValueTree) -> Option<String> {
+        use ValueTree::{List, Object, Set};
+        match (self, other) {
+            (Object(own), Object(others)) => {
+                let changed = own.iter().find_map(|(name, (key, value))| {
+                    let inner =
+                        others.get(name).map_or(Some(String::new()), |(_, other)| value.path_to_difference(other))?;
+                    Some(key.segment(name) + &inner)
+                });
+                let has_data = || own.values().any(|(key, _)| *key == Key::Data);
+                changed.or_else(|| {
+                    let (name, (key, _)) = others.iter().find(|(name, _)| !own.contains_key(*name))?;
+                    Some(if has_data() { String::new() } else { key.segment(name) })
+                })
+            }
+            (List(own), List(others)) if own.len() == others.len() => {
+                let mut pairs = own.iter().zip(others).enumerate();
+                pairs.find_map(|(index, (own, other))| {
+                    own.path_to_difference(other).map(|inner| format!("[{index}]{inner}"))
+                })
+            }
+            // JSON does not show which of the nested arrays are sets.
+            (Set(_), List(_)) => (self.without_order() != other.without_order()).then(String::new),
+            _ => (self != other).then(String::new),
+        }
+    }
+
+    fn without_order(&self) -> ValueTree {
+        match self {
+            ValueTree::Scalar(_) => self.clone(),
+            ValueTree::List(items) | ValueTree::Set(items) => {
+                ValueTree::set(items.iter().map(ValueTree::without_order).collect())
+            }
+            ValueTree::Object(members) => ValueTree::Object(
+                members.iter().map(|(name, (_, value))| (name.clone(), (Key::Data, value.without_order()))).collect(),
+            ),
+        }
+    }
+
+    pub(super) fn set(mut items: Vec<ValueTree>) -> ValueTree {
+        items.sort_unstable();
+        ValueTree::Set(items)
+    }
+
+    /// Returns whether the value has a set whose order can change each time that it is deserialized.
+    pub(crate) fn has_random_order(&self) -> bool {
+        match self {
+            ValueTree::Scalar(_) => false,
+            ValueTree::Set(items) if items.len() > 1 => true,
+            ValueTree::List(items) | ValueTree::Set(items) => items.iter().any(ValueTree::has_random_order),
+            ValueTree::Object(members) => members.values().any(|(_, value)| value.has_random_order()),
+        }
+    }
+
+    /// Returns a digest of the value. Journals store it.
+    pub(crate) fn digest(&self) -> [u8; 32] {
+        let hash = match self {
+            ValueTree::Scalar(json) => Sha256::new_with_prefix("=").chain_update(json),
+            ValueTree::List(items) | ValueTree::Set(items) => {
+                items.iter().fold(Sha256::new_with_prefix("["), |hash, item| hash.chain_update(item.digest()))
+            }
+            ValueTree::Object(members) => {
+                members.iter().fold(Sha256::new_with_prefix("{"), |hash, (name, (_, value))| {
+                    hash.chain_update(Sha256::digest(name)).chain_update(value.digest())
+                })
+            }
+        };
+        hash.finalize().into()
+    }
+}

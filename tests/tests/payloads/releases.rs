@@ -1,0 +1,159 @@
+//! Releases of one program that differ only in their types, and a service that records their requests.
+
+use crate::fixtures::{settings, virtual_store};
+use crate::harness::Go;
+use saga_core::store::MemoryStore;
+use saga_core::{
+    Done, Engine, EngineBuilder, Found, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, signal, step,
+};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, HashSet};
+use std::sync::{Arc, Mutex};
+
+#[derive(Clone, Default)]
+pub struct Service(Arc<Mutex<Requests>>);
+
+#[derive(Default)]
+struct Requests {
+    seen: Vec<(&'static str, String)>,
+    unanswered: Option<&'static str>,
+    keys: BTreeMap<&'static str, String>,
+    is_empty: bool,
+}
+
+impl Service {
+    /// Loses the reply to the next request of this name.
+    pub fn lose_reply(&self, name: &'static str) {
+        self.0.lock().unwrap().unanswered = Some(name);
+    }
+
+    /// Sets whether lookups find nothing.
+    pub fn set_empty(&self, is_empty: bool) {
+        self.0.lock().unwrap().is_empty = is_empty;
+    }
+
+    pub fn bodies(&self, name: &str) -> Vec<String> {
+        self.0.lock().unwrap().seen.iter().filter(|(seen, _)| *seen == name).map(|(_, body)| body.clone()).collect()
+    }
+
+    pub fn key(&self, name: &str) -> String {
+        self.0.lock().unwrap().keys[name].clone()
+    }
+
+    fn find(&self, key: &str) -> Found<()> {
+        let requests = self.0.lock().unwrap();
+        if requests.is_empty || requests.keys["announce"] != key { Found::NotApplied } else { Found::Applied(()) }
+    }
+
+    fn send(&self, name: &'static str, key: &str, body: &impl Serialize) -> Result<(), PlainFailure> {
+        let mut requests = self.0.lock().unwrap();
+        requests.keys.insert(name, key.to_owned());
+        requests.seen.push((name, serde_json::to_string(body).unwrap()));
+        requests.unanswered.take_if(|lost| *lost == name).map_or(Ok(()), |_| Err(PlainFailure::unknown("no reply")))
+    }
+}
+
+pub struct Site {
+    pub store: Arc<MemoryStore>,
+    pub service: Service,
+}
+
+impl Default for Site {
+    fn default() -> Site {
+        Site { store: virtual_store(), service: Service::default() }
+    }
+}
+
+macro_rules! release {
+    ($name:ident $(#[$attribute:meta])? { $($fields:tt)* }) => {
+        pub mod $name {
+            use super::*;
+
+            #[derive(Debug, Clone, Default, Serialize, Deserialize)]
+            $(#[$attribute])?
+            pub struct Cart { $($fields)* }
+
+            #[step(
+                compensable(undo = unhold, retry(times = 9, base = "1h", cap = "1h")), idempotent(key),
+                retry(times = 9, base = "1h", cap = "1h")
+            )]
+            pub async fn hold(cx: &StepCx<Service>, cart: &Cart) -> Result<Cart, PlainFailure> {
+                cx.env().send("hold", cx.key(), cart).map(|()| cart.clone())
+            }
+
+            async fn unhold(cx: &UndoCx<Service>, cart: &Cart, _: Option<&Cart>) -> Result<(), PlainFailure> {
+                cx.env().send("unhold", cx.undo_key(), cart)
+            }
+
+            #[step(may_stay, idempotent, retry(times = 9, base = "1h", cap = "1h"), redact(carts))]
+            pub async fn save(cx: &StepCx<Service>, carts: &[Cart]) -> Result<(), PlainFailure> {
+                cx.env().send("save", "", &carts)
+            }
+
+            #[step(
+                may_stay, idempotent(key), verifiable(check = find, settle = "1s"),
+                retry(times = 9, base = "1h", cap = "1h")
+            )]
+            pub async fn announce(cx: &StepCx<Service>, cart: Cart) -> Result<(), PlainFailure> {
+                cx.env().send("announce", cx.key(), &cart)
+            }
+
+            async fn find(cx: &StepCx<Service>, _cart: Cart) -> Result<Found<()>, PlainFailure> {
+                Ok(cx.env().find(cx.key()))
+            }
+
+            #[step(irreversible, idempotent(key), retry(times = 9, base = "1h", cap = "1h"))]
+            pub async fn capture(cx: &StepCx<Service>, held: Done<hold>) -> Result<(), PlainFailure> {
+                cx.env().send("capture", cx.key(), &*held)
+            }
+
+            #[saga(version = 1, owner = "shop")]
+            pub async fn listing(cx: &mut Saga, cart: Cart) -> Result<(), PlainFailure> {
+                save(cx, std::slice::from_ref(&cart)).await?;
+                announce(cx, cart).await?;
+                Ok(())
+            }
+
+            #[saga(version = 1, owner = "shop", deadline = "30d")]
+            pub async fn order(cx: &mut Saga, cart: Cart) -> Result<(), PlainFailure> {
+                child(cx, listing(cart.clone())).await?;
+                let held = hold(cx, &prepared(cart)).await?;
+                signal::<Go>(cx).forever().await;
+                capture(cx, held).await?;
+                Ok(())
+            }
+
+            #[saga(version = 1, owner = "shop")]
+            pub async fn standing_order(cx: &mut Saga, cart: Cart) -> Result<(), PlainFailure> {
+                signal::<Go>(cx).forever().await;
+                again(cx, standing_order(cart)).await
+            }
+
+            pub fn worker(site: &Site) -> EngineBuilder<Service> {
+                let builder = Engine::builder(site.store.clone(), site.service.clone()).settings(settings());
+                builder.saga::<order>().saga::<listing>().saga::<standing_order>()
+            }
+        }
+    };
+}
+
+release!(first { pub cents: u64, pub lines: Vec<u8> });
+release!(reversing { pub cents: u64, pub lines: Vec<u8> });
+release!(strict #[serde(deny_unknown_fields)] { pub cents: u64, pub lines: Vec<u8> });
+release!(second {
+    #[serde(default)]
+    pub coupon: Option<String>,
+    pub cents: u64,
+    pub lines: Vec<u8>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub tags: BTreeMap<u8, HashSet<u8>>,
+});
+release!(renamed { #[serde(alias = "cents")] pub total: u64, pub lines: Vec<u8> });
+
+/// Lets the body of one release pass another value than the others.
+fn prepared<T: std::any::Any>(mut cart: T) -> T {
+    if let Some(cart) = (&mut cart as &mut dyn std::any::Any).downcast_mut::<reversing::Cart>() {
+        cart.lines.reverse();
+    }
+    cart
+}
