@@ -114,15 +114,11 @@ impl RunDriver {
             Entry::ClaimDenied { holder, .. } => {
                 (Discrepancy::AmountDiffers, once::late_conflict(&self.run, call, *holder)?)
             }
-            // Not at the intent: a new run may still turn out to be a repeated start, and never be stored.
-            Entry::StepDone { .. } if self.run.claim(call).is_some() => {
-                let earlier = self.registered.changed_keys.report(&step.step, (self.id(), call))?;
-                // Each step has its own number. Those of the call stay free for the reviews of its effect.
-                let steps = self.registered.once.iter().skip_while(|name| **name != step.step);
-                let review = steps.fold(0, |used, _| ReviewKind::number_for_recurrence([used].into_iter()));
-                return self.open_discrepancy(call, review, once::changed_key(&step.step, earlier));
+            _ => {
+                let earlier = || self.registered.changed_keys.report(&step.step, (self.id(), call));
+                let (review, message) = once::changed_key(&self.run, entry, &self.registered.once, earlier)?;
+                return self.open_discrepancy(call, review, message);
             }
-            _ => return None,
         };
         self.open_discrepancy(call, kind.review(call), message)
     }

@@ -11,7 +11,7 @@ use saga_model::decide::{State, once};
 use saga_model::journal::{Run, StepState};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{Page, ReviewRow, RunFilter, StoreError};
+use saga_store::{Page, ReviewRow, RunFilter, StoreError, after};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The size of each sample: a saga's latest runs, its latest completed runs, and the latest claims of a run.
@@ -74,7 +74,7 @@ async fn latest_runs(shared: &Shared, saga: &RegisteredSaga) -> Result<Vec<RunId
     Ok(runs)
 }
 
-/// Returns whether a later call has reported a change of the step's key. It reads all reviews, but only after a change.
+/// Returns whether a later call has reported a change of the step's key.
 async fn is_reported(shared: &Shared, run: &Run, call: CallNumber, step: &StepState) -> Result<bool, StoreError> {
     let reports_it = |review: &ReviewRow| {
         review.last.code.as_deref() == Some(once::KEY_CHANGED)
@@ -82,13 +82,15 @@ async fn is_reported(shared: &Shared, run: &Run, call: CallNumber, step: &StepSt
             && review.opened > step.intended
             && (review.run, review.call) != (run.id, Some(call))
     };
-    let mut page = Page::first(LONGEST_BATCH);
+    let mut last = (step.intended, RunId(uuid::Uuid::nil()), 0);
     loop {
-        let reviews = shared.store.reviews(false, page).await?;
-        if reviews.is_empty() || reviews.iter().any(reports_it) {
-            return Ok(!reviews.is_empty());
+        let reviews =
+            after(|page| shared.store.reviews(false, page), ReviewRow::sort_key, &last, LONGEST_BATCH).await?;
+        match reviews.last() {
+            None => return Ok(false),
+            Some(_) if reviews.iter().any(reports_it) => return Ok(true),
+            Some(review) => last = review.sort_key(),
         }
-        page.skip += reviews.len() as u64;
     }
 }
 

@@ -10,7 +10,9 @@ use super::{Blocker, Next, Situation};
 use crate::contract::{Class, StepContract};
 use crate::definition::Definition;
 use crate::exchange::FailureReport;
-use crate::journal::{Action, ClaimStatus, Discrepancy, Entry, Holder, Reason, Run, StepState, StepStatus, Violation};
+use crate::journal::{
+    Action, ClaimStatus, Discrepancy, Entry, Holder, Reason, ReviewKind, Run, StepState, StepStatus, Violation,
+};
 use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -197,13 +199,26 @@ pub fn late_conflict(run: &Run, call: CallNumber, holder: Holder) -> Option<Fail
     Some(FailureReport::internal(Class::Unknown, Discrepancy::AmountDiffers.name(), message))
 }
 
-/// Returns the report for a step that no longer computes the key that it claimed in the run `earlier`.
-pub fn changed_key(step: &str, earlier: RunId) -> FailureReport {
+/// Returns the number and the report of the non-blocking review that `entry` opens if its step has changed its key.
+///
+/// `steps` are those that declare `once`. `earlier` returns a run whose key the step no longer computes, if any.
+pub fn changed_key(
+    run: &Run,
+    entry: &Entry,
+    steps: &[&str],
+    earlier: impl FnOnce() -> Option<RunId>,
+) -> Option<(u32, FailureReport)> {
+    // Not at the intent: a new run may still turn out to be a repeated start, and never be stored.
+    let Entry::StepDone { call, .. } = *entry else { return None };
+    let step = &run.claim(call).and(run.step(call))?.step;
+    // Each step has its own number. Those of the call stay free for the reviews of its effect.
+    let (index, _) = (0..).zip(steps.iter().rev()).find(|(_, name)| *name == step)?;
+    let earlier = earlier()?;
     let message = format!(
         "`{step}` does not reproduce the `once` key that it claimed in run {earlier}. Unless only an input was renamed, \
          calls can repeat earlier effects: restore the key's name and value, and look for duplicates since the deploy"
     );
-    FailureReport::internal(Class::Unknown, KEY_CHANGED, message)
+    Some((ReviewKind::number_for_changed_key(index), FailureReport::internal(Class::Unknown, KEY_CHANGED, message)))
 }
 
 /// Returns the actions for a call whose claim was denied. `MarkUndone` is about the holder, and releases its claim.

@@ -6,7 +6,7 @@
 //! | 1 to 999,999 | blocking, in the order of the journal |
 //! | 1,000,000 + 10 × call | asks a person for the signal that call number `call` is waiting for |
 //! | the same + 1, 2 or 3 | a discrepancy in step `call` |
-//! | 1,000,000,011, 1,000,000,021 and so on | a discrepancy that recurred after its review was settled |
+//! | 1,000,000,011, 1,000,000,021 and so on | a discrepancy that recurred after its review was settled, or a changed `once` key |
 //!
 //! For a discrepancy, + 1 means that only the remote service has the effect, + 2 that only the journal has it, and + 3
 //! that the amounts differ.
@@ -38,6 +38,11 @@ impl ReviewKind {
     /// Returns the number of the review that asks a person for the signal of this wait.
     pub fn number_for_signal(wait: CallNumber) -> u32 {
         wait.0.saturating_mul(NUMBERS_PER_CALL).saturating_add(FIRST_NON_BLOCKING)
+    }
+
+    /// Returns the number of the review about the changed key of a step. `index` counts the saga's `once` steps from 0.
+    pub(crate) fn number_for_changed_key(index: u32) -> u32 {
+        index.saturating_add(1).saturating_mul(NUMBERS_PER_CALL).saturating_add(RECURRENCE_BASE)
     }
 
     /// Returns a number for the review of a recurring discrepancy. `used` are the run's earlier discrepancy reviews.
