@@ -150,7 +150,11 @@ impl UntypedStart {
 
     /// Takes the owner from the client's engine. Fails if it would execute this start with the code of a namesake.
     pub(crate) fn on(mut self, client: &Client) -> Result<UntypedStart, ClientError> {
-        if let Some((_, registered, owner)) = client.local_sagas.iter().find(|(row, ..)| *row == self.row) {
+        let (sagas, wanted) = (&client.local_sagas, (&self.row.saga, self.row.version));
+        // They are sorted by name and version.
+        let later = sagas[sagas.partition_point(|(row, ..)| (&row.saga, row.version) < wanted)..].iter();
+        let mut candidates = later.take_while(|(row, ..)| (&row.saga, row.version) == wanted);
+        if let Some((_, registered, owner)) = candidates.find(|(row, ..)| *row == self.row) {
             self.identity.check_apart(*registered, "saga")?;
             self.owner = owner;
         }
