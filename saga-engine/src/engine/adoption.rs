@@ -5,8 +5,8 @@
 //! therefore one that the body could have written, and no request is sent.
 
 use super::{Engine, UntypedEngine};
-use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
-use crate::authoring::{AttemptCx, DecodeError, RunsOn, SentTo, Signal, Start, Step, check_signal_type};
+use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, StepTable};
+use crate::authoring::{AttemptCx, DecodeError, Identity, RunsOn, SentTo, Signal, Start, Step, check_signal_type};
 use crate::client::error::{ClientError, ClientFuture};
 use crate::client::start::{StartOptions, UntypedStart};
 use crate::client::step_view::{self, StepView};
@@ -134,6 +134,7 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     /// [`StepCx::effect_key`](crate::authoring::StepCx::effect_key). `evidence` explains how you know, and is stored in
     /// the audit record.
     pub fn applied<T: Step>(mut self, output: &T::Output, key: impl Into<String>, evidence: impl Into<String>) -> Self {
+        self.check_step::<T>();
         let output = Payload::of(output).map(Some);
         self.untyped = self.untyped.with(T::CONTRACT.name, output, key.into(), evidence.into());
         self
@@ -147,6 +148,7 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     ///
     /// The adoption is refused if the step is `transactional`: look up its outcome in your database instead.
     pub fn sent<T: Step>(mut self, key: impl Into<String>, evidence: impl Into<String>) -> Self {
+        self.check_step::<T>();
         if T::CONTRACT.is_transactional() {
             let message = format!(
                 "`{}` is `transactional`, so it would run again: check the database, then adopt it as `applied` or leave it out",
@@ -156,6 +158,15 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
         }
         self.untyped = self.untyped.with(T::CONTRACT.name, Ok(None), key.into(), evidence.into());
         self
+    }
+
+    /// Refuses the adoption if the saga calls another step with the name of `T`.
+    fn check_step<T: Step>(&mut self) {
+        let (given, mut table) = (Identity::of::<T>(T::CONTRACT.name), StepTable::new());
+        S::register(&mut table);
+        if let Err(clash) = table.types.steps.iter().try_for_each(|called| given.check_apart(*called, "step")) {
+            self.untyped.known = Err(clash.into());
+        }
     }
 
     /// Records that the run has already received this signal.

@@ -292,3 +292,14 @@ async fn an_undo_that_has_a_value_which_its_step_lacked_opens_a_review() {
     order.run.cancel("anna", "test").await.unwrap();
     order.review(Reason::UndoFailed, "the undo could miss the effect").await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_adoption_refuses_evidence_about_a_namesake() {
+    let engine = first::worker(&Site::default()).start().await.unwrap();
+    let adopt = || engine.adopt(first::listing(plain()));
+    adopt().applied::<first::save>(&(), "key", "log").dry_run().await.unwrap();
+    for adoption in [adopt().applied::<second::save>(&(), "key", "log"), adopt().sent::<second::save>("key", "log")] {
+        let error = adoption.dry_run().await.unwrap_err().to_string();
+        assert!(error.contains("first::save") && error.contains("second::save"), "{error}");
+    }
+}
