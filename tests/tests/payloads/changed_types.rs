@@ -1,7 +1,7 @@
 //! Open runs survive compatible changes of their types, and no such change alters a request that is in doubt.
 
 use super::codec::cipher;
-use super::releases::{Service, Site, first, renamed, reversing, second, strict};
+use super::releases::{Service, Site, first, renamed, reversing, second, skipping, strict};
 use crate::harness::{Go, Harness, let_workers_run};
 use saga_core::decide::State;
 use saga_core::journal::{Decision, Reason};
@@ -255,7 +255,7 @@ async fn an_undo_in_doubt_is_retried_only_by_code_that_reads_the_same_values() {
     for (sender, is_same) in [(second::worker as Release, true), (first::worker, false)] {
         let mut order = Deployment::start(first::worker, first::order(plain()), "unhold").await;
         order.deploy(sender).await;
-        order.run.cancel("anna", "test").await.unwrap();
+        let _ = order.run.cancel("anna", "test").await.unwrap();
         let_workers_run().await;
         order.deploy(second::worker).await;
         if !is_same {
@@ -272,7 +272,7 @@ async fn an_undo_that_lacks_a_recorded_value_needs_one_decision() {
     for cart in [upgraded(), with_coupon()] {
         let mut order = Deployment::start(second::worker, second::order(cart.clone()), "unhold").await;
         order.deploy(first::worker).await;
-        order.run.cancel("anna", "test").await.unwrap();
+        let _ = order.run.cancel("anna", "test").await.unwrap();
         if cart.coupon.is_some() {
             let review = order.review(Reason::UndoFailed, "`cart.coupon`, so the undo could miss the effect").await;
             assert_eq!(order.sent("unhold"), 0);
@@ -289,7 +289,7 @@ async fn an_undo_that_has_a_value_which_its_step_lacked_opens_a_review() {
     order.decide(&order.review(Reason::UnknownOutcome, "`cart.coupon`").await, Decision::Retry).await;
     let_workers_run().await;
     order.deploy(second::worker).await;
-    order.run.cancel("anna", "test").await.unwrap();
+    let _ = order.run.cancel("anna", "test").await.unwrap();
     order.review(Reason::UndoFailed, "the undo could miss the effect").await;
 }
 
@@ -302,4 +302,13 @@ async fn an_adoption_refuses_evidence_about_a_namesake() {
         let error = adoption.dry_run().await.unwrap_err().to_string();
         assert!(error.contains("first::save") && error.contains("second::save"), "{error}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_field_that_is_not_serialized_lets_a_retry_go_ahead() {
+    let mut order = Deployment::start(first::worker, first::order(plain()), "hold").await;
+    order.deploy(skipping::worker).await;
+    order.run.send(Go).await.unwrap();
+    order.assert_state(State::Completed).await;
+    assert_eq!(order.site.service.bodies("hold"), [r#"{"cents":5,"lines":[1,2]}"#; 2]);
 }

@@ -148,6 +148,12 @@ release!(second {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub tags: BTreeMap<u8, HashSet<u8>>,
 });
+release!(skipping {
+    pub cents: u64,
+    pub lines: Vec<u8>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub coupon: Option<String>,
+});
 release!(renamed { #[serde(alias = "cents")] pub total: u64, pub lines: Vec<u8> });
 
 /// Lets the body of one release pass another value than the others.
