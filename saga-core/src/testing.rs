@@ -31,8 +31,8 @@
 //! ```
 
 pub use saga_testing::{
-    BodyOutcome, BodyRun, BodyTest, ContractReport, ContractTest, Experiment, Finding, LockFile, LockReport, TestCall,
-    TestCx, Verdict, body, contract, contract_with, lock_file, without_store,
+    BodyOutcome, BodyRun, BodyTest, ContractReport, ContractTest, Experiment, Finding, LockFile, LockReport,
+    StubbedPart, TestCall, TestCx, Verdict, body, contract, contract_with, lock_file, without_store,
 };
 #[doc(hidden)]
 pub use saga_testing::{Callable, StubInput};

@@ -139,7 +139,13 @@ impl Request {
         result
     }
 
-    async fn perform(&self, run: &TestRun, phase: Phase, made: Option<&Payload>) -> Result<Success, Failed> {
+    /// Calls the function and commits its transaction. Fails only if the function returned no result.
+    pub(crate) async fn execute(
+        &self,
+        run: &TestRun,
+        phase: Phase,
+        made: Option<&Payload>,
+    ) -> Result<AttemptResult, Failed> {
         let contract = self.contract();
         let timeout = contract.timeout.min(LONGEST);
         let refused = |message: String| Failed::new(Class::Refused, message);
@@ -160,14 +166,18 @@ impl Request {
             let commit = result.as_mut().ok().and_then(|result| result.commit.take());
             transaction.finish(commit).await.map_err(refused)?;
         }
-        let AttemptResult { outcome, error, .. } = result?;
+        result
+    }
+
+    async fn perform(&self, run: &TestRun, phase: Phase, made: Option<&Payload>) -> Result<Success, Failed> {
+        let AttemptResult { outcome, error, .. } = self.execute(run, phase, made).await?;
         match outcome {
             Outcome::Done(output) => Ok(Success::Done(output)),
             Outcome::Found(found) => Ok(Success::Found(found)),
             Outcome::Undone => Ok(Success::Undone),
             Outcome::Failed(report, _) => Err(Failed { report, error, retry_after: None }),
             Outcome::Deferred(report, _, delay) => Err(Failed { report, error, retry_after: Some(delay) }),
-            _ => Err(Failed::new(unknown, "it was interrupted")),
+            _ => Err(Failed::new(Class::Unknown, "it was interrupted")),
         }
     }
 

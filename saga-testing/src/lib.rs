@@ -18,7 +18,7 @@ mod lock;
 mod step;
 mod transaction;
 
-pub use body::{BodyOutcome, BodyRun, BodyTest, Callable, StubInput, body};
+pub use body::{BodyOutcome, BodyRun, BodyTest, Callable, StubInput, StubbedPart, body};
 pub use contract::{ContractReport, ContractTest, Experiment, Finding, Verdict, contract, contract_with};
 pub use lock::{LockFile, LockReport, lock_file};
 #[doc(hidden)]

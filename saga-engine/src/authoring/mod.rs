@@ -20,6 +20,7 @@ mod join;
 mod label;
 mod params;
 mod part;
+mod part_call;
 mod plain_failure;
 mod probes;
 mod race;

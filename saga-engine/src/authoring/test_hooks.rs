@@ -2,8 +2,10 @@
 //!
 //! They are free functions, so that the public types get no methods that production code could call.
 
-use super::step_table::{AttemptInput, Projection};
-use super::{AttemptCx, Call, CancelFlag, Done, Fence, InputReader, SagaType, Start, Step, StepCx, UndoCx, UndoReason};
+use super::step_table::{AnyStep, AttemptInput, Projection, StepTable};
+use super::{
+    AttemptCx, Call, CancelFlag, Done, Fence, InputReader, RunsOn, SagaType, Start, Step, StepCx, UndoCx, UndoReason,
+};
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::Outcome;
 use saga_model::exchange::Failure;
@@ -143,6 +145,14 @@ pub fn call_inputs<S: Step>(call: Call<'_, S>) -> Result<(Payload, Vec<CallNumbe
 /// Returns the serialized inputs of a start.
 pub fn start_inputs<S: SagaType>(start: Start<S>) -> Result<Payload, String> {
     start.inputs().map_err(|error| error.to_string())
+}
+
+/// Returns the steps of a saga and of its parts, bound to an environment.
+pub fn steps_of<S: RunsOn<P>, P>(environment: P) -> Vec<Arc<dyn AnyStep>> {
+    let mut table = StepTable::new();
+    S::register(&mut table);
+    let steps = table.bind((&Arc::new(environment)).into());
+    steps.contracts().filter_map(|contract| steps.get(contract.name).cloned()).collect()
 }
 
 /// Collects the data of an attempt.

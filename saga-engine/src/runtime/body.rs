@@ -71,6 +71,12 @@ impl Body {
         self.exchange.set_part_versions(versions);
     }
 
+    /// Returns the channel to the body, through which a test replaces parts.
+    #[cfg(feature = "testing")]
+    pub fn exchange(&self) -> &Exchange {
+        &self.exchange
+    }
+
     pub(crate) fn next_call(&self) -> CallNumber {
         self.exchange.next_call()
     }

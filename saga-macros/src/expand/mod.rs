@@ -10,6 +10,7 @@ mod main;
 mod notes;
 mod outline;
 mod part;
+mod part_function;
 mod saga;
 mod step;
 mod text;

@@ -20,6 +20,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     // An invalid part still implements `Part`, so that its callers get no follow-up errors.
     let (is_sound, incomplete) = (errors.is_empty() && part.body.is_some(), Graph::incomplete());
     let (graph, precise) = if is_sound { (&part.graph, part.checked()) } else { (&incomplete, &incomplete) };
+    let function = is_sound.then(|| super::part_function::stubbable(part)).flatten().unwrap_or(function);
     let (marker, fallback, imports) = (text::marker(item), fallback(part), imports(part));
     let steps =
         text::code(&part.settings, &format!("::saga_core::__private::nodes::<{}>()", steps(&outline::steps(graph))));

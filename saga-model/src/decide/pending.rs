@@ -125,7 +125,8 @@ impl PendingRequests {
         self.get(call).filter(|request| !matches!(request.kind, RequestKind::Withdrawn))
     }
 
-    pub(super) fn get(&self, call: CallNumber) -> Option<&Request> {
+    /// Returns the request of a call, unless it has been answered.
+    pub fn get(&self, call: CallNumber) -> Option<&Request> {
         self.requests.get(call)
     }
 

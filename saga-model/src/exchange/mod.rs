@@ -6,12 +6,14 @@
 
 mod failure;
 mod inputs;
+mod part_stubs;
 
 pub use failure::{
     BLOB_STORE_FAILED, Failure, FailureReport, Found, KEY_MISMATCH, KEY_REUSED, StepError, StepErrorRecord, Unanswered,
     catch_panic, cut, display_safely,
 };
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
+pub use part_stubs::PartStubs;
 
 use crate::definition::PartVersions;
 use crate::payload::{Payload, PayloadError};
@@ -208,6 +210,7 @@ struct State {
     fault: Option<Box<BodyFault>>,
     /// The calls of the parts and branches that have failed, and whose error the body has handled.
     failed: Vec<CallNumber>,
+    part_stubs: Option<Box<PartStubs>>,
 }
 
 impl State {
@@ -295,6 +298,16 @@ impl Exchange {
     /// Removes and returns the calls recorded by `note_failed`. The simulator checks them.
     pub fn take_failed(&self) -> Vec<CallNumber> {
         self.with_state(|state| std::mem::take(&mut state.failed))
+    }
+
+    /// Replaces parts in a test. Call it before the body's first poll.
+    pub fn stub_parts(&self, stubs: PartStubs) {
+        self.with_state(|state| state.part_stubs = Some(Box::new(stubs)));
+    }
+
+    /// Calls `action`, if a test has replaced parts.
+    pub fn with_part_stubs<T>(&self, action: impl FnOnce(&mut PartStubs) -> Option<T>) -> Option<T> {
+        self.with_state(|state| action(state.part_stubs.as_mut()?))
     }
 
     /// Returns the ID of the run.

@@ -1,6 +1,9 @@
 //! Drives a body with the engine's decision function, in virtual time. Stubs take the place of steps and children.
 
-use super::inputs::{RawInput, Reply, describe, split};
+use super::inputs::{NOT_A_CALL, RawInput, Reply, Respond, describe, split};
+use super::part::{MadeUp, StubbedPart};
+use super::real_steps::RealSteps;
+use super::target::Target;
 use crate::duration_text;
 use saga_engine::runtime::body::Body;
 use saga_model::contract::{Class, Keep, StepContract};
@@ -9,20 +12,21 @@ use saga_model::decide::{
     to_perform,
 };
 use saga_model::definition::Definition;
-use saga_model::exchange::FailureReport;
-use saga_model::journal::{CallState, ChildReport, Entry, Look, Phase, Run, StepState, WaitKind};
+use saga_model::exchange::{FailureReport, PartStubs, RequestKind};
+use saga_model::journal::{By, CallState, ChildReport, Entry, Look, Phase, Run, RunPhase, StepState, WaitKind};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
+use std::any::TypeId;
+use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::time::Duration;
 use uuid::Uuid;
 
 /// The most decisions of one turn. The journal limit stops forward work long before, so this only prevents a hang.
 const MAX_DECISIONS: u64 = JOURNAL_LIMIT * 100;
 
-pub(super) type Respond<'a> = Box<dyn FnMut(&[RawInput]) -> Result<Reply, String> + 'a>;
-
 pub(super) struct Stub<'a> {
-    pub(super) name: &'static str,
+    pub(super) target: Target,
     pub(super) phase: Phase,
     pub(super) respond: Respond<'a>,
     pub(super) delay: Duration,
@@ -41,6 +45,8 @@ pub(super) struct Line {
 #[derive(Debug, Default)]
 pub(super) struct Record {
     pub(super) lines: Vec<Line>,
+    /// The types of the steps and children that the body has called, by name.
+    pub(super) called: BTreeMap<&'static str, Target>,
     pub(super) undone: Vec<String>,
     /// The sagas that would start as independent runs.
     started: Vec<String>,
@@ -60,6 +66,7 @@ pub(super) struct Driver<'a> {
     keeps: &'static [Keep],
     build: fn(RunId, Payload) -> Body,
     stubs: Vec<Stub<'a>>,
+    pub(super) real_steps: Option<RealSteps>,
     retries: RetryDefaults,
     pub(super) now: Timestamp,
     /// The future events, in the order in which they were scheduled.
@@ -82,6 +89,45 @@ struct Turn {
     /// The name of the signal that each wait has received.
     received: Vec<(CallNumber, String)>,
     next_inputs: Option<Payload>,
+    made_up: Vec<MadeUp>,
+}
+
+impl Turn {
+    /// Returns the stubbed part that has requested this sleep, if any.
+    fn part_at(&self, call: CallNumber) -> Option<TypeId> {
+        self.body.exchange().with_part_stubs(|stubs| stubs.calls.get(&call).copied())
+    }
+
+    fn target_of(&self, call: CallNumber) -> Option<Target> {
+        let BodyState::Pending(requests) = &self.body.state else { return None };
+        let RequestKind::Step { name, inputs } = &requests.get(call)?.kind else { return None };
+        Some(Target::called(name, inputs.callee?))
+    }
+
+    /// Journals the made-up steps that are next. The decision function would reject those that require private steps.
+    fn journal_made_up(&mut self, now: Timestamp) -> Result<(), String> {
+        for &(call, contract, ref output) in &self.made_up {
+            if call.0 as usize != self.run.calls.len() || self.run.phase != RunPhase::Forward {
+                continue;
+            }
+            let intent = Entry::StepIntended {
+                call,
+                step: contract.name.to_owned(),
+                inputs: Payload::from_bytes(*b"{}"),
+                needs: Vec::new(),
+                consumes: Vec::new(),
+                pivot: contract.is_irreversible(),
+                transactional: false,
+                child: None,
+                key: None,
+                worker: None,
+            };
+            for entry in [intent, Entry::StepDone { call, output: output.clone(), by: By::Reply }] {
+                self.run.apply(&entry, now).map_err(|error| error.to_string())?;
+            }
+        }
+        Ok(())
+    }
 }
 
 impl<'a> Driver<'a> {
@@ -101,6 +147,7 @@ impl<'a> Driver<'a> {
             keeps,
             build,
             stubs,
+            real_steps: None,
             retries,
             now,
             events,
@@ -126,16 +173,21 @@ impl<'a> Driver<'a> {
         let run = Run::begin(RunId::fresh(), &started, self.now).map_err(|error| error.to_string())?;
         let body = (self.build)(run.id, inputs);
         body.set_history(&run);
-        let (due, lines, received) = Default::default();
-        let mut turn = Turn { run, body, due, lines, received, next_inputs: None };
+        let parts = self.stubs.iter().filter(|stub| matches!(stub.respond, Respond::Part(_)));
+        let delays = parts.map(|stub| (stub.target.id, stub.delay)).collect();
+        body.exchange().stub_parts(PartStubs { delays, ..PartStubs::default() });
+        let (due, lines, received, made_up) = Default::default();
+        let mut turn = Turn { run, body, due, lines, received, made_up, next_inputs: None };
         self.deliver(&mut turn)?;
         for _ in 0..MAX_DECISIONS {
+            turn.journal_made_up(self.now)?;
             match self.decide(&turn) {
                 Next::Write(entries) => entries.iter().try_for_each(|entry| self.write(&mut turn, entry))?,
                 Next::Poll => {
                     turn.body.poll();
                 }
                 Next::Answer(call, answer) => {
+                    self.call_part_stub(&mut turn, call)?;
                     turn.body.answer(call, answer);
                     turn.body.poll();
                 }
@@ -177,7 +229,7 @@ impl<'a> Driver<'a> {
     /// Sends the due attempts, and advances the time to `until` or to the next event.
     fn wait(&mut self, turn: &mut Turn, until: Option<Timestamp>) -> Result<(), String> {
         for start in std::mem::take(&mut turn.due) {
-            self.send(&turn.run, start)?;
+            self.send(turn, start)?;
         }
         let next = self.events.iter().map(|(at, _)| *at).chain(until).min();
         self.now = self.now.max(next.ok_or_else(|| endless_wait(&turn.run))?);
@@ -206,9 +258,14 @@ impl<'a> Driver<'a> {
         contract.ok_or_else(|| format!("call {call} is not a step"))
     }
 
-    fn send(&mut self, run: &Run, start: AttemptStart) -> Result<(), String> {
-        let timeout = self.contract(run, start.call)?.timeout;
+    fn send(&mut self, turn: &Turn, start: AttemptStart) -> Result<(), String> {
+        let run = &turn.run;
+        let StepContract { name, timeout, .. } = *self.contract(run, start.call)?;
+        let replaces =
+            |stub: &Stub<'_>| stub.target.name == Some(name) && [Phase::Forward, start.phase].contains(&stub.phase);
+        let is_stubbed = self.stubs.iter().any(replaces) || turn.made_up.iter().any(|(call, ..)| *call == start.call);
         let (outcome, delay) = match start.phase {
+            _ if !is_stubbed && let Some(steps) = &self.real_steps => (steps.attempt(run, start)?, Duration::ZERO),
             Phase::Undo => (Outcome::Undone, Duration::ZERO),
             phase => match self.call_stub(run, start.call, phase)? {
                 (Reply::Step(_), delay) if delay > timeout => {
@@ -225,18 +282,44 @@ impl<'a> Driver<'a> {
 
     fn call_stub(&mut self, run: &Run, call: CallNumber, phase: Phase) -> Result<(Reply, Duration), String> {
         let (name, inputs) = inputs_of(run, call)?;
-        let Some(stub) = self.stubs.iter_mut().find(|stub| stub.name == name && stub.phase == phase) else {
+        let Some(stub) = self.stubs.iter_mut().find(|stub| stub.target.name == Some(name) && stub.phase == phase)
+        else {
+            let function = self.record.called.get(name).map_or(name, |called| called.function());
+            let is_child = self.definition.child(name).is_some();
+            let alternative = if is_child { "" } else { ", or run it with `.environment(..)`" };
             let call = describe(name, &inputs);
             return Err(match phase {
                 Phase::Check => {
-                    format!("the outcome of {call} is unknown, and its check has no stub: add `.check({name}, ..)`")
+                    format!("the outcome of {call} is unknown, and its check has no stub: add `.check({function}, ..)`")
                 }
-                _ => format!("the body calls {call}, which has no stub: add `.stub({name}, ..)`"),
+                _ => format!("the body calls {call}, which has no stub: add `.stub({function}, ..)`{alternative}"),
             });
         };
         stub.is_used = true;
-        let reply = (stub.respond)(&inputs).map_err(|error| format!("the stub of `{name}` cannot be used: {error}"))?;
+        let Respond::Call(respond) = &mut stub.respond else { return Err(NOT_A_CALL.to_owned()) };
+        let reply = respond(&inputs).map_err(|error| format!("the stub of `{name}` cannot be used: {error}"))?;
         Ok((reply, stub.delay))
+    }
+
+    /// If `call` stands for a stubbed part, calls the stub and leaves its result for the body's next poll.
+    fn call_part_stub(&mut self, turn: &mut Turn, call: CallNumber) -> Result<(), String> {
+        let (part, exchange, steps) = (turn.part_at(call), turn.body.exchange(), Rc::default());
+        let stub = self.stubs.iter_mut().find(|stub| Some(stub.target.id) == part);
+        let Some(Stub { respond: Respond::Part(respond), target, .. }) = stub else { return Ok(()) };
+        let result = respond(StubbedPart { run: turn.run.id, first: exchange.next_call(), steps: Rc::clone(&steps) });
+        let steps = steps.take();
+        let is_called =
+            |step: &StepContract| self.definition.step(step.name).is_some_and(|own| own.function() == step.function());
+        if let Some((_, step, _)) = steps.iter().find(|(_, step, _)| !is_called(step)) {
+            let (part, (module, step)) = (target.label(), step.function());
+            return Err(format!("the stub of `{part}` completes `{module}::{step}`, which the saga never calls"));
+        }
+        exchange.with_part_stubs(|stubs| {
+            stubs.steps.insert(call, steps.iter().map(|(_, step, _)| step.name).collect());
+            stubs.results.insert(call, result)
+        });
+        turn.made_up.extend(steps);
+        Ok(())
     }
 
     fn end_attempt(
@@ -303,7 +386,18 @@ impl<'a> Driver<'a> {
     fn log(&mut self, turn: &mut Turn, entry: &Entry) -> Result<(), String> {
         let (run, record) = (&turn.run, &mut self.record);
         match entry {
+            Entry::WaitStarted { call, .. } => {
+                if let Some(stub) = self.stubs.iter_mut().find(|stub| Some(stub.target.id) == turn.part_at(*call)) {
+                    stub.is_used = true;
+                    record.add(format!("part {}", stub.target.label()));
+                }
+            }
+            Entry::WaitElapsed { call } if turn.part_at(*call).is_some() => {}
             Entry::StepIntended { call, child, .. } => {
+                if let Some(called) = turn.target_of(*call) {
+                    self.stubs.iter().try_for_each(|stub| stub.target.check_against(called))?;
+                    record.called.insert(called.label(), called);
+                }
                 let (name, inputs) = inputs_of(run, *call)?;
                 turn.lines.push((*call, record.lines.len()));
                 record.add_call(if child.is_some() { "child " } else { "" }, name, inputs);
@@ -360,7 +454,8 @@ impl<'a> Driver<'a> {
         stubs.chain(messages).collect()
     }
 
-    fn explain_unused(&self, &Stub { name, phase, .. }: &Stub<'_>) -> String {
+    fn explain_unused(&self, &Stub { target, phase, .. }: &Stub<'_>) -> String {
+        let name = target.label();
         let step = self.definition.step(name);
         match phase {
             Phase::Check if step.is_none_or(|step| step.verification.is_some()) => {

@@ -4,6 +4,9 @@
 //! function of the same name does, so a test passes that function. A borrowed input must outlive the test's closures,
 //! so it is leaked.
 
+use super::part::StubbedPart;
+use super::target::Target;
+use saga_engine::authoring::generated::PartCall;
 use saga_engine::authoring::{Call, Done, SagaType, Start, Step, test_hooks};
 use saga_model::decide::Outcome;
 use saga_model::exchange::Saga;
@@ -13,6 +16,7 @@ use saga_model::run::{CallNumber, RunId};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
+use std::any::Any;
 use std::fmt;
 use std::marker::PhantomData;
 
@@ -146,14 +150,26 @@ fn child_reply<S: SagaType>(result: Result<S::Output, S::Error>) -> Result<Reply
     report.map(Reply::Child).map_err(|error| error.to_string())
 }
 
-/// The function that `#[step]` or `#[saga]` generates. `Signature` is inferred.
+type RespondToCall<'a> = Box<dyn FnMut(&[RawInput]) -> Result<Reply, String> + 'a>;
+
+/// The closure of a stub, with its types erased.
+pub enum Respond<'a> {
+    /// Replaces a step, a check or a child.
+    Call(RespondToCall<'a>),
+    /// Replaces a part.
+    Part(Box<dyn FnMut(StubbedPart) -> Box<dyn Any + Send> + 'a>),
+}
+
+pub(super) const NOT_A_CALL: &str = "expected a step or a saga: a part has no check and no recorded inputs";
+
+/// The function that `#[step]`, `#[saga]` or `#[part]` generates. `Signature` is inferred.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` is not a step or a saga",
-    label = "pass the name of a function that is declared with `#[step]` or `#[saga]`",
-    note = "a part needs no stub: its code runs, and its steps need stubs"
+    message = "`{Self}` is not a step, a saga or a part that can be stubbed",
+    label = "pass the name of a function that is declared with `#[step]`, `#[saga]` or `#[part]`",
+    note = "a part with a generic or borrowed result cannot be stubbed: stub its steps, or run them with `.environment(..)`"
 )]
 pub trait Callable<Signature> {
-    /// The name of the step or saga.
+    /// The name of the step or saga; empty for a part.
     const NAME: &'static str;
     /// The inputs: `()` for none, the value itself for one, and a tuple for several.
     type Inputs;
@@ -167,6 +183,14 @@ pub trait Callable<Signature> {
 
     /// Serializes the result of a stub.
     fn reply(result: Result<Self::Output, Self::Error>) -> Result<Reply, String>;
+
+    /// Returns the type behind the function.
+    fn target() -> Target;
+
+    /// Erases the types of a stub.
+    fn respond<'a>(mut stub: impl FnMut(Self::Inputs) -> Result<Self::Output, Self::Error> + 'a) -> Respond<'a> {
+        Respond::Call(Box::new(move |inputs| Self::reply(stub(Self::read(inputs)?))))
+    }
 }
 
 macro_rules! callable {
@@ -175,6 +199,34 @@ macro_rules! callable {
             for<'a> Fn(&'a mut Saga $(, $Input)*) -> Call<'a, S>);
         callable!(@impl SagaType, S::DEFINITION.name, child_reply, Start<S>, $($Input $Form),*;
             Fn($($Input),*) -> Start<S>);
+
+        impl<Function, P: 'static, Body, T: Send + 'static, Error: Send + 'static $(, $Input)*>
+            Callable<(PartCall<P, Body>, $($Input,)*)> for Function
+        where
+            Function: Fn(&'static mut Saga $(, $Input)*) -> PartCall<P, Body>,
+            Body: Future<Output = Result<T, Error>>,
+        {
+            const NAME: &'static str = "";
+            type Inputs = StubbedPart;
+            type Output = T;
+            type Error = Error;
+
+            fn read(_: &[RawInput]) -> Result<StubbedPart, String> {
+                Err(NOT_A_CALL.to_owned())
+            }
+
+            fn reply(_: Result<T, Error>) -> Result<Reply, String> {
+                Err(NOT_A_CALL.to_owned())
+            }
+
+            fn target() -> Target {
+                Target::of::<P>(None)
+            }
+
+            fn respond<'a>(mut stub: impl FnMut(StubbedPart) -> Result<T, Error> + 'a) -> Respond<'a> {
+                Respond::Part(Box::new(move |part| Box::new(stub(part))))
+            }
+        }
     )*};
     (@impl $Kind:ident, $name:expr, $reply:ident, $Marker:ty, $($Input:ident $Form:ident),*; $($Function:tt)*) => {
         #[allow(unused_parens, clippy::needless_question_mark, reason = "a single input is not wrapped in a tuple")]
@@ -195,6 +247,10 @@ macro_rules! callable {
 
             fn reply(result: Result<S::Output, S::Error>) -> Result<Reply, String> {
                 $reply::<S>(result)
+            }
+
+            fn target() -> Target {
+                Target::of::<S>(Some($name))
             }
         }
     };

@@ -1,16 +1,21 @@
-//! Runs a saga's body along one path, with stubs for its steps and children.
+//! Runs a saga's body along one path, with stubs for its steps, parts and children.
 
 mod driver;
 mod inputs;
 mod outcome;
+mod part;
+mod real_steps;
+mod target;
 
 pub use inputs::{Callable, StubInput};
 pub use outcome::{BodyOutcome, BodyRun};
+pub use part::StubbedPart;
 
 use crate::fail;
-use driver::{Driver, Respond, Stub};
-use inputs::{Reply, step_reply};
-use saga_engine::authoring::{Answers, Awaits, Found, Request, SagaType, Signal, Start, Step, test_hooks};
+use driver::{Driver, Stub};
+use inputs::{NOT_A_CALL, Reply, Respond, step_reply};
+use real_steps::RealSteps;
+use saga_engine::authoring::{Answers, Awaits, Found, Request, RunsOn, SagaType, Signal, Start, Step, test_hooks};
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::definition_of;
 use saga_model::contract::Retry;
@@ -21,6 +26,7 @@ use saga_model::run::Timestamp;
 use std::fmt;
 use std::marker::PhantomData;
 use std::time::Duration;
+use target::Target;
 
 /// The default start of virtual time: 2030-01-01T00:00:00Z.
 const START: Timestamp = Timestamp(1_893_456_000_000_000);
@@ -34,11 +40,12 @@ const MAX_LISTED_CALLS: usize = 30;
 /// retries, timeouts, the deadline and the order of undos are as in production. Limits and `alone` do not apply.
 ///
 /// Time is virtual. A wait for which the test has no signal times out at once. `new_uuid` returns the same distinct
-/// values in every execution. Every undo succeeds.
+/// values in every execution. The undo of a stub always succeeds.
 pub fn body<'a, S: SagaType>(start: Start<S>) -> BodyTest<'a, S> {
     BodyTest {
         inputs: test_hooks::start_inputs(start),
         stubs: Vec::new(),
+        real_steps: None,
         messages: Vec::new(),
         last: None,
         start: START,
@@ -55,6 +62,7 @@ pub struct BodyTest<'a, S> {
     /// The saga's inputs, or the first mistake in the test's configuration.
     inputs: Result<Payload, String>,
     stubs: Vec<Stub<'a>>,
+    real_steps: Option<RealSteps>,
     messages: Vec<(Duration, Command)>,
     last: Option<Added>,
     start: Timestamp,
@@ -73,30 +81,37 @@ enum Added {
 
 impl<S> fmt::Debug for BodyTest<'_, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let stubs: Vec<_> = self.stubs.iter().map(|stub| stub.name).collect();
+        let stubs: Vec<_> = self.stubs.iter().map(|stub| stub.target.label()).collect();
         f.debug_struct("BodyTest").field("stubs", &stubs).finish_non_exhaustive()
     }
 }
 
 impl<'a, S: SagaType> BodyTest<'a, S> {
-    /// Replaces a step or a child saga with a closure: `.stub(reserve, |(title, copies)| Ok(7))`.
+    /// Replaces a step, a child or a part with a closure: `.stub(reserve, |(title, copies)| Ok(7))`.
     ///
     /// The closure gets `()` for no inputs, the value itself for one, and a tuple for several. It is called for each
     /// attempt, and the class of its error determines whether the step is retried.
+    ///
+    /// The closure of a part gets a [`StubbedPart`] instead of the inputs, which need not be serializable. It makes up
+    /// evidence: `.stub(secure, |part| Ok(part.done::<authorize>(7)))`.
     ///
     /// The compiler cannot infer the inputs of a step that takes a `&[u8]`. Use [`BodyTest::returns`] for such a step.
     pub fn stub<F: Callable<Signature>, Signature>(
         self,
         _function: F,
-        mut stub: impl FnMut(F::Inputs) -> Result<F::Output, F::Error> + 'a,
+        stub: impl FnMut(F::Inputs) -> Result<F::Output, F::Error> + 'a,
     ) -> Self {
-        self.add_stub(F::NAME, Phase::Forward, Box::new(move |inputs| F::reply(stub(F::read(inputs)?))))
+        self.add_stub(F::target(), Phase::Forward, F::respond(stub))
     }
 
     /// Replaces a step with a fixed result for all its attempts: `.returns::<charge>(Ok(7))`.
     pub fn returns<T: Step>(self, result: Result<T::Output, T::Error>) -> Self {
         let reply = step_reply::<T>(result);
-        self.add_stub(T::CONTRACT.name, Phase::Forward, Box::new(move |_| reply.clone()))
+        self.add_stub(
+            Target::of::<T>(Some(T::CONTRACT.name)),
+            Phase::Forward,
+            Respond::Call(Box::new(move |_| reply.clone())),
+        )
     }
 
     /// Replaces the check of a step: `.check(charge, |_| Found::NotApplied)`. Only an unknown outcome leads to a check.
@@ -105,7 +120,7 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
         _step: F,
         mut check: impl FnMut(F::Inputs) -> Found<F::Output> + 'a,
     ) -> Self {
-        let respond: Respond<'a> = Box::new(move |inputs| {
+        let respond = Respond::Call(Box::new(move |inputs| {
             Ok(Reply::Step(Outcome::Found(match check(F::read(inputs)?) {
                 Found::Applied(output) => match F::reply(Ok(output))? {
                     Reply::Step(Outcome::Done(output)) => Found::Applied(output),
@@ -115,8 +130,23 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
                 Found::Pending => Found::Pending,
                 Found::CannotTell => Found::CannotTell,
             })))
-        });
-        self.add_stub(F::NAME, Phase::Check, respond)
+        }));
+        self.add_stub(F::target(), Phase::Check, respond)
+    }
+
+    /// Runs the steps that have no stub, with their checks and undos, against this environment.
+    ///
+    /// Use it with a library's mock if the library's parts call private steps. Children still need stubs. The attempts
+    /// run one at a time on a runtime of their own, while the test's thread is blocked, and take no virtual time.
+    pub fn environment<P>(mut self, environment: P) -> Self
+    where
+        S: RunsOn<P>,
+    {
+        match RealSteps::new(test_hooks::steps_of::<S, P>(environment)) {
+            Ok(steps) => self.real_steps = Some(steps),
+            Err(error) => self.reject(format!("the runtime for the steps cannot start: {error}")),
+        }
+        self
     }
 
     /// Sends a signal. It is in the inbox from the start, unless [`BodyTest::after`] delays it.
@@ -195,8 +225,9 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
     /// message lists the calls so far.
     #[track_caller]
     pub fn run(self) -> BodyRun<S> {
-        let BodyTest { inputs, stubs, messages, start, version, turns, retries, .. } = self;
+        let BodyTest { inputs, stubs, real_steps, messages, start, version, turns, retries, .. } = self;
         let mut driver = Driver::new(definition_of::<S>(), S::KEEPS, Body::of::<S>, stubs, messages, start, retries);
+        driver.real_steps = real_steps;
         let outcome = inputs.and_then(|inputs| run_turns::<S>(&mut driver, version, inputs, turns));
         let problem = match (outcome, driver.unused()) {
             (Ok(outcome), unused) if unused.is_empty() => {
@@ -212,11 +243,15 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
         fail(format_args!("the test of `{}` failed: {problem}\nthe last calls:\n  {calls}", S::DEFINITION.name))
     }
 
-    fn add_stub(mut self, name: &'static str, phase: Phase, respond: Respond<'a>) -> Self {
-        if self.stubs.iter().any(|stub| stub.name == name && stub.phase == phase) {
+    fn add_stub(mut self, target: Target, phase: Phase, respond: Respond<'a>) -> Self {
+        if phase == Phase::Check && target.name.is_none() {
+            self.reject(NOT_A_CALL.to_owned());
+        }
+        if self.stubs.iter().any(|stub| stub.target.id == target.id && stub.phase == phase) {
+            let name = target.label();
             self.reject(format!("`{name}` has two stubs: use one closure that returns a result for each call"));
         }
-        self.stubs.push(Stub { name, phase, respond, delay: Duration::ZERO, is_used: false });
+        self.stubs.push(Stub { target, phase, respond, delay: Duration::ZERO, is_used: false });
         BodyTest { last: Some(Added::Stub), ..self }
     }
 

@@ -1,7 +1,7 @@
 //! The result of a body test.
 
 use super::driver::Record;
-use super::inputs::Callable;
+use super::inputs::{Callable, NOT_A_CALL};
 use crate::fail;
 use saga_engine::authoring::{Request, SagaType, Shows};
 use saga_model::journaled::Journaled;
@@ -55,6 +55,7 @@ impl<S: SagaType> BodyRun<S> {
     /// | `child ship(7)`, `undo ship(7)` | the child was started, or undone |
     /// | `start_detached notify(7)`, `after_undo notify(7)` | an independent run would start |
     /// | `signal Paid`, `timeout Paid` | a wait for a signal or a request ended |
+    /// | `part secure` | the stub of a part was called |
     /// | `sleep 5d` | a sleep ended |
     /// | `again subscription(2)` | the turn ended |
     pub fn calls(&self) -> Vec<&str> {
@@ -71,8 +72,11 @@ impl<S: SagaType> BodyRun<S> {
     /// Returns the typed inputs of each call of a step, or of each start of a saga: `run.inputs(charge)`.
     ///
     /// # Panics
-    /// Panics if an input cannot be deserialized.
+    /// Panics if an input cannot be deserialized, or if the function is a part or only a namesake of the one called.
     pub fn inputs<F: Callable<Signature>, Signature>(&self, _function: F) -> Vec<F::Inputs> {
+        let target = F::target();
+        let called = self.record.called.get(target.name.unwrap_or_else(|| fail(NOT_A_CALL)));
+        called.map_or(Ok(()), |called| target.check_against(*called)).unwrap_or_else(|error| fail(error));
         let calls = self.record.lines.iter().filter_map(|line| line.call.as_ref()).filter(|(name, _)| name == F::NAME);
         let inputs: Result<_, _> = calls.map(|(_, inputs)| F::read(inputs)).collect();
         inputs.unwrap_or_else(|error| fail(format_args!("the inputs of `{}` cannot be deserialized: {error}", F::NAME)))

@@ -5,6 +5,7 @@ pub mod bodies;
 pub mod contracts;
 pub mod flows;
 pub mod gateway;
+pub mod libraries;
 pub mod localstripe;
 pub mod records;
 pub mod steps;

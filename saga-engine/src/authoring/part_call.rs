@@ -1,0 +1,62 @@
+//! The future that a call of a part returns. Its type tells a body test which part a function is.
+
+use saga_model::exchange::{Exchange, Limit, RequestKind, Saga, WrittenInputs};
+use saga_model::payload::Payload;
+use saga_model::run::CallNumber;
+use std::any::{Any, TypeId};
+use std::future::poll_fn;
+use std::marker::PhantomData;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+type StubFuture = Pin<Box<dyn Future<Output = Option<Box<dyn Any + Send>>> + Send + Sync>>;
+
+/// A call of the part `P`, whose body is `F`. It does nothing until it is awaited.
+#[must_use = "a part that is not awaited does not run: add `.await`"]
+pub struct PartCall<P, F> {
+    stub: Option<StubFuture>,
+    body: Pin<Box<F>>,
+    part: PhantomData<fn() -> P>,
+}
+
+/// Prepares a call of the part `P`, and returns the function that adds its body. Used by generated code.
+pub fn part_call<P: 'static, F>(saga: &Saga) -> impl FnOnce(F) -> PartCall<P, F> + use<P, F> {
+    let stub = if cfg!(feature = "testing") { stub_of(&saga.exchange, TypeId::of::<P>()) } else { None };
+    |body| PartCall { stub, body: Box::pin(body), part: PhantomData }
+}
+
+impl<P, F: Future<Output: 'static>> Future for PartCall<P, F> {
+    type Output = F::Output;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
+        let Some(stub) = &mut self.stub else { return self.body.as_mut().poll(context) };
+        // The stub has the part's own result type, so the downcast cannot fail.
+        let result = ready!(stub.as_mut().poll(context)).and_then(|result| result.downcast().ok());
+        result.map_or(Poll::Pending, |result| Poll::Ready(*result))
+    }
+}
+
+fn stub_of(exchange: &Exchange, part: TypeId) -> Option<StubFuture> {
+    let delay = exchange.with_part_stubs(|stubs| stubs.delays.get(&part).copied())?;
+    let exchange = exchange.clone();
+    Some(Box::pin(async move {
+        let waker = poll_fn(|context| Poll::Ready(context.waker().clone())).await;
+        let call = exchange.ask(RequestKind::Sleep { limit: Limit::After(delay) }, &waker);
+        exchange.with_part_stubs(|stubs| stubs.calls.insert(call, part));
+        answered(&exchange, call).await;
+        let (payload, needs, consumes) = (Payload::from_bytes(*b"{}"), Vec::new(), Vec::new());
+        let inputs = WrittenInputs { payload, needs, consumes, callee: None };
+        let mut steps = Vec::new();
+        for name in exchange.with_part_stubs(|stubs| stubs.steps.remove(&call))? {
+            steps.push(exchange.ask(RequestKind::Step { name, inputs: inputs.clone() }, &waker));
+        }
+        for step in steps {
+            answered(&exchange, step).await;
+        }
+        exchange.with_part_stubs(|stubs| stubs.results.remove(&call))
+    }))
+}
+
+fn answered(exchange: &Exchange, call: CallNumber) -> impl Future<Output = ()> {
+    poll_fn(move |context| exchange.take_answer(call, context.waker()).map_or(Poll::Pending, |_| Poll::Ready(())))
+}
