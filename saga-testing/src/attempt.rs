@@ -12,6 +12,7 @@ use saga_model::exchange::{FailureReport, Found};
 use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
+use saga_model::value_tree::Reread;
 use saga_store::blobs::{Blobs, MemoryBlobs};
 use std::any::Any;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -74,6 +75,7 @@ impl TestRun {
 pub(crate) struct Request {
     pub(crate) step: Arc<dyn AnyStep>,
     pub(crate) inputs: Payload,
+    pub(crate) read_output: fn(&Payload) -> Option<Reread>,
     pub(crate) consumes: Vec<CallNumber>,
     pub(crate) context: TestAttempt,
 }
@@ -114,6 +116,10 @@ impl Failed {
 impl Request {
     pub(crate) fn contract(&self) -> &'static StepContract {
         self.step.contract()
+    }
+
+    pub(crate) fn is_same_output(&self, left: &Payload, right: &Payload) -> bool {
+        Reread::is_same(left, right, self.read_output)
     }
 
     /// Makes one attempt, within the step's timeout. `made` is the output that an undo receives.

@@ -11,6 +11,7 @@ use saga_model::exchange::{Exchange, Saga};
 use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
+use saga_model::value_tree::Reread;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -96,7 +97,13 @@ impl<P: Send + Sync + 'static> TestCx<P> {
         let context = self.context(self.run.next_call(), name, S::CONTRACT.timeout);
         let env = self.env.clone();
         TestCall {
-            request: Request { step: bind_step::<S, P>(env.clone()), inputs, consumes, context },
+            request: Request {
+                step: bind_step::<S, P>(env.clone()),
+                inputs,
+                read_output: Reread::of::<S::Output>,
+                consumes,
+                context,
+            },
             run: self.run.clone(),
             with_env: Arc::new(move |cx| test_hooks::step_cx(env.clone(), S::Lookup::find, cx)),
         }

@@ -41,8 +41,13 @@ impl RealSteps {
             blobs: self.test.blobs.clone(),
         };
         self.test.ledger().evidence = run.outputs(state.needs.iter().chain(&state.consumes));
-        let request =
-            Request { step: step.clone(), inputs: state.inputs.clone(), consumes: state.consumes.clone(), context };
+        let request = Request {
+            step: step.clone(),
+            inputs: state.inputs.clone(),
+            read_output: |_| None,
+            consumes: state.consumes.clone(),
+            context,
+        };
         let execute = || runtime.block_on(request.execute(&self.test, phase, state.output()));
         // The test's own thread may be inside another runtime, where blocking on this one would panic.
         match std::thread::scope(|scope| scope.spawn(execute).join()) {

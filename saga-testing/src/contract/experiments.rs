@@ -173,7 +173,9 @@ impl Lab<'_> {
         sleep(Duration::from_secs(1)).await;
         let second = trial.resend().await?;
         let (differs, replies) = match &second {
-            Reply::Output(second) if second.same_value(&first) => (false, "the outputs are equal".to_owned()),
+            Reply::Output(second) if trial.request.is_same_output(second, &first) => {
+                (false, "the outputs are equal".to_owned())
+            }
             Reply::Output(second) => {
                 (true, format!("the outputs differ ({}, {})", trial.show(&first), trial.show(second)))
             }
@@ -238,7 +240,7 @@ impl Lab<'_> {
                     duration_text(Duration::from_secs(found_after.as_secs() * 2 + 2))
                 ),
             ),
-            Ok(Found::Applied(found)) if !found.same_value(&output) => violated(
+            Ok(Found::Applied(found)) if !trial.request.is_same_output(&found, &output) => violated(
                 format!("the step returned {}, but the check returned {}", trial.show(&output), trial.show(&found)),
                 "return the step's output from the check, because the body and the undo get it after a lost reply",
             ),
@@ -423,7 +425,7 @@ impl Lab<'_> {
         let advice = "make the service remember a key after its undo, or declare `not_idempotent` with \
                       `verifiable(check = .., settle = ..)`";
         match reply {
-            Reply::Output(second) if count.is_none() && !second.same_value(&output) => {
+            Reply::Output(second) if count.is_none() && !trial.request.is_same_output(&second, &output) => {
                 violated(format!("the duplicate returned a new output, {}", trial.show(&second)), advice)
             }
             _ if count.is_none() && self.count_works => self.needs_count("the first request had no visible effect"),

@@ -173,3 +173,14 @@ async fn retry_after_is_honoured_and_a_false_read_only_is_found() {
     assert_eq!((report.verdict(SentTwice), started.elapsed()), (Violated, seconds(40)), "{report}");
     assert_eq!(contract(Gateway::default(), |cx| quote(cx, 600)).run().await.verdict(SentTwice), Failed);
 }
+
+#[step(may_stay, idempotent)]
+async fn grant_roles(_cx: &StepCx) -> Result<std::collections::HashSet<u8>, PlainFailure> {
+    Ok((0..20).collect())
+}
+
+#[tokio::test(start_paused = true)]
+async fn outputs_that_list_a_set_in_another_order_are_equal() {
+    let report = contract((), grant_roles).run().await;
+    assert!(report.to_string().contains("the outputs are equal"), "{report}");
+}
