@@ -16,15 +16,15 @@ pub(super) fn stubbable(part: &SagaModel) -> Option<TokenStream> {
         GenericParam::Lifetime(_) => None,
     }));
     // A stub's result is passed as `Any`, so it must be one type that borrows nothing.
-    let is_generic = generics.iter().any(|name| mentions_any(&result.to_token_stream(), &[&name.to_string()]));
-    if is_generic || mentions_any(&result.to_token_stream(), &["impl"]) || may_borrow(result) {
+    let is_generic = generics.iter().any(|name| mentions_any(result, &[&name.to_string()]));
+    if is_generic || mentions_any(result, &["impl"]) || may_borrow(result) {
         return None;
     }
     let mut arguments = Vec::new();
     for (position, input) in signature.inputs.iter_mut().enumerate() {
         let FnArg::Typed(input) = input else { return None };
         // Only an `async fn` may elide a lifetime inside `impl Trait`, and a `cfg` could remove the parameter.
-        if mentions_any(&input.ty.to_token_stream(), &["impl"]) && may_borrow(&input.ty) || !input.attrs.is_empty() {
+        if mentions_any(&input.ty, &["impl"]) && may_borrow(&input.ty) || !input.attrs.is_empty() {
             return None;
         }
         let name = match &*input.pat {

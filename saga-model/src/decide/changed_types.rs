@@ -2,7 +2,7 @@
 //!
 //! An attempt deserializes the journal with the current types, so it may send another request than the attempt before
 //! it. That matters in two cases: the earlier request is in doubt under the same key, or a check or an undo lacks a
-//! value with which the effect was made. The journal records each conversion, so that retries by the same code go ahead.
+//! value with which the effect was made. The journal records each conversion, so the same code can retry freely.
 
 use super::step_types::{CallValues, Conversion};
 use super::{Next, Situation};
@@ -43,7 +43,7 @@ fn conversion(at: &Situation<'_>, values: CallValues<'_>, phase: Phase) -> Optio
     matters.then(|| at.types.conversion(at.run, values, phase))
 }
 
-/// Returns the conversion for the next attempt if it is new, and no operator has asked for that attempt after a warning.
+/// Returns the conversion for the next attempt if it is new, and no operator has asked for it after a warning.
 fn unaccepted(at: &Situation<'_>, call: CallNumber, step: &StepState, phase: Phase) -> Option<Arc<Conversion>> {
     let latest_review = || at.run.reviews.iter().rfind(|review| review.call == Some(call));
     let is_accepted = step.attempts(phase).urge == RetryCause::Asked
@@ -71,8 +71,8 @@ pub(super) fn risk_of_step(
         && at.run.key_forms(call, Phase::Forward).is_empty()
         && at.run.converted(call, Phase::Forward).digest.is_none()
         && !new.changes_values;
-    let risk = "a retry could differ from the request that may have taken effect: look the effect up and mark the step, \
-                or retry if the request is unaffected or the earlier code is back";
+    let risk = "a retry could differ from the request that may have taken effect: look the effect up and mark the \
+                step, or retry if the request is unaffected or the earlier code is back";
     (!is_harmless).then(|| report(contract, &new, risk))
 }
 

@@ -1,6 +1,6 @@
 //! The parts that a body test replaces, and the results that it hands to their calls.
 //!
-//! A stubbed part requests a sleep, which lets the test delay it. The test stores the result before it answers the sleep.
+//! A stubbed part requests a sleep, which lets the test delay it. The test stores the result before the sleep ends.
 
 use crate::run::CallNumber;
 use std::any::{Any, TypeId};

@@ -1,6 +1,6 @@
 //! Compares journaled values by their meaning under the current Rust types.
 //!
-//! A value is deserialized, and then serialized into a [`ValueTree`]. That fills in defaults, resolves aliases and drops
+//! A value is deserialized and serialized into a [`ValueTree`]. That fills in defaults, resolves aliases and drops
 //! unknown fields. Unlike JSON, the tree tells a hash set from a list, and the name of a field from the key of a map.
 
 mod reread;

@@ -2,7 +2,8 @@
 
 use super::codec::cipher;
 use super::releases::{Service, Site, first, renamed, reversing, second, skipping, strict};
-use crate::harness::{Go, Harness, let_workers_run};
+use crate::harness::{Go, Harness, assert_done, let_workers_run};
+use saga_core::blobs::{Blobs, MemoryBlobs};
 use saga_core::decide::State;
 use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Report, Reported, Role};
@@ -311,4 +312,20 @@ async fn a_new_field_that_is_not_serialized_lets_a_retry_go_ahead() {
     order.run.send(Go).await.unwrap();
     order.assert_state(State::Completed).await;
     assert_eq!(order.site.service.bodies("hold"), [r#"{"cents":5,"lines":[1,2]}"#; 2]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn inputs_in_a_blob_store_are_compared_by_meaning_also_after_a_rewind() {
+    thread_local!(static BLOBS: Blobs = Blobs::new(MemoryBlobs::default()).above(1));
+    let old: Release = |site| first::worker(site).blobs(BLOBS.with(Blobs::clone));
+    let mut order = Deployment::start(old, first::order(plain()), "").await;
+    order.deploy(|site| second::worker(site).blobs(BLOBS.with(Blobs::clone))).await;
+    assert!(!order.engine().start(second::order(upgraded())).key("order").await.unwrap().is_new());
+    let (anna, run) = (order.operators().anna(), order.run.run());
+    let (hold, _) = anna.rewind_targets(run).await.unwrap().into_iter().find(|(call, _)| call.0 == 1).unwrap();
+    assert_done(anna.rewind(&anna.preview_rewind(run, hold).await.unwrap(), "test").await.unwrap());
+    let_workers_run().await;
+    order.run.send(Go).await.unwrap();
+    order.assert_state(State::Completed).await;
+    assert_eq!((order.sent("hold"), order.sent("unhold")), (2, 1));
 }
