@@ -82,18 +82,12 @@ pub(super) fn since(saga: &SagaModel) -> Option<TokenStream> {
     let (own, parts) = (graph.since.iter().map(|(version, _)| version), graph.parts());
     let removing = &graph.removing;
     let aliases = parts.iter().map(|path| graph.alias(*path));
-    (!graph.since.is_empty() || !parts.is_empty() || versioned_part(saga).is_some()).then(|| {
+    (!graph.since.is_empty() || !parts.is_empty() || saga.part_version().is_some()).then(|| {
         let ty = quote!(#krate::__private::notes::SinceCalls);
         let calls = quote!(#ty { own: &[#(#own),*], removing: &[#(#removing),*], parts: &[#(<#aliases as #krate::__private::Part>::SINCE),*], versioned: ::core::option::Option::None });
-        match versioned_part(saga) {
+        match saga.part_version() {
             Some((name, version)) => quote!(const SINCE: #ty = #ty { versioned: ::core::option::Option::Some((#name, #version, &#calls)), ..#ty::NONE };),
             None => quote!(const SINCE: #ty = #calls;),
         }
     })
-}
-
-/// Returns the name and version of a part that declares its own `version`.
-pub(super) fn versioned_part(saga: &SagaModel) -> Option<(String, u32)> {
-    let version = saga.settings.number("version").filter(|_| saga.is_part)?;
-    Some((super::inputs::item_name(&saga.item.signature.ident, &saga.settings), *version))
 }

@@ -6,14 +6,14 @@ use super::saga::{
 use super::{notes, outline, text};
 use crate::errors::Errors;
 use crate::model::{Graph, SagaModel, arguments, evidence_in};
-use crate::syntax::{mentions_any, prepend};
+use crate::syntax::mentions_any;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::{ReturnType, Type};
 
 pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     let (krate, item) = (&part.krate, &part.item);
-    let (name, everywhere, function) = (&item.signature.ident, &item.attributes.everywhere, function(part));
+    let (name, everywhere, function) = (&item.signature.ident, &item.attributes.everywhere, item.as_written());
     if !part.callable {
         return function;
     }
@@ -61,15 +61,6 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
             #warnings
         } };
     }
-}
-
-/// Generates the user's function. If the part has a `version`, its body gets a context whose `since` refers to that.
-fn function(part: &SagaModel) -> TokenStream {
-    let (Some((name, _)), Some(handle)) = (notes::versioned_part(part), &part.handle) else {
-        return part.item.as_written();
-    };
-    let context = quote!(#[allow(unused_variables)] let #handle = &mut #handle.in_versioned_part(&#name););
-    part.item.with_body(&prepend(&context, part.item.body.clone()))
 }
 
 /// Generates the constants that the lints in a part's callers evaluate.

@@ -15,6 +15,7 @@ use crate::syntax::{mentions, mentions_any, prepend};
 use crate::table::Place;
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
+use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::visit_mut::VisitMut;
 use syn::{Block, FnArg, Ident, Pat, Path, ReturnType, Token, Type, parse_quote, parse_quote_spanned};
@@ -108,6 +109,7 @@ impl SagaModel {
             SagaModel { handle, result, callable, is_part: true, ..SagaModel::unread(item, settings, krate) };
         if callable {
             part.read_body(errors);
+            part.scope_since();
         } else {
             errors.at(&part.item.signature.ident, messages::PART_FORM);
         }
@@ -134,6 +136,20 @@ impl SagaModel {
 
     pub(crate) fn parts(&self) -> &[Path] {
         self.settings.paths("parts").map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the name and version of a part that declares its own `version`.
+    pub(crate) fn part_version(&self) -> Option<(String, u32)> {
+        let version = *self.settings.number("version").filter(|_| self.is_part)?;
+        let function = || self.item.signature.ident.unraw().to_string();
+        Some((self.settings.text("name").map_or_else(function, syn::LitStr::value), version))
+    }
+
+    /// Gives the body of a part with a `version` a context whose `since` refers to that version.
+    fn scope_since(&mut self) {
+        let (Some((name, _)), Some(handle)) = (self.part_version(), &self.handle) else { return };
+        let context = quote!(#[allow(unused_variables)] let #handle = &mut #handle.in_versioned_part(&#name););
+        self.item.body = prepend(&context, self.item.body.clone());
     }
 
     /// Returns the graph on which the order rules are checked.

@@ -64,11 +64,7 @@ impl FunctionItem {
 
     /// Returns the function with all its attributes and its visibility.
     pub(crate) fn as_written(&self) -> TokenStream {
-        self.with_body(&self.body)
-    }
-
-    pub(crate) fn with_body(&self, body: &TokenStream) -> TokenStream {
-        let FunctionItem { attributes: Attributes { shown, everywhere, inner }, visibility, signature, .. } = self;
+        let FunctionItem { attributes: Attributes { shown, everywhere, inner }, visibility, signature, body } = self;
         quote!(#(#shown)* #(#everywhere)* #(#inner)* #visibility #signature #body)
     }
 
