@@ -11,7 +11,7 @@ pub(crate) enum Place {
     Verifiable,
     Idempotent,
     Retry,
-    Worth,
+    Amount,
     Approval,
     Once,
 }
@@ -27,7 +27,7 @@ impl Place {
             Place::Verifiable => "verifiable(..)",
             Place::Idempotent => "idempotent(..)",
             Place::Retry => "retry(..)",
-            Place::Worth => "worth(..)",
+            Place::Amount => "amount(..)",
             Place::Approval => "approval(..)",
             Place::Once => "once(..)",
         }
@@ -94,13 +94,13 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "compensable", Takes::MaybeInside(Place::Compensable), "compensable(undo = release)"),
     row(Place::Step, "verifiable", Takes::MaybeInside(Place::Verifiable), "verifiable(check = find)"),
     row(Place::Step, "irreversible", Takes::Nothing, "irreversible"),
-    row(Place::Step, "may_stay", Takes::Nothing, "may_stay"),
+    row(Place::Step, "no_undo", Takes::Nothing, "no_undo"),
     row(Place::Step, "read_only", Takes::Nothing, "read_only"),
     row(Place::Step, "idempotent", Takes::MaybeInside(Place::Idempotent), "idempotent` or `idempotent(key)"),
     row(Place::Step, "not_idempotent", Takes::Nothing, "not_idempotent"),
-    row(Place::Step, "retry", Takes::Inside(Place::Retry), "retry(times = 5, base = \"200ms\")"),
+    row(Place::Step, "retry", Takes::Inside(Place::Retry), "retry(max_attempts = 5, initial_interval = \"200ms\")"),
     row(Place::Step, "timeout", Takes::Duration, "timeout = \"5s\""),
-    row(Place::Step, "within", Takes::Duration, "within = \"2m\""),
+    row(Place::Step, "total_timeout", Takes::Duration, "total_timeout = \"2m\""),
     row(Place::Step, "retriable", Takes::Nothing, "retriable"),
     row(Place::Step, "unknown", Takes::Word("review"), "unknown = review"),
     row(Place::Step, "requires", Takes::Requirements, "requires(reserve_slot)` or `requires(charge | debit)"),
@@ -114,7 +114,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
         Takes::QuotedOrInside("two", Place::Approval),
         "approval = \"two\"` or `approval(above = 100_000)",
     ),
-    row(Place::Step, "worth", Takes::Inside(Place::Worth), "worth(amount = cents, currency = \"EUR\")"),
+    row(Place::Step, "amount", Takes::Inside(Place::Amount), "amount(amount = cents, currency = \"EUR\")"),
     row(Place::Step, "limit", Takes::Path, "limit = BANK"),
     row(Place::Step, "link", Takes::Template, "link = \"https://bank.example/payments?key={key}\""),
     row(Place::Step, "redact", Takes::Names, "redact(card, output)"),
@@ -123,22 +123,22 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Compensable, "undo", Takes::Path, "undo = release"),
     row(Place::Compensable, "needs", Takes::Word("output"), "needs = output"),
-    row(Place::Compensable, "until", Takes::Duration, "until = \"7d\""),
-    row(Place::Compensable, "retry", Takes::Inside(Place::Retry), "retry(times = 8)"),
+    row(Place::Compensable, "expires_after", Takes::Duration, "expires_after = \"7d\""),
+    row(Place::Compensable, "retry", Takes::Inside(Place::Retry), "retry(max_attempts = 8)"),
     row(Place::Verifiable, "check", Takes::Path, "check = find"),
     row(Place::Verifiable, "settle", Takes::MaybeNoTime, "settle = \"10s\""),
-    row(Place::Verifiable, "retry", Takes::Inside(Place::Retry), "retry(times = 20)"),
+    row(Place::Verifiable, "retry", Takes::Inside(Place::Retry), "retry(max_attempts = 20)"),
     row(Place::Idempotent, "key", Takes::Nothing, "key"),
-    row(Place::Idempotent, "remembered", Takes::Duration, "remembered = \"24h\""),
-    row(Place::Retry, "times", Takes::Number, "times = 5"),
-    row(Place::Retry, "base", Takes::Duration, "base = \"200ms\""),
+    row(Place::Idempotent, "ttl", Takes::Duration, "ttl = \"24h\""),
+    row(Place::Retry, "max_attempts", Takes::Number, "max_attempts = 5"),
+    row(Place::Retry, "initial_interval", Takes::Duration, "initial_interval = \"200ms\""),
     row(Place::Retry, "factor", Takes::Factor, "factor = 2.0"),
-    row(Place::Retry, "cap", Takes::Duration, "cap = \"30s\""),
+    row(Place::Retry, "max_interval", Takes::Duration, "max_interval = \"30s\""),
     row(Place::Retry, "jitter", Takes::Switch, "jitter` or `jitter = false"),
-    row(Place::Worth, "amount", Takes::Expression, "amount = order.cents"),
-    row(Place::Worth, "currency", Takes::Expression, "currency = \"EUR\""),
+    row(Place::Amount, "amount", Takes::Expression, "amount = order.cents"),
+    row(Place::Amount, "currency", Takes::Expression, "currency = \"EUR\""),
     row(Place::Approval, "above", Takes::Amount, "above = 100_000"),
-    row(Place::Once, "remembered", Takes::Duration, "remembered = \"400d\""),
+    row(Place::Once, "ttl", Takes::Duration, "ttl = \"400d\""),
     row(Place::Part, "version", Takes::Number, "version = 2"),
     row(Place::Part, "name", Takes::Text, "name = \"payments.secure\""),
     row(Place::Part, "parts", Takes::Paths, "parts(pay)"),
@@ -151,14 +151,38 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "keeps", Takes::Keeps, "keeps(charge)` or `keeps(charge if ship)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |reason| apologise(customer, reason)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),
-    row(Place::Saga, "alone", Takes::Named(None), "alone(account)`, `alone(account = order.account)"),
+    row(Place::Saga, "exclusive", Takes::Named(None), "exclusive(account)`, `exclusive(account = order.account)"),
     row(Place::Saga, "continues", Takes::Path, "continues = v1::order"),
     row(Place::Saga, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Saga, "allow", Takes::Names, "allow(half_done)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];
 
+/// The names of earlier releases, each with its current name. They stay valid, but no message offers them.
+const FORMER_NAMES: &[(Place, &str, &str)] = &[
+    (Place::Saga, "alone", "exclusive"),
+    (Place::Step, "worth", "amount"),
+    (Place::Step, "may_stay", "no_undo"),
+    (Place::Step, "within", "total_timeout"),
+    (Place::Compensable, "until", "expires_after"),
+    (Place::Idempotent, "remembered", "ttl"),
+    (Place::Once, "remembered", "ttl"),
+    (Place::Retry, "times", "max_attempts"),
+    (Place::Retry, "base", "initial_interval"),
+    (Place::Retry, "cap", "max_interval"),
+];
+
+impl Property {
+    /// Returns the current name, and then the former one if there is one.
+    pub(crate) fn spellings(&self) -> impl Iterator<Item = &'static str> {
+        let former = FORMER_NAMES.iter().filter(|(place, _, name)| *place == self.place && *name == self.name);
+        [self.name].into_iter().chain(former.map(|(_, former, _)| *former))
+    }
+}
+
 pub(crate) fn find(place: Place, name: &str) -> Option<&'static Property> {
+    let former = FORMER_NAMES.iter().find(|(of, former, _)| *of == place && *former == name);
+    let name = former.map_or(name, |(.., current)| current);
     PROPERTIES.iter().find(|property| property.place == place && property.name == name)
 }
 
@@ -169,7 +193,10 @@ pub(crate) fn names(place: Place) -> impl Iterator<Item = &'static str> {
 
 /// Returns the property that a misspelled name probably refers to.
 pub(crate) fn meant(place: Place, name: &str) -> Option<&'static str> {
-    let (distance, known) = names(place).map(|known| (distance(name, known), known)).min()?;
+    let properties = PROPERTIES.iter().filter(|property| property.place == place);
+    let (distance, known) = properties
+        .flat_map(|property| property.spellings().map(|known| (distance(name, known), property.name)))
+        .min()?;
     (distance <= 2).then_some(known)
 }
 

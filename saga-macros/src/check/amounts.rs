@@ -1,4 +1,4 @@
-//! Checks of the step properties that are shown to operators: `worth`, `approval(above = ..)` and `link`.
+//! Checks of the step properties that are shown to operators: `amount`, `approval(above = ..)` and `link`.
 
 use crate::errors::Errors;
 use crate::messages;
@@ -8,14 +8,14 @@ use syn::{Expr, ExprLit, Lit};
 
 pub(super) fn check(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
-    if let (Some(at), Some(worth)) = (settings.get("worth"), settings.inside("worth")) {
+    if let (Some(at), Some(worth)) = (settings.get("amount"), settings.inside("amount")) {
         let values: Vec<&Expr> = ["amount", "currency"].into_iter().filter_map(|name| worth.expression(name)).collect();
         if settings.has("read_only") {
             errors.at(at, messages::READ_ONLY_WORTH);
         } else if values.len() < 2 && !worth.has_unread() {
             errors.at(at, messages::WORTH_INCOMPLETE);
         }
-        if let Some(may_stay) = settings.get("may_stay") {
+        if let Some(may_stay) = settings.get("no_undo") {
             errors.warn(may_stay.span(), messages::MONEY_MAY_STAY);
         }
         if let Some(Expr::Lit(ExprLit { lit, .. })) = worth.expression("currency")
@@ -30,8 +30,8 @@ pub(super) fn check(step: &StepModel, errors: &mut Errors) {
         }
     }
     if let Some(above) = settings.get_inside("approval", "above")
-        && !settings.has("worth")
-        && !settings.mentioned("worth")
+        && !settings.has("amount")
+        && !settings.mentioned("amount")
     {
         errors.at(above, messages::ABOVE_WITHOUT_WORTH);
     }

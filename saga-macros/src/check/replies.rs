@@ -6,7 +6,7 @@
 
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{Branches, branch_blocks, called, is_request, starts_a_run};
+use crate::model::{Branches, branch_blocks, called, is_request, starts_a_turn};
 use crate::syntax::{Nodes, as_ident, as_path, is_named, mentions, typed_inputs};
 use quote::ToTokens;
 use syn::visit::{self, Visit};
@@ -164,8 +164,7 @@ pub(super) fn gives_a_request(expr: &Expr) -> bool {
 }
 
 fn starts_the_next_turn(wait: &syn::ExprAwait) -> bool {
-    called(wait)
-        .is_some_and(|(path, call)| path.get_ident().is_some_and(|name| name == "again" && starts_a_run(name, call)))
+    called(wait).is_some_and(|(path, call)| path.segments.len() == 1 && starts_a_turn(call))
 }
 
 /// Follows one reply through its scope.

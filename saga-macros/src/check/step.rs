@@ -32,24 +32,25 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
     policy(settings, errors);
     if let Some(retry) = settings.inside("retry")
-        && let (Some(at), Some(base), None) = (retry.get("base"), retry.micros("base"), retry.get("cap"))
+        && let (Some(at), Some(base), None) =
+            (retry.get("initial_interval"), retry.micros("initial_interval"), retry.get("max_interval"))
         && *base > DEFAULT_CAP_MICROS
-        && retry.number("times") != Some(&1)
+        && retry.number("max_attempts") != Some(&1)
     {
         errors.warn(at.span(), messages::BASE_ABOVE_DEFAULT_CAP);
     }
     for inside in ["compensable", "verifiable"].into_iter().filter_map(|group| settings.inside(group)) {
         policy(inside, errors);
     }
-    if let (Some(at), Some(within)) = (settings.get("within"), settings.micros("within")) {
+    if let (Some(at), Some(within)) = (settings.get("total_timeout"), settings.micros("total_timeout")) {
         match settings.micros("timeout") {
             Some(timeout) if within < timeout => errors.at(at, messages::WITHIN_SHORTER_THAN_TIMEOUT),
             None if *within < DEFAULT_TIMEOUT_MICROS => errors.at(at, messages::WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT),
             _ => {}
         }
         if let Some(retry) = settings.inside("retry")
-            && retry.micros("base").is_some_and(|base| base >= within)
-            && retry.number("times") != Some(&1)
+            && retry.micros("initial_interval").is_some_and(|base| base >= within)
+            && retry.number("max_attempts") != Some(&1)
         {
             errors.warn(at.span(), messages::NO_TIME_FOR_A_SECOND_ATTEMPT);
         }
@@ -97,7 +98,7 @@ fn end_of_a_transaction(body: TokenStream) -> Option<Span> {
     })
 }
 
-/// The `cap` of `saga_core::contract::Retry::DEFAULT`.
+/// The `max_interval` of `saga_core::contract::Retry::DEFAULT`.
 const DEFAULT_CAP_MICROS: u64 = 30_000_000;
 /// A copy of `saga_core::contract::DEFAULT_TIMEOUT`. A test in `saga-tests` compares them.
 const DEFAULT_TIMEOUT_MICROS: u64 = 30_000_000;
@@ -119,7 +120,7 @@ fn signature(step: &StepModel, errors: &mut Errors) {
 
 fn reversibility(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
-    const CLASSES: [&str; 4] = ["compensable", "irreversible", "may_stay", "read_only"];
+    const CLASSES: [&str; 4] = ["compensable", "irreversible", "no_undo", "read_only"];
     let declared: Vec<_> = CLASSES.into_iter().filter_map(|name| settings.get(name)).collect();
     let unread = CLASSES.into_iter().chain(["verifiable", "undo", "check"]).any(|name| settings.mentioned(name));
     match declared.as_slice() {
@@ -130,8 +131,8 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
         [] => {}
     }
     let consumed = step.inputs.iter().find(|input| matches!(input.passed, Passed::Evidence(Evidence::Consumed)));
-    // A `may_stay` step may consume evidence only if it is also `verifiable`.
-    let keeps = settings.get("may_stay").filter(|_| !settings.has("verifiable"));
+    // A `no_undo` step may consume evidence only if it is also `verifiable`.
+    let keeps = settings.get("no_undo").filter(|_| !settings.has("verifiable"));
     if let (Some(class), Some(input)) = (settings.get("read_only").or(keeps), consumed) {
         errors.at(&input.ty, messages::consumes_evidence(class, &input.ty));
     }
@@ -192,8 +193,8 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
             let reviewed = settings.has("unknown");
             // A read can safely be sent again.
             let verified = settings.has("verifiable") || settings.has("read_only");
-            // The outcome of a `may_stay` step does not have to be known.
-            let may_stay = settings.has("may_stay");
+            // The outcome of a `no_undo` step does not have to be known.
+            let may_stay = settings.has("no_undo");
             if !reviewed && !verified && !may_stay {
                 errors.at(at, messages::NOT_IDEMPOTENT_UNVERIFIED);
             }
@@ -217,7 +218,7 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         errors.warn(at, messages::VALUE_VARIES);
     }
     let Some(key) = settings.get_inside("idempotent", "key") else {
-        if let Some(at) = settings.get_inside("idempotent", "remembered") {
+        if let Some(at) = settings.get_inside("idempotent", "ttl") {
             errors.at(at, messages::REMEMBERED_WITHOUT_KEY);
         }
         return;
@@ -239,13 +240,14 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
 
 fn policy(settings: &Settings, errors: &mut Errors) {
     let Some(retry) = settings.inside("retry") else { return };
-    if let (Some(at), Some(base), Some(cap)) = (retry.get("cap"), retry.micros("base"), retry.micros("cap"))
+    if let (Some(at), Some(base), Some(cap)) =
+        (retry.get("max_interval"), retry.micros("initial_interval"), retry.micros("max_interval"))
         && cap < base
     {
         errors.at(at, messages::CAP_BELOW_BASE);
     }
-    let delay = ["base", "factor", "cap", "jitter"].into_iter().find_map(|name| retry.get(name));
-    if let (Some(at), Some(1)) = (delay, retry.number("times")) {
+    let delay = ["initial_interval", "factor", "max_interval", "jitter"].into_iter().find_map(|name| retry.get(name));
+    if let (Some(at), Some(1)) = (delay, retry.number("max_attempts")) {
         errors.warn(at.span(), messages::DELAY_OF_ONE_ATTEMPT);
     }
 }

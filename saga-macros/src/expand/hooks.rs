@@ -1,5 +1,5 @@
-//! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `alone`,
-//! `once` and `worth`. Also expands `keeps`.
+//! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `exclusive`,
+//! `once` and `amount`. Also expands `keeps`.
 
 use super::text::{micros, option};
 use super::{input_uses, inputs};
@@ -45,7 +45,7 @@ pub(super) fn kept_name(saga: &SagaModel, path: &Path) -> TokenStream {
 }
 
 fn alone(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, (name, value, _)) = (&saga.krate, saga.settings.named("alone")?);
+    let (krate, (name, value, _)) = (&saga.krate, saga.settings.named("exclusive")?);
     let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, &saga.inputs));
     let compared = krate_span(krate, value.span());
     let value = quote_spanned!(value.span()=> #compared::__private::compared(&(#value)));
@@ -61,7 +61,8 @@ fn alone(saga: &SagaModel) -> Option<TokenStream> {
 /// Generates `Step::EXTRAS`, which holds the properties that are not part of the contract.
 pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     let (krate, settings) = (&step.krate, &step.settings);
-    let worth = settings.inside("worth").and_then(|worth| worth.expression("amount").zip(worth.expression("currency")));
+    let worth =
+        settings.inside("amount").and_then(|worth| worth.expression("amount").zip(worth.expression("currency")));
     let worth = worth.map(|(amount, currency)| {
         let (inputs, at) = (read_inputs(krate, &step.inputs), krate_span(krate, amount.span()));
         let amount = quote_spanned!(amount.span()=> #at::__private::WholeNumber::units(&(#amount)));
@@ -92,8 +93,7 @@ fn once(step: &StepModel) -> Option<TokenStream> {
     let source = value.to_token_stream().to_string();
     let used = step.inputs.iter().filter(|input| source.contains(&syn::ext::IdentExt::unraw(&input.name).to_string()));
     let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, used));
-    let (at, remembered) =
-        (krate_span(krate, value.span()), option(settings.micros("remembered").copied().map(micros)));
+    let (at, remembered) = (krate_span(krate, value.span()), option(settings.micros("ttl").copied().map(micros)));
     let value = quote_spanned!(value.span()=> #at::Payload::written(&(#value)));
     Some(quote! {
         #krate::__private::Once { name: #name, value: |__inputs| { #inputs ::core::result::Result::Ok(#value) }, remembered: #remembered }

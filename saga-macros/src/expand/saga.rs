@@ -359,9 +359,24 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
     });
     let (name, checks) = (
         assertion_name(saga),
-        node_assertions.chain(distinct_signal_names(graph)).chain(labels).chain(kept_names(saga)),
+        node_assertions
+            .chain(distinct_signal_names(graph))
+            .chain(labels)
+            .chain(kept_names(saga))
+            .chain(untyped_states(saga, graph)),
     );
     checks.map(|check| quote!({ const #name: () = #check; })).collect()
+}
+
+/// Asserts that each `publish_state` without a type argument is the user's own step or part.
+fn untyped_states(saga: &SagaModel, graph: &Graph) -> impl Iterator<Item = TokenStream> {
+    let calls = graph.sites().filter(|(_, site)| graph.is_call_of(site, "publish_state"));
+    calls.filter(|(node, _)| !graph.nodes[*node].at.to_string().contains('<')).map(|(node, site)| {
+        let (krate, alias, message) = (&saga.krate, graph.alias(site.path), crate::messages::STATE_WITHOUT_TYPE);
+        let is_built_in =
+            quote!(::core::matches!(<#alias as #krate::__private::Site>::NODE, #krate::definition::NodeKind::Value(_)));
+        quote_spanned!(graph.nodes[node].at.span()=> ::core::assert!(!#is_built_in, "{}", #message))
+    })
 }
 
 /// Asserts that each name in `keeps(..)` has an effect. An endless saga may name anything without a condition.

@@ -114,8 +114,12 @@ fn needs_output(settings: &Settings) -> bool {
 /// if the step declares `needs = output`.
 fn takes_made(undo: &Path) -> bool {
     let function = undo.get_ident().and_then(|name| source::around(name)?.function(name, "Cx"));
+    let is_optional = |ty: &Type| {
+        ["Made", "Option"].iter().any(|name| arguments(ty, name).is_some())
+            || arguments(ty, "StepOutput").is_some_and(|output| output.len() == 1)
+    };
     let last = function.and_then(|function| function.sig.inputs.last().cloned());
-    matches!(last, Some(FnArg::Typed(made)) if ["Made", "Option"].iter().any(|name| arguments(&made.ty, name).is_some()))
+    matches!(&last, Some(FnArg::Typed(made)) if is_optional(&made.ty))
 }
 
 /// Generates the call that passes the check, spanned like the undo.
@@ -229,7 +233,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         retry(settings, || quote!(#contract::Retry::DEFAULT), contract).map(|retry| quote!(retry: #retry,)),
         undo_retry.map(|retry| quote!(undo_retry: #retry,)),
         duration("timeout").map(|timeout| quote!(timeout: #timeout,)),
-        duration("within").map(|within| quote!(within: ::core::option::Option::Some(#within),)),
+        duration("total_timeout").map(|within| quote!(within: ::core::option::Option::Some(#within),)),
         (!required.is_empty()).then(|| quote!(requires: &[#required],)),
         redacted.map(|names| quote!(redacted: &[#(#names),*],)),
         settings.text("owner").map(|owner| quote!(owner: ::core::option::Option::Some(#owner),)),
@@ -277,9 +281,9 @@ fn verification(verifiable: &Settings, contract: &TokenStream) -> TokenStream {
     quote!(verification: ::core::option::Option::Some(#contract::Verification { settle: #settle, retry: #retry }),)
 }
 
-/// Returns `remembered` and `until`, in microseconds.
+/// Returns `ttl` and `expires_after`, in microseconds.
 fn windows(settings: &Settings) -> [Option<u64>; 2] {
-    [("idempotent", "remembered"), ("compensable", "until")]
+    [("idempotent", "ttl"), ("compensable", "expires_after")]
         .map(|(group, property)| settings.inside(group)?.micros(property).copied())
 }
 
@@ -364,7 +368,7 @@ fn reversibility(settings: &Settings) -> char {
         Some(inside) if inside.has("needs") => 'o',
         Some(_) => 'c',
         None if settings.has("irreversible") => 'i',
-        None if settings.has("verifiable") || settings.has("may_stay") => 'k',
+        None if settings.has("verifiable") || settings.has("no_undo") => 'k',
         None => 'r',
     }
 }
@@ -387,10 +391,10 @@ fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &Toke
     }
     let retry = settings.inside("retry")?;
     let fields = [
-        retry.number("times").map(|times| quote!(times: #times,)),
-        retry.micros("base").map(|base| micros(*base)).map(|base| quote!(base: #base,)),
+        retry.number("max_attempts").map(|times| quote!(times: #times,)),
+        retry.micros("initial_interval").map(|base| micros(*base)).map(|base| quote!(base: #base,)),
         retry.factor("factor").map(|factor| quote!(factor: #factor,)),
-        retry.micros("cap").map(|cap| micros(*cap)).map(|cap| quote!(cap: #cap,)),
+        retry.micros("max_interval").map(|cap| micros(*cap)).map(|cap| quote!(cap: #cap,)),
         retry.switch("jitter").map(|jitter| quote!(jitter: #jitter,)),
     ];
     // If all fields are given, `..default` would make clippy warn at the user's step.

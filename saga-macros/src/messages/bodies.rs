@@ -152,7 +152,7 @@ pub(crate) static LIMIT: Replayed = repeats(
 
 // ---- branches
 
-pub(crate) const AGAIN_IN_A_BRANCH: &str = "a turn cannot end inside a branch or block\nhelp: return a value from the branch or block, and call `again` afterwards";
+pub(crate) const AGAIN_IN_A_BRANCH: &str = "a turn cannot end inside a branch or block\nhelp: return a value from the branch or block, and call `continue_as_new` afterwards";
 pub(crate) const RETURN_IN_A_RACE: &str = "this `return` ends the branch, not the saga\nhelp: end the branch with a value that says what happened, and `match` on it after `first!`";
 
 /// Returns the message that shows the correct syntax of a branching macro.
@@ -193,7 +193,7 @@ pub(crate) fn changed_by_a_call(name: &Ident, is_race: bool) -> String {
 pub(crate) fn shared_by_branches(name: &Ident) -> String {
     format!(
         "concurrent branches cannot all change `{name}`\nhelp: return a value from each branch, in `Ok(..)`, and combine the \
-         values afterwards; to show progress meanwhile, make each branch a child that calls `show_state`"
+         values afterwards; to show progress meanwhile, make each branch a child that calls `publish_state`"
     )
 }
 
@@ -213,8 +213,8 @@ pub(crate) fn part_not_called(part: &syn::Path) -> String {
 // ---- states and requests
 
 pub(crate) const STATE_WITHOUT_TYPE: &str =
-    "the type of the state is required\nhelp: write `show_state::<YourState>(cx, ..)`";
-pub(crate) const STATE_IN_A_PART: &str = "each saga has its own type of state, so a part cannot show one\nhelp: call `show_state` in the saga, before or after the part";
+    "the type of the state is required\nhelp: write `publish_state::<YourState>(cx, ..)`";
+pub(crate) const STATE_IN_A_PART: &str = "each saga has its own type of state, so a part cannot show one\nhelp: call `publish_state` in the saga, before or after the part";
 pub(crate) const REPLY_DROPPED: &str = "a caller waits for the answer to this request\nhelp: bind it as `(request, reply)`, and call `answer_request(cx, reply, ..).await`";
 pub(crate) const REQUEST_AS_A_SIGNAL: &str = "this wait would consume a request without answering it\nnote: this body receives the same type as a request elsewhere\nhelp: use `request` here too";
 

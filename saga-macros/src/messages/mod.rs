@@ -36,7 +36,9 @@ pub(crate) fn unknown_property(place: Place, name: &str) -> String {
     if place == Place::Saga && name == "timeout" {
         return "a saga has no `timeout`\nhelp: write `deadline = \"7d\"` for the whole run, or `timeout` on a step for each attempt".to_owned();
     }
-    let elsewhere = table::PROPERTIES.iter().find(|property| property.name == name && property.place != place);
+    let elsewhere = table::PROPERTIES
+        .iter()
+        .find(|property| property.spellings().any(|known| known == name) && property.place != place);
     let hint = match (table::meant(place, name), elsewhere) {
         (Some(known), _) => format!("did you mean `{known}`?"),
         (_, Some(property)) => format!("it belongs in `{}`", property.place.words()),
@@ -92,7 +94,10 @@ pub(crate) fn one_attribute(name: &str) -> String {
     format!("a function takes only one `#[{name}(..)]`\nhelp: merge the properties into one attribute")
 }
 
-pub(crate) fn duplicate(name: &Ident) -> String {
+pub(crate) fn duplicate(name: &Ident, earlier: &Ident, property: &str) -> String {
+    if name != earlier {
+        return format!("`{earlier}` and `{name}` are the same property\nhelp: keep only `{property}`");
+    }
     format!("`{name}` is given twice\nhelp: remove one")
 }
 
@@ -131,9 +136,9 @@ pub(crate) fn duration(text: &str, wrong: &WrongDuration) -> String {
 }
 
 pub(crate) const CAP_BELOW_BASE: &str =
-    "`cap` is shorter than `base`\nnote: the maximum delay must be at least the initial delay";
-pub(crate) const WITHIN_SHORTER_THAN_TIMEOUT: &str = "`within` (for all attempts together) is shorter than `timeout` (for one attempt)\nhelp: raise `within` or lower `timeout`";
-pub(crate) const WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT: &str = "`within` (for all attempts together) is shorter than the default timeout of one attempt (30s)\nhelp: also write a shorter `timeout = \"..\"`";
+    "`max_interval` is shorter than `initial_interval`\nnote: the maximum delay must be at least the initial delay";
+pub(crate) const WITHIN_SHORTER_THAN_TIMEOUT: &str = "`total_timeout` (for all attempts together) is shorter than `timeout` (for one attempt)\nhelp: raise `total_timeout` or lower `timeout`";
+pub(crate) const WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT: &str = "`total_timeout` (for all attempts together) is shorter than the default timeout of one attempt (30s)\nhelp: also write a shorter `timeout = \"..\"`";
 
 pub(crate) fn name_too_long(longest: usize) -> String {
     format!("this name is stored in the journal, where names have at most {longest} bytes\nhelp: choose a shorter one")
@@ -236,7 +241,7 @@ pub(crate) fn borrowed_without_an_owner(ty: &syn::Type, owner: &str) -> String {
 pub(crate) fn no_reversibility(name: &Ident) -> String {
     format!(
         "`{name}` does not declare whether its effect can be undone\nhelp: add `compensable(undo = ..)`, `irreversible` or `read_only`; or, if the \
-         effect may stay when the saga is refused, `verifiable(check = ..)` or `may_stay`"
+         effect may stay when the saga is refused, `verifiable(check = ..)` or `no_undo`"
     )
 }
 
@@ -272,11 +277,11 @@ pub(crate) const NEEDS_OUTPUT: &str = "this undo needs the step's output, which 
 pub(crate) const NOT_IDEMPOTENT_UNVERIFIED: &str = "after a lost reply nobody can tell whether this step happened\nhelp: add `verifiable(check = ..)`, or `unknown = review` so \
      that a person decides";
 
-pub(crate) const MAY_STAY_RETRIABLE: &str = "this `may_stay` step cannot be `retriable`\nnote: after a lost reply nobody can tell whether it was sent, which would open a \
+pub(crate) const MAY_STAY_RETRIABLE: &str = "this `no_undo` step cannot be `retriable`\nnote: after a lost reply nobody can tell whether it was sent, which would open a \
      review each time\nhelp: remove `retriable`, and ignore a failure with `let _ = step(cx, ..).await;`";
 
 pub(crate) const REMEMBERED_WITHOUT_KEY: &str =
-    "`remembered` applies only to a key\nhelp: write `idempotent(key, remembered = \"..\")`, and send `cx.key()`";
+    "`ttl` applies only to a key\nhelp: write `idempotent(key, ttl = \"..\")`, and send `cx.key()`";
 
 pub(crate) fn key_unused(context: Option<&Ident>) -> String {
     let context = context.map_or_else(|| "cx".to_owned(), ToString::to_string);

@@ -5,10 +5,10 @@ pub(crate) const ONLY_WITH_ASK: &str =
 pub(crate) const ASKED_REQUEST: &str = "the answer to a request goes to the program that sent it, and cannot go to a person\nhelp: remove `ask` or `answer`";
 pub(crate) const NO_FORM: &str = "a type that uses serde's `untagged`, `tag` or `flatten` cannot be shown as a form or validated\nhelp: remove this attribute, or remove `ask`";
 pub(crate) const WORTH_INCOMPLETE: &str =
-    "`worth` needs both `amount` and `currency`\nhelp: write `worth(amount = cents, currency = \"EUR\")`";
+    "`amount(..)` needs both `amount` and `currency`\nhelp: write `amount(amount = cents, currency = \"EUR\")`";
 pub(crate) const READ_ONLY_WORTH: &str =
-    "a `read_only` step has no effect that could have an amount\nhelp: remove `worth(..)`";
-pub(crate) const ABOVE_WITHOUT_WORTH: &str = "this step has no amount to compare\nhelp: add `worth(amount = cents, currency = \"EUR\")`, or write `approval = \"two\"`";
+    "a `read_only` step has no effect that could have an amount\nhelp: remove `amount(..)`";
+pub(crate) const ABOVE_WITHOUT_WORTH: &str = "this step has no amount to compare\nhelp: add `amount(amount = cents, currency = \"EUR\")`, or write `approval = \"two\"`";
 pub(crate) const BAD_LINK: &str = "a link begins with `https://` and a host, and has no spaces\nhelp: write `link = \"https://bank.example/payments?key={key}\"`";
 pub(crate) const LINK_WITH_VARIABLE_HOST: &str = "the host of a link is fixed\nnote: a response of the remote service must not send people to another site\nhelp: put `{key}` and `{reference}` after the first `/`";
 pub(crate) const LINK_PLACEHOLDER: &str = "a link has no such placeholder\nhelp: use `{key}`, `{short_key}` or `{uuid_key}` for the effect's key, or `{reference}` for the `reference` of the last failure";

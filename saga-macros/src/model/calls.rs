@@ -1,6 +1,7 @@
 //! Syntactic tests on awaited calls: the callee, the saga handle argument, and whether the value is a `Result`.
 
 use crate::syntax::{as_ident, as_int, as_path, ends_in, is_capitalized, is_one_of, mentions};
+use syn::visit_mut::{self, VisitMut};
 use syn::{Expr, ExprAwait, ExprCall};
 
 /// The built-in calls that do not return a `Result`. If a user's step has one of these names, the only consequence is
@@ -18,7 +19,8 @@ pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {
 pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<&'a syn::Ident> {
     let (step, call) = called(wait)?;
     let syn::PathSegment { ident: step, arguments } = step.segments.last()?;
-    let is_wait = is_one_of(step, WAITS) || is_request(step, arguments) || starts_a_run(step, call);
+    let is_wait =
+        is_one_of(step, WAITS) || is_request(step, arguments) || starts_a_run(step, call) || publishes_state(call);
     (!is_wait && call.args.first().and_then(as_ident) == Some(handle)).then_some(step)
 }
 
@@ -29,7 +31,44 @@ pub(crate) fn is_request(name: &syn::Ident, arguments: &syn::PathArguments) -> b
 
 /// Returns whether the call starts a run without waiting for it.
 pub(crate) fn starts_a_run(name: &syn::Ident, call: &ExprCall) -> bool {
-    name == "again" && started_saga(call).is_some() || name == "start_detached"
+    starts_a_turn(call) || name == "start_detached"
+}
+
+/// Returns whether the call is `continue_as_new(cx, saga(..))`, under either of its names.
+pub(crate) fn starts_a_turn(call: &ExprCall) -> bool {
+    is_built_in(call, "continue_as_new", "again") && started_saga(call).is_some()
+}
+
+/// Returns whether the call is `publish_state::<T>(..)`, under either of its names.
+pub(super) fn publishes_state(call: &ExprCall) -> bool {
+    is_built_in(call, "publish_state", "show_state")
+}
+
+/// A user's step may have the newer name of a built-in call, but a step has no generic arguments.
+fn is_built_in(call: &ExprCall, name: &str, former: &str) -> bool {
+    let last = as_path(plain(&call.func)).and_then(|path| path.segments.last());
+    last.is_some_and(|last| last.ident == former || last.ident == name && !last.arguments.is_none())
+}
+
+/// Spells each `continue_as_new(cx, saga(..))` as `continue_as_new::<>(..)`, which means the same to the compiler.
+/// Later passes can then tell it from a step of that name without knowing the saga.
+pub(super) fn disambiguate_turns(body: &mut syn::Block, saga: &syn::Ident) {
+    struct Turns<'a>(&'a syn::Ident);
+    impl VisitMut for Turns<'_> {
+        fn visit_expr_call_mut(&mut self, call: &mut ExprCall) {
+            if started_saga(call).is_some_and(|saga| saga.is_ident(self.0))
+                && let Expr::Path(function) = &mut *call.func
+                && let Some(last) = function.path.segments.last_mut()
+                && last.ident == "continue_as_new"
+                && last.arguments.is_none()
+            {
+                last.arguments =
+                    syn::PathArguments::AngleBracketed(syn::parse_quote_spanned!(last.ident.span()=> ::<>));
+            }
+            visit_mut::visit_expr_call_mut(self, call);
+        }
+    }
+    Turns(saga).visit_block_mut(body);
 }
 
 /// Like [`called`], but only for calls of steps and parts.

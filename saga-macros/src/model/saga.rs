@@ -179,6 +179,7 @@ impl SagaModel {
 
     fn walk(&mut self, mut body: Block, handle: &Ident, errors: &mut Errors) {
         let (parts, name) = (self.parts().to_vec(), handle.to_string());
+        super::calls::disambiguate_turns(&mut body, &self.item.signature.ident);
         let was_hoisted = hoist_awaits(&mut body, &name);
         let context = Context {
             krate: &self.krate,

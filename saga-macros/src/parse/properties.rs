@@ -5,6 +5,7 @@ use super::duration;
 use crate::errors::Errors;
 use crate::messages;
 use crate::messages::WrongDuration as Wrong;
+use crate::syntax::{as_path, is_capitalized, last_ident};
 use crate::table::{self, Place, Property, Takes};
 use proc_macro2::{Span, TokenStream, TokenTree};
 use syn::ext::IdentExt;
@@ -185,8 +186,10 @@ pub(crate) fn read(place: Place, tokens: TokenStream, errors: &mut Errors) -> Se
     for entry in split(tokens) {
         let name = entry.first().map(ToString::to_string).unwrap_or_default();
         match (|input: ParseStream<'_>| setting(place, input, errors)).parse2(entry.into_iter().collect()) {
-            Ok(setting) => match settings.get(&name) {
-                Some(_) => errors.at(&setting.name, messages::duplicate(&setting.name)),
+            Ok(setting) => match settings.get(setting.property) {
+                Some(earlier) => {
+                    errors.at(&setting.name, messages::duplicate(&setting.name, earlier, setting.property))
+                }
                 None => settings.given.push(setting),
             },
             Err(error) => {
@@ -259,8 +262,11 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
                 } else {
                     syn::parse_quote!(#name)
                 };
+                // An input may be called `ttl`, so only a value that uses no input shows that the key is missing.
+                let is_fixed =
+                    matches!(value, Expr::Lit(_)) || as_path(&value).and_then(last_ident).is_some_and(is_capitalized);
                 let rest = match place {
-                    Some(place) if table::find(place, &name.to_string()).is_some() => return Err(error()),
+                    Some(place) if is_fixed && table::find(place, &name.to_string()).is_some() => return Err(error()),
                     Some(place) if input.peek(Token![,]) => read(place, input.parse()?, errors),
                     _ => Settings::default(),
                 };

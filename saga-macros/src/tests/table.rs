@@ -7,7 +7,7 @@ fn has_misuse_golden(property: &Property) -> bool {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/ui/fail");
     std::fs::read_dir(folder).unwrap().any(|entry| {
         let name = entry.unwrap().file_name().into_string().unwrap();
-        name.ends_with(".stderr") && name.starts_with(&format!("{}_", property.name))
+        name.ends_with(".stderr") && property.spellings().any(|spelling| name.starts_with(&format!("{spelling}_")))
     })
 }
 

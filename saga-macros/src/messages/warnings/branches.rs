@@ -121,9 +121,9 @@ pub(crate) const DETACHED_PIVOT: Warning = DetachedPivot.message(
 );
 
 pub(crate) const SPINS: Warning = BusyLoop.message(
-    "a path to this `again` never waits\n\
+    "a path to this `continue_as_new` never waits\n\
      note: the next turn starts immediately\n\
-     help: add `sleep(cx, ..).await` before `again`",
+     help: add `sleep(cx, ..).await` before `continue_as_new`",
 );
 
 pub(crate) const SINCE_ALWAYS_TRUE: Warning = SinceAlwaysTrue.message(

@@ -13,7 +13,7 @@ pub(crate) const MAP_KEY: Warning = MapKey.message(
      help: use a `Vec` of pairs",
 );
 pub(crate) const MONEY_MAY_STAY: Warning = MoneyMayStay.message(
-    "this step moves money, but is `may_stay`\n\
+    "this step moves money, but is `no_undo`\n\
      note: an unwind neither reverses the payment nor tells anyone\n\
      help: declare the step `compensable(undo = ..)` or `irreversible`",
 );
@@ -24,18 +24,18 @@ pub(crate) const SETTLE_MISSING: Warning = MissingSettle.message(
 );
 pub(crate) const DELAY_OF_ONE_ATTEMPT: Warning = IneffectiveRetry.message(
     "this delay never applies\n\
-     note: with `times = 1` there is no second attempt\n\
+     note: with `max_attempts = 1` there is no second attempt\n\
      help: remove the delay, or allow more attempts",
 );
 pub(crate) const BASE_ABOVE_DEFAULT_CAP: Warning = IneffectiveRetry.message(
-    "`base` is above the default `cap` of 30s\n\
-     note: a delay is never longer than `cap`\n\
-     help: also set `cap = \"..\"`",
+    "`initial_interval` is above the default `max_interval` of 30s\n\
+     note: a delay is never longer than `max_interval`\n\
+     help: also set `max_interval = \"..\"`",
 );
 pub(crate) const NO_TIME_FOR_A_SECOND_ATTEMPT: Warning = IneffectiveRetry.message(
     "there is never a second attempt\n\
-     note: `within` ends before the first delay of `retry`\n\
-     help: raise `within`, or lower `base`",
+     note: `total_timeout` ends before the first delay of `retry`\n\
+     help: raise `total_timeout`, or lower `initial_interval`",
 );
 pub(crate) const NOT_ROLLED_BACK: Warning = OutsideTransaction.message(
     "this has an effect outside the transaction\n\
@@ -138,7 +138,7 @@ pub(crate) fn consumes_without_undo(evidence: &syn::Type) -> Warning {
     EffectLeftBehind.formatted(format!(
         "this step consumes `{evidence}` and has no undo\n\
          note: the earlier step is not undone if the saga is refused later\n\
-         help: take `&{evidence}`, or add `may_stay` if the effects of both steps may stay"
+         help: take `&{evidence}`, or add `no_undo` if the effects of both steps may stay"
     ))
 }
 

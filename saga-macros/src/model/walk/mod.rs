@@ -172,7 +172,9 @@ impl<'a> Walk<'a> {
         let rebound = std::cell::LazyCell::new(|| bindings::all_names(body));
         let in_body = words(body);
         let has = |names: &[&str]| in_body.iter().any(|word| names.contains(&word.as_str()));
-        let tracks_evidence = context.is_part || has(&["undo", "again"]);
+        let is_a_turn = |expr: &&syn::Expr| matches!(expr, syn::Expr::Call(call) if super::calls::starts_a_turn(call));
+        let is_endless = has(&["continue_as_new"]) && crate::syntax::Nodes::in_block(body).exprs.iter().any(is_a_turn);
+        let tracks_evidence = context.is_part || is_endless || has(&["undo", "again"]);
         let unchanged = |input: &FnArg| {
             let FnArg::Typed(input) = input else { return None };
             let syn::Pat::Ident(name) = &*input.pat else { return None };

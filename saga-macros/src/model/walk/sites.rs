@@ -5,7 +5,8 @@ use super::{Reading, Walk};
 use crate::messages;
 use crate::model::branches::{Branches, has_syntax_error, is_block};
 use crate::model::calls::{
-    WAITS, chain_root, has_closure_with, is_constructor, is_handle, plain, result_variant, started_saga, takes_handle,
+    WAITS, chain_root, has_closure_with, is_constructor, is_handle, plain, publishes_state, result_variant,
+    started_saga, takes_handle,
 };
 use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Site, Source};
 use crate::model::jumps;
@@ -138,10 +139,12 @@ impl Walk<'_> {
             self.errors.at(function, messages::SIGNAL_WITHOUT_TYPE);
             return Outcome::unknown(from);
         }
-        if is(&["show_state"]) {
+        if publishes_state(call) {
             self.record_state_type(function, generics.take());
         }
-        if is(&["again"]) && started_saga(call).is_some_and(|saga| saga.is_ident(&self.context.signature.ident)) {
+        if is(&["again", "continue_as_new"])
+            && started_saga(call).is_some_and(|saga| saga.is_ident(&self.context.signature.ident))
+        {
             return self.again(function, call.args.get(1), from);
         }
         if let Some(number) = call.args.get(1).and_then(as_int).filter(|_| is(&["since"])) {
@@ -160,7 +163,8 @@ impl Walk<'_> {
             }
             child => child.flatten(),
         };
-        let value_is_plain = generics.is_some() || !chained.is_empty() || is(WAITS) || is(&["start_detached"]);
+        let value_is_plain =
+            generics.is_some() || !chained.is_empty() || is(WAITS) || publishes_state(call) || is(&["start_detached"]);
         let is_part = self.context.parts.contains(&path);
         let at = child.map_or_else(|| function.to_token_stream(), ToTokens::to_token_stream);
         let child = child.map(|saga| self.graph.path(saga));
