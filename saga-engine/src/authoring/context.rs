@@ -105,7 +105,8 @@ impl<'a, E> CheckContext<'a, E> for &'a UndoCx<E> {
 #[diagnostic::on_unimplemented(
     message = "an undo cannot receive its step's output as `{Self}`",
     label = "the last parameter of this undo does not match the step's output",
-    note = "the reply may have been lost, so write `made: Made<'_, {T}>`, or `made: Option<&{T}>`; with `needs = output` it is `made: &{T}`"
+    note = "the reply may have been lost, so write `made: Made<'_, {T}>`, or `made: Option<&{T}>`; with `needs = output` it is `made: &{T}`",
+    note = "an undo that takes the step's inputs also takes its output, as the last parameter"
 )]
 pub trait UndoOutput<'a, T> {
     /// Converts the output, which is `None` if it is unknown.

@@ -18,6 +18,7 @@ use std::marker::PhantomData;
 pub use super::part_call::{PartCall, part_call};
 pub use super::probes::{IsACell, IsNotACell, ProbeOfValue, never, output_of, probe};
 pub use super::saga_type::Versions;
+pub use super::signature::{complete_check, complete_undo};
 
 /// Generates a function that calls a step or starts a saga. Its arguments are the `Input` descriptors, then the values.
 macro_rules! with {

@@ -28,6 +28,7 @@ pub mod requests;
 mod saga_inputs;
 mod saga_type;
 mod signals;
+mod signature;
 pub mod step;
 pub mod step_table;
 #[cfg(feature = "testing")]

@@ -92,15 +92,22 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     let needs_output = needs_output(&step.settings) && (step.transaction.is_some() || !takes_made(path));
     let made = if needs_output { "undo_made" } else { "undo" };
     let method = |name: &str| inputs::numbered(name, &step.inputs, path.span());
+    let head = if step.transaction.is_some() { "(_, _)" } else { "(_,)" };
+    let unused = if needs_output { "&Self::Output" } else { "::core::option::Option<&Self::Output>" };
+    let undo = completed(
+        step,
+        path,
+        &format!("complete_undo::<{head}, ({}), {unused}, _, _>", "_,".repeat(step.inputs.len())),
+    );
     Some(match &step.transaction {
         Some(transaction) => {
             let method = method(&format!("{made}_work"));
-            let work = transactional_closure(step, transaction, &quote!(#path), Some(inputs::local("made")));
+            let work = transactional_closure(step, transaction, &undo, Some(inputs::local("made")));
             quote!(.#method(#work, #forms))
         }
         None => {
             let (method, output) = (method(made), step.result.as_ref().map(|(output, _)| output));
-            let function = function(step, path, Some(output.filter(|_| needs_output)));
+            let function = function(step, undo, Some(output.filter(|_| needs_output)));
             quote!(.#method(#function, #forms))
         }
     })
@@ -126,8 +133,18 @@ fn takes_made(undo: &Path) -> bool {
 fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     let path = step.settings.inside("verifiable")?.path("check")?;
     let method = inputs::numbered("check", &step.inputs, path.span());
-    let function = function(step, path, None);
+    let check = match step.inputs.len() {
+        0 => quote!(#path),
+        inputs => completed(step, path, &format!("complete_check::<({}), _, _>", "_,".repeat(inputs))),
+    };
+    let function = function(step, check, None);
     Some(quote!(.#method(#function, #forms)))
+}
+
+/// Passes an undo or a check to `complete`, the library function that adds the parameters that it leaves out.
+fn completed(step: &StepModel, path: &Path, complete: &str) -> TokenStream {
+    let (krate, complete) = (krate_span(&step.krate, path.span()), text::code(&step.settings, complete));
+    quote_spanned!(path.span()=> #krate::__private::generated::#complete(#path))
 }
 
 /// Generates an expression for the user's undo or check function. `made` is `None` for a check, and `Some` for an undo.
@@ -135,16 +152,16 @@ fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
 ///
 /// The function is wrapped in a closure only if deref coercion may be needed, because closures cost compile time. An
 /// example is a function that takes `&str` where the step takes `&String`.
-fn function(step: &StepModel, path: &Path, made: Option<Option<&Type>>) -> TokenStream {
+fn function(step: &StepModel, function: TokenStream, made: Option<Option<&Type>>) -> TokenStream {
     let borrowed = step.inputs.iter().filter_map(|input| match &input.passed {
         Passed::Borrowed(Borrowed::Whole(ty)) => Some(ty),
         _ => None,
     });
     if !borrowed.chain(made.flatten()).any(has_deref_target) {
-        return quote!(#path);
+        return function;
     }
     let (cx, others) = (inputs::local("cx"), variables(step, made.map(|_| inputs::local("made"))));
-    let call = spanned_call(&quote!(#path), &quote!(#cx #others), path.span());
+    let call = spanned_call(&function, &quote!(#cx #others), function.span());
     quote!(|#cx #others| #call)
 }
 

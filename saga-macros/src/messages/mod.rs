@@ -206,6 +206,12 @@ pub(crate) fn evidence_of_a_type(output: &syn::Type) -> String {
     )
 }
 
+pub(crate) fn input_in_place_of_output(input: &Ident) -> String {
+    format!(
+        "this undo would receive the step's output as `{input}`, which is the name of an input\nhelp: take all inputs and then the output, or give the output another name"
+    )
+}
+
 pub(crate) fn requires_itself(step: &Ident) -> String {
     format!("`{step}` requires itself, so it could never run\nhelp: name the step that must complete before it")
 }

@@ -28,6 +28,9 @@ pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors
         if let Some(path) = step.settings.inside(outer).and_then(|inside| inside.path(name))
             && let Some(companion) = Companion::of(path, step)
         {
+            if let Some(input) = companion.input_in_place_of_output(step).filter(|_| name == "undo") {
+                errors.at(path, messages::input_in_place_of_output(input));
+            }
             let forms = Forms::compare(step, sent, &companion.forms());
             let defined = format!("`{}` is defined", companion.function.sig.ident);
             if let Some(warning) = companion.first_warning(step, &body, sent, &forms, name == "undo") {
@@ -128,6 +131,16 @@ impl Companion {
             }
             _ => None,
         }
+    }
+
+    /// Finds a step's input that an undo names where it receives the output. With `needs = output`, both can have
+    /// the same type.
+    fn input_in_place_of_output<'a>(&self, step: &'a StepModel) -> Option<&'a Ident> {
+        step.settings.get_inside("compensable", "needs")?;
+        let mut parameters = typed_inputs(&self.function.sig).skip(1 + usize::from(step.transaction.is_some()));
+        let only =
+            parameters.next().filter(|only| matches!(*only.ty, Type::Reference(_)) && parameters.next().is_none())?;
+        step.inputs.iter().map(|input| &input.name).find(|name| names(&only.pat).contains(&name.to_string()))
     }
 
     /// Returns whether the companion uses an input or the step's output. If so, those values may identify the effect,
