@@ -177,3 +177,14 @@ impl<T> NotEvidence<T> for Undone<T> {
         self.0
     }
 }
+
+/// Never implemented. `#[derive(Failure)]` puts this bound on a `From<StepError<Self>>`, so that a missing conversion
+/// gets this message. That impl never applies, and so does not conflict with one that the user writes.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` has no variant for a step that fails without an error value",
+    label = "this step can also time out or panic, so its error is a `StepError<{Self}>`",
+    note = "add `#[failure(unanswered)]` to a variant of `{Self}` that holds a `String`; if the type is not yours, return `StepError<{Self}>`"
+)]
+pub trait HasUnanswered {
+    fn unanswered() -> Self;
+}

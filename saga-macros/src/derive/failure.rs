@@ -9,8 +9,9 @@ use crate::lint::Lint;
 use crate::messages;
 use crate::model::arguments;
 use crate::syntax::{mentions_any, type_ident};
-use proc_macro2::{Ident, TokenStream};
-use quote::{ToTokens, format_ident, quote};
+use proc_macro2::{Ident, Span, TokenStream};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
+use syn::spanned::Spanned;
 use syn::{Attribute, Data, DeriveInput, Field, Fields, LitStr, Member, Type};
 
 /// The `#[failure(..)]` settings of a variant or struct.
@@ -21,6 +22,8 @@ struct Declared {
     reference: Option<Member>,
     retry_after: Option<Member>,
     allows_its_class: bool,
+    /// The span of `unanswered`.
+    unanswered: Option<Span>,
 }
 
 enum Class {
@@ -45,9 +48,15 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         });
     }
     errors.allow("failure", &allows);
+    let mut unanswered = None;
     let mut add_variant = |path: TokenStream, at: &dyn ToTokens, attributes: &[Attribute], fields: &Fields| {
         let declared = declared(attributes, fields, at, errors);
-        // A missing class has been reported. `Unknown` is the fallback because it claims nothing.
+        if let Some(at) = declared.unanswered
+            && (unanswered.replace(unanswered_value(&path, fields)).is_some() || fields.len() > 1)
+        {
+            errors.push(syn::Error::new(at, messages::UNANSWERED_FORM));
+        }
+        // Only `unanswered` may lack a class. `Unknown` is the fallback because it claims nothing.
         match declared.class.unwrap_or_else(|| Class::Fixed(format_ident!("Unknown"))) {
             Class::Fixed(class) => {
                 classes.push(quote!(#path { .. } => #krate::contract::Class::#class,));
@@ -138,13 +147,57 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
             }
         }
     });
+    let conversion = conversion(input, &krate, unanswered);
     quote! {
+        #conversion
         impl #generics #krate::Failure for #name #types #clause {
             fn class(&self) -> #krate::contract::Class { #class }
             #code
             #reference
             #retry_after
             #is_explicit
+        }
+    }
+}
+
+/// Generates the variant that holds the variable `__unanswered`.
+fn unanswered_value(variant: &TokenStream, fields: &Fields) -> TokenStream {
+    let unanswered = quote!(__unanswered);
+    let value = |Field { ty, .. }: &Field| match type_ident(ty) {
+        // This has been reported.
+        _ if fields.len() > 1 => quote!(::core::option::Option::None.unwrap()),
+        Some(name) if name == "Unanswered" => unanswered.clone(),
+        _ => {
+            quote_spanned!(ty.span()=> <#ty as ::core::convert::From<::std::string::String>>::from(#unanswered.message))
+        }
+    };
+    let (members, values) = (members(fields), fields.iter().map(value));
+    quote!(#variant { #(#members: #values),* })
+}
+
+/// Generates `From<StepError<Self>>`. Without an `unanswered` variant the impl never applies, and only supplies the
+/// message for a `?` that needs it.
+fn conversion(input: &DeriveInput, krate: &TokenStream, unanswered: Option<TokenStream>) -> TokenStream {
+    let (name, mut generics) = (&input.ident, input.generics.clone());
+    let hidden = unanswered.is_none().then(|| quote!(#[doc(hidden)]));
+    let unanswered = unanswered.unwrap_or_else(|| {
+        let bound = quote!(#krate::__private::generated::HasUnanswered);
+        // Without `for<..>`, the compiler would reject a bound that is always false.
+        generics.make_where_clause().predicates.push(syn::parse_quote!(for<'__a> Self: #bound));
+        quote!(<Self as #bound>::unanswered())
+    });
+    let (generics, types, clause) = generics.split_for_impl();
+    quote! {
+        #hidden
+        #[automatically_derived]
+        #[allow(unused_lifetimes, unreachable_code, clippy::useless_conversion, clippy::init_numbered_fields)]
+        impl #generics ::core::convert::From<#krate::StepError<Self>> for #name #types #clause {
+            fn from(__error: #krate::StepError<Self>) -> Self {
+                match __error {
+                    #krate::StepError::Failed(__error) => __error,
+                    #krate::StepError::Unanswered(__unanswered) => #unanswered,
+                }
+            }
         }
     }
 }
@@ -167,11 +220,13 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
             if let Some(class) = class {
                 let mut variant = class.to_owned();
                 variant[..1].make_ascii_uppercase();
-                let at = syn::spanned::Spanned::span(&meta.path);
+                let at = meta.path.span();
                 declared.class = Some(Class::Fixed(Ident::new(&variant, at)));
             } else if meta.path.is_ident("inner") {
                 let inner = inner(fields).ok_or_else(|| meta.error(messages::NO_INNER_FAILURE))?;
                 declared.class = Some(Class::Inner(inner));
+            } else if meta.path.is_ident("unanswered") {
+                declared.unanswered = Some(meta.path.span());
             } else if meta.path.is_ident("code") {
                 declared.code = Some(text(&meta, "code")?);
             } else if meta.path.is_ident("reference") {
@@ -196,7 +251,7 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
             errors.push(error);
         }
     }
-    if declared.class.is_none() && !failed {
+    if declared.class.is_none() && declared.unanswered.is_none() && !failed {
         errors.at(at, messages::unclassified(&at.to_token_stream()));
     }
     if let (Some(Class::Fixed(class)), Some(member)) = (&declared.class, &declared.retry_after)

@@ -331,7 +331,8 @@ pub(crate) fn too_long(name: &Ident, states: usize) -> String {
 
 // ---- derives
 
-pub(crate) const FAILURE_FORM: &str = "this attribute has the wrong form\nhelp: write `#[failure(transient)]`, `#[failure(refused)]`, `#[failure(unknown)]` or `#[failure(inner)]`, optionally with `code = \"..\"`, `reference = field` and `retry_after = field`";
+pub(crate) const FAILURE_FORM: &str = "this attribute has the wrong form\nhelp: write `#[failure(transient)]`, `#[failure(refused)]`, `#[failure(unknown)]` or `#[failure(inner)]`, optionally with `code = \"..\"`, `reference = field`, `retry_after = field` and `unanswered`";
+pub(crate) const UNANSWERED_FORM: &str = "only one variant is `unanswered`, and it has at most one field\nhelp: write `#[failure(unanswered)] NoReply(String)`";
 pub(crate) const WAIT_NO_DURATION: &str = "the field that `retry_after` names must be a `Duration` or an `Option<Duration>`\nhelp: write `Duration::from_secs(..)` where the error is created";
 pub(crate) const WAIT_OF_REFUSED: &str = "a refusal is not retried, so `retry_after` has no effect here\nhelp: declare the failure `transient`, or remove `retry_after`";
 pub(crate) const FAILURE_UNION: &str = "a union cannot be a failure\nhelp: use an enum or a struct";
