@@ -1,5 +1,6 @@
 //! Collects the errors and warnings of one item, so that all of them are reported together.
 
+use crate::constant::Condition;
 use crate::lint::{Lint, Warning};
 use crate::messages;
 use proc_macro2::{Ident, Span, TokenStream};
@@ -15,6 +16,8 @@ pub(crate) struct Errors {
     /// The messages of errors that the generated code already contains.
     placed: Vec<String>,
     warnings: Vec<Conditional>,
+    /// The checks of constants, which the compiler evaluates in order.
+    assertions: TokenStream,
     /// The name of the item.
     item: Option<Ident>,
     /// The `#[cfg]` and `#[allow]` attributes of the item.
@@ -63,6 +66,36 @@ impl Errors {
     /// Reports an error that spans `tokens`.
     pub(crate) fn at(&mut self, tokens: impl ToTokens, message: impl std::fmt::Display) {
         self.all.push(syn::Error::new_spanned(tokens, message));
+    }
+
+    /// Reports an error if the condition holds.
+    pub(crate) fn at_if(&mut self, at: Span, condition: &Condition, message: &str) {
+        match condition {
+            Condition::Now(false) => {}
+            Condition::Now(true) => self.push(syn::Error::new(at, message)),
+            Condition::Later(holds) => {
+                self.assertions.extend(quote_spanned!(at=> ::core::assert!(!#holds, "{}", #message);))
+            }
+        }
+    }
+
+    /// Like [`Errors::warn_if`], but generates nothing for a condition that is known to be false.
+    pub(crate) fn warn_when(&mut self, at: Span, condition: &Condition, warning: impl Borrow<Warning>) {
+        if let Some(condition) = condition.possible() {
+            self.warn_if(at, &condition, warning);
+        }
+    }
+
+    /// Generates one constant for all assertions, so that a wrong value fails only the first of them.
+    fn assertion_constant(&self) -> Option<TokenStream> {
+        let (item, levels, assertions) =
+            (self.item.as_ref().filter(|_| !self.assertions.is_empty())?, &self.levels, &self.assertions);
+        let constant = format_ident!("__{}__constants", item, span = Span::call_site());
+        Some(quote! {
+                #(#levels)*
+                #[allow(nonstandard_style, unused_parens, clippy::all, clippy::pedantic)]
+                const #constant: () = { #assertions };
+        })
     }
 
     pub(crate) fn warn(&mut self, at: Span, warning: impl Borrow<Warning>) {
@@ -164,12 +197,17 @@ impl Errors {
 
     /// Returns one `compile_error!` for each error, followed by the warnings.
     pub(crate) fn into_tokens(self) -> TokenStream {
-        self.all.iter().map(syn::Error::to_compile_error).chain(self.warning_function()).collect()
+        self.all
+            .iter()
+            .map(syn::Error::to_compile_error)
+            .chain(self.assertion_constant())
+            .chain(self.warning_function())
+            .collect()
     }
 
     /// Appends the errors and warnings to the generated `code`.
     pub(crate) fn put_behind(self, code: TokenStream) -> TokenStream {
-        if self.all.is_empty() && self.warnings.is_empty() {
+        if self.all.is_empty() && self.warnings.is_empty() && self.assertions.is_empty() {
             code
         } else {
             [code, self.into_tokens()].into_iter().collect()

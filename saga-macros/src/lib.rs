@@ -7,6 +7,7 @@
 //! through which the user imported them.
 
 mod check;
+mod constant;
 #[cfg(feature = "schedules")]
 mod cron;
 mod derive;

@@ -1,5 +1,6 @@
 //! Checks of `since`: its version must be in range, and the condition must be false for at least some runs.
 
+use crate::constant::{Condition, Number};
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::SagaModel;
@@ -8,7 +9,7 @@ use quote::quote;
 use syn::spanned::Spanned;
 
 pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
-    let Some(&version) = saga.settings.number("version") else { return };
+    let Some(version) = saga.settings.number("version") else { return };
     let (krate, name) = (&saga.krate, &saga.item.signature.ident);
     let Some(earlier) = saga.settings.path("continues") else {
         if !saga.settings.mentioned("continues") {
@@ -16,25 +17,32 @@ pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
         }
         return;
     };
+    let shown = match version {
+        Number::Now(number) => number.to_string(),
+        Number::Later(_) => "<this version>".to_owned(),
+    };
+    let is_older = |number: u32| Number::Now(number.into()).is_below(&version);
     if !saga.graph.removing.is_empty() || !saga.parts().is_empty() {
-        let first = saga.graph.since.iter().find(|(since, _)| *since == version).map(|(_, at)| *at);
-        let warning = messages::moved_to_the_end(version).with_place("the first `since` of this version is", first);
+        let first = saga.graph.since.iter().find(|(since, _)| is_older(*since).possible().is_none()).map(|(_, at)| *at);
+        let warning = messages::moved_to_the_end(&shown).with_place("the first `since` of this version is", first);
         let saga = quote!(<#name as #krate::SagaType>);
-        let is_moved = quote!(#saga::SINCE.removes_in(#version) && #saga::DEFINITION.appends_to(__EARLIER.0));
+        let is_moved =
+            quote!(#saga::SINCE.removes_in(#saga::DEFINITION.version) && #saga::DEFINITION.appends_to(__EARLIER.0));
         errors.warn_of_flow(earlier.span(), &is_moved, &warning);
     }
-    let is_stale = |calls: TokenStream| quote!(#calls.has_a_stale_one(&<#name as #krate::SagaType>::SINCE, &__EARLIER.3, __EARLIER.0.version));
+    let is_stale = |applies: &TokenStream, calls: TokenStream| quote!(#applies && #calls.has_a_stale_one(&<#name as #krate::SagaType>::SINCE, &__EARLIER.3, __EARLIER.0.version));
     for &(since, at) in &saga.graph.since {
-        if !(2..=version).contains(&since) {
-            errors.push(syn::Error::new(at, messages::SINCE_OUT_OF_RANGE));
-        } else if since < version {
+        let is_in_range = version.is_below(&Number::Now(since.into())).negated().and(&Condition::Now(since >= 2));
+        errors.at_if(at, &is_in_range.negated(), messages::SINCE_OUT_OF_RANGE);
+        if let Some(is_older) = is_older(since).and(&is_in_range).possible() {
             let own = quote!((#krate::__private::notes::SinceCalls { own: &[#since], ..#krate::__private::notes::SinceCalls::NONE }));
-            errors.warn_of_flow(at, &is_stale(own), &messages::stale_since(version));
+            errors.warn_of_flow(at, &is_stale(&is_older, own), &messages::stale_since(&shown));
         }
     }
-    for part in saga.parts().iter().filter(|_| version > 2) {
+    let Some(is_third) = is_older(2).possible() else { return };
+    for part in saga.parts() {
         let calls = quote!(<#part as #krate::__private::Part>::SINCE);
-        errors.warn_of_flow(part.span(), &is_stale(calls), &messages::stale_since(version));
+        errors.warn_of_flow(part.span(), &is_stale(&is_third, calls), &messages::stale_since(&shown));
     }
 }
 

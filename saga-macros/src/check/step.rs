@@ -4,6 +4,7 @@ use super::amounts;
 use super::lints::key_flow::Sent;
 use super::lints::key_usage::{self, Key};
 use super::lints::{companions, shortened_keys, varying};
+use crate::constant::{Condition, Number};
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Evidence, Passed, StepModel, arguments, names};
@@ -30,31 +31,7 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     amounts::check(step, errors);
     super::intent::check_step(step, errors);
     let settings = &step.settings;
-    policy(settings, errors);
-    if let Some(retry) = settings.inside("retry")
-        && let (Some(at), Some(base), None) =
-            (retry.get("initial_interval"), retry.micros("initial_interval"), retry.get("max_interval"))
-        && *base > DEFAULT_CAP_MICROS
-        && retry.number("max_attempts") != Some(&1)
-    {
-        errors.warn(at.span(), messages::BASE_ABOVE_DEFAULT_CAP);
-    }
-    for inside in ["compensable", "verifiable"].into_iter().filter_map(|group| settings.inside(group)) {
-        policy(inside, errors);
-    }
-    if let (Some(at), Some(within)) = (settings.get("total_timeout"), settings.micros("total_timeout")) {
-        match settings.micros("timeout") {
-            Some(timeout) if within < timeout => errors.at(at, messages::WITHIN_SHORTER_THAN_TIMEOUT),
-            None if *within < DEFAULT_TIMEOUT_MICROS => errors.at(at, messages::WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT),
-            _ => {}
-        }
-        if let Some(retry) = settings.inside("retry")
-            && retry.micros("initial_interval").is_some_and(|base| base >= within)
-            && retry.number("max_attempts") != Some(&1)
-        {
-            errors.warn(at.span(), messages::NO_TIME_FOR_A_SECOND_ATTEMPT);
-        }
-    }
+    timing(settings, errors);
     if let Some(itself) =
         settings.requirements("requires").into_iter().flatten().flatten().find(|path| path.is_ident(name))
     {
@@ -238,17 +215,45 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
     }
 }
 
+fn timing(settings: &Settings, errors: &mut Errors) {
+    let groups = ["compensable", "verifiable"].into_iter().filter_map(|group| settings.inside(group));
+    [settings].into_iter().chain(groups).for_each(|settings| policy(settings, errors));
+    let total = settings.get("total_timeout").zip(settings.number("total_timeout"));
+    if let Some((at, total)) = &total {
+        let (timeout, message) = match settings.number("timeout") {
+            Some(timeout) => (timeout, messages::WITHIN_SHORTER_THAN_TIMEOUT),
+            None => (Number::Now(DEFAULT_TIMEOUT_MICROS), messages::WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT),
+        };
+        errors.at_if(at.span(), &total.is_below(&timeout), message);
+    }
+    let Some(retry) = settings.inside("retry") else { return };
+    let Some((at, first)) = retry.get("initial_interval").zip(retry.number("initial_interval")) else { return };
+    let retries = is_single_attempt(retry).negated();
+    if !retry.has("max_interval") {
+        let is_capped = Number::Now(DEFAULT_CAP_MICROS).is_below(&first);
+        errors.warn_when(at.span(), &is_capped.and(&retries), messages::BASE_ABOVE_DEFAULT_CAP);
+    }
+    if let Some((at, total)) = total {
+        let is_too_late = first.is_below(&total).negated();
+        errors.warn_when(at.span(), &is_too_late.and(&retries), messages::NO_TIME_FOR_A_SECOND_ATTEMPT);
+    }
+}
+
+fn is_single_attempt(retry: &Settings) -> Condition {
+    retry.number("max_attempts").map_or(Condition::Now(false), |attempts| attempts.is_below(&Number::Now(2)))
+}
+
 fn policy(settings: &Settings, errors: &mut Errors) {
     let Some(retry) = settings.inside("retry") else { return };
-    if let (Some(at), Some(base), Some(cap)) =
-        (retry.get("max_interval"), retry.micros("initial_interval"), retry.micros("max_interval"))
-        && cap < base
+    if let (Some(at), Some(first), Some(longest)) =
+        (retry.get("max_interval"), retry.number("initial_interval"), retry.number("max_interval"))
     {
-        errors.at(at, messages::CAP_BELOW_BASE);
+        errors.at_if(at.span(), &longest.is_below(&first), messages::CAP_BELOW_BASE);
     }
-    let delay = ["initial_interval", "factor", "max_interval", "jitter"].into_iter().find_map(|name| retry.get(name));
-    if let (Some(at), Some(1)) = (delay, retry.number("max_attempts")) {
-        errors.warn(at.span(), messages::DELAY_OF_ONE_ATTEMPT);
+    if let Some(at) =
+        ["initial_interval", "factor", "max_interval", "jitter"].into_iter().find_map(|name| retry.get(name))
+    {
+        errors.warn_when(at.span(), &is_single_attempt(retry), messages::DELAY_OF_ONE_ATTEMPT);
     }
 }
 

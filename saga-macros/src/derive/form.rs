@@ -1,24 +1,24 @@
 //! The part of `#[derive(Signal)]` that describes a form: the team to ask, and the doc comments that become its labels.
 
 use crate::errors::Errors;
-use crate::expand::{micros, option};
+use crate::expand::option;
 use crate::messages;
-use crate::parse::{Value, literal};
+use crate::parse::scalar;
 use crate::syntax::mentions_any;
-use crate::table::Takes;
+use crate::table::{Place, Property, Takes};
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
 use syn::ext::IdentExt;
 use syn::meta::ParseNestedMeta;
 use syn::spanned::Spanned;
 use syn::visit::Visit;
-use syn::{Attribute, Data, DeriveInput, Expr, ExprLit, Fields, Ident, Lit, LitStr, Member, Meta};
+use syn::{Attribute, Data, DeriveInput, Expr, ExprLit, Fields, Ident, Lit, Member, Meta};
 
 /// The `ask`, `remind` and `approval` settings of a signal.
 #[derive(Default)]
 pub(super) struct FormSettings {
-    ask: Option<LitStr>,
-    remind: Option<u64>,
+    ask: Option<TokenStream>,
+    remind: Option<TokenStream>,
     two_people: bool,
     /// The span of the first setting that requires `ask`.
     needs_ask: Option<Span>,
@@ -26,22 +26,18 @@ pub(super) struct FormSettings {
 
 impl FormSettings {
     /// Parses an entry of `#[signal(..)]`. Returns `false` if it is not one of these settings.
-    pub(super) fn read(&mut self, meta: &ParseNestedMeta<'_>) -> syn::Result<bool> {
+    pub(super) fn read(&mut self, meta: &ParseNestedMeta<'_>, errors: &mut Errors) -> syn::Result<bool> {
         let (name, takes, example) = match meta.path.get_ident().map(Ident::to_string).as_deref() {
             Some("ask") => ("ask", Takes::Text, "ask = \"editors\""),
             Some("remind") => ("remind", Takes::Duration, "remind = \"4h\""),
-            Some("approval") => {
-                ("approval", Takes::QuotedOrInside("two", crate::table::Place::Approval), "approval = \"two\"")
-            }
+            Some("approval") => ("approval", Takes::QuotedOrInside("two", Place::Approval), "approval = \"two\""),
             _ => return Ok(false),
         };
-        let given = meta
-            .value()
-            .and_then(|value| value.parse())
-            .map_err(|_| meta.error(messages::form_on_a_signal(name, example)))?;
-        match literal(name, takes, example, given)? {
-            Value::Text(team) => self.ask = Some(team),
-            Value::Micros(micros) => self.remind = Some(micros),
+        let error = || syn::Error::new(meta.path.span(), messages::form_on_a_signal(name, example));
+        let value = scalar(&Property { place: Place::Step, name, takes, example }, meta.input, errors, &error)?;
+        match takes {
+            Takes::Text => self.ask = value.code(),
+            Takes::Duration => self.remind = value.code(),
             _ => self.two_people = true,
         }
         self.needs_ask = self.needs_ask.or((name != "ask").then(|| meta.path.span()));
@@ -85,7 +81,7 @@ impl FormSettings {
         }
         let docs = docs.iter().map(|(path, doc)| quote!((#path, #doc)));
         let (ask, two_people) = (option(self.ask.as_ref()), self.two_people);
-        let (remind, matching) = (option(self.remind.map(micros)), option(matching_field));
+        let (remind, matching) = (option(self.remind.as_ref()), option(matching_field));
         quote! {
             const FORM: #krate::__private::SignalForm =
                 #krate::__private::SignalForm { ask: #ask, remind: #remind, two_people: #two_people, is_request: #is_request, matching: #matching, docs: &[#(#docs),*] };

@@ -43,7 +43,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 meta.value()?.parse::<syn::Path>()?;
             } else if meta.path.is_ident("allow") {
                 allows.extend(allowed(&meta)?);
-            } else if !form_settings.read(&meta)? {
+            } else if !form_settings.read(&meta, errors)? {
                 return Err(meta.error(messages::SIGNAL_FORM));
             }
             Ok(())

@@ -1,7 +1,7 @@
 //! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `exclusive`,
 //! `once` and `amount`. Also expands `keeps`.
 
-use super::text::{micros, option};
+use super::text::option;
 use super::{input_uses, inputs};
 use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
 use proc_macro2::TokenStream;
@@ -69,8 +69,7 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
         let currency = quote_spanned!(currency.span()=> ::std::string::ToString::to_string(&(#currency)));
         quote!(|__inputs| { #inputs ::core::result::Result::Ok(#krate::Amount::new(#amount, #currency)) })
     });
-    let above =
-        settings.inside("approval").and_then(|approval| approval.amount("above")).map(ToTokens::to_token_stream);
+    let above = settings.inside("approval").and_then(|approval| approval.code("above"));
     // Without the annotated constant, rustc's message for a wrong type would mention the generated `Some`.
     let limit = settings.path("limit").map(|limit| {
         let krate = krate_span(krate, limit.span());
@@ -93,7 +92,7 @@ fn once(step: &StepModel) -> Option<TokenStream> {
     let source = value.to_token_stream().to_string();
     let used = step.inputs.iter().filter(|input| source.contains(&syn::ext::IdentExt::unraw(&input.name).to_string()));
     let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, used));
-    let (at, remembered) = (krate_span(krate, value.span()), option(settings.micros("ttl").copied().map(micros)));
+    let (at, remembered) = (krate_span(krate, value.span()), option(settings.code("ttl")));
     let value = quote_spanned!(value.span()=> #at::Payload::written(&(#value)));
     Some(quote! {
         #krate::__private::Once { name: #name, value: |__inputs| { #inputs ::core::result::Result::Ok(#value) }, remembered: #remembered }

@@ -17,7 +17,7 @@ mod text;
 
 pub(crate) use main::expand as expand_main;
 pub(crate) use part::expand as expand_part;
-pub(crate) use text::{micros, option};
+pub(crate) use text::option;
 
 use crate::errors::Errors;
 use crate::model::{SagaModel, StepModel};

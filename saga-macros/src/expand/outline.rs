@@ -2,7 +2,11 @@
 //! parses.
 
 use super::inputs::item_name;
+use crate::constant::Number;
 use crate::model::{Graph, Kind, On, Returned, SagaModel};
+use crate::parse::LONGEST_NAME;
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote};
 
 /// Returns the path indices of the distinct awaited steps.
 pub(super) fn steps(graph: &Graph) -> Vec<usize> {
@@ -15,10 +19,26 @@ pub(super) fn steps(graph: &Graph) -> Vec<usize> {
     steps
 }
 
-pub(super) fn encode(saga: &SagaModel, graph: &Graph) -> String {
+/// Generates the outline. The compiler inserts the settings that are constants.
+pub(super) fn encode(saga: &SagaModel, graph: &Graph) -> TokenStream {
+    /// The digits of the largest `u128`.
+    const LONGEST_NUMBER: usize = 39;
+    let (krate, settings, outline) = (&saga.krate, &saga.settings, of_literals(saga, graph));
+    if !["version", "deadline", "owner"].iter().any(|name| settings.constant(name).is_some()) {
+        return outline.to_token_stream();
+    }
+    let capacity = outline.len() + 2 * LONGEST_NUMBER + LONGEST_NAME;
+    let (version, deadline) =
+        (settings.number("version").unwrap_or(Number::Now(1)), super::text::option(settings.number("deadline")));
+    let owner = settings.code("owner").unwrap_or_else(|| quote!(""));
+    quote!(const { &#krate::__private::outline::WithSettings::<#capacity>::new(#outline, #version, #deadline, #owner) }.as_str())
+}
+
+fn of_literals(saga: &SagaModel, graph: &Graph) -> String {
     let name = item_name(&saga.item.signature.ident, &saga.settings);
-    let version = saga.settings.number("version").copied().unwrap_or(1);
-    let deadline = saga.settings.micros("deadline").map(u64::to_string).unwrap_or_default();
+    let literal = |name| if let Some(Number::Now(number)) = saga.settings.number(name) { Some(number) } else { None };
+    let version = literal("version").unwrap_or(1);
+    let deadline = literal("deadline").map(|micros| micros.to_string()).unwrap_or_default();
     let owner = saga.settings.text("owner").map(syn::LitStr::value).unwrap_or_default();
     let steps = steps(if graph.is_incomplete { graph } else { &saga.graph });
     let last: String = steps.iter().map(|step| if comes_last(graph, *step) { '!' } else { '.' }).collect();

@@ -56,6 +56,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
         }
     });
     let steps = steps(&outline::steps(graph));
+    let outline = outline::encode(saga, graph);
     let declared = text::code(&saga.settings, &declared(saga, &steps));
     let (waits, shapes) = (waits(krate, graph, "RECORDED"), shapes(graph));
     let shapes = (!shapes.is_empty())
@@ -102,6 +103,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
                 #since
                 type Output = #output;
                 type Error = #error;
+                const OUTLINE: &'static str = #outline;
                 #declared {
                     #function
                     #begin
@@ -143,13 +145,11 @@ pub(super) fn signals_of_parts(krate: &Path, graph: &Graph) -> Vec<TokenStream> 
     parts.map(|part| quote!(<#part as #krate::__private::Part>::signals())).collect()
 }
 
-/// Returns the source of `OUTLINE`, `STEPS`, `Machine` and the signature of `SagaType::body`.
+/// Returns the source of `STEPS`, `Machine` and the signature of `SagaType::body`.
 fn declared(saga: &SagaModel, steps: &str) -> String {
-    let outline = outline::encode(saga, &saga.graph);
     let machine = machine(&saga.graph);
     format!(
-        "const OUTLINE: &'static str = {outline:?};
-        const STEPS: ::saga_core::__private::outline::Chain<::saga_core::definition::NodeKind> = ::saga_core::__private::nodes::<{steps}>();
+        "const STEPS: ::saga_core::__private::outline::Chain<::saga_core::definition::NodeKind> = ::saga_core::__private::nodes::<{steps}>();
         type Machine = {machine};
         fn body<'a>(__saga: &'a mut ::saga_core::Saga, __inputs: &::saga_core::__private::InputReader<'_>) -> ::saga_core::__private::Begun<'a, Self>"
     )

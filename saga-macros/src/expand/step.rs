@@ -1,7 +1,8 @@
 //! Expands `#[step]` to a marker type, its `Step` impl, and the function that sagas call.
 
-use super::text::{micros, option};
+use super::text::option;
 use super::{hooks, inputs, text};
+use crate::constant::Number;
 use crate::model::{Borrowed, Evidence, Passed, StepModel, arguments, krate_span};
 use crate::parse::{Attributes, Settings};
 use crate::source;
@@ -233,7 +234,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let undo_retry = settings
         .inside("compensable")
         .and_then(|undo| retry(undo, || quote!(#contract::Retry::DEFAULT_UNDO), contract));
-    let duration = |name: &str| settings.micros(name).copied().map(micros);
+
     let redacted = settings.names("redact").map(|names| names.iter().map(inputs::journal_name));
     let step_name = |path: &Path| {
         let krate = krate_span(krate, path.span());
@@ -249,17 +250,17 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         settings.has("retriable").then(|| quote!(retriable: true,)),
         retry(settings, || quote!(#contract::Retry::DEFAULT), contract).map(|retry| quote!(retry: #retry,)),
         undo_retry.map(|retry| quote!(undo_retry: #retry,)),
-        duration("timeout").map(|timeout| quote!(timeout: #timeout,)),
-        duration("total_timeout").map(|within| quote!(within: ::core::option::Option::Some(#within),)),
+        settings.code("timeout").map(|timeout| quote!(timeout: #timeout,)),
+        settings.code("total_timeout").map(|within| quote!(within: ::core::option::Option::Some(#within),)),
         (!required.is_empty()).then(|| quote!(requires: &[#required],)),
         redacted.map(|names| quote!(redacted: &[#(#names),*],)),
-        settings.text("owner").map(|owner| quote!(owner: ::core::option::Option::Some(#owner),)),
+        settings.code("owner").map(|owner| quote!(owner: ::core::option::Option::Some(#owner),)),
         settings.has("approval").then(|| quote!(two_people: true,)),
     ];
     let fields: TokenStream = fields.into_iter().flatten().collect();
     let windows = windows(settings);
     let set_windows = windows.iter().any(Option::is_some).then(|| {
-        let [remembered, until] = windows.map(|window| option(window.map(micros)));
+        let [remembered, until] = windows.map(option);
         quote!(.with_windows(#remembered, #until))
     });
     let declared = [Some(settings), settings.inside("compensable"), settings.inside("verifiable")]
@@ -291,17 +292,20 @@ fn consumed_steps(step: &StepModel) -> impl Iterator<Item = Type> {
 fn verification(verifiable: &Settings, contract: &TokenStream) -> TokenStream {
     let default = || quote!(#contract::DEFAULT_CHECKS);
     let retry = retry(verifiable, default, contract).unwrap_or_else(default);
-    let settle = match verifiable.micros("settle") {
-        Some(0) => quote!(#contract::Verification::EXPLICIT_ZERO),
-        settle => micros(settle.copied().unwrap_or(0)),
+    let zero = quote!(#contract::Verification::EXPLICIT_ZERO);
+    let settle = match verifiable.number("settle").zip(verifiable.code("settle")) {
+        None => quote!(::core::time::Duration::ZERO),
+        Some((Number::Now(0), _)) => zero,
+        Some((Number::Now(_), settle)) => settle,
+        Some((micros, settle)) => quote!(if #micros == 0 { #zero } else { #settle }),
     };
     quote!(verification: ::core::option::Option::Some(#contract::Verification { settle: #settle, retry: #retry }),)
 }
 
-/// Returns `ttl` and `expires_after`, in microseconds.
-fn windows(settings: &Settings) -> [Option<u64>; 2] {
+/// Returns `ttl` and `expires_after`.
+fn windows(settings: &Settings) -> [Option<TokenStream>; 2] {
     [("idempotent", "ttl"), ("compensable", "expires_after")]
-        .map(|(group, property)| settings.inside(group)?.micros(property).copied())
+        .map(|(group, property)| settings.inside(group)?.code(property))
 }
 
 /// Returns the source of `Step::OUTLINE`, the compact encoding of the basic contract that `saga_core::contract` parses.
@@ -408,11 +412,11 @@ fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &Toke
     }
     let retry = settings.inside("retry")?;
     let fields = [
-        retry.number("max_attempts").map(|times| quote!(times: #times,)),
-        retry.micros("initial_interval").map(|base| micros(*base)).map(|base| quote!(base: #base,)),
-        retry.factor("factor").map(|factor| quote!(factor: #factor,)),
-        retry.micros("max_interval").map(|cap| micros(*cap)).map(|cap| quote!(cap: #cap,)),
-        retry.switch("jitter").map(|jitter| quote!(jitter: #jitter,)),
+        retry.code("max_attempts").map(|times| quote!(times: #times,)),
+        retry.code("initial_interval").map(|base| quote!(base: #base,)),
+        retry.code("factor").map(|factor| quote!(factor: #factor,)),
+        retry.code("max_interval").map(|cap| quote!(cap: #cap,)),
+        retry.code("jitter").map(|jitter| quote!(jitter: #jitter,)),
     ];
     // If all fields are given, `..default` would make clippy warn at the user's step.
     let rest = fields.iter().any(Option::is_none).then(|| {

@@ -28,10 +28,6 @@ pub(crate) fn option(value: Option<impl ToTokens>) -> TokenStream {
     value.map_or_else(|| quote!(::core::option::Option::None), |value| quote!(::core::option::Option::Some(#value)))
 }
 
-pub(crate) fn micros(micros: u64) -> TokenStream {
-    quote!(::core::time::Duration::from_micros(#micros))
-}
-
 fn lex(text: &str) -> TokenStream {
     // Bypass proc_macro2, which would lex the text twice. Only unit tests need it, as they run outside rustc.
     let code = match proc_macro::is_available() {

@@ -135,6 +135,10 @@ pub(crate) fn duration(text: &str, wrong: &WrongDuration) -> String {
     }
 }
 
+pub(crate) fn duration_range(name: &str, shortest: &str) -> String {
+    format!("`{name}` is a duration from {shortest} to 36500d")
+}
+
 pub(crate) const CAP_BELOW_BASE: &str =
     "`max_interval` is shorter than `initial_interval`\nnote: the maximum delay must be at least the initial delay";
 pub(crate) const WITHIN_SHORTER_THAN_TIMEOUT: &str = "`total_timeout` (for all attempts together) is shorter than `timeout` (for one attempt)\nhelp: raise `total_timeout` or lower `timeout`";

@@ -3,7 +3,7 @@
 use crate::messages::WrongDuration as Wrong;
 
 /// The longest accepted duration, in microseconds: 36,500 days.
-const LONGEST: u64 = 36_500 * 86_400_000_000;
+pub(super) const LONGEST: u64 = 36_500 * 86_400_000_000;
 
 /// Parses a duration such as `"200ms"`, `"5s"`, `"2m"`, `"12h"` or `"7d"` into microseconds.
 pub(super) fn micros(text: &str) -> Result<u64, Wrong> {

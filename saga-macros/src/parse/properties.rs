@@ -1,13 +1,16 @@
 //! Parses the properties of an attribute, and checks against `table` that each is allowed, unique and well formed.
 //! Parsing continues after an error, so that all errors are reported.
 
+use super::constants::{Constant, LONGEST_NAME};
 use super::duration;
+use crate::constant::Number;
 use crate::errors::Errors;
 use crate::messages;
 use crate::messages::WrongDuration as Wrong;
 use crate::syntax::{as_path, is_capitalized, last_ident};
 use crate::table::{self, Place, Property, Takes};
 use proc_macro2::{Span, TokenStream, TokenTree};
+use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 use syn::parse::{Parse, ParseStream, Parser};
 use syn::punctuated::Punctuated;
@@ -47,6 +50,23 @@ pub(crate) enum Value {
     Amount(u64),
     Expression(Box<Expr>),
     Named(Box<(Ident, Expr, Settings)>),
+    Constant(Box<Constant>),
+}
+
+impl Value {
+    /// Generates the value of a literal or a constant.
+    pub(crate) fn code(&self) -> Option<TokenStream> {
+        Some(match self {
+            Value::Micros(micros) => quote!(::core::time::Duration::from_micros(#micros)),
+            Value::Text(text) => text.to_token_stream(),
+            Value::Number(number) => number.to_token_stream(),
+            Value::Factor(factor) => factor.to_token_stream(),
+            Value::Switch(on) => on.to_token_stream(),
+            Value::Amount(amount) => amount.to_token_stream(),
+            Value::Constant(constant) => constant.to_token_stream(),
+            _ => return None,
+        })
+    }
 }
 
 /// `step`, or `step if a | b`.
@@ -161,12 +181,24 @@ impl Settings {
         self.given.iter().find(|setting| setting.property == name).map(|setting| &setting.value)
     }
 
+    /// Generates the value of a property that takes a literal or a constant.
+    pub(crate) fn code(&self, name: &str) -> Option<TokenStream> {
+        self.value(name)?.code()
+    }
+
+    /// Returns a whole number, or a duration in microseconds.
+    pub(crate) fn number(&self, name: &str) -> Option<Number> {
+        match self.value(name)? {
+            Value::Micros(micros) => Some(Number::Now(*micros)),
+            Value::Number(number) => Some(Number::Now(u64::from(*number))),
+            Value::Constant(constant) => Some(constant.number()),
+            _ => None,
+        }
+    }
+
     getters! {
-        micros: Micros -> u64;
         text: Text -> LitStr;
-        number: Number -> u32;
-        factor: Factor -> f64;
-        switch: Switch -> bool;
+        constant: Constant -> Constant;
         path: Path -> Path;
         inside: Inside -> Settings;
         paths: Paths -> Vec<Path>;
@@ -175,7 +207,6 @@ impl Settings {
         names: Names -> Vec<Ident>;
         start: Start -> StartCall;
         labels: Labels -> Vec<Label>;
-        amount: Amount -> u64;
         expression: Expression -> Expr;
         named: Named -> (Ident, Expr, Settings);
     }
@@ -298,7 +329,7 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
         | Takes::Amount
         | Takes::Number
         | Takes::Factor
-        | Takes::Switch => literal_value(property, after_equals(input, <Lit as Parse>::parse, error)?)?,
+        | Takes::Switch => scalar(property, input, errors, error)?,
     };
     if !input.is_empty() { Err(error()) } else { Ok(value) }
 }
@@ -333,12 +364,22 @@ fn after_equals<T>(
     parse(input).map_err(|_| if missing { error() } else { syn::Error::new(at, error()) })
 }
 
-/// Equals `saga_core::store::limits::LONGEST_NAME`, which a test in `saga-tests` asserts.
-pub(crate) const LONGEST_NAME: usize = 255;
-
-/// Parses a literal in a derive attribute by the same rules as a property in the table.
-pub(crate) fn literal(name: &'static str, takes: Takes, example: &'static str, literal: Lit) -> syn::Result<Value> {
-    literal_value(&Property { place: Place::Step, name, takes, example }, literal)
+/// Parses `= literal` or `= CONSTANT`. The derives use it too.
+pub(crate) fn scalar(
+    property: &Property,
+    input: ParseStream<'_>,
+    errors: &mut Errors,
+    error: WrongForm<'_>,
+) -> syn::Result<Value> {
+    let ahead = input.fork();
+    if after_equals(&ahead, <Lit as Parse>::parse, error).is_ok() && (ahead.is_empty() || ahead.peek(Token![,])) {
+        return literal_value(property, after_equals(input, <Lit as Parse>::parse, error)?);
+    }
+    let constant = |input: ParseStream<'_>| match input.parse()? {
+        Expr::Lit(_) => Err(error()),
+        expression => Constant::read(property, expression, errors).ok_or_else(error),
+    };
+    Ok(Value::Constant(Box::new(after_equals(input, constant, error)?)))
 }
 
 fn literal_value(property: &Property, literal: Lit) -> syn::Result<Value> {

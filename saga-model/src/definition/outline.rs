@@ -77,6 +77,57 @@ pub const fn read(outline: &'static str, nodes: &'static [Node], edges: &'static
     Definition { name, version: number(version.as_bytes(), 0).0 as u32, owner, deadline, nodes, edges }
 }
 
+/// An outline of at most `N` bytes, for a saga whose settings are constants that the macro cannot evaluate.
+#[derive(Debug)]
+pub struct WithSettings<const N: usize> {
+    bytes: [u8; N],
+    length: usize,
+}
+
+impl<const N: usize> WithSettings<N> {
+    /// Replaces the settings of `outline`. The deadline is in microseconds.
+    ///
+    /// It accepts any values, because the macro's own assertions report those that are out of range.
+    pub const fn new(outline: &'static str, version: u128, deadline: Option<u128>, owner: &str) -> Self {
+        let [flags, name, _, _, nodes, edges, labels, _] = fields(outline);
+        let mut text = WithSettings { bytes: [0; N], length: 0 }
+            .and(flags.as_bytes())
+            .field(name)
+            .field("")
+            .and_number(version as u64)
+            .field("");
+        if let Some(micros) = deadline {
+            text = text.and_number(micros as u64);
+        }
+        text.field(nodes).field(edges).field(labels).field(owner)
+    }
+
+    /// Returns the outline.
+    pub const fn as_str(&self) -> &str {
+        match core::str::from_utf8(self.bytes.split_at(self.length).0) {
+            Ok(text) => text,
+            Err(_) => "",
+        }
+    }
+
+    const fn field(self, text: &str) -> Self {
+        self.and(&[SEPARATOR]).and(text.as_bytes())
+    }
+
+    const fn and_number(self, number: u64) -> Self {
+        let text = if number < 10 { self } else { self.and_number(number / 10) };
+        text.and(&[b'0' + (number % 10) as u8])
+    }
+
+    const fn and(mut self, bytes: &[u8]) -> Self {
+        if let Some((free, _)) = self.bytes.split_at_mut(self.length).1.split_at_mut_checked(bytes.len()) {
+            free.copy_from_slice(bytes);
+            self.length += bytes.len();
+        }
+        self
+    }
+}
+
 /// Parses the nodes. `waits` are the nodes with the tag `w`, in source order.
 pub const fn nodes<const N: usize>(
     outline: &'static str,

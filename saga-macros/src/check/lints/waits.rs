@@ -1,6 +1,7 @@
 //! Recognizes waits, and compares waits and timeouts with the saga's deadline.
 
 use super::callees::Callees;
+use crate::constant::{Condition, Number};
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{called, step_called};
@@ -18,7 +19,7 @@ const DEADLINE: &str = "the `deadline` is set";
 pub(super) struct Waits<'a> {
     callees: Callees<'a>,
     /// The property `deadline`, and its value in microseconds.
-    deadline: Option<(&'a Ident, u64)>,
+    deadline: Option<(&'a Ident, Number)>,
     /// The steps whose `timeout` has been compared with the deadline.
     compared: Vec<Path>,
     /// The longest wait whose length is a literal, in microseconds.
@@ -27,7 +28,7 @@ pub(super) struct Waits<'a> {
 
 impl<'a> Waits<'a> {
     pub(super) fn new(callees: Callees<'a>, settings: &'a Settings) -> Waits<'a> {
-        let deadline = settings.get("deadline").zip(settings.micros("deadline").copied());
+        let deadline = settings.get("deadline").zip(settings.number("deadline"));
         Waits { callees, deadline, compared: Vec::new(), longest: 0 }
     }
 
@@ -40,33 +41,40 @@ impl<'a> Waits<'a> {
         let duration = sleep.or_else(|| signal_wait(wait)?.0.args.first());
         let Some((duration, micros)) = duration.zip(duration.and_then(micros)) else { return };
         self.longest = self.longest.max(micros);
-        if let Some((property, _)) = self.deadline.filter(|(_, deadline)| micros >= *deadline) {
-            errors.warn(duration.span(), messages::OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()));
+        if let Some((property, deadline)) = &self.deadline {
+            let lasts = Number::Now(micros).is_below(deadline).negated();
+            errors.warn_when(
+                duration.span(),
+                &lasts,
+                messages::OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
+            );
         }
     }
 
     /// Warns if one attempt of a step, or a wait in a part, may last until the deadline. Only a declared `timeout`
     /// counts, not the default.
     fn check_timeout(&mut self, step: &Path, errors: &mut Errors) {
-        let Some((property, deadline)) = self.deadline.filter(|_| !self.compared.contains(step)) else { return };
+        let Some((property, deadline)) = self.deadline.as_ref().filter(|_| !self.compared.contains(step)) else {
+            return;
+        };
         self.compared.push(step.clone());
         let krate = self.callees.krate;
         if self.callees.is_part(step) {
-            let lasts = quote!(<#step as #krate::__private::Part>::LONGEST_WAIT >= #deadline);
+            let lasts = quote!(<#step as #krate::__private::Part>::LONGEST_WAIT as u128 >= #deadline);
             errors.warn_if(
                 step.span(),
                 &lasts,
                 messages::PART_OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
             );
         }
-        if deadline <= LONGEST_ATTEMPT_MICROS {
-            let (timeout, deadline) = (self.callees.declared_timeout(step), u128::from(deadline));
-            errors.warn_if(
-                step.span(),
-                &quote!(#timeout >= #deadline),
-                messages::ATTEMPT_OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
-            );
-        }
+        let is_short = Number::Now(LONGEST_ATTEMPT_MICROS).is_below(deadline).negated();
+        let timeout = self.callees.declared_timeout(step);
+        let lasts = is_short.and(&Condition::Later(quote!((#timeout >= #deadline))));
+        errors.warn_when(
+            step.span(),
+            &lasts,
+            messages::ATTEMPT_OUTLASTS_THE_DEADLINE.with_place(DEADLINE, property.span()),
+        );
     }
 }
 

@@ -53,7 +53,7 @@ pub(crate) const WAITS_AFTER_A_FAILURE: Warning = EndlessBranch.message(
      help: wait with `.within(..)`, or after the `join!`; use `first!` if only one branch has to end",
 );
 
-pub(crate) fn moved_to_the_end(version: u32) -> Warning {
+pub(crate) fn moved_to_the_end(version: &str) -> Warning {
     RepeatedEffect.formatted(format!(
         "open runs of this version make both the old and the new calls\n\
          note: the old calls are inside `if !since(..)`, and the new ones at the end of the body\n\
@@ -132,7 +132,7 @@ pub(crate) const SINCE_ALWAYS_TRUE: Warning = SinceAlwaysTrue.message(
      help: add `continues = v1::name`, or remove the condition",
 );
 
-pub(crate) fn stale_since(version: u32) -> Warning {
+pub(crate) fn stale_since(version: &str) -> Warning {
     SinceAlwaysTrue.formatted(format!(
         "this `since` is also true for the open runs of the previous version\n\
          note: they would reach the new calls\n\
