@@ -23,7 +23,7 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     if let Some(at) = step.settings.get("once").filter(|_| step.settings.has("read_only")) {
         errors.at(at, messages::ONCE_READ_ONLY);
     }
-    if let Some((_, key, _)) = step.settings.named("once") {
+    if let Some(key) = step.settings.named("once").map(|key| &key.value) {
         // The remedies for a body, such as the journaled time, would still give each run its own key.
         let mut found = Errors::default();
         super::forbidden::check(&step.item.signature, &syn::parse_quote!({ #key }), &mut found);

@@ -57,8 +57,9 @@ fn names(function: &Ident, settings: &Settings, inputs: &[Parameter], errors: &m
         errors.at(name, messages::INVALID_NAME);
     }
     inputs.iter().for_each(|input| map_keys(&input.ty, errors));
-    for name in std::iter::once(function).chain(inputs.iter().map(|input| &input.name)) {
-        if name.to_string().len() > LONGEST_NAME {
+    let inputs = inputs.iter().map(|input| (&input.name, input.journal_name.len()));
+    for (name, length) in std::iter::once((function, function.to_string().len())).chain(inputs) {
+        if length > LONGEST_NAME {
             errors.at(name, messages::name_too_long(LONGEST_NAME));
         }
     }

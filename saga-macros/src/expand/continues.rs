@@ -1,7 +1,6 @@
 //! Expands `continues = ..`, and the signature that every saga exposes to later versions. The library compares the
 //! graphs.
 
-use super::inputs::journal_name;
 use crate::messages;
 use crate::model::{SagaModel, krate_span};
 use proc_macro2::{Span, TokenStream};
@@ -13,7 +12,7 @@ use syn::{Path, Type};
 /// Generates `SagaType::SIGNATURE` and, with `continues`, `SagaType::earlier_versions`.
 pub(super) fn items(saga: &SagaModel, output: &Type) -> TokenStream {
     let inputs: String =
-        saga.inputs.iter().map(|input| format!("\n{}: {}", journal_name(&input.name), type_name(&input.ty))).collect();
+        saga.inputs.iter().map(|input| format!("\n{}: {}", input.journal_name, type_name(&input.ty))).collect();
     let (krate, signature) = (&saga.krate, format!("{inputs}\n-> {}\n", type_name(output)));
     let continued = saga.settings.path("continues").map(|_| {
         quote! {
@@ -35,10 +34,10 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
         quote_spanned!(at=> #krate::definition::Definition::signature_has(__EARLIER.1, #part, #message);)
     };
     let inputs = saga.inputs.iter().flat_map(|input| {
-        let name = journal_name(&input.name);
+        let name = &input.journal_name;
         [
-            has(input.name.span(), format!("\n{name}: "), &messages::input_is_new(&name)),
-            has(input.ty.span(), format!("\n{name}: {}\n", type_name(&input.ty)), &messages::input_changed(&name)),
+            has(input.name.span(), format!("\n{name}: "), &messages::input_is_new(name)),
+            has(input.ty.span(), format!("\n{name}: {}\n", type_name(&input.ty)), &messages::input_changed(name)),
         ]
     });
     let output = has(output.span(), format!("\n-> {}\n", type_name(output)), messages::OUTPUT_CHANGED);

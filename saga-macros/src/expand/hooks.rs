@@ -4,6 +4,7 @@
 use super::text::option;
 use super::{input_uses, inputs};
 use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
+use crate::parse::Key;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote, quote_spanned};
 use syn::Path;
@@ -44,9 +45,14 @@ pub(super) fn kept_name(saga: &SagaModel, path: &Path) -> TokenStream {
     quote!(const { <#marker as #krate::SagaType>::DEFINITION.kept_name(#module, #function) })
 }
 
+/// Returns the stored name of a key. Renaming the input that names it must not release its claims.
+pub(super) fn key_name(key: &Key, inputs: &[Parameter]) -> String {
+    inputs::input_name(&key.name, if key.is_shorthand { inputs } else { &[] })
+}
+
 fn alone(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, (name, value, _)) = (&saga.krate, saga.settings.named("exclusive")?);
-    let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, &saga.inputs));
+    let (krate, key @ Key { value, .. }) = (&saga.krate, saga.settings.named("exclusive")?);
+    let (name, inputs) = (key_name(key, &saga.inputs), read_inputs(krate, &saga.inputs));
     let compared = krate_span(krate, value.span());
     let value = quote_spanned!(value.span()=> #compared::__private::compared(&(#value)));
     Some(quote! {
@@ -87,11 +93,11 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
 }
 
 fn once(step: &StepModel) -> Option<TokenStream> {
-    let (krate, (name, value, settings)) = (&step.krate, step.settings.named("once")?);
+    let (krate, key @ Key { value, settings, .. }) = (&step.krate, step.settings.named("once")?);
     // The key of an earlier call must still be computable after the step's other inputs have changed.
     let source = value.to_token_stream().to_string();
     let used = step.inputs.iter().filter(|input| source.contains(&syn::ext::IdentExt::unraw(&input.name).to_string()));
-    let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, used));
+    let (name, inputs) = (key_name(key, &step.inputs), read_inputs(krate, used));
     let (at, remembered) = (krate_span(krate, value.span()), option(settings.code("ttl")));
     let value = quote_spanned!(value.span()=> #at::Payload::written(&(#value)));
     Some(quote! {

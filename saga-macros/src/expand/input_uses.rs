@@ -3,7 +3,7 @@
 //! Operators may see such a parameter if none of those inputs is redacted. The analysis removes each use that it
 //! understands from a copy of the body. A parameter that is still mentioned afterwards is not listed, and stays hidden.
 
-use super::{inputs, outline};
+use super::outline;
 use crate::model::{SagaModel, step_called};
 use crate::syntax::{uses, words};
 use proc_macro2::TokenStream;
@@ -29,7 +29,7 @@ pub(super) fn constant(saga: &SagaModel) -> Option<TokenStream> {
         }
         let reached = flows.arguments.iter().filter(|(names, _)| !names.is_disjoint(&holders));
         let reached = reached.map(|(_, (step, position))| quote!((#step, #position)));
-        let name = inputs::journal_name(&input.name);
+        let name = &input.journal_name;
         Some(quote!((#name, &[#(#reached),*])))
     });
     let listed: Vec<TokenStream> = listed.collect();

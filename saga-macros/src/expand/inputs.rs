@@ -18,12 +18,20 @@ pub(super) fn journal_name(name: &Ident) -> String {
     syn::ext::IdentExt::unraw(name).to_string()
 }
 
+/// Like [`journal_name`], for a name in an attribute that may refer to one of the inputs.
+pub(super) fn input_name(name: &Ident, inputs: &[Parameter]) -> String {
+    inputs
+        .iter()
+        .find(|input| input.name == *name)
+        .map_or_else(|| journal_name(name), |input| input.journal_name.clone())
+}
+
 /// Generates the *form* of an input: a value that describes how the input is passed. The form also checks the input's
 /// trait bounds, and reports a failure at the user's type.
 ///
 /// The tokens are identical at each use, so that the compiler deduplicates the error.
 pub(super) fn form(krate: &Path, input: &Parameter) -> TokenStream {
-    let name = journal_name(&input.name);
+    let name = &input.journal_name;
     let of = |form: &str, ty: &Type| {
         let span = ty.span();
         let (krate, form) = (krate_span(krate, span), Ident::new(form, span));

@@ -354,7 +354,12 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
     let labels = saga.settings.labels("labels").into_iter().flatten().map(|label| {
         let value = label.value.to_token_stream();
         let names = words(value.clone());
+        let inputs = saga
+            .inputs
+            .iter()
+            .filter(|input| input.name != input.journal_name && names.contains(&input.name.to_string()));
         let names = names.iter().map(|name| name.strip_prefix("r#").unwrap_or(name));
+        let names = names.chain(inputs.map(|input| input.journal_name.as_str()));
         check(&value, "label_of", quote!(&[#(#names),*]))
     });
     let (name, checks) = (

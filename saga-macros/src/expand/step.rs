@@ -235,7 +235,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         .inside("compensable")
         .and_then(|undo| retry(undo, || quote!(#contract::Retry::DEFAULT_UNDO), contract));
 
-    let redacted = settings.names("redact").map(|names| names.iter().map(inputs::journal_name));
+    let (redacted, renamed) = redacted(step);
     let step_name = |path: &Path| {
         let krate = krate_span(krate, path.span());
         let node = node(&krate, &source::import_path(&step.item, path));
@@ -253,7 +253,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         settings.code("timeout").map(|timeout| quote!(timeout: #timeout,)),
         settings.code("total_timeout").map(|within| quote!(within: ::core::option::Option::Some(#within),)),
         (!required.is_empty()).then(|| quote!(requires: &[#required],)),
-        redacted.map(|names| quote!(redacted: &[#(#names),*],)),
+        (!redacted.is_empty()).then(|| quote!(redacted: &[#(#redacted),*],)),
         settings.code("owner").map(|owner| quote!(owner: ::core::option::Option::Some(#owner),)),
         settings.has("approval").then(|| quote!(two_people: true,)),
     ];
@@ -270,6 +270,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let setters = [
         set_windows,
         set_declared,
+        (!renamed.is_empty()).then(|| quote!(.with_redacted_parameters(&[#(#renamed),*]))),
         inputs::renamed_path(&step.item.signature.ident, settings).map(|path| quote!(.with_function(#path))),
         settings.has("provisional").then(|| quote!(.with_provisional(true))),
         (!several.is_empty()).then(|| quote!(.with_alternatives(const { &[#(&[#alternatives]),*] }))),
@@ -281,6 +282,20 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         false => quote!(#contract::StepContract { #fields ..#defaults }),
     };
     Some(quote!(const CONTRACT: #contract::StepContract = #value;))
+}
+
+/// Returns the journal's names for `redact(..)`, and the Rust names that differ from them.
+fn redacted(step: &StepModel) -> (Vec<String>, Vec<String>) {
+    let (mut redacted, mut renamed) = (Vec::new(), Vec::new());
+    for name in step.settings.names("redact").into_iter().flatten() {
+        let (written, journaled) = (inputs::journal_name(name), inputs::input_name(name, &step.inputs));
+        if written != journaled {
+            // `output` also names the step's output.
+            if written == "output" { &mut redacted } else { &mut renamed }.push(written);
+        }
+        redacted.push(journaled);
+    }
+    (redacted, renamed)
 }
 
 /// Returns the `S` of each parameter `Done<S>`.
@@ -320,7 +335,7 @@ pub(super) fn outline(step: &StepModel) -> String {
     };
     let name = inputs::item_name(&step.item.signature.ident, settings);
     let classes: String = classes.into_iter().chain([requires]).chain(name_hash(&name)).collect();
-    let inputs: Vec<String> = step.inputs.iter().map(|input| inputs::journal_name(&input.name)).collect();
+    let inputs: Vec<&str> = step.inputs.iter().map(|input| input.journal_name.as_str()).collect();
     let inputs = inputs.join(" ");
     let outline = format!("{classes} {:03} {:04} {name} {inputs} ", name.len(), inputs.len());
     format!("const OUTLINE: &'static str = ::core::concat!({outline:?}, ::core::module_path!());")

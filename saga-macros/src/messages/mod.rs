@@ -148,6 +148,12 @@ pub(crate) fn name_too_long(longest: usize) -> String {
     format!("this name is stored in the journal, where names have at most {longest} bytes\nhelp: choose a shorter one")
 }
 
+pub(crate) const INPUT_NAME_FORM: &str = "an input has one name in the journal, which is an identifier in quotes\nhelp: write `#[name = \"cents\"] amount: u64`";
+
+pub(crate) fn inputs_of_one_name(name: &str) -> String {
+    format!("another input is also called `{name}` in the journal\nhelp: give one of them another `#[name = \"..\"]`")
+}
+
 pub(crate) fn too_many_inputs(most: usize) -> String {
     format!("at most {most} inputs are allowed\nhelp: group related inputs in a struct")
 }

@@ -32,7 +32,7 @@ pub(crate) fn worth_is_redacted(name: &str) -> String {
 
 pub(crate) fn input_is_new(name: &str) -> String {
     format!(
-        "the earlier version has no input `{name}`, so its open runs have no value for it\nhelp: add `{name}` to an existing input as a `#[serde(default)]` field, or remove `continues` and register both versions"
+        "the earlier version has no input `{name}`, so its open runs have no value for it\nhelp: add `{name}` to an existing input as a `#[serde(default)]` field, or remove `continues` and register both versions\nhelp: if the input was only renamed, keep its earlier name with `#[name = \"..\"]`"
     )
 }
 

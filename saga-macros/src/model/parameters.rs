@@ -13,6 +13,8 @@ use syn::{Error, FnArg, GenericArgument, Ident, Pat, PatIdent, PathArguments, Re
 /// A journaled input of a step or saga.
 pub(crate) struct Parameter {
     pub(crate) name: Ident,
+    /// The value of `#[name = ".."]`, or else the parameter's name without any `r#`.
+    pub(crate) journal_name: String,
     /// The type as written, including any `&`.
     pub(crate) ty: Type,
     pub(crate) passed: Passed,
@@ -50,10 +52,39 @@ pub(super) const MAX_INPUTS: usize = 12;
 pub(super) fn read<'a>(arguments: impl Iterator<Item = &'a FnArg>, errors: &mut Errors) -> Vec<Parameter> {
     let read = |argument| Parameter::read(argument).map_err(|error| errors.push(error)).ok();
     let inputs: Vec<Parameter> = arguments.filter_map(read).collect();
+    for (index, input) in inputs.iter().enumerate() {
+        if inputs[..index].iter().any(|other| other.journal_name == input.journal_name) {
+            errors.at(&input.name, messages::inputs_of_one_name(&input.journal_name));
+        }
+    }
     if let Some(input) = inputs.get(MAX_INPUTS) {
         errors.at(&input.name, messages::too_many_inputs(MAX_INPUTS));
     }
     inputs
+}
+
+/// Removes each `#[name = ".."]` of an input, which the compiler does not know.
+pub(super) fn remove_names(signature: &mut syn::Signature) {
+    for input in signature.inputs.iter_mut().skip(1) {
+        if let FnArg::Typed(input) = input {
+            input.attrs.retain(|attribute| !attribute.path().is_ident("name"));
+        }
+    }
+}
+
+/// Returns the value of `#[name = ".."]`. It is written into JSON unescaped, so it must look like an identifier.
+fn declared_name(attributes: &[syn::Attribute]) -> syn::Result<Option<String>> {
+    let mut declared = None;
+    for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("name")) {
+        let value = attribute.meta.require_name_value().map(|pair| quote::ToTokens::to_token_stream(&pair.value));
+        let name = value.and_then(syn::parse2::<syn::LitStr>).map(|name| name.value()).unwrap_or_default();
+        let is_valid = name.starts_with(|first: char| !first.is_numeric())
+            && name.chars().all(|character| character.is_alphanumeric() || character == '_');
+        if !is_valid || declared.replace(name).is_some() {
+            return Err(Error::new_spanned(attribute, messages::INPUT_NAME_FORM));
+        }
+    }
+    Ok(declared)
 }
 
 impl Parameter {
@@ -65,7 +96,8 @@ impl Parameter {
         let Pat::Ident(PatIdent { ident, subpat: None, by_ref: None, .. }) = &*typed.pat else {
             return Err(Error::new_spanned(&typed.pat, messages::PATTERN_PARAMETER));
         };
-        Ok(Parameter { name: ident.clone(), ty: (*typed.ty).clone(), passed: passed(&typed.ty)? })
+        let journal_name = declared_name(&typed.attrs)?.unwrap_or_else(|| syn::ext::IdentExt::unraw(ident).to_string());
+        Ok(Parameter { name: ident.clone(), journal_name, ty: (*typed.ty).clone(), passed: passed(&typed.ty)? })
     }
 }
 

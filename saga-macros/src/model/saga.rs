@@ -73,6 +73,7 @@ impl SagaModel {
         // an input.
         let is_method = matches!(first, Some(FnArg::Receiver(_)));
         let inputs = parameters::read(arguments.filter(|_| !is_method), errors);
+        parameters::remove_names(&mut item.signature);
         for input in &inputs {
             match input.passed {
                 Passed::Evidence(_) => errors.at(&input.ty, messages::EVIDENCE_PARAMETER),

@@ -68,6 +68,7 @@ impl StepModel {
         let second_transaction = |input: &&FnArg| settings.has("transactional") && self::transaction(input).is_some();
         let misplaced = |input: &&FnArg| is_missing && is_context(input) || second_transaction(input);
         let inputs = parameters::read(arguments.filter(|input| !misplaced(input)), errors);
+        parameters::remove_names(&mut item.signature);
         let result = parameters::result_types(&item.signature, &krate, Place::Step, errors);
         let callable =
             errors.count() == before && item.signature.asyncness.is_some() && item.signature.generics.params.is_empty();

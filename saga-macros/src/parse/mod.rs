@@ -7,4 +7,4 @@ mod properties;
 
 pub(crate) use constants::LONGEST_NAME;
 pub(crate) use item::{Attributes, FunctionItem, take_repeated_attributes};
-pub(crate) use properties::{Settings, Value, read, scalar};
+pub(crate) use properties::{Key, Settings, Value, read, scalar};

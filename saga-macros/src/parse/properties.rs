@@ -49,7 +49,7 @@ pub(crate) enum Value {
     Labels(Vec<Label>),
     Amount(u64),
     Expression(Box<Expr>),
-    Named(Box<(Ident, Expr, Settings)>),
+    Named(Box<Key>),
     Constant(Box<Constant>),
 }
 
@@ -67,6 +67,15 @@ impl Value {
             _ => return None,
         })
     }
+}
+
+/// The `name = value` of `once(..)` or `exclusive(..)`, and the properties after it.
+pub(crate) struct Key {
+    pub(crate) name: Ident,
+    pub(crate) value: Expr,
+    /// Whether only an input was written, which then also names the key.
+    pub(crate) is_shorthand: bool,
+    pub(crate) settings: Settings,
 }
 
 /// `step`, or `step if a | b`.
@@ -208,7 +217,7 @@ impl Settings {
         start: Start -> StartCall;
         labels: Labels -> Vec<Label>;
         expression: Expression -> Expr;
-        named: Named -> (Ident, Expr, Settings);
+        named: Named -> Key;
     }
 }
 
@@ -288,11 +297,8 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
         Takes::Named(place) => {
             let parser = |input: ParseStream<'_>| {
                 let name: Ident = input.parse()?;
-                let value = if input.parse::<Option<Token![=]>>()?.is_some() {
-                    input.parse()?
-                } else {
-                    syn::parse_quote!(#name)
-                };
+                let is_shorthand = input.parse::<Option<Token![=]>>()?.is_none();
+                let value = if is_shorthand { syn::parse_quote!(#name) } else { input.parse()? };
                 // An input may be called `ttl`, so only a value that uses no input shows that the key is missing.
                 let is_fixed =
                     matches!(value, Expr::Lit(_)) || as_path(&value).and_then(last_ident).is_some_and(is_capitalized);
@@ -301,7 +307,7 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
                     Some(place) if input.peek(Token![,]) => read(place, input.parse()?, errors),
                     _ => Settings::default(),
                 };
-                Ok(Box::new((name, value, rest)))
+                Ok(Box::new(Key { name, value, is_shorthand, settings: rest }))
             };
             Value::Named(parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?)
         }

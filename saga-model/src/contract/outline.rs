@@ -45,6 +45,23 @@ impl StepContract {
         let plain = StepContract::plain(name, module, reversibility, idempotency);
         StepContract { inputs: Names::of(inputs), ..plain }
     }
+
+    /// Used by generated code.
+    #[doc(hidden)]
+    pub const fn with_redacted_parameters(mut self, names: &'static [&'static str]) -> StepContract {
+        self.inputs.0.redacted_parameters = names;
+        self
+    }
+
+    /// Returns a name of a redacted value: first those in the journal, then those that exist only in Rust.
+    pub(crate) const fn redacted_name(&self, index: usize) -> Option<&'static str> {
+        let parameters = self.inputs.0.redacted_parameters;
+        match index.checked_sub(self.redacted.len()) {
+            None => Some(self.redacted[index]),
+            Some(index) if index < parameters.len() => Some(parameters[index]),
+            Some(_) => None,
+        }
+    }
 }
 
 /// A list of names.
@@ -63,6 +80,8 @@ pub(super) struct PrivateFields {
     pub(super) earlier_timeout: Duration,
     pub(super) declared_retries: DeclaredRetries,
     pub(super) is_provisional: bool,
+    /// The Rust names of the redacted inputs that have another name in the journal.
+    redacted_parameters: &'static [&'static str],
     /// The Rust path of a step or child that declares `name`, or `""`.
     pub(super) function: &'static str,
     /// The requirements that name several steps, of which one is enough.
@@ -97,6 +116,7 @@ impl Names {
             earlier_timeout: Duration::ZERO,
             declared_retries: DeclaredRetries::NONE,
             is_provisional: false,
+            redacted_parameters: &[],
             function: "",
             alternatives: &[],
             consumed: &[],

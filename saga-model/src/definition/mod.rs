@@ -202,12 +202,12 @@ impl Definition {
                     return Some(found);
                 }
                 NodeKind::Step(step) => {
-                    let mut redacted = step.redacted;
-                    while let [name, others @ ..] = redacted {
+                    let mut index = 0;
+                    while let Some(name) = step.redacted_name(index) {
                         if const_str::is_among(name, names) {
-                            return Some((step.name, *name));
+                            return Some((step.name, name));
                         }
-                        redacted = others;
+                        index += 1;
                     }
                 }
                 _ => {}
