@@ -73,7 +73,9 @@ fn facts(part: &SagaModel) -> TokenStream {
     let output = arguments(result, "Result").and_then(|sides| sides.into_iter().next());
     let whole = output.as_ref().and_then(|output| arguments(output, "Done")?.into_iter().next());
     let whole = whole.map(|step| quote!(const EVIDENCE: &'static str = <#step as #krate::Step>::CONTRACT.name;));
-    let answer = output.filter(|_| steps.is_empty()).and_then(|output| is_answer(krate, &output));
+    let answer = output
+        .filter(|output| steps.is_empty() && !part.is_generic(output))
+        .and_then(|output| is_answer(krate, &output));
     let answer = answer.map(|is_answer| quote!(const RETURNS_AN_ANSWER: bool = #is_answer;));
     let (own, parts) = (part.facts.longest_wait, part.parts());
     let wait = (own > 0 || !parts.is_empty())

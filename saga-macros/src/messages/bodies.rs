@@ -201,7 +201,9 @@ pub(crate) fn shared_by_branches(name: &Ident) -> String {
 
 pub(crate) const AFTER_UNDO_ITSELF: &str =
     "a saga cannot be its own `after_undo`\nnote: it could restart forever\nhelp: name another saga";
-pub(crate) const PART_FORM: &str = "a part is an `async fn` without type parameters that returns a `Result`\nhelp: write `async fn name(cx: &mut Saga, ..) -> Result<Output, Error>`";
+pub(crate) const GENERIC_CALL: &str = "the steps and signals of a part cannot depend on a type parameter\nnote: they are checked once, for all types\nhelp: name the step or the signal, or declare one part for each with `macro_rules!`";
+pub(crate) const GENERIC_BRANCH_ERROR: &str = "the error of a part with branches or `undo_on_error!` cannot depend on a type parameter\nhelp: write `Result<T, YourError>` with a concrete error, which the caller's `?` converts";
+pub(crate) const PART_FORM: &str = "a part is an `async fn` that returns a `Result`\nhelp: write `async fn name(cx: &mut Saga, ..) -> Result<Output, Error>`";
 
 pub(crate) fn part_not_called(part: &syn::Path) -> String {
     let part = written(part);

@@ -10,7 +10,7 @@
 use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, called};
 use super::krate::krate_span;
-use crate::syntax::{is_named, place_of};
+use crate::syntax::{is_among, is_named, place_of};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
@@ -42,7 +42,7 @@ impl Desugarer<'_> {
         let Expr::Await(wait) = expr else { return false };
         match &*wait.base {
             Expr::Macro(call) => !is_block(&call.mac) && Branches::of(&call.mac, &self.handle.to_string()).is_some(),
-            _ => called(wait).is_some_and(|(path, _)| self.parts.contains(path)),
+            _ => called(wait).is_some_and(|(path, _)| is_among(path, self.parts)),
         }
     }
 }

@@ -21,7 +21,7 @@ mod walk;
 
 pub(crate) use bindings::{all_names, names};
 pub(crate) use branches::{Branches, branch_blocks, is_first};
-pub(crate) use calls::{answers_with_a_result, called, is_request, starts_a_run, starts_a_turn, step_called};
+pub(crate) use calls::{answers_with_a_result, called, is_request, starts_a_turn, step_called};
 pub(crate) use graph::{Extent, Fork, Graph, GraphNode, Kind, NextInput, On, Returned, Site, Source, alias};
 pub(crate) use krate::krate_span;
 pub(crate) use parameters::{Borrowed, Evidence, Parameter, Passed, arguments, evidence_in};

@@ -11,7 +11,7 @@ use crate::errors::Errors;
 use crate::lint::Lint;
 use crate::messages;
 use crate::parse::{FunctionItem, Settings};
-use crate::syntax::{mentions, mentions_any, prepend};
+use crate::syntax::{Nodes, mentions, mentions_any, prepend};
 use crate::table::Place;
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
@@ -96,9 +96,9 @@ impl SagaModel {
     pub(crate) fn of_part(item: FunctionItem, settings: Settings, errors: &mut Errors) -> SagaModel {
         let (krate, signature) = (krate(&settings), &item.signature);
         let handle = signature.inputs.first().and_then(handle);
-        let is_generic = signature.generics.lifetimes().count() < signature.generics.params.len();
+
         let result = match &signature.output {
-            ReturnType::Type(_, ty) if handle.is_some() && signature.asyncness.is_some() && !is_generic => {
+            ReturnType::Type(_, ty) if handle.is_some() && signature.asyncness.is_some() => {
                 let ended = |side: TokenStream| parse_quote_spanned!(ty.span()=> <#ty as #krate::__private::generated::Ended>::#side);
                 let error = parameters::arguments(ty, "Result").and_then(|sides| sides.get(1).cloned());
                 Some((ended(quote!(Output)), error.unwrap_or_else(|| ended(quote!(Error)))))
@@ -111,10 +111,33 @@ impl SagaModel {
         if callable {
             part.read_body(errors);
             part.scope_since();
+            part.reject_generic_calls(errors);
         } else {
             errors.at(&part.item.signature.ident, messages::PART_FORM);
         }
         part
+    }
+
+    /// Returns whether the tokens name a type or const parameter, which no constant or nested item can use.
+    pub(crate) fn is_generic(&self, tokens: &impl ToTokens) -> bool {
+        let generics = &self.item.signature.generics;
+        let types = generics.type_params().map(|parameter| &parameter.ident);
+        types
+            .chain(generics.const_params().map(|parameter| &parameter.ident))
+            .any(|name| mentions(tokens, &name.to_string()))
+    }
+
+    /// Reports the first signal or evidence that would make the graph of a part depend on a type parameter.
+    fn reject_generic_calls(&self, errors: &mut Errors) {
+        let mut nodes = Nodes::default();
+        syn::visit::Visit::visit_signature(&mut nodes, &self.item.signature);
+        let steps =
+            nodes.types.iter().filter_map(|ty| parameters::arguments(ty, "Done")?.pop()).map(Type::into_token_stream);
+        let signals =
+            self.graph.sites().flat_map(|(_, site)| &site.generics).map(|generics| generics.args.to_token_stream());
+        if let Some(generic) = steps.chain(signals).find(|ty| self.is_generic(ty)) {
+            errors.at(generic, messages::GENERIC_CALL);
+        }
     }
 
     /// Returns a model that knows nothing about the signature or the body yet.
@@ -173,7 +196,15 @@ impl SagaModel {
         if let Some((_, error)) = &self.result
             && (has_branches || (self.body.is_none() || !errors.is_empty()) && may_have_branches())
         {
-            self.item.body = with_error_alias(self.item.body.clone(), error);
+            let mut error = error.to_token_stream();
+            if self.is_part && self.is_generic(&error) {
+                let generic = syn::Error::new_spanned(&error, messages::GENERIC_BRANCH_ERROR);
+                errors.placed(&generic);
+                // This makes the alias a `{type error}`, for which rustc reports no follow-up errors.
+                let generic = generic.to_compile_error();
+                error = quote!(<[(); #generic] as ::core::iter::Iterator>::Item);
+            }
+            self.item.body = with_error_alias(self.item.body.clone(), &error);
         }
         self.callable &= !instrumented && self.item.signature.asyncness.is_some();
     }
@@ -242,7 +273,7 @@ impl SagaModel {
 }
 
 /// Prepends an alias of the saga's error type to the body. The branching macros use it as the error type of a branch.
-fn with_error_alias(body: TokenStream, error: &Type) -> TokenStream {
+fn with_error_alias(body: TokenStream, error: &TokenStream) -> TokenStream {
     prepend(&quote!(#[allow(dead_code)] type __SagaError = #error;), body)
 }
 

@@ -22,6 +22,20 @@ pub(crate) fn last_ident(path: &Path) -> Option<&Ident> {
     path.segments.last().map(|last| &last.ident)
 }
 
+/// Returns the `module::f` of `module::f::<T>`.
+pub(crate) fn without_arguments(path: &Path) -> Path {
+    let mut path = path.clone();
+    if let Some(last) = path.segments.last_mut() {
+        last.arguments = syn::PathArguments::None;
+    }
+    path
+}
+
+/// Returns whether a called path is one of `functions`, whatever its generic arguments.
+pub(crate) fn is_among(callee: &Path, functions: &[Path]) -> bool {
+    !functions.is_empty() && functions.contains(&without_arguments(callee))
+}
+
 pub(crate) fn last_name(path: &Path) -> String {
     last_ident(path).map(Ident::to_string).unwrap_or_default()
 }

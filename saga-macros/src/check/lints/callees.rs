@@ -3,6 +3,7 @@
 
 use crate::check::is;
 use crate::model::alias;
+use crate::syntax::{is_among, without_arguments};
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::Path;
@@ -19,13 +20,13 @@ pub(super) struct Callees<'a> {
 
 impl Callees<'_> {
     pub(super) fn is_part(self, callee: &Path) -> bool {
-        self.parts.contains(callee)
+        is_among(callee, self.parts)
     }
 
     /// Returns `of_part` for a part and `of_step` for a step. `of_part` names a constant of `Part`, and `of_step` may
     /// use the variable `contract`.
     fn either(self, callee: &Path, of_part: TokenStream, of_step: TokenStream) -> TokenStream {
-        let krate = self.krate;
+        let (krate, callee) = (self.krate, &without_arguments(callee));
         match self.is_part(callee) {
             true => quote!(<#callee as #krate::__private::Part>::#of_part),
             false => quote!((match <#callee as #krate::Step>::CONTRACT { contract => #of_step })),
@@ -51,6 +52,7 @@ impl Callees<'_> {
     /// alias, so that a missing step causes no second error. Pass it to `Errors::warn_of_flow`, which evaluates it
     /// where the alias is in scope.
     pub(super) fn reads_a_value(self, callee: &Path) -> Option<TokenStream> {
+        let callee = &without_arguments(callee);
         let (krate, alias) = (self.krate, alias(self.paths.iter().position(|known| known == callee)?, callee.span()));
         Some(match self.is_part(callee) {
             true => quote!(<#alias as #krate::__private::Part>::RETURNS_AN_ANSWER),

@@ -6,7 +6,7 @@ use crate::errors::Errors;
 use crate::messages;
 use crate::model::{called, step_called};
 use crate::parse::Settings;
-use crate::syntax::{as_int, as_path, ends_in, is_named};
+use crate::syntax::{as_int, as_path, ends_in, is_named, without_arguments};
 use quote::quote;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprAwait, ExprMethodCall, GenericArgument, Ident, Path, PathArguments};
@@ -35,7 +35,7 @@ impl<'a> Waits<'a> {
     pub(super) fn check(&mut self, handle: &Ident, expr: &Expr, errors: &mut Errors) {
         let Expr::Await(wait) = expr else { return };
         if let Some((step, _)) = step_called(wait, handle) {
-            return self.check_timeout(step, errors);
+            return self.check_timeout(&without_arguments(step), errors);
         }
         let sleep = called(wait).filter(|(path, _)| ends_in(path, &["sleep"])).and_then(|(_, call)| call.args.get(1));
         let duration = sleep.or_else(|| signal_wait(wait)?.0.args.first());

@@ -5,7 +5,7 @@ use super::{Walk, exit};
 use crate::messages;
 use crate::model::calls::{called, is_handle, plain};
 use crate::model::graph::{Exit, Frontier, Kind, NextInput, On, Outcome, Returned, Source};
-use crate::syntax::{as_ident, ends_in};
+use crate::syntax::{as_ident, ends_in, is_among};
 use quote::{ToTokens, quote};
 use syn::Expr;
 
@@ -55,7 +55,7 @@ impl Walk<'_> {
             && is_handle(call.args.first(), self.handle)
             && self.branch_ends.is_empty()
             && !self.context.is_part
-            && !self.context.parts.contains(step)
+            && !is_among(step, self.context.parts)
         {
             self.inline_errors.instead_of(value, value, messages::EVIDENCE_RETURNED);
         }

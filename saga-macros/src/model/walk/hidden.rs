@@ -5,7 +5,7 @@
 use super::Walk;
 use super::evidence::Holds;
 use crate::model::calls::is_handle;
-use crate::syntax::{MacroKind, as_ident, as_path, ends_in, is_one_of};
+use crate::syntax::{MacroKind, as_ident, as_path, ends_in, is_among, is_one_of};
 use syn::punctuated::Punctuated;
 use syn::{Expr, Token};
 
@@ -17,7 +17,7 @@ impl Walk<'_> {
             Expr::Call(call) if !is_handle(call.args.first(), self.handle) => all(&call.args),
             Expr::Await(wait)
                 if let Expr::Call(call) = &*wait.base
-                    && as_path(&call.func).is_some_and(|callee| self.context.parts.contains(callee)) =>
+                    && as_path(&call.func).is_some_and(|callee| is_among(callee, self.context.parts)) =>
             {
                 // A part derives the evidence of other parameters from their types.
                 let mut arguments: Vec<Holds> = all(&call.args);

@@ -134,6 +134,9 @@ impl Walk<'_> {
             PathArguments::AngleBracketed(generics) => Some(generics),
             _ => None,
         });
+        let is_part = self.context.parts.contains(&path);
+        // The graph of a generic part is the same for all types.
+        generics.take_if(|_| is_part);
         let is = |names: &[&str]| ends_in(&path, names);
         if generics.is_none() && is(&["signal"]) {
             self.errors.at(function, messages::SIGNAL_WITHOUT_TYPE);
@@ -165,7 +168,7 @@ impl Walk<'_> {
         };
         let value_is_plain =
             generics.is_some() || !chained.is_empty() || is(WAITS) || publishes_state(call) || is(&["start_detached"]);
-        let is_part = self.context.parts.contains(&path);
+
         let at = child.map_or_else(|| function.to_token_stream(), ToTokens::to_token_stream);
         let child = child.map(|saga| self.graph.path(saga));
         let chooses = chained.iter().any(|call| call.method == "matching" || call.method == "any");

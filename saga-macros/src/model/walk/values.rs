@@ -7,7 +7,7 @@ use crate::model::bindings::{binds_a_mutable_reference, names};
 use crate::model::calls::{called, is_handle};
 use crate::model::graph::{Frontier, On, Outcome};
 use crate::model::patterns::cover;
-use crate::syntax::{as_ident, ends_in, is_one_of, mentions};
+use crate::syntax::{as_ident, ends_in, is_among, is_one_of, mentions, without_arguments};
 use quote::ToTokens;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use syn::{Expr, ExprCall, Ident, Pat};
@@ -92,10 +92,10 @@ impl Walk<'_> {
         self.bind_evidence(pat, holds);
         for name in names(pat) {
             let step = bound_call(pat, value, self.handle);
-            if step.is_some_and(|(step, _)| !ends_in(step, &["child"]) && !self.context.parts.contains(step)) {
+            if step.is_some_and(|(step, _)| !ends_in(step, &["child"]) && !is_among(step, self.context.parts)) {
                 self.known.done.insert(name.clone());
-            } else if let Some((part, _)) = step.filter(|(part, _)| self.context.parts.contains(part)) {
-                let krate = self.context.krate;
+            } else if let Some((part, _)) = step.filter(|(part, _)| is_among(part, self.context.parts)) {
+                let (krate, part) = (self.context.krate, without_arguments(part));
                 let is_evidence = quote::quote!(<#part as #krate::__private::Part>::RETURNS_EVIDENCE);
                 self.known.maybe_done.insert(name.clone(), is_evidence);
             }
@@ -105,7 +105,7 @@ impl Walk<'_> {
                 Reading::Precise => step.filter(|_| !self.opaque.contains(&name)),
             };
             let effects = match step {
-                Some((step, call)) => self.undone_with(step, call),
+                Some((step, call)) => self.undone_with(&without_arguments(step), call),
                 None if may_hold_evidence(value, &self.known.evidence) => vec![None],
                 None => continue,
             };
