@@ -235,6 +235,14 @@ pub trait StepsOn<P>: Steps {
     fn register(table: &mut StepTable<P>);
 }
 
+/// A part whose steps an engine with environment `P` can run.
+///
+/// With [`SiteOn`], its blanket impl would be a second candidate, and the compiler would not name the missing type.
+pub trait PartOn<P> {
+    /// Adds the part's steps to `table`.
+    fn register(table: &mut StepTable<P>);
+}
+
 /// More steps than one tuple holds.
 #[derive(Debug)]
 pub struct More<First, Others>(First, Others);

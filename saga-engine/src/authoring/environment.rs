@@ -4,7 +4,8 @@
 #[diagnostic::on_unimplemented(
     message = "the engine's environment `{Self}` does not provide `{E}`",
     label = "a step of this saga needs `{E}`",
-    note = "add a field of type `{E}` to `{Self}` and `#[derive(typed_sagas::Environment)]`, or implement `Provides<{E}>` for it; if the field is an `Arc<{E}>`, the step takes `StepCx<Arc<{E}>>`; a simulation is given its environment with `.environment(..)`, and needs no store after `typed_sagas::testing::without_store!(YourEnvironment, YourStore)`"
+    note = "add a field of type `{E}` to `{Self}` and `#[derive(typed_sagas::Environment)]`, or implement `Provides<{E}>` for it; if the field is an `Arc<{E}>`, the step takes `StepCx<Arc<{E}>>`; a simulation is given its environment with `.environment(..)`, and needs no store after `typed_sagas::testing::without_store!(YourEnvironment, YourStore)`",
+    note = "if a field of `{Self}` is an environment that provides it, mark that field `#[environment(provides({E}))]`"
 )]
 pub trait Provides<E>: Send + Sync + 'static {
     /// Returns the part of the environment that has type `E`.

@@ -15,6 +15,7 @@ use super::step::Step;
 use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
+pub use super::definition::PartOn;
 pub use super::part_call::{PartCall, part_call};
 pub use super::probes::{IsACell, IsNotACell, ProbeOfValue, never, output_of, probe};
 pub use super::saga_type::Versions;

@@ -5,8 +5,10 @@ use crate::errors::Errors;
 use crate::library::Library;
 use crate::messages;
 use proc_macro2::TokenStream;
-use quote::quote;
-use syn::{Data, DeriveInput, Type};
+use quote::{quote, quote_spanned};
+use syn::parse::Parse;
+use syn::spanned::Spanned;
+use syn::{Attribute, Data, DeriveInput, Token, Type};
 
 pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors) -> TokenStream {
     let krate = krate(library, "environment", &input.attrs);
@@ -21,20 +23,32 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         errors.at(&input.generics.params, message);
         return quote!();
     }
-    let mut provided: Vec<&Type> = Vec::new();
+    for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("environment")) {
+        if crate::syntax::mentions(attribute, "provides") {
+            errors.at(attribute, messages::PROVIDES_FORM);
+        }
+    }
+    let mut provided: Vec<Type> = Vec::new();
     let mut implementations = TokenStream::new();
     for (field, member) in data.fields.iter().zip(members(&data.fields)) {
-        let ty = &field.ty;
-        if provided.contains(&ty) {
-            errors.at(ty, messages::two_fields(&quote!(#ty)));
-            continue;
-        }
-        provided.push(ty);
-        implementations.extend(quote! {
-            impl #krate::Provides<#ty> for #name {
-                fn provide(&self) -> &#ty { &self.#member }
-            }
+        let own = (field.ty.clone(), quote!(&self.#member));
+        let nested = nested(&field.attrs, errors).into_iter().map(|ty| {
+            let (bundle, field) = (&field.ty, quote!(&self.#member));
+            let value = quote_spanned!(ty.span()=> <#bundle as #krate::Provides<#ty>>::provide(#field));
+            (ty, value)
         });
+        for (ty, value) in [own].into_iter().chain(nested) {
+            if provided.contains(&ty) {
+                errors.at(&ty, messages::two_fields(&ty));
+                continue;
+            }
+            implementations.extend(quote! {
+                        impl #krate::Provides<#ty> for #name {
+                            fn provide(&self) -> &#ty { #value }
+                        }
+            });
+            provided.push(ty);
+        }
     }
     let provides_unit = provided.iter().any(|ty| matches!(ty, Type::Tuple(tuple) if tuple.elems.is_empty()));
     if !provides_unit {
@@ -46,4 +60,18 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         });
     }
     implementations
+}
+
+/// Returns the types in a field's `#[environment(provides(..))]`.
+fn nested(attributes: &[Attribute], errors: &mut Errors) -> Vec<Type> {
+    let mut types = Vec::new();
+    for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("environment")) {
+        let list = attribute.parse_args::<syn::MetaList>().ok().filter(|list| list.path.is_ident("provides"));
+        let parser = |input: syn::parse::ParseStream<'_>| input.parse_terminated(Type::parse, Token![,]);
+        match list.and_then(|list| list.parse_args_with(parser).ok()) {
+            Some(listed) => types.extend(listed),
+            None => errors.at(attribute, messages::PROVIDES_FORM),
+        }
+    }
+    types
 }

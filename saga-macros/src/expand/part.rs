@@ -53,7 +53,8 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
             impl #krate::__private::Site for #name {
                 const NODE: #krate::definition::NodeKind = #krate::definition::NodeKind::NotJournaled("part");
             }
-            impl<P> #krate::__private::SiteOn<P> for #name #remainder
+            impl<P> #krate::__private::SiteOn<P> for #name {}
+            impl<P> #krate::__private::generated::PartOn<P> for #name #remainder
             #imports
             #children
             #(#readings)*

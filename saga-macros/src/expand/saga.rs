@@ -158,15 +158,18 @@ fn declared(saga: &SagaModel, steps: &str) -> String {
 /// Returns the source that follows `impl RunsOn for Name`. The header is generated separately, so that errors point at
 /// the saga's name.
 pub(super) fn registration(graph: &Graph, is_part: bool) -> String {
-    let steps = steps(&[outline::steps(graph), graph.parts()].concat());
+    const PART_ON: &str = "::saga_core::__private::generated::PartOn<P>";
+    let steps = steps(&outline::steps(graph));
+    let of_part = |part| (format!(", __s{part}: {PART_ON}"), format!("<__s{part} as {PART_ON}>::register(__table);"));
+    let (bounds, parts): (String, String) = graph.parts().into_iter().map(of_part).unzip();
     let started = graph.sites().filter_map(|(_, site)| Some((site.path, site.child?)));
     let children: String =
         started.map(|(start, saga)| format!("<__s{start}<__s{saga}>>::register(__table);")).collect();
     let part = if is_part { "__table.add_part::<Self>();" } else { "" };
     format!(
-        "where {steps}: ::saga_core::__private::StepsOn<P> {{
+        "where {steps}: ::saga_core::__private::StepsOn<P> {bounds} {{
             fn register(__table: &mut ::saga_core::__private::StepTable<P>) {{
-                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table); {children}{part}
+                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table); {parts} {children}{part}
             }}
         }}"
     )

@@ -381,8 +381,11 @@ pub(crate) fn empty_attribute(name: &str) -> String {
     format!("`{name}` is empty")
 }
 
-pub(crate) fn two_fields(ty: &proc_macro2::TokenStream) -> String {
+pub(crate) const PROVIDES_FORM: &str = "`provides` lists the environments inside a field\nhelp: write `#[environment(provides(Bank, Mailer))]` on that field";
+
+pub(crate) fn two_fields(ty: &syn::Type) -> String {
+    let ty = written(ty).replace("<dyn", "<dyn ");
     format!(
-        "two fields have the type `{ty}`, so a step that needs this type could get either field\nhelp: wrap one of them in a newtype"
+        "two fields have the type `{ty}`, so a step that needs this type could get either field\nhelp: wrap one of them in a newtype, as in `#[derive(Environment)] struct Second({ty});`\nhelp: to run an existing step on it, declare `#[step(wraps = that_step)] async fn second(cx: &StepCx<Second>, ..) -> ..;`"
     )
 }
