@@ -12,6 +12,7 @@ use super::requests::Request;
 use super::saga_type::{Begun, Body, SagaType, Start};
 use super::signals::Matching;
 use super::step::Step;
+use saga_model::definition::NodeKind;
 use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
@@ -188,4 +189,9 @@ impl<T> NotEvidence<T> for Undone<T> {
 )]
 pub trait HasUnanswered {
     fn unanswered() -> Self;
+}
+
+/// Returns the Rust name of a step's function.
+pub const fn function_name(node: NodeKind) -> &'static str {
+    if let NodeKind::Step(contract) = node { contract.function().1 } else { "" }
 }

@@ -394,9 +394,9 @@ fn kept_names(saga: &SagaModel) -> impl Iterator<Item = TokenStream> {
         let conditions = keep.conditions.iter().map(|condition| (condition, false));
         [(&keep.step, !keep.conditions.is_empty())].into_iter().chain(conditions)
     });
-    paths.filter_map(|(path, needs_undo)| {
-        let (source, name) = (inputs::journal_name(&path.segments.last()?.ident), hooks::kept_name(saga, path));
-        Some(check(&path.to_token_stream(), "kept", quote!(#name, #source, #needs_undo)))
+    paths.map(|(path, needs_undo)| {
+        let (source, name) = (crate::messages::written(path), hooks::kept_name(saga, path));
+        check(&path.to_token_stream(), "kept", quote!(#name, #source, #needs_undo))
     })
 }
 

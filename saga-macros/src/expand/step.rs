@@ -267,7 +267,14 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         .map(|settings| settings.is_some_and(|settings| settings.has("retry")));
     let set_declared = declared.contains(&true).then(|| quote!(.with_declared_retries(#(#declared),*)));
     let consumed = Vec::from_iter(consumed_steps(step));
+    let functions = step
+        .requires()
+        .into_iter()
+        .flatten()
+        .map(|path| node(&krate_span(krate, path.span()), &source::import_path(&step.item, path)));
+    let functions: Vec<_> = functions.map(|node| quote!(#krate::__private::generated::function_name(#node))).collect();
     let setters = [
+        (!functions.is_empty()).then(|| quote!(.with_required_functions(const { &[#(#functions),*] }))),
         set_windows,
         set_declared,
         (!renamed.is_empty()).then(|| quote!(.with_redacted_parameters(&[#(#renamed),*]))),

@@ -53,6 +53,18 @@ impl StepContract {
         self
     }
 
+    /// Used by generated code.
+    #[doc(hidden)]
+    pub const fn with_required_functions(mut self, names: &'static [&'static str]) -> StepContract {
+        self.inputs.0.required_functions = names;
+        self
+    }
+
+    /// Returns the Rust names of the required steps. They tell apart steps that share their module and their `name`.
+    pub(crate) const fn required_functions(&self) -> &'static [&'static str] {
+        self.inputs.0.required_functions
+    }
+
     /// Returns a name of a redacted value: first those in the journal, then those that exist only in Rust.
     pub(crate) const fn redacted_name(&self, index: usize) -> Option<&'static str> {
         let parameters = self.inputs.0.redacted_parameters;
@@ -86,6 +98,8 @@ pub(super) struct PrivateFields {
     pub(super) function: &'static str,
     /// The requirements that name several steps, of which one is enough.
     pub(super) alternatives: &'static [&'static [StepName]],
+    /// The Rust names of the functions in `requires(..)`.
+    pub(super) required_functions: &'static [&'static str],
     /// The outlines of the steps whose evidence this step consumes.
     pub(super) consumed: &'static [&'static str],
 }
@@ -119,6 +133,7 @@ impl Names {
             redacted_parameters: &[],
             function: "",
             alternatives: &[],
+            required_functions: &[],
             consumed: &[],
         })
     }

@@ -51,7 +51,7 @@ impl Definition {
         if self.has_name_clash_with(to) {
             let rest = " is not the same function as in the earlier version\nnote: open runs may have its inputs and \
                         output in their journals\nhelp: call the same step in both versions, or give the new one another \
-                        name";
+                        name\nhelp: after upgrading a library, call the step of its new release in both versions";
             append_name(Text::of(&[]), to).and(&[rest]).report()
         }
         let text =
@@ -97,7 +97,7 @@ impl Definition {
         let NodeKind::Step(theirs) = node else { return false };
         let same_name = nodes_where!(self, NodeKind::Step(ours) if same_text(ours.name, theirs.name));
         let Some(call) = same_name.first() else { return false };
-        matches!(self.nodes[call].kind, NodeKind::Step(ours) if !same_text(ours.module, theirs.module))
+        matches!(self.nodes[call].kind, NodeKind::Step(ours) if !same_text(ours.module, theirs.module) || !same_text(ours.function().1, theirs.function().1))
     }
 
     const fn compare<'a>(&self, old: &'a Definition) -> Comparison<'a> {
@@ -196,8 +196,8 @@ impl Definition {
         match &self.nodes[node].kind {
             kind @ NodeKind::Fork => of_call(kind) ^ self.nodes[node].edges as u64,
             NodeKind::Signal { name, .. } => of_call(&NodeKind::Signal { name, bounded: true }),
-            // Constant evaluation cannot compare the steps' types, so require the same module and name.
-            kind @ NodeKind::Step(step) => text(of_call(kind), step.module),
+            // Constant evaluation cannot compare the steps' types, so require the same module and function.
+            kind @ NodeKind::Step(step) => text(text(of_call(kind), step.module), step.function().1),
             kind => of_call(kind),
         }
     }

@@ -1,6 +1,6 @@
 //! The effects that may not remain when a body succeeds. The compiler and `decide` share these rules.
 
-use super::const_str::same_text;
+use super::const_str::{is_among, same_text};
 use super::{Definition, NodeKind};
 use crate::contract::{Keep, StepContract};
 
@@ -20,12 +20,17 @@ impl NodeKind {
 
 impl Definition {
     /// Returns the journal's name for `module::function` in `keeps(..)`, or `""` if no single call fits. The compiler
-    /// cannot resolve that path, because it may be private to a part. `module` is compared only among namesakes.
+    /// cannot resolve that path, because it may be private to a part. `module` may be empty.
     #[doc(hidden)]
     pub const fn kept_name(&self, module: &str, function: &str) -> &'static str {
-        match self.only_name(None, function) {
+        match self.only_name(Some(module), function) {
             Some(name) => name,
-            None if let Some(name) = self.only_name(Some(module), function) => name,
+            // Earlier releases ignored the module, and only endless sagas could have `keeps`.
+            None if (is_among(module, &["", "crate", "self", "super"]) || self.is_endless())
+                && let Some(name) = self.only_name(None, function) =>
+            {
+                name
+            }
             // A child without `name` does not record its module.
             None if let Some(name) = self.only_name(Some(StepContract::child("", false).module), function) => name,
             None => "",

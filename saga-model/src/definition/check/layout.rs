@@ -4,8 +4,8 @@
 //! the fork to its last `Joined`, or from the block's first marker to its last. `Layout` uses arrays of integers to
 //! save compile time: when the compiler stores a constant, it validates each element of any other array.
 
-use crate::contract::StepName;
-use crate::definition::const_str::same_text;
+use crate::contract::{StepContract, StepName};
+use crate::definition::const_str::{is_among, same_text};
 use crate::definition::markers::{BLOCK, BLOCK_FAILED, RACE};
 use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::{Calls, Note};
@@ -78,7 +78,7 @@ impl Layout {
             let kind = &nodes[index].kind;
             match kind {
                 NodeKind::Step(contract) | NodeKind::Child { contract, .. } => {
-                    layout.add_call(definition, index, contract.id());
+                    layout.add_call(definition, index, contract);
                     layout.has_requirements |= contract.requirement(0).is_some();
                     if contract.is_irreversible() {
                         layout.pivots = layout.pivots.with(index);
@@ -174,15 +174,18 @@ impl Layout {
         self.scope[scope]
     }
 
-    const fn add_call(&mut self, definition: &Definition, index: usize, id: StepName) {
-        let slot = self.slot(definition, id.name);
+    const fn add_call(&mut self, definition: &Definition, index: usize, contract: &StepContract) {
+        let slot = self.slot(definition, contract.name);
         self.step[index] = index as u16;
         let Some(mut step) = node(self.by_name[slot]) else {
             self.by_name[slot] = index as u16;
             return;
         };
         let first = step;
-        while !is_of_module(definition, step, id.module) {
+        // Versions of one child may have different functions.
+        let functions: &[&str] =
+            if matches!(definition.nodes[index].kind, NodeKind::Step(_)) { &[contract.function().1] } else { &[] };
+        while !is_declared_as(definition, step, contract.module, functions) {
             if self.next_same_name[step] == NONE {
                 self.next_same_name[step] = index as u16;
             }
@@ -219,9 +222,11 @@ impl Layout {
         steps
     }
 
-    pub(super) const fn find_step(&self, definition: &Definition, id: StepName) -> Option<usize> {
+    /// Finds the step `id` that the step at `call` requires.
+    pub(super) const fn find_step(&self, definition: &Definition, call: usize, id: StepName) -> Option<usize> {
+        let Some(contract) = definition.nodes[call].kind.contract() else { return None };
         let mut step = self.by_name[self.slot(definition, id.name)];
-        while step != NONE && !is_of_module(definition, step as usize, id.module) {
+        while step != NONE && !is_declared_as(definition, step as usize, id.module, contract.required_functions()) {
             step = self.next_same_name[step as usize];
         }
         node(step)
@@ -323,6 +328,8 @@ impl Layout {
     }
 }
 
-const fn is_of_module(definition: &Definition, call: usize, module: &str) -> bool {
-    matches!(definition.nodes[call].kind.contract(), Some(contract) if same_text(contract.module, module))
+/// Returns whether the step at `call` is one of these functions of the module. An empty list matches any function.
+const fn is_declared_as(definition: &Definition, call: usize, module: &str, functions: &[&str]) -> bool {
+    let Some(contract) = definition.nodes[call].kind.contract() else { return false };
+    same_text(contract.module, module) && (functions.is_empty() || is_among(contract.function().1, functions))
 }

@@ -273,7 +273,7 @@ impl Checked {
         while let [step, others @ ..] = rest {
             text = text
                 .and(&[step.name, if others.is_empty() { "`, but a path to it has none of them" } else { "` or `" }]);
-            if let Some(first) = self.analysis.layout.find_step(self.definition, *step) {
+            if let Some(first) = self.analysis.layout.find_step(self.definition, call, *step) {
                 places = self.called_at(places, first, lines);
             }
             rest = others;
@@ -289,10 +289,13 @@ impl Checked {
         let (definition, layout, step) = (self.definition, &self.analysis.layout, id.name);
         let text = Text::of(&["`", definition.name_at(call), "` requires `"]);
         let has_name_clash =
-            layout.find_step(definition, id).is_none() && !layout.steps_named(definition, step).is_empty();
+            layout.find_step(definition, call, id).is_none() && !layout.steps_named(definition, step).is_empty();
         let text = if has_name_clash { text.and(&[id.module, "::", step, "`, "]) } else { text.and(&[step, "`, "]) };
         let (cause, node) = Missing::of(definition, layout, &self.analysis.pivots).cause(definition, layout, call, id);
         let (text, help) = match cause {
+            Cause::NeverCalled if has_name_clash => {
+                return text.and(&["which this saga never calls\nnote: it calls another step of that name\nhelp: call the required one first"]);
+            }
             Cause::NeverCalled => return text.and(&["which this saga never calls\nhelp: call it first"]),
             Cause::InChild(child) => (
                 text.and(&["which only the child `", child, "` calls\nnote: the child is called"]),

@@ -52,7 +52,7 @@ impl Checked {
             _ if self.is_incomplete => return,
             None => (
                 "` is not a step or child of this saga",
-                "write its function's name, with the module if several have it; for a step inside a child, name that child",
+                "write its function's name, with the module that declares it if several have it; for a step inside a child, name that child",
             ),
             Some(call) if needs_undo && !self.provisional.has(call) => {
                 ("` has no undo, so its effect always remains", "declare `requires(..)` on it instead")

@@ -130,7 +130,7 @@ impl Missing {
         while let Some(mut alternatives) = contract.requirement(number) {
             let (mut steps, mut is_missing) = (NodeSet::NONE, !self.0[call].is_empty());
             while let [required, others @ ..] = alternatives {
-                if let Some(step) = layout.find_step(definition, *required) {
+                if let Some(step) = layout.find_step(definition, call, *required) {
                     steps = steps.with(step);
                 }
                 // An empty name is not a step, which is already reported at the `requires(..)`.
@@ -167,7 +167,7 @@ impl Missing {
         target: usize,
         id: StepName,
     ) -> (Cause, usize) {
-        let Some(step) = layout.find_step(definition, id) else {
+        let Some(step) = layout.find_step(definition, target, id) else {
             let children = nodes_where!(definition, NodeKind::Child { definition: child, .. } if calls(child, id));
             return match children.first() {
                 Some(child) => (Cause::InChild(definition.name_at(child)), child),
