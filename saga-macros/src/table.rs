@@ -106,6 +106,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "requires", Takes::Requirements, "requires(reserve_slot)` or `requires(charge | debit)"),
     row(Place::Step, "provisional", Takes::Nothing, "provisional"),
     row(Place::Step, "once", Takes::Named(Some(Place::Once)), "once(invoice)` or `once(payment = order.invoice)"),
+    row(Place::Step, "wraps", Takes::Path, "wraps = payments::refund"),
     row(Place::Step, "name", Takes::Text, "name = \"payments.reserve\""),
     row(Place::Step, "owner", Takes::Text, "owner = \"payments\""),
     row(
@@ -157,6 +158,10 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "allow", Takes::Names, "allow(half_done)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];
+
+/// The properties that a step with `wraps` may declare. It inherits all others, which describe the wrapped code.
+pub(crate) const OF_A_WRAPPER: &[&str] =
+    &["name", "retriable", "retry", "timeout", "total_timeout", "owner", "limit", "link", "requires"];
 
 /// The names of earlier releases, each with its current name. They stay valid, but no message offers them.
 const FORMER_NAMES: &[(Place, &str, &str)] = &[

@@ -29,7 +29,8 @@ pub struct StepCx<E = ()> {
 pub struct UndoCx<E = ()> {
     env: Arc<dyn EnvironmentOf<E>>,
     attempt: AttemptCx,
-    requests: Requests,
+    /// Shared with the context of a wrapped step.
+    requests: Arc<Requests>,
     /// The keys of the step and of the undo, if another form has replaced the long one.
     replaced_keys: [OnceLock<Box<str>>; 2],
 }
@@ -128,6 +129,15 @@ impl<'a, T> UndoOutput<'a, T> for Made<'a, T> {
 /// Borrows a step's environment `E` and hides the type of the engine's whole environment.
 pub(crate) trait EnvironmentOf<E>: Send + Sync {
     fn get(&self) -> &E;
+}
+
+/// A wrapper's environment, and the projection to that of the wrapped step.
+struct Nested<E, I>(Arc<dyn EnvironmentOf<E>>, fn(&E) -> &I);
+
+impl<E, I> EnvironmentOf<I> for Nested<E, I> {
+    fn get(&self) -> &I {
+        (self.1)(self.0.get())
+    }
 }
 
 /// The fields of the context that do not depend on the environment.
@@ -342,13 +352,37 @@ impl<E> UndoCx<E> {
 
 impl<E> StepCx<E> {
     pub(crate) fn new(env: Arc<dyn EnvironmentOf<E>>, attempt: AttemptCx) -> StepCx<E> {
-        StepCx { undo: UndoCx { env, attempt, requests: Requests::default(), replaced_keys: Default::default() } }
+        StepCx { undo: UndoCx { env, attempt, requests: Arc::default(), replaced_keys: Default::default() } }
     }
 
     /// Marks the attempt as a check or a `read_only` step, whose requests have no effect.
-    pub(crate) fn for_lookup(mut self, is_lookup: bool) -> StepCx<E> {
-        self.undo.requests.is_lookup = is_lookup;
+    pub(crate) fn for_lookup(self, is_lookup: bool) -> StepCx<E> {
+        self.configured(|requests| requests.is_lookup = is_lookup)
+    }
+
+    /// Sets up a new context, which shares nothing yet.
+    fn configured(mut self, configure: impl FnOnce(&mut Requests)) -> StepCx<E> {
+        if let Some(requests) = Arc::get_mut(&mut self.undo.requests) {
+            configure(requests);
+        }
         self
+    }
+
+    /// Returns a context for the same attempt, whose environment is a part of this one.
+    pub(super) fn projected<I: 'static>(&self, find: fn(&E) -> &I) -> StepCx<I>
+    where
+        E: 'static,
+    {
+        let UndoCx { env, attempt, requests, replaced_keys } = &self.undo;
+        let env = Arc::new(Nested(env.clone(), find));
+        StepCx {
+            undo: UndoCx {
+                env,
+                attempt: attempt.clone(),
+                requests: requests.clone(),
+                replaced_keys: replaced_keys.clone(),
+            },
+        }
     }
 
     #[doc(hidden)]
@@ -361,9 +395,8 @@ impl<E> StepCx<E> {
         self.undo
     }
 
-    pub(crate) fn with_idempotency(mut self, idempotency: Idempotency) -> StepCx<E> {
-        self.undo.requests.idempotency = Some(idempotency);
-        self
+    pub(crate) fn with_idempotency(self, idempotency: Idempotency) -> StepCx<E> {
+        self.configured(|requests| requests.idempotency = Some(idempotency))
     }
 
     pub(crate) fn store(&self) -> &(dyn Any + Send + Sync) {

@@ -21,6 +21,7 @@ pub use super::part_call::{PartCall, part_call};
 pub use super::probes::{IsACell, IsNotACell, ProbeOfValue, never, output_of, probe};
 pub use super::saga_type::Versions;
 pub use super::signature::{complete_check, complete_undo};
+pub use super::wrapper::{Callee, IsAFunction, IsAStep, StandsFor, inherited_extras};
 
 /// Generates a function that calls a step or starts a saga. Its arguments are the `Input` descriptors, then the values.
 macro_rules! with {

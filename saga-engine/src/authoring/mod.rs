@@ -35,6 +35,7 @@ pub mod step_table;
 pub mod test_hooks;
 pub mod transaction;
 pub mod waits;
+mod wrapper;
 
 pub use after_undo::{AfterUndo, AnyStart, UndoReason, undo_error};
 pub use attempt_view::{AttemptView, KeyedWrite, RequestLog, SharedLog};

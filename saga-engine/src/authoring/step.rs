@@ -5,8 +5,9 @@
 use super::arity::{by_number_of_inputs, check, offer, undo};
 use super::context::{CheckContext, StepCx, UndoContext, UndoOutput};
 use super::inputs::{Input, InputReader};
-use saga_model::contract::{Class, StepContract};
+use saga_model::contract::{Class, StepContract, StepName};
 use saga_model::decide::Outcome;
+use saga_model::definition::outline::Chain;
 use saga_model::exchange::{DecodeError, Failure, FailureReport, Found, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
@@ -29,6 +30,9 @@ pub trait Step: Sized + 'static {
     /// The declarations that are not part of the contract.
     #[doc(hidden)]
     const EXTRAS: Option<super::Extras> = None;
+    /// The step itself, and then the steps that it wraps.
+    #[doc(hidden)]
+    const STANDS_FOR: Chain<StepName> = Chain { here: &[Self::CONTRACT.id()], rest: None };
     /// The environment that the step needs.
     type Env: Send + Sync + 'static;
     /// Finds `Env` in the engine's environment.

@@ -235,7 +235,7 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
     }
 }
 
-fn missing(phase: Phase) -> Outcome {
+pub(super) fn missing(phase: Phase) -> Outcome {
     let function = phase.name();
     let text = format!("the step has no {function}, or the {function} needs an output that is not known");
     Outcome::Failed(FailureReport::internal(Class::Refused, "missing", text), None)

@@ -20,8 +20,21 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     if let Some((output, _)) = &step.result {
         super::map_keys(output, errors);
     }
+    let (name, settings) = (&step.item.signature.ident, &step.settings);
+    timing(settings, errors);
+    if let Some(itself) =
+        settings.requirements("requires").into_iter().flatten().flatten().find(|path| path.is_ident(name))
+    {
+        errors.at(itself, messages::requires_itself(name));
+    }
+    if let Some(itself) = settings.path("wraps").filter(|path| path.is_ident(name)) {
+        errors.at(itself, messages::WRAPS_ITSELF);
+    }
+    // The code and the guarantees of a wrapper were checked where the wrapped step is declared.
+    if settings.has("wraps") || settings.mentioned("wraps") {
+        return amounts::check(step, errors);
+    }
     reversibility(step, errors);
-    let name = &step.item.signature.ident;
     let sent = step.context.as_ref().map(|context| Sent::by(&step.item.body, context, name)).unwrap_or_default();
     companions::check(step, &sent, errors);
     idempotency(step, errors);
@@ -30,13 +43,7 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     }
     amounts::check(step, errors);
     super::intent::check_step(step, errors);
-    let settings = &step.settings;
-    timing(settings, errors);
-    if let Some(itself) =
-        settings.requirements("requires").into_iter().flatten().flatten().find(|path| path.is_ident(name))
-    {
-        errors.at(itself, messages::requires_itself(name));
-    }
+
     if let (Some(_), Some(syn::FnArg::Typed(transaction))) =
         (&step.transaction, step.item.signature.inputs.iter().nth(1))
     {
@@ -219,7 +226,8 @@ fn timing(settings: &Settings, errors: &mut Errors) {
     let groups = ["compensable", "verifiable"].into_iter().filter_map(|group| settings.inside(group));
     [settings].into_iter().chain(groups).for_each(|settings| policy(settings, errors));
     let total = settings.get("total_timeout").zip(settings.number("total_timeout"));
-    if let Some((at, total)) = &total {
+    // A wrapper may inherit either timeout, so the library compares them.
+    if let Some((at, total)) = total.as_ref().filter(|_| !settings.has("wraps")) {
         let (timeout, message) = match settings.number("timeout") {
             Some(timeout) => (timeout, messages::WITHIN_SHORTER_THAN_TIMEOUT),
             None => (Number::Now(DEFAULT_TIMEOUT_MICROS), messages::WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT),

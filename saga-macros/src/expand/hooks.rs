@@ -81,6 +81,11 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
         let krate = krate_span(krate, limit.span());
         quote_spanned!(limit.span()=> { const __LIMIT: #krate::Limit = #limit; __LIMIT })
     });
+    if let Some(wrapped) = super::wrapper::wrapped(step) {
+        let (limit, link) = (option(limit), option(settings.text("link")));
+        let extras = quote!(#krate::__private::generated::inherited_extras(#wrapped::EXTRAS, #limit, #link));
+        return Some(quote!(const EXTRAS: ::core::option::Option<#krate::__private::Extras> = #extras;));
+    }
     let fields = [worth, above, limit, settings.text("link").map(ToTokens::to_token_stream), once(step)];
     fields.iter().any(Option::is_some).then(|| {
         let [worth, above, limit, link, once] = fields.map(option);

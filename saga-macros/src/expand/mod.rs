@@ -14,6 +14,7 @@ mod part_function;
 mod saga;
 mod step;
 mod text;
+mod wrapper;
 
 pub(crate) use main::expand as expand_main;
 pub(crate) use part::expand as expand_part;

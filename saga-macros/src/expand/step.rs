@@ -1,7 +1,7 @@
 //! Expands `#[step]` to a marker type, its `Step` impl, and the function that sagas call.
 
 use super::text::option;
-use super::{hooks, inputs, text};
+use super::{hooks, inputs, text, wrapper};
 use crate::constant::Number;
 use crate::model::{Borrowed, Evidence, Passed, StepModel, arguments, krate_span};
 use crate::parse::{Attributes, Settings};
@@ -48,22 +48,26 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let everywhere = &item.attributes.everywhere;
     let (contract, extras) = (contract(step), hooks::extras(step));
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
-    let functions = [Some(run(step, forms)), undo(step, forms), check(step, forms)];
+    let (function, stands_for, traits) =
+        (wrapper::checked_function(step), wrapper::constant(step), wrapper::traits(step));
+    let functions = [wrapper::delegation(step), Some(run(step, forms)), undo(step, forms), check(step, forms)];
     let compensable = (step.settings.has("compensable") || step.settings.has("read_only")).then(|| {
         quote!(#(#everywhere)* #[diagnostic::do_not_recommend] impl #krate::__private::generated::Compensable for #name {})
     });
     quote! {
         #compensable
+        #traits
         #(#everywhere)*
         impl #krate::Step for #name {
             #contract
             #extras
+            #stands_for
             type Env = #environment;
             type Lookup = #krate::__private::#lookup;
             type Output = #output;
             type Error = #error;
             #declared {
-                #item
+                #function
                 __attempt #(#functions)*
             }
         }
@@ -282,13 +286,15 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         settings.has("provisional").then(|| quote!(.with_provisional(true))),
         (!several.is_empty()).then(|| quote!(.with_alternatives(const { &[#(&[#alternatives]),*] }))),
         (!consumed.is_empty()).then(|| quote!(.with_consumed(&[#(<#consumed as #krate::Step>::OUTLINE),*]))),
+        wrapper::wrapped(step).map(|wrapped| quote!(.inheriting(&#wrapped::CONTRACT))),
     ];
     let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #(#setters)*);
     let value = match fields.is_empty() {
         true => setters.iter().any(Option::is_some).then_some(defaults)?,
         false => quote!(#contract::StepContract { #fields ..#defaults }),
     };
-    Some(quote!(const CONTRACT: #contract::StepContract = #value;))
+    let settle = wrapper::wrapped(step).map(|wrapped| quote!(.with_settle_time_of(&#wrapped::CONTRACT)));
+    Some(quote!(const CONTRACT: #contract::StepContract = #value #settle;))
 }
 
 /// Returns the journal's names for `redact(..)`, and the Rust names that differ from them.
@@ -337,6 +343,8 @@ pub(super) fn outline(step: &StepModel) -> String {
     let [_, until] = windows(settings);
     let requires = match until {
         _ if !step.requires().is_empty() || settings.has("provisional") => '!',
+        // The flags of a wrapper are placeholders, so no check may rely on them.
+        _ if settings.has("wraps") => '!',
         Some(_) => 'u',
         None => '-',
     };
@@ -389,7 +397,15 @@ fn assertions(step: &StepModel) -> TokenStream {
             }
         }
     });
-    let all: TokenStream = step.requires().into_iter().flatten().map(assertion).chain(policies).chain(limit).collect();
+    let all: TokenStream = step
+        .requires()
+        .into_iter()
+        .flatten()
+        .map(assertion)
+        .chain(policies)
+        .chain(limit)
+        .chain(wrapper::assertions(step))
+        .collect();
     if all.is_empty() {
         return all;
     }

@@ -64,6 +64,7 @@ pub(crate) fn wrong_form(property: &Property) -> String {
         Takes::Path if property.name != "crate" => {
             let what = match property.name {
                 "limit" => "a constant of type `Limit`",
+                "wraps" => "a step",
                 "continues" => "the earlier version's function",
                 _ => "a function",
             };
@@ -219,6 +220,19 @@ pub(crate) fn evidence_of_a_type(output: &syn::Type) -> String {
 pub(crate) fn input_in_place_of_output(input: &Ident) -> String {
     format!(
         "this undo would receive the step's output as `{input}`, which is the name of an input\nhelp: take all inputs and then the output, or give the output another name"
+    )
+}
+
+pub(crate) const WRAPPER_WITH_A_BODY: &str = "a step with `wraps` runs only the code of the wrapped step\nhelp: write `;` instead of the body, and do other work in another step or in a part";
+pub(crate) const WRAPPER_WITH_A_TRANSACTION: &str =
+    "only the wrapped step takes the transaction\nhelp: remove this parameter";
+pub(crate) const WRAPS_ITSELF: &str =
+    "this step wraps itself\nhelp: name the other step with its module, as in `wraps = payments::refund`";
+
+pub(crate) fn inherited(property: &Ident) -> String {
+    format!(
+        "a step with `wraps` cannot declare `{property}`\nnote: it has the guarantees of the wrapped step\nhelp: remove it; a wrapper can change `{}`",
+        table::OF_A_WRAPPER.join("`, `")
     )
 }
 

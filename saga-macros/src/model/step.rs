@@ -5,7 +5,7 @@ use super::parameters::{self, Parameter};
 use crate::errors::Errors;
 use crate::messages;
 use crate::parse::{FunctionItem, Settings};
-use crate::table::Place;
+use crate::table::{OF_A_WRAPPER, Place};
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::visit_mut::{self, VisitMut};
@@ -28,7 +28,10 @@ pub(crate) struct StepModel {
 }
 
 impl StepModel {
-    pub(crate) fn new(mut item: FunctionItem, settings: Settings, errors: &mut Errors) -> StepModel {
+    pub(crate) fn new(mut item: FunctionItem, mut settings: Settings, errors: &mut Errors) -> StepModel {
+        if settings.has("wraps") || settings.mentioned("wraps") {
+            prepare_wrapper(&mut item, &mut settings, errors);
+        }
         let before = errors.count();
         let krate = krate(&settings);
         if let Some(FnArg::Typed(first)) = item.signature.inputs.first_mut() {
@@ -75,6 +78,11 @@ impl StepModel {
         StepModel { item, settings, krate, context, environment, transaction, inputs, result, callable }
     }
 
+    /// Returns the step in `wraps = ..`, unless that is the step itself, which the checks reject.
+    pub(crate) fn wrapped(&self) -> Option<&Path> {
+        self.settings.path("wraps").filter(|path| !path.is_ident(&self.item.signature.ident))
+    }
+
     /// Returns whether the step is declared `idempotent(key)`.
     pub(crate) fn sends_its_key(&self) -> bool {
         self.settings.get_inside("idempotent", "key").is_some()
@@ -85,6 +93,21 @@ impl StepModel {
         let requirements = self.settings.requirements("requires").into_iter().flatten().map(Vec::as_slice);
         requirements.filter(|steps| !steps.iter().any(|path| path.is_ident(&self.item.signature.ident))).collect()
     }
+}
+
+/// Reports and removes what a step with `wraps` cannot have. Its function gets a body that is never called.
+fn prepare_wrapper(item: &mut FunctionItem, settings: &mut Settings, errors: &mut Errors) {
+    let inherited = settings.retain(|name| OF_A_WRAPPER.contains(&name) || ["wraps", "allow", "crate"].contains(&name));
+    inherited.iter().for_each(|property| errors.at(property, messages::inherited(property)));
+    if let Some(second) = item.signature.inputs.iter().nth(1).filter(|second| transaction(second).is_some()).cloned() {
+        errors.at(&second, messages::WRAPPER_WITH_A_TRANSACTION);
+        item.signature.inputs = item.signature.inputs.iter().filter(|input| **input != second).cloned().collect();
+    }
+    if item.body.to_string() != ";" {
+        errors.at(&item.body, messages::WRAPPER_WITH_A_BODY);
+    }
+    item.body = crate::syntax::placeholder_body();
+    item.attributes.inner.push(parse_quote!(#[allow(unused_variables, unused_mut)]));
 }
 
 /// Reports `StepCx<dyn Gateway>`, and boxes the trait object to avoid follow-up errors.

@@ -68,6 +68,12 @@ impl FunctionItem {
         quote!(#(#shown)* #(#everywhere)* #(#inner)* #visibility #signature #body)
     }
 
+    /// Returns the function as a private item with the given body.
+    pub(crate) fn with_body(&self, body: &impl ToTokens) -> TokenStream {
+        let FunctionItem { attributes: Attributes { everywhere, inner, .. }, signature, .. } = self;
+        quote!(#(#everywhere)* #(#inner)* #signature #body)
+    }
+
     /// Returns the function as a private item with the given name.
     pub(crate) fn named(&self, name: &Ident) -> TokenStream {
         if *name == self.signature.ident {

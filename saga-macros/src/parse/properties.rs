@@ -171,6 +171,11 @@ impl Settings {
         self.get(name).is_some()
     }
 
+    /// Removes the properties that `keeps` rejects, and returns their name tokens.
+    pub(crate) fn retain(&mut self, keeps: impl Fn(&str) -> bool) -> Vec<Ident> {
+        self.given.extract_if(.., |setting| !keeps(setting.property)).map(|setting| setting.name).collect()
+    }
+
     /// Returns the token `name` in `group(name ..)`.
     pub(crate) fn get_inside(&self, group: &str, name: &str) -> Option<&Ident> {
         self.inside(group)?.get(name)

@@ -4,7 +4,7 @@
 //! rustc rejects the import as ambiguous (E0659), unless the path starts with `self::`.
 
 use crate::parse::FunctionItem;
-use crate::syntax::{Nodes, ends_in, mentions, mentions_any, words};
+use crate::syntax::{ends_in, mentions, mentions_any, modules_in, placeholder_body, words};
 use quote::{ToTokens, quote_spanned};
 use syn::{Ident, Item, ItemFn, Path};
 
@@ -81,14 +81,22 @@ fn functions_beside(item: &FunctionItem, text: &str) -> Option<Vec<ItemFn>> {
     let (name, file) = (&item.signature.ident, syn::parse_file(text).ok()?);
     // Versions share their name, so the body identifies the function.
     let body = without_spaces(&item.body);
-    let is_the_item = |other: &Item| matches!(other, Item::Fn(other) if other.sig.ident == *name && without_spaces(&other.block) == body);
-    let functions = |items: &Vec<Item>| -> Vec<ItemFn> {
-        items.iter().filter_map(|item| if let Item::Fn(item) = item { Some(item.clone()) } else { None }).collect()
-    };
-    let nested = Nodes::in_file(&file).modules.into_iter().flat_map(|module| &module.content).map(|(_, items)| items);
-    let modules = std::iter::once(&file.items).chain(nested).filter(|items| items.iter().any(is_the_item));
+    let is_the_item = |other: &ItemFn| other.sig.ident == *name && without_spaces(&other.block) == body;
+    let modules = modules_in(&file).map(|items| items.iter().filter_map(as_function).collect::<Vec<_>>());
     // Two versions can have the same body. In either module, `self::` then finds the same item as the bare name.
-    Some(modules.flat_map(functions).collect())
+    Some(modules.filter(|functions| functions.iter().any(is_the_item)).flatten().collect())
+}
+
+fn as_function(item: &Item) -> Option<ItemFn> {
+    match item {
+        Item::Fn(function) => Some(function.clone()),
+        // A step with `wraps` has no body.
+        Item::Verbatim(tokens) => {
+            let function = FunctionItem { body: placeholder_body(), ..FunctionItem::read(tokens.clone()).ok()? };
+            syn::parse2(function.as_written()).ok()
+        }
+        _ => None,
+    }
 }
 
 fn without_spaces(tokens: &impl ToTokens) -> String {

@@ -5,7 +5,7 @@ mod nodes;
 mod tokens;
 
 pub(crate) use macros::{FlowEffect, MacroKind, bound_by, flow_effect, parse_matches_arguments};
-pub(crate) use nodes::Nodes;
+pub(crate) use nodes::{Nodes, modules_in};
 pub(crate) use tokens::{mentions, mentions_any, place_of, prepend, uses, words};
 
 use syn::{Block, Expr, ExprLit, FnArg, Ident, Lit, LitInt, Pat, PatType, Path, Signature, Stmt, Type};
@@ -64,6 +64,11 @@ pub(crate) fn as_ident(expr: &Expr) -> Option<&Ident> {
 
 pub(crate) fn as_int(expr: &Expr) -> Option<&LitInt> {
     if let Expr::Lit(ExprLit { lit: Lit::Int(number), .. }) = expr { Some(number) } else { None }
+}
+
+/// Returns the body for an `async fn` that is declared without one.
+pub(crate) fn placeholder_body() -> proc_macro2::TokenStream {
+    quote::quote!({ ::core::future::pending().await })
 }
 
 pub(crate) fn tail_expr(block: &Block) -> Option<&Expr> {

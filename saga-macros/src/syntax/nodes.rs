@@ -1,7 +1,7 @@
 //! Collects the nodes of a syntax tree, for searches that need neither scopes nor the nesting of nodes.
 
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, File, ItemMod, Macro, Pat, PatIdent, Type};
+use syn::{Block, Expr, File, Item, ItemMod, Macro, Pat, PatIdent, Type};
 
 /// The nodes of a tree in pre-order, including the root. Closures and items are searched, but macro arguments are not.
 #[derive(Default)]
@@ -40,6 +40,12 @@ impl<'a> Nodes<'a> {
         visit(&mut nodes);
         nodes
     }
+}
+
+/// Returns the items of a file, and those of each module inside it.
+pub(crate) fn modules_in(file: &File) -> impl Iterator<Item = &Vec<Item>> {
+    let nested = Nodes::in_file(file).modules.into_iter().flat_map(|module| &module.content).map(|(_, items)| items);
+    std::iter::once(&file.items).chain(nested)
 }
 
 impl<'a> Visit<'a> for Nodes<'a> {

@@ -11,6 +11,7 @@ pub mod outline;
 mod policy;
 mod retry;
 mod settle_window;
+mod wrapper;
 
 pub use class::{Class, Idempotency, Needs, OnUnknown, Reversibility, Verification};
 pub use intent::Keep;

@@ -11,7 +11,7 @@
 //! | --- | --- |
 //! | 1 | `c` compensable, `o` compensable with the output, `k` kept, `i` irreversible, `r` read-only |
 //! | 2 | `i` idempotent, `k` idempotent by key, `n` not idempotent, `t` transactional |
-//! | 3 | `!` requires other steps or is provisional, `u` can be undone only for a limited time, `-` neither |
+//! | 3 | `!` requires or wraps other steps or is provisional, `u` can be undone only for a limited time, `-` neither |
 //! | 4, 5 | a hash of the name, which makes most comparisons of names cheap |
 
 use super::{Idempotency, Needs, Reversibility, StepContract, StepName};

@@ -103,6 +103,7 @@ impl Checked {
                 }
                 text.and(&[
                     "\nhelp: give one another name with `name = \"..\"` in its attribute, or call it from a child saga",
+                    "\nhelp: if neither is yours, call a step of your own that declares `wraps = ..`",
                 ])
             }
             Violation::Unmet { requirement } => match kind.contract() {
@@ -215,7 +216,10 @@ impl Checked {
         let text = if is_child || contract.may_be_left_unknown() {
             text
         } else {
-            text.and(&[", or declare it `retriable`, so that a person decides about a refusal"])
+            text.and(&[
+                ", or declare it `retriable`, so that a person decides about a refusal",
+                "\nnote: a step that declares `wraps = ..` can add `retriable` to a library's step",
+            ])
         };
         if is_later { text.and(&[OK_UNDOES_NOTHING]) } else { text }
     }

@@ -12,6 +12,7 @@ mod provisional;
 mod required;
 mod rules;
 mod warnings;
+mod wrapper;
 
 pub(super) use layout::Layout;
 pub(super) use required::is_loop;
@@ -222,7 +223,7 @@ impl Checked {
         let name = self.signal(self.node_range(index).0);
         while let [other, rest @ ..] = others {
             if !name.is_empty() && same_text(name, self.signal(self.node_range(*other).0)) {
-                let rest = "`\nnote: a message for one could be read as the other\nhelp: rename one with `#[signal(name = \"..\")]`";
+                let rest = "`\nnote: a message for one could be read as the other\nhelp: rename one with `#[signal(name = \"..\")]`\nhelp: if neither is yours, wait for one in a child saga, or for a newtype of it that derives `Signal`";
                 Text::of(&["another signal of this saga is also called `", name, rest]).report()
             }
             others = rest;

@@ -1,0 +1,31 @@
+//! The contract of a step that declares `wraps`. Used by generated code.
+
+use super::StepContract;
+
+impl StepContract {
+    /// Returns the contract of `wrapped`, with this step's names and evidence, and with its requirements if it has any.
+    #[doc(hidden)]
+    pub const fn inheriting(self, wrapped: &StepContract) -> StepContract {
+        let mut contract = StepContract { name: self.name, module: self.module, ..*wrapped };
+        let (own, fields) = (self.inputs.0, &mut contract.inputs.0);
+        (fields.function, fields.consumed) = (own.function, own.consumed);
+        fields.declared_retries.step |= own.declared_retries.step;
+        if !own.required_functions.is_empty() {
+            (fields.alternatives, fields.required_functions) = (own.alternatives, own.required_functions);
+            contract.requires = self.requires;
+        }
+        contract
+    }
+
+    /// Keeps a shorter timeout from also shortening the default settle time, which describes the remote service.
+    #[doc(hidden)]
+    pub const fn with_settle_time_of(mut self, wrapped: &StepContract) -> StepContract {
+        if let Some(check) = &mut self.verification
+            && !check.declares_settle()
+            && self.timeout.as_nanos() < wrapped.timeout.as_nanos()
+        {
+            check.settle = wrapped.timeout;
+        }
+        self
+    }
+}
