@@ -63,7 +63,7 @@ fn attribute(
         errors.at(tokens.clone().into_iter().next(), messages::NOT_A_FUNCTION);
         return errors.put_behind(tokens);
     };
-    errors.under(&item.signature.ident, &item.attributes.everywhere);
+    errors.under(&item.signature.ident, &item.attributes.levels);
     let extra = parse::take_repeated_attributes(&mut item, name, &mut errors);
     let properties = if extra.is_empty() { properties } else { quote::quote!(#extra #properties) };
     let settings = parse::read(place, properties, &mut errors).with_library(library.name());

@@ -4,7 +4,7 @@
 use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
 use crate::model::{Graph, GraphNode, Kind, Returned, SagaModel, Site, alias, krate_span as spanned};
-use crate::parse::Attributes;
+
 use crate::source;
 use crate::syntax::{place_of, words};
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream};
@@ -22,13 +22,17 @@ pub(super) fn expand(saga: &SagaModel, errors: &Errors) -> Option<TokenStream> {
     let (output, error) = saga.result.as_ref().filter(|_| saga.callable)?;
     let forms = inputs::forms(&saga.krate, &saga.inputs);
     let implementation = implementation(saga, &forms, output, error, errors);
-    Some([text::marker(&saga.item), caller(saga, &forms), implementation].into_iter().collect())
+    Some(
+        [text::marker(&saga.item), caller(saga, &forms, &saga.item.attributes.shown), implementation]
+            .into_iter()
+            .collect(),
+    )
 }
 
-fn caller(saga: &SagaModel, forms: &TokenStream) -> TokenStream {
+fn caller(saga: &SagaModel, forms: &TokenStream, shown: &[syn::Attribute]) -> TokenStream {
     let (krate, item) = (&saga.krate, &saga.item);
     let (name, visibility) = (&item.signature.ident, &item.visibility);
-    let Attributes { everywhere, shown, .. } = &item.attributes;
+    let everywhere = &item.attributes.everywhere;
     let (names, types) = inputs::parameters(&saga.inputs);
     let allow_many_arguments = inputs::allow_many_arguments(&saga.inputs);
     let start = inputs::numbered("start", &saga.inputs, Span::call_site());
@@ -67,6 +71,10 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     // An endless saga calls its own name in `again(..)` to get a `Start`, so the nested function must not shadow it.
     let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
     let function = item.named(&inner);
+    // That call must not warn if the saga is deprecated.
+    let is_deprecated = item.attributes.shown.iter().any(|attribute| attribute.path().is_ident("deprecated"));
+    let next_turn = (graph.is_endless() && is_deprecated)
+        .then(|| caller(saga, forms, &[syn::parse_quote!(#[allow(unreachable_pub)])]));
     let begin = quote_spanned!(span=> #begun::__private::generated::#begin(__saga, __inputs, #inner, #forms));
     let (checked, since) = (saga.checked(), notes::since(saga));
     let warnings = sound.then(|| errors.flow_warnings()).filter(|warnings| !warnings.is_empty());
@@ -105,6 +113,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
                 type Error = #error;
                 const OUTLINE: &'static str = #outline;
                 #declared {
+                    #next_turn
                     #function
                     #begin
                 }

@@ -17,11 +17,14 @@ pub(super) fn code(settings: &Settings, text: &str) -> TokenStream {
 }
 
 /// Generates the marker type, an empty enum with the function's name.
+///
+/// It is hidden, so that rustdoc lists the item once and resolves links to the function. It is never deprecated,
+/// because generated code uses it.
 pub(super) fn marker(item: &FunctionItem) -> TokenStream {
     let FunctionItem { visibility, signature, attributes, .. } = item;
-    let (everywhere, shown, name) = (&attributes.everywhere, &attributes.shown, &signature.ident);
-    let names = lex("#[allow(non_camel_case_types, missing_docs, unreachable_pub)]");
-    quote!(#(#everywhere)* #(#shown)* #names #visibility enum #name {})
+    let (everywhere, name) = (&attributes.everywhere, &signature.ident);
+    let names = lex("#[doc(hidden)] #[allow(non_camel_case_types, missing_docs, unreachable_pub)]");
+    quote!(#(#everywhere)* #names #visibility enum #name {})
 }
 
 pub(crate) fn option(value: Option<impl ToTokens>) -> TokenStream {

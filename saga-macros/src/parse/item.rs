@@ -2,11 +2,12 @@
 
 use crate::errors::Errors;
 use crate::messages;
+use crate::syntax::words;
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::parse::{ParseStream, Parser};
 use syn::visit_mut::{self, VisitMut};
-use syn::{Attribute, Ident, Meta, Signature, Type, Visibility};
+use syn::{Attribute, Ident, Meta, MetaList, Signature, Type, Visibility};
 
 pub(crate) struct FunctionItem {
     pub(crate) attributes: Attributes,
@@ -19,10 +20,12 @@ pub(crate) struct FunctionItem {
 /// The function's other attributes, grouped by where the expansion puts them.
 #[derive(Default)]
 pub(crate) struct Attributes {
-    /// Documentation, `deprecated` and `must_use`, for the generated public items.
+    /// Documentation, `deprecated` and `must_use`, for the function that users call.
     pub(crate) shown: Vec<Attribute>,
     /// `cfg` and lint levels, for all generated items.
     pub(crate) everywhere: Vec<Attribute>,
+    /// `everywhere` without the `allow` that stands for each `expect`, which must not turn off our warnings.
+    pub(crate) levels: Vec<Attribute>,
     /// All others, for the user's own function.
     pub(crate) inner: Vec<Attribute>,
 }
@@ -34,7 +37,19 @@ impl Attributes {
             let is = |names: &[&str]| names.iter().any(|name| attribute.path().is_ident(name));
             if is(&["doc", "deprecated", "must_use"]) {
                 sorted.shown.push(attribute);
-            } else if is(&["cfg", "allow", "expect", "warn", "deny", "forbid"]) {
+            } else if let Meta::List(MetaList { tokens: lints, .. }) = &attribute.meta
+                && is(&["expect"])
+            {
+                // An expectation fails on each item that lacks the lint, so keep it only for lints about the body.
+                sorted.everywhere.push(syn::parse_quote!(#[allow(#lints)]));
+                if words(lints)
+                    .iter()
+                    .all(|word| word.starts_with("unused_") || word == "deprecated" || word == "reason")
+                {
+                    sorted.inner.push(attribute);
+                }
+            } else if is(&["cfg", "allow", "warn", "deny", "forbid"]) {
+                sorted.levels.push(attribute.clone());
                 sorted.everywhere.push(attribute);
             } else {
                 sorted.inner.push(attribute);
@@ -64,7 +79,8 @@ impl FunctionItem {
 
     /// Returns the function with all its attributes and its visibility.
     pub(crate) fn as_written(&self) -> TokenStream {
-        let FunctionItem { attributes: Attributes { shown, everywhere, inner }, visibility, signature, body } = self;
+        let FunctionItem { attributes: Attributes { shown, everywhere, inner, .. }, visibility, signature, body } =
+            self;
         quote!(#(#shown)* #(#everywhere)* #(#inner)* #visibility #signature #body)
     }
 

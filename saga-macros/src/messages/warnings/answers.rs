@@ -54,7 +54,8 @@ pub(crate) fn depends_on_undone(step: &syn::Path, undone: &Ident, handle: &Ident
     UndoneDependency.formatted(format!(
         "`{undone}` is undone while `{step}` depends on it\n\
          note: undoing `{undone}` does not undo `{step}`\n\
-         help: keep the result of `{step}`, and pass it to `undo({handle}, ..).await?` first"
+         help: if `{step}` needed `{undone}` only while it ran and its effect should stay, allow this warning\n\
+         help: if its effect is wrong without `{undone}`, keep its result and pass that to `undo({handle}, ..).await?` first"
     ))
 }
 
