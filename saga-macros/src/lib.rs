@@ -44,8 +44,9 @@ pub fn typed_step(properties: proc_macro::TokenStream, item: proc_macro::TokenSt
 
 fn expand_step(library: Library, properties: TokenStream, tokens: TokenStream) -> TokenStream {
     attribute(library, ("step", Place::Step), properties, tokens, |item, settings, errors| {
-        let step = model::StepModel::new(item, settings, errors);
+        let mut step = model::StepModel::new(item, settings, errors);
         check::check_step(&step, errors);
+        expand::document_step(&mut step);
         expand::expand_step(&step, errors)
     })
 }
@@ -86,8 +87,9 @@ pub fn typed_saga(properties: proc_macro::TokenStream, item: proc_macro::TokenSt
 
 fn expand_saga(library: Library, properties: TokenStream, tokens: TokenStream) -> TokenStream {
     attribute(library, ("saga", Place::Saga), properties, tokens, |item, settings, errors| {
-        let saga = model::SagaModel::new(item, settings, errors);
+        let mut saga = model::SagaModel::new(item, settings, errors);
         check::check_saga(&saga, errors);
+        expand::document_saga(&mut saga);
         expand::expand_saga(&saga, errors)
     })
 }
@@ -109,6 +111,7 @@ fn expand_part(library: Library, properties: TokenStream, tokens: TokenStream) -
     attribute(library, ("part", Place::Part), properties, tokens, |item, settings, errors| {
         let mut part = model::SagaModel::of_part(item, settings, errors);
         part.facts = check::check_part(&part, errors);
+        expand::document_saga(&mut part);
         expand::expand_part(&part, errors)
     })
 }

@@ -46,7 +46,7 @@ pub(super) fn kept_name(saga: &SagaModel, path: &Path) -> TokenStream {
 }
 
 /// Returns the stored name of a key. Renaming the input that names it must not release its claims.
-pub(super) fn key_name(key: &Key, inputs: &[Parameter]) -> String {
+fn key_name(key: &Key, inputs: &[Parameter]) -> String {
     inputs::input_name(&key.name, if key.is_shorthand { inputs } else { &[] })
 }
 

@@ -3,6 +3,7 @@
 mod broken;
 mod children;
 mod continues;
+mod docs;
 mod hooks;
 mod input_uses;
 mod inputs;
@@ -16,6 +17,7 @@ mod step;
 mod text;
 mod wrapper;
 
+pub(crate) use docs::{document_saga, document_step};
 pub(crate) use main::expand as expand_main;
 pub(crate) use part::expand as expand_part;
 pub(crate) use text::option;

@@ -26,7 +26,8 @@ fn caller(step: &StepModel, forms: &TokenStream) -> TokenStream {
     let Attributes { everywhere, shown, .. } = &item.attributes;
     let (names, types) = inputs::parameters(&step.inputs);
     let allow_many_arguments = inputs::allow_many_arguments(&step.inputs);
-    let saga = inputs::local("saga");
+    // Rustdoc shows this name. Hygiene separates it from an input that is also called `cx`.
+    let saga = Ident::new("cx", Span::mixed_site());
     let call = inputs::numbered("call", &step.inputs, Span::call_site());
     quote! {
         #(#everywhere)* #(#shown)*

@@ -5,6 +5,15 @@ use crate::messages::WrongDuration as Wrong;
 /// The longest accepted duration, in microseconds: 36,500 days.
 pub(super) const LONGEST: u64 = 36_500 * 86_400_000_000;
 
+const UNITS: [(&str, u64); 6] =
+    [("d", 86_400_000_000), ("h", 3_600_000_000), ("m", 60_000_000), ("s", 1_000_000), ("ms", 1_000), ("us", 1)];
+
+/// Formats a duration in the largest unit that divides it.
+pub(crate) fn text(micros: u64) -> String {
+    let unit = UNITS.into_iter().find(|(_, unit)| micros >= *unit && micros.is_multiple_of(*unit));
+    unit.map_or_else(|| "0s".to_owned(), |(name, unit)| format!("{}{name}", micros / unit))
+}
+
 /// Parses a duration such as `"200ms"`, `"5s"`, `"2m"`, `"12h"` or `"7d"` into microseconds.
 pub(super) fn micros(text: &str) -> Result<u64, Wrong> {
     let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
@@ -12,15 +21,7 @@ pub(super) fn micros(text: &str) -> Result<u64, Wrong> {
     if number.is_empty() {
         return Err(Wrong::Malformed);
     }
-    let unit: u64 = match unit {
-        "us" => 1,
-        "ms" => 1_000,
-        "s" => 1_000_000,
-        "m" => 60_000_000,
-        "h" => 3_600_000_000,
-        "d" => 86_400_000_000,
-        _ => return Err(Wrong::Malformed),
-    };
+    let (_, unit) = UNITS.into_iter().find(|(name, _)| *name == unit).ok_or(Wrong::Malformed)?;
     let count: u64 = number.parse().map_err(|_| Wrong::TooLong)?;
     match count.checked_mul(unit) {
         Some(0) => Err(Wrong::Zero),

@@ -171,6 +171,11 @@ impl Settings {
         self.get(name).is_some()
     }
 
+    /// Returns the current name and the value of each property, in source order.
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&'static str, &Value)> {
+        self.given.iter().map(|setting| (setting.property, &setting.value))
+    }
+
     /// Removes the properties that `keeps` rejects, and returns their name tokens.
     pub(crate) fn retain(&mut self, keeps: impl Fn(&str) -> bool) -> Vec<Ident> {
         self.given.extract_if(.., |setting| !keeps(setting.property)).map(|setting| setting.name).collect()
