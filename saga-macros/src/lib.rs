@@ -64,6 +64,10 @@ fn attribute(
         errors.at(tokens.clone().into_iter().next(), messages::NOT_A_FUNCTION);
         return errors.put_behind(tokens);
     };
+    if item.signature.receiver().is_none() && source::is_in_an_impl(&item.signature.ident) {
+        errors.at(&item.signature.ident, messages::IN_AN_IMPL);
+        return errors.put_behind(tokens);
+    }
     errors.under(&item.signature.ident, &item.attributes.levels);
     let extra = parse::take_repeated_attributes(&mut item, name, &mut errors);
     let properties = if extra.is_empty() { properties } else { quote::quote!(#extra #properties) };

@@ -162,9 +162,10 @@ pub(crate) fn too_many_inputs(most: usize) -> String {
 // ---- steps
 
 pub(crate) const NOT_A_FUNCTION: &str = "this attribute belongs on an `async fn`";
+pub(crate) const IN_AN_IMPL: &str =
+    "this attribute declares a type, which an `impl` block cannot contain\nhelp: write a free function";
 pub(crate) const STEP_NOT_ASYNC: &str = "a step is an `async fn`\nhelp: write `async fn`";
-pub(crate) const STEP_GENERIC: &str =
-    "a step has one journal name and one serialized format, so it cannot be generic\nhelp: write one step per type";
+pub(crate) const STEP_GENERIC: &str = "a step has one name, one environment and one serialized format, so it cannot be generic\nhelp: for any provider, take `cx: &StepCx<Arc<dyn Provider>>`\nhelp: for any payload, take a `serde_json::Value`, or declare one step per type with `macro_rules!`";
 pub(crate) const STEP_LIFETIMES: &str = "a step cannot have lifetime parameters\nnote: its inputs are read back from the journal\nhelp: write `&str` or `&T` without a lifetime";
 pub(crate) const RECEIVER: &str =
     "a method cannot be a step\nhelp: write a free function, and get the fields of `self` from `cx.env()`";
@@ -242,8 +243,7 @@ pub(crate) fn requires_itself(step: &Ident) -> String {
 
 pub(crate) const EVIDENCE_INSIDE: &str = "evidence cannot be part of another type\nhelp: take it by itself, `&Done<step>`, or write `requires(step)` in the \
      declaration, and take the output's data";
-pub(crate) const STEP_WITHOUT_CONTEXT: &str =
-    "the first parameter of a step is its context\nhelp: write `cx: &StepCx<YourEnvironment>`";
+pub(crate) const STEP_WITHOUT_CONTEXT: &str = "the first parameter of a step is its context\nhelp: write `cx: &StepCx<YourEnvironment>`; only the environment can be a type alias";
 pub(crate) const STEP_WITHOUT_TRANSACTION: &str = "the second parameter of a `transactional` step is the engine's transaction\nhelp: write `tx: &mut PgTransaction`, `tx: &mut MySqlTransaction` or `tx: &mut SqliteTransaction`";
 pub(crate) const TRANSACTIONAL_VERIFIABLE: &str = "a `transactional` step has nothing to look up\nnote: the journal records whether it has completed\nhelp: remove `verifiable`";
 pub(crate) const TRANSACTIONAL_UNKNOWN: &str =
@@ -328,8 +328,7 @@ pub(crate) fn redacts_nothing(name: &Ident) -> String {
 // ---- sagas
 
 pub(crate) const SAGA_NOT_ASYNC: &str = "a saga is an `async fn`\nhelp: write `async fn`";
-pub(crate) const SAGA_GENERIC: &str =
-    "a saga has one journal name and one definition, so it cannot be generic\nhelp: write one saga per type";
+pub(crate) const SAGA_GENERIC: &str = "a saga has one journal name and one definition, so it cannot be generic\nhelp: take a `serde_json::Value`, or declare one saga per type with `macro_rules!`; a `#[part]` can be generic";
 pub(crate) const SAGA_WITHOUT_HANDLE: &str = "the first parameter of a saga is its handle\nhelp: write `cx: &mut Saga`";
 pub(crate) const SAGA_RESULT: &str =
     "a saga returns a `Result`\nhelp: write `-> Result<Output, Error>` with both types";

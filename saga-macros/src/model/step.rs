@@ -5,6 +5,7 @@ use super::parameters::{self, Parameter};
 use crate::errors::Errors;
 use crate::messages;
 use crate::parse::{FunctionItem, Settings};
+use crate::syntax::{Nodes, placeholder_body};
 use crate::table::{OF_A_WRAPPER, Place};
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -36,6 +37,9 @@ impl StepModel {
         let krate = krate(&settings);
         if let Some(FnArg::Typed(first)) = item.signature.inputs.first_mut() {
             box_trait_objects(&mut first.ty, errors);
+            if let Some(generic) = Nodes::in_type(&first.ty).types.iter().find(|ty| matches!(ty, Type::ImplTrait(_))) {
+                errors.at(generic, messages::STEP_GENERIC);
+            }
         }
         for input in item.signature.inputs.iter_mut().skip(1) {
             if let FnArg::Typed(input) = input {
@@ -106,7 +110,7 @@ fn prepare_wrapper(item: &mut FunctionItem, settings: &mut Settings, errors: &mu
     if item.body.to_string() != ";" {
         errors.at(&item.body, messages::WRAPPER_WITH_A_BODY);
     }
-    item.body = crate::syntax::placeholder_body();
+    item.body = placeholder_body();
     item.attributes.inner.push(parse_quote!(#[allow(unused_variables, unused_mut)]));
 }
 
@@ -120,6 +124,7 @@ fn box_trait_objects(context: &mut Type, errors: &mut Errors) {
                     self.0.at(&*ty, messages::ENVIRONMENT_WITHOUT_A_SIZE);
                     *ty = parse_quote!(::std::boxed::Box<#ty>);
                 }
+
                 Type::Path(path) if path.path.segments.last().is_some_and(|last| last.ident != "StepCx") => {}
                 _ => visit_mut::visit_type_mut(self, ty),
             }

@@ -11,12 +11,12 @@ pub(crate) use macros::checked_flow_effect;
 pub(crate) use shadowing::{import_path, import_paths, plain_functions};
 pub(crate) use substitutes::{called, segments, substitute};
 
-use crate::syntax::{Nodes, mentions};
+use crate::syntax::{ends_in, mentions, modules_in};
 use imports::may_have_relevant_imports;
 use std::cell::RefCell;
 use std::path::PathBuf;
 use std::rc::Rc;
-use syn::{Ident, Item, ItemFn};
+use syn::{Ident, ImplItem, Item, ItemFn};
 
 pub(crate) struct File {
     pub(crate) text: String,
@@ -26,6 +26,8 @@ pub(crate) struct File {
     helpers: Vec<String>,
     /// The result of [`macros::definitions`].
     macros: Vec<(String, String)>,
+    /// The result of [`functions_after_impl`].
+    functions_after_impl: Vec<String>,
 }
 
 #[cfg(test)]
@@ -49,9 +51,9 @@ pub(crate) fn declares_type(name: &Ident) -> bool {
     let Some(file) = around(name).filter(is_likely).and_then(|file| syn::parse_file(&file.text).ok()) else {
         return false;
     };
-    let nested = Nodes::in_file(&file).modules.into_iter().flat_map(|module| &module.content);
+
     let mut is_declared = false;
-    for item in file.items.iter().chain(nested.flat_map(|(_, items)| items)) {
+    for item in modules_in(&file).flatten() {
         match item {
             Item::Enum(syn::ItemEnum { ident, .. }) | Item::Struct(syn::ItemStruct { ident, .. }) => {
                 is_declared |= ident == name
@@ -62,6 +64,33 @@ pub(crate) fn declares_type(name: &Ident) -> bool {
         }
     }
     is_declared
+}
+
+/// Returns whether the function is declared in an `impl` block.
+pub(crate) fn is_in_an_impl(function: &Ident) -> bool {
+    let is_likely = |file: &Rc<File>| file.functions_after_impl.iter().any(|name| function == name);
+    let Some(file) = around(function).filter(is_likely).and_then(|file| syn::parse_file(&file.text).ok()) else {
+        return false;
+    };
+    let is_ours = |attribute: &syn::Attribute| ends_in(attribute.path(), &["step", "saga", "part"]);
+    let is_it = |item: &ImplItem| matches!(item, ImplItem::Fn(item) if item.sig.ident == *function && item.attrs.iter().any(is_ours));
+    modules_in(&file).flatten().any(|item| matches!(item, Item::Impl(block) if block.items.iter().any(is_it)))
+}
+
+/// Guesses by indentation which functions of `impl` blocks have one of our attributes.
+fn functions_after_impl(text: &str) -> Vec<String> {
+    let block = |(start, _): (usize, &str)| {
+        let indentation = text[..start].rsplit('\n').next().filter(|before| before.trim().is_empty())?;
+        Some(text[start..].split_once(&format!("\n{indentation}}}"))?.0)
+    };
+    let blocks = text
+        .match_indices("impl")
+        .filter_map(block)
+        .filter(|block| ["step(", "saga(", "#[part"].iter().any(|name| block.contains(name)));
+    blocks
+        .flat_map(|block| block.split("async fn ").skip(1))
+        .filter_map(|rest| Some(rest.split_once('(')?.0.to_owned()))
+        .collect()
 }
 
 /// Reads a file. The last one is cached, because the items of a file are expanded one after another.
@@ -86,6 +115,7 @@ impl File {
             imports: may_have_relevant_imports(&text),
             helpers: shadowing::helpers(&text),
             macros: macros::definitions(&text),
+            functions_after_impl: functions_after_impl(&text),
             text,
         }
     }
