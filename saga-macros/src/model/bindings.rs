@@ -205,9 +205,10 @@ pub(super) fn reject_shadowed_steps(
             if let Some(name) = started.map_or_else(|| as_ident(plain(&call.func)), syn::Path::get_ident)
                 && is_handle(call.args.first(), self.handle)
             {
-                if self.variables.iter().any(|variable| name == variable) {
+                let is_called = |bound: &String| syn::ext::IdentExt::unraw(name) == bound.trim_start_matches("r#");
+                if self.variables.iter().any(is_called) {
                     self.inline_errors.instead_of(call, name, messages::hidden_by_a_variable(name));
-                } else if self.parameters.iter().any(|parameter| name == parameter) {
+                } else if self.parameters.iter().any(is_called) {
                     self.inline_errors.instead_of(call, name, messages::calls_a_parameter(name));
                 }
             }

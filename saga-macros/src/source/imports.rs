@@ -5,7 +5,7 @@
 
 use super::substitutes::substitute;
 use crate::messages::Replayed;
-use crate::syntax::Nodes;
+use crate::syntax::modules_in;
 use std::collections::HashMap;
 use syn::{Ident, Item, UseTree};
 
@@ -52,7 +52,7 @@ pub(crate) fn imported_from(function: &Ident, name: &str, crates: &[&str]) -> bo
 /// Finds the modules of a file that define `function`, and returns the imports of each.
 fn module_imports(text: &str, function: &Ident) -> Vec<Names> {
     let Ok(file) = syn::parse_file(text) else { return Vec::new() };
-    let nested = Nodes::in_file(&file).modules.into_iter().flat_map(|module| &module.content).map(|(_, items)| items);
+
     let is_the_function = |item: &Item| matches!(item, Item::Fn(item) if item.sig.ident == *function);
     let imports = |items: &Vec<Item>| {
         let mut names = Names::new();
@@ -63,7 +63,7 @@ fn module_imports(text: &str, function: &Ident) -> Vec<Names> {
         }
         names
     };
-    std::iter::once(&file.items).chain(nested).filter(|items| items.iter().any(is_the_function)).map(imports).collect()
+    modules_in(&file).filter(|items| items.iter().any(is_the_function)).map(imports).collect()
 }
 
 /// Returns whether an import could hide a forbidden path: it either renames its item or imports a forbidden item.

@@ -2,7 +2,7 @@
 //!
 //! The recorded graph cannot use this, because its fingerprint must not change.
 
-use crate::syntax::{FlowEffect, MacroKind, flow_effect, is_one_of, last_ident, mentions};
+use crate::syntax::{FlowEffect, MacroKind, ends_in_try, flow_effect, is_one_of, last_ident, mentions};
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use syn::{Ident, Macro};
 
@@ -112,12 +112,9 @@ impl Definitions<'_> {
             [.., Group(group)] => self.may_jump(group.stream(), depth),
             // The `?` of `$(,)?` is not the operator.
             [.., Punct(dollar), Group(_), Punct(_)] if dollar.as_char() == '$' => false,
-            // Neither is the prefix in `info!(?id, name = ?name)`.
-            [Punct(_)] => false,
-            [.., Punct(before), Punct(_)] if matches!(before.as_char(), ',' | '=') => false,
-            [.., Punct(sign)] => sign.as_char() == '?',
+
             [.., Ident(word)] => is_one_of(word, &["await", "break", "continue", "return"]),
-            _ => false,
+            before => ends_in_try(before),
         })
     }
 }

@@ -75,22 +75,21 @@ pub(crate) fn flow_effect(mac: &Macro) -> FlowEffect {
     }
 }
 
-/// Returns whether the tokens contain `return` or the `?` operator. A prefix `?`, as in `info!(?id)`, does not count.
+/// Returns whether the tokens contain `return` or the `?` operator.
 fn returns(tokens: TokenStream) -> bool {
-    let mut after_value = false;
-    for tree in tokens {
-        let found = match &tree {
-            TokenTree::Group(group) => returns(group.stream()),
-            TokenTree::Ident(ident) => ident == "return",
-            TokenTree::Punct(punct) => punct.as_char() == '?' && after_value,
-            TokenTree::Literal(_) => false,
-        };
-        if found {
-            return true;
-        }
-        after_value = !matches!(&tree, TokenTree::Punct(punct) if punct.as_char() == ',' || punct.as_char() == '=');
-    }
-    false
+    let trees: Vec<_> = tokens.into_iter().collect();
+    trees.iter().enumerate().any(|(index, tree)| match tree {
+        TokenTree::Group(group) => returns(group.stream()),
+        TokenTree::Ident(ident) => ident == "return",
+        _ => ends_in_try(&trees[..=index]),
+    })
+}
+
+/// Returns whether the last token is the `?` operator, and not a prefix as in `info!(?id, name = ?name)`.
+pub(crate) fn ends_in_try(trees: &[TokenTree]) -> bool {
+    let is_one_of =
+        |tree: &TokenTree, signs: &str| matches!(tree, TokenTree::Punct(sign) if signs.contains(sign.as_char()));
+    matches!(trees, [.., before, last] if is_one_of(last, "?") && !is_one_of(before, ",="))
 }
 
 /// Returns the identifiers that the macro may rebind: all those in its arguments if it is unknown or panics, else none.

@@ -4,7 +4,7 @@ mod macros;
 mod nodes;
 mod tokens;
 
-pub(crate) use macros::{FlowEffect, MacroKind, bound_by, flow_effect, parse_matches_arguments};
+pub(crate) use macros::{FlowEffect, MacroKind, bound_by, ends_in_try, flow_effect, parse_matches_arguments};
 pub(crate) use nodes::{Nodes, modules_in};
 pub(crate) use tokens::{mentions, mentions_any, place_of, prepend, uses, words};
 

@@ -171,18 +171,18 @@ impl Prober<'_> {
     }
 
     /// Records that a variable of the copied block may now contain this value.
-    fn store_in_local(&mut self, place: &Expr, stored: Value) {
-        let position = root(place).and_then(|variable| self.position(variable));
+    fn store_in_local(&mut self, position: Option<usize>, stored: Value) {
         if let Some(index) = position.filter(|index| self.copy.as_ref().is_some_and(|copy| *index >= copy.outer)) {
             self.variables[index].value = self.variables[index].value.max(stored.min(Value::Derived));
         }
     }
 
     fn replace(&mut self, receiver: &mut Expr, stored: Value) {
-        self.store_in_local(receiver, stored);
-        let binding = root(receiver).and_then(|variable| self.position(variable));
+        let variable = root(receiver).cloned();
+        let binding = variable.as_ref().and_then(|variable| self.position(variable));
+        self.store_in_local(binding, stored);
         let Some(copy) = &mut self.copy else { return };
-        if let Some(variable) = root(receiver).cloned() {
+        if let Some(variable) = variable {
             if binding.is_some_and(|index| index < copy.outer && self.variables[index].is_mutable) {
                 let name = stand_in(copy.receivers.len(), variable.span());
                 let place = std::mem::replace(receiver, parse_quote!((*#name)));
@@ -370,7 +370,8 @@ impl VisitMut for Prober<'_> {
                 self.replace(&mut borrowed.expr, self.any_value())
             }
             Expr::Binary(update) if super::walk::is_update(update.op) => {
-                self.store_in_local(&update.left, self.value_of(&update.right))
+                let position = root(&update.left).and_then(|variable| self.position(variable));
+                self.store_in_local(position, self.value_of(&update.right))
             }
             Expr::MethodCall(call) if self.copy.is_none() => {
                 let position = cells::written_by(call).and_then(|variable| self.position(variable));
