@@ -181,15 +181,32 @@ impl<T> NotEvidence<T> for Undone<T> {
     }
 }
 
-/// Never implemented. `#[derive(Failure)]` puts this bound on a `From<StepError<Self>>`, so that a missing conversion
-/// gets this message. That impl never applies, and so does not conflict with one that the user writes.
+/// `From<E>`, with a message that says how to get the conversion. The compiler's message for `?` cannot be changed.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` has no variant for a step that fails without an error value",
-    label = "this step can also time out or panic, so its error is a `StepError<{Self}>`",
-    note = "add `#[failure(unanswered)]` to a variant of `{Self}` that holds a `String`; if the type is not yours, return `StepError<{Self}>`"
+    message = "`?` cannot convert the error of this call to `{Self}`",
+    label = "the call fails with `{E}`",
+    note = "if the step also returns `{Self}`, add `#[failure(unanswered)]` to a variant that holds a `String`, which then stands for timeouts and panics",
+    note = "otherwise, add a variant that holds `#[from] {E}`, or return `PlainFailure`"
 )]
-pub trait HasUnanswered {
-    fn unanswered() -> Self;
+pub trait FromCall<E> {
+    fn convert(error: E) -> Self;
+}
+
+#[diagnostic::do_not_recommend]
+impl<E, T: From<E>> FromCall<E> for T {
+    fn convert(error: E) -> T {
+        error.into()
+    }
+}
+
+/// The error of a call. As a receiver, its type is known before the compiler looks for a conversion.
+#[derive(Debug)]
+pub struct CallError<E>(pub E);
+
+impl<E> CallError<E> {
+    pub fn convert<T: FromCall<E>>(self) -> T {
+        T::convert(self.0)
+    }
 }
 
 /// Returns the Rust name of a step's function.

@@ -147,7 +147,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
             }
         }
     });
-    let conversion = conversion(input, &krate, unanswered);
+    let conversion = unanswered.map(|unanswered| conversion(input, &krate, &unanswered));
     quote! {
         #conversion
         impl #generics #krate::Failure for #name #types #clause {
@@ -175,22 +175,12 @@ fn unanswered_value(variant: &TokenStream, fields: &Fields) -> TokenStream {
     quote!(#variant { #(#members: #values),* })
 }
 
-/// Generates `From<StepError<Self>>`. Without an `unanswered` variant the impl never applies, and only supplies the
-/// message for a `?` that needs it.
-fn conversion(input: &DeriveInput, krate: &TokenStream, unanswered: Option<TokenStream>) -> TokenStream {
-    let (name, mut generics) = (&input.ident, input.generics.clone());
-    let hidden = unanswered.is_none().then(|| quote!(#[doc(hidden)]));
-    let unanswered = unanswered.unwrap_or_else(|| {
-        let bound = quote!(#krate::__private::generated::HasUnanswered);
-        // Without `for<..>`, the compiler would reject a bound that is always false.
-        generics.make_where_clause().predicates.push(syn::parse_quote!(for<'__a> Self: #bound));
-        quote!(<Self as #bound>::unanswered())
-    });
-    let (generics, types, clause) = generics.split_for_impl();
+/// Generates `From<StepError<Self>>`.
+fn conversion(input: &DeriveInput, krate: &TokenStream, unanswered: &TokenStream) -> TokenStream {
+    let (name, (generics, types, clause)) = (&input.ident, input.generics.split_for_impl());
     quote! {
-        #hidden
         #[automatically_derived]
-        #[allow(unused_lifetimes, unreachable_code, clippy::useless_conversion, clippy::init_numbered_fields)]
+        #[allow(clippy::useless_conversion, clippy::init_numbered_fields)]
         impl #generics ::core::convert::From<#krate::StepError<Self>> for #name #types #clause {
             fn from(__error: #krate::StepError<Self>) -> Self {
                 match __error {

@@ -3,6 +3,7 @@
 mod broken;
 mod children;
 mod continues;
+mod conversions;
 mod docs;
 mod hooks;
 mod input_uses;

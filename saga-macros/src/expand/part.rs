@@ -19,6 +19,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     }
     // An invalid part still implements `Part`, so that its callers get no follow-up errors.
     let (is_sound, incomplete) = (errors.is_empty() && part.body.is_some(), Graph::incomplete());
+    let function = if is_sound { super::conversions::explicit(part, function) } else { function };
     let (graph, precise) = if is_sound { (&part.graph, part.checked()) } else { (&incomplete, &incomplete) };
     let function = is_sound.then(|| super::part_function::stubbable(part)).flatten().unwrap_or(function);
     let (marker, fallback, imports) = (text::marker(item), fallback(part), imports(part));

@@ -71,6 +71,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     // An endless saga calls its own name in `again(..)` to get a `Start`, so the nested function must not shadow it.
     let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
     let function = item.named(&inner);
+    let function = if sound { super::conversions::explicit(saga, function) } else { function };
     // That call must not warn if the saga is deprecated.
     let is_deprecated = item.attributes.shown.iter().any(|attribute| attribute.path().is_ident("deprecated"));
     let next_turn = (graph.is_endless() && is_deprecated)

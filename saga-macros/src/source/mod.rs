@@ -22,6 +22,8 @@ pub(crate) struct File {
     pub(crate) text: String,
     /// Whether a text search suggests that the file imports something that a body may not use.
     pub(crate) imports: bool,
+    /// Whether a text search suggests that the file converts the errors of steps.
+    pub(crate) has_error_conversion: bool,
     /// The result of [`shadowing::helpers`].
     helpers: Vec<String>,
     /// The result of [`macros::definitions`].
@@ -113,6 +115,7 @@ impl File {
     pub(crate) fn new(text: String) -> File {
         File {
             imports: may_have_relevant_imports(&text),
+            has_error_conversion: ["StepError<", "unanswered)]"].iter().any(|code| text.contains(code)),
             helpers: shadowing::helpers(&text),
             macros: macros::definitions(&text),
             functions_after_impl: functions_after_impl(&text),
