@@ -110,7 +110,7 @@ fn prepare_wrapper(item: &mut FunctionItem, settings: &mut Settings, errors: &mu
     if item.body.to_string() != ";" {
         errors.at(&item.body, messages::WRAPPER_WITH_A_BODY);
     }
-    item.body = placeholder_body();
+    (item.body, item.written_body) = (placeholder_body(), placeholder_body());
     item.attributes.inner.push(parse_quote!(#[allow(unused_variables, unused_mut)]));
 }
 

@@ -15,6 +15,8 @@ pub(crate) struct FunctionItem {
     pub(crate) signature: Signature,
     /// The body's tokens, including the braces.
     pub(crate) body: TokenStream,
+    /// The body before any rewriting, by which the function can be found in its file.
+    pub(crate) written_body: TokenStream,
 }
 
 /// The function's other attributes, grouped by where the expansion puts them.
@@ -72,15 +74,16 @@ impl FunctionItem {
             Ungroup.visit_signature_mut(&mut signature);
             let mut rest: TokenStream = input.parse()?;
             rest.extend(body);
-            Ok(FunctionItem { attributes, visibility, signature, body: rest })
+            Ok(FunctionItem { attributes, visibility, signature, written_body: rest.clone(), body: rest })
         };
         parser.parse2(trees.into_iter().collect())
     }
 
     /// Returns the function with all its attributes and its visibility.
     pub(crate) fn as_written(&self) -> TokenStream {
-        let FunctionItem { attributes: Attributes { shown, everywhere, inner, .. }, visibility, signature, body } =
-            self;
+        let FunctionItem {
+            attributes: Attributes { shown, everywhere, inner, .. }, visibility, signature, body, ..
+        } = self;
         quote!(#(#shown)* #(#everywhere)* #(#inner)* #visibility #signature #body)
     }
 

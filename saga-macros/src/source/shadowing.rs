@@ -80,7 +80,7 @@ pub(super) fn helpers(text: &str) -> Vec<String> {
 fn functions_beside(item: &FunctionItem, text: &str) -> Option<Vec<ItemFn>> {
     let (name, file) = (&item.signature.ident, syn::parse_file(text).ok()?);
     // Versions share their name, so the body identifies the function.
-    let body = without_spaces(&item.body);
+    let body = without_spaces(&item.written_body);
     let is_the_item = |other: &ItemFn| other.sig.ident == *name && without_spaces(&other.block) == body;
     let modules = modules_in(&file).map(|items| items.iter().filter_map(as_function).collect::<Vec<_>>());
     // Two versions can have the same body. In either module, `self::` then finds the same item as the bare name.
