@@ -3,7 +3,7 @@
 
 use crate::check::is;
 use crate::model::alias;
-use crate::syntax::{is_among, without_arguments};
+use crate::syntax::{ends_in, is_among, without_arguments};
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::Path;
@@ -29,12 +29,21 @@ impl Callees<'_> {
         let (krate, callee) = (self.krate, &without_arguments(callee));
         match self.is_part(callee) {
             true => quote!(<#callee as #krate::__private::Part>::#of_part),
+            // This may be the built-in call without its type, which an assertion reports.
+            false if ends_in(callee, &["publish_state"]) => quote!((match <#callee as #krate::__private::Site>::NODE {
+                #krate::definition::NodeKind::Step(&contract) => #of_step,
+                _ => false as _,
+            })),
             false => quote!((match <#callee as #krate::Step>::CONTRACT { contract => #of_step })),
         }
     }
 
     pub(super) fn can_fail(self, callee: &Path) -> TokenStream {
         self.either(callee, quote!(SUMMARY.can_fail), quote!(!contract.retriable))
+    }
+
+    pub(super) fn is_retriable_step(self, step: &Path) -> TokenStream {
+        self.either(step, TokenStream::new(), quote!(contract.retriable))
     }
 
     /// The longest declared timeout of one attempt, in microseconds.

@@ -99,7 +99,7 @@ impl Finder<'_> {
         let can_fail = self.callees.can_fail(callee);
         self.errors.warn_if(name.span(), &can_fail, messages::refusal_dropped(name));
         if is_a_statement && !self.callees.is_part(callee) {
-            self.errors.warn_if(name.span(), &quote!(!#can_fail), messages::RETRIABLE_DROPPED);
+            self.errors.warn_if(name.span(), &self.callees.is_retriable_step(callee), messages::RETRIABLE_DROPPED);
         }
     }
 
