@@ -1,4 +1,4 @@
-/// Takes the money.
+#[doc(hidden)]
 #[allow(non_camel_case_types, missing_docs, unreachable_pub)]
 pub(crate) enum pay {}
 #[diagnostic::do_not_recommend]
@@ -38,6 +38,19 @@ impl ::saga_core::Step for pay {
         redacted: &["card"],
         owner: ::core::option::Option::Some("payments"),
         ..::saga_core::contract::StepContract::read(<Self as ::saga_core::Step>::OUTLINE)
+            .with_required_functions(const {
+                &[
+                    ::saga_core::__private::generated::function_name({
+                        #[allow(unused_imports)]
+                        use ::saga_core::__private::fallback::*;
+                        {
+                            #[allow(unused_imports)]
+                            use inventory::reserve as __s0;
+                            <__s0 as ::saga_core::__private::Site>::NODE
+                        }
+                    }),
+                ]
+            })
             .with_declared_retries(true, true, false)
             .with_consumed(&[<reserve as ::saga_core::Step>::OUTLINE])
     };
@@ -70,14 +83,24 @@ impl ::saga_core::Step for pay {
                 ::saga_core::__private::owned::<u64>("total"),
             )
             .undo_made4(
-                refund,
+                ::saga_core::__private::generated::complete_undo::<
+                    (_,),
+                    (_, _, _, _),
+                    &Self::Output,
+                    _,
+                    _,
+                >(refund),
                 ::saga_core::__private::text("card"),
                 ::saga_core::__private::items::<Line>("lines"),
                 ::saga_core::__private::consumed("slot"),
                 ::saga_core::__private::owned::<u64>("total"),
             )
             .check4(
-                find_payment,
+                ::saga_core::__private::generated::complete_check::<
+                    (_, _, _, _),
+                    _,
+                    _,
+                >(find_payment),
                 ::saga_core::__private::text("card"),
                 ::saga_core::__private::items::<Line>("lines"),
                 ::saga_core::__private::consumed("slot"),
@@ -101,15 +124,32 @@ const __pay__declaration: () = {
     );
 };
 /// Takes the money.
+/**
+
+ # Step contract
+
+ | property | value |
+ | --- | --- |
+ | name | `pay` |
+ | inputs | `card`, `lines`, `slot`, `total` |
+ | reversibility | `compensable(needs = output, retry(max_attempts = 8))`: the effect is undone if the saga fails |
+ | idempotency | `idempotent(key)`: the step may be sent again after an unknown outcome |
+ | check | `verifiable(settle = 10s)`: an unknown outcome is looked up |
+ | `retry` | `max_attempts = 5, initial_interval = 200ms, factor = 2, max_interval = 30s, jitter = false` |
+ | `timeout` | `5s` |
+ | `total_timeout` | `2m` |
+ | `requires` | `inventory::reserve` |
+ | `owner` | `payments` |
+ | `redact` | `card` |*/
 pub(crate) fn pay<'saga>(
-    __saga: &'saga mut ::saga_core::Saga,
+    cx: &'saga mut ::saga_core::Saga,
     card: &str,
     lines: &[Line],
     slot: Done<reserve>,
     total: u64,
 ) -> ::saga_core::Call<'saga, pay> {
     ::saga_core::__private::generated::call4(
-        __saga,
+        cx,
         ::saga_core::__private::text("card"),
         ::saga_core::__private::items::<Line>("lines"),
         ::saga_core::__private::consumed("slot"),
@@ -120,10 +160,23 @@ pub(crate) fn pay<'saga>(
         total,
     )
 }
-/// Sells one order.
+#[doc(hidden)]
 #[allow(non_camel_case_types, missing_docs, unreachable_pub)]
 pub enum order {}
 /// Sells one order.
+/**
+
+ # Saga contract
+
+ | property | value |
+ | --- | --- |
+ | name | `order` |
+ | inputs | `order`, `rush` |
+ | `version` | `3` |
+ | `owner` | `sales` |
+ | `deadline` | `7d` |
+ | calls | `reserve`, `check_stock`, `pay`, `shipping::ship`, `notify` |
+ | signals | `Decision` |*/
 pub fn order(order: Order, rush: bool) -> ::saga_core::Start<order> {
     ::saga_core::__private::generated::start2(
         ::saga_core::__private::owned::<Order>("order"),

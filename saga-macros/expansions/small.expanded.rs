@@ -1,3 +1,4 @@
+#[doc(hidden)]
 #[allow(non_camel_case_types, missing_docs, unreachable_pub)]
 pub enum look {}
 #[diagnostic::do_not_recommend]
@@ -19,13 +20,20 @@ impl ::saga_core::Step for look {
         __attempt.run0(look)
     }
 }
-pub fn look<'saga>(
-    __saga: &'saga mut ::saga_core::Saga,
-) -> ::saga_core::Call<'saga, look> {
-    ::saga_core::__private::generated::call0(__saga)
+#[cfg_attr(
+    doc,
+    doc = "\n\n# Step contract\n\n| property | value |\n| --- | --- |\n| name | `look` |\n| reversibility | `read_only`: the step has no effect |\n| idempotency | `idempotent`: the step may be sent again after an unknown outcome |"
+)]
+pub fn look<'saga>(cx: &'saga mut ::saga_core::Saga) -> ::saga_core::Call<'saga, look> {
+    ::saga_core::__private::generated::call0(cx)
 }
+#[doc(hidden)]
 #[allow(non_camel_case_types, missing_docs, unreachable_pub)]
 pub enum glance {}
+#[cfg_attr(
+    doc,
+    doc = "\n\n# Saga contract\n\n| property | value |\n| --- | --- |\n| name | `glance` |\n| `version` | `1` |\n| `owner` | `me` |\n| calls | `look` |"
+)]
 pub fn glance() -> ::saga_core::Start<glance> {
     ::saga_core::__private::generated::start0()
 }

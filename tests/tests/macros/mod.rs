@@ -1,5 +1,11 @@
-//! Checks of the macros that need no compile-fail run: goldens, shared constants and derives.
+//! Checks of the macros that need no compile-fail run: goldens, derives and the behaviour of generated code.
 
+pub mod attribute_values;
 pub mod constants;
 pub mod derive_failure;
+pub mod generic_parts;
 pub mod goldens;
+pub mod other_attributes;
+pub mod rustdoc;
+pub mod short_undos;
+pub mod wrappers;

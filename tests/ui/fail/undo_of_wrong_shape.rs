@@ -5,7 +5,7 @@ pub async fn pay(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }
 
-pub async fn refund(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
+pub async fn refund(_cx: &StepCx<Gateway>, _cents: u64, _made: Option<&()>) -> Result<(), Refused> {
     Ok(())
 }
 

@@ -1,0 +1,61 @@
+//! The pages that rustdoc generates for a library of steps, parts and sagas.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const LIBRARY: &str = r#"
+//! Call [`authorize`] or [`secure`], or start [`payment`].
+#![deny(warnings)]
+use saga_core::{Done, PlainFailure, Saga, StepCx, UndoCx, part, saga, step};
+
+/// Holds an amount.
+#[step(compensable(undo = void), idempotent(key, remembered = "48h"), retry(times = 3))]
+pub async fn authorize(cx: &StepCx, cents: u64) -> Result<String, PlainFailure> {
+    Ok(cx.key().to_owned())
+}
+
+async fn void(_cx: &UndoCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[part]
+pub async fn secure(cx: &mut Saga) -> Result<Done<authorize>, PlainFailure> {
+    Ok(authorize(cx, 1).await?)
+}
+
+/// Pays.
+#[saga(version = 3, owner = "payments", parts(secure), alone(account))]
+pub async fn payment(cx: &mut Saga, account: u64) -> Result<String, PlainFailure> {
+    Ok(secure(cx).await?.into_inner())
+}
+"#;
+
+/// Returns the latest build of `saga-core`. Running cargo instead would check all its dependencies again.
+fn latest_library(dependencies: &Path) -> PathBuf {
+    let files = std::fs::read_dir(dependencies).unwrap().map(Result::unwrap);
+    let is_library = |name: &str| name.starts_with("libsaga_core-") && name.ends_with(".rlib");
+    let builds = files.filter(|file| file.file_name().to_str().is_some_and(is_library));
+    builds.max_by_key(|file| file.metadata().unwrap().modified().unwrap()).unwrap().path()
+}
+
+#[test]
+fn each_item_has_one_page_with_its_contract_and_links_resolve() {
+    let (folder, test) = (tempfile::tempdir().unwrap(), std::env::current_exe().unwrap());
+    let (source, dependencies) = (folder.path().join("payments.rs"), test.parent().unwrap());
+    std::fs::write(&source, LIBRARY).unwrap();
+    let mut rustdoc = Command::new("rustdoc");
+    rustdoc.arg(source).arg("--edition=2024").arg("-o").arg(folder.path()).arg("-L").arg(dependencies);
+    let output =
+        rustdoc.arg(format!("--extern=saga_core={}", latest_library(dependencies).display())).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    for (page, expected) in [
+        ("index", &["title=\"fn payments::authorize\"><code>authorize</code></a>"][..]),
+        ("fn.authorize", &["<td><code>compensable</code>", "idempotent(key, ttl = 2d)", "max_attempts = 3"]),
+        ("fn.secure", &["<td>calls</td><td><code>authorize</code></td>"]),
+        ("fn.payment", &["<code>version</code></td><td><code>3</code>", "<code>exclusive</code>"]),
+    ] {
+        let html = std::fs::read_to_string(folder.path().join(format!("payments/{page}.html"))).unwrap();
+        assert!(expected.iter().all(|text| html.contains(text)), "{html}");
+        assert!(!html.contains("__") && !html.contains("Enums"), "{html}");
+    }
+}

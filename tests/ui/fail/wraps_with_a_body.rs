@@ -1,0 +1,8 @@
+use saga_tests::prelude::*;
+
+#[step(wraps = publish)]
+pub async fn mine(_cx: &StepCx<Gateway>, id: u64) -> Result<(), Refused> {
+    Ok(())
+}
+
+fn main() {}
