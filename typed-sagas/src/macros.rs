@@ -9,16 +9,18 @@
 /// Each step declares **exactly one** kind of reversibility: `compensable`, `verifiable` (on its own), `may_stay`,
 /// `irreversible` or `read_only`. It also declares **exactly one** of `idempotent`, `not_idempotent` and
 /// `transactional`. The other properties are optional. Durations are strings such as `"200ms"`, `"5s"`, `"2m"`, `"4h"`
-/// and `"7d"`.
+/// and `"7d"`. Durations, owners and numbers can also be constants. A renamed input keeps its name in the journal with
+/// `#[name = "cents"] amount: u64`.
 ///
 /// # Reversibility
 ///
 /// ## `compensable(undo = f)`
 /// `f` undoes the effect. It takes an [`UndoCx`](crate::UndoCx), the step's inputs, and the step's output as a
 /// [`Made`](crate::Made). The output is `Unknown` if the reply was lost, in which case the effect may or may not exist.
+/// `f` may leave out the inputs, or both the inputs and the output.
 /// A nested `retry(..)` sets the undo's retry policy.
 /// ```
-/// # use typed_sagas::{Made, UndoCx, PlainFailure, StepCx, step};
+/// # use typed_sagas::{UndoCx, PlainFailure, StepCx, step};
 /// # struct Airline;
 /// # impl Airline {
 /// #     async fn hold(&self, _city: &str, _key: &str) -> Result<u32, PlainFailure> { Ok(17) }
@@ -29,7 +31,7 @@
 ///     cx.env().hold(city, cx.key()).await
 /// }
 ///
-/// async fn release(cx: &UndoCx<Airline>, _city: &str, _seat: Made<'_, u32>) -> Result<(), PlainFailure> {
+/// async fn release(cx: &UndoCx<Airline>) -> Result<(), PlainFailure> {
 ///     cx.env().release(cx.effect_key()).await
 /// }
 /// ```
@@ -66,7 +68,7 @@
 ///     Ok(text.len())
 /// }
 ///
-/// async fn find(_cx: &StepCx, _text: &str) -> Result<Found<usize>, PlainFailure> {
+/// async fn find(_cx: &StepCx) -> Result<Found<usize>, PlainFailure> {
 ///     Ok(Found::NotApplied)
 /// }
 /// ```
@@ -181,6 +183,23 @@
 /// }
 /// ```
 ///
+/// # Wrapping another step
+///
+/// `wraps = other` runs the code, check and undo of `other`, and inherits its contract. The function has the same inputs
+/// and result, no body, and an environment that provides the one of `other`. It can declare only `name`, `retriable`,
+/// `retry`, `timeout`, `total_timeout`, `owner`, `limit`, `link` and `requires`.
+/// ```
+/// # use typed_sagas::{Environment, PlainFailure, StepCx, step};
+/// # struct Bank;
+/// # #[step(irreversible, idempotent)]
+/// # async fn refund(_cx: &StepCx<Bank>, cents: u64) -> Result<u64, PlainFailure> { Ok(cents) }
+/// #[derive(Environment)]
+/// struct SecondAccount(Bank);
+///
+/// #[step(wraps = refund, retriable, timeout = "2m")]
+/// async fn patient_refund(cx: &StepCx<SecondAccount>, cents: u64) -> Result<u64, PlainFailure>;
+/// ```
+///
 /// # Order, people and payloads
 ///
 /// | property | means |
@@ -290,7 +309,7 @@ pub use saga_macros::typed_saga as saga;
 ///
 /// A part takes [`&mut Saga`](crate::Saga) and any other parameters, and returns a `Result`. It may borrow, and it may
 /// take and return evidence. A saga or part that calls it must list it in `parts(..)`. `#[part(allow(half_done, ..))]`
-/// turns off the named warnings.
+/// turns off the named warnings. A part can be generic, as long as its steps and signals are concrete.
 ///
 /// If a part returns `Err`, its completed steps keep their effects. Wrap the call in
 /// [`undo_on_error!`](crate::undo_on_error) before you retry it or try an alternative.
@@ -341,6 +360,7 @@ pub use saga_macros::typed_part as part;
 /// | `refused` | nothing was applied, and another attempt would not help |
 /// | `unknown` | the effect may exist |
 /// | `inner` | uses the class, code and reference of the wrapped error: `#[failure(inner)] Bank(#[from] BankError)` |
+/// | `unanswered` | implements `From<StepError<Self>>`, so that sagas can return this type too. The variant holds the text of a timeout or panic, and its class defaults to `unknown` |
 /// | `code = ".."` | a short code for operators and metrics |
 /// | `reference = field` | the remote service's ID for the request |
 /// | `retry_after = field` | the minimum delay before the next attempt: a `Duration` or an `Option<Duration>` |
@@ -403,6 +423,8 @@ pub use saga_macros::TypedFailure as Failure;
 pub use saga_macros::TypedSignal as Signal;
 
 /// Lets each step use one field of the engine's environment: a step with `StepCx<Bank>` gets the field of type `Bank`.
+///
+/// If a field is an environment itself, `#[environment(provides(Bank, Mailer))]` on it passes those types on.
 ///
 /// A step that takes a plain `&StepCx` needs no field. `#[environment(crate = path)]` gives the path of the library.
 /// ```
