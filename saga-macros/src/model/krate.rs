@@ -17,6 +17,8 @@ pub(crate) fn krate_span(krate: &Path, span: Span) -> Path {
     let mut krate = krate.clone();
     krate.leading_colon = krate.leading_colon.map(|_| Token![::](span));
     for segment in &mut krate.segments {
+        // The hygiene of `$crate` says which crate it means.
+        let span = if segment.ident == "$crate" { segment.ident.span().located_at(span) } else { span };
         segment.ident.set_span(span);
     }
     krate

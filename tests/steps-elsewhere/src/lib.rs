@@ -34,3 +34,16 @@ pub async fn burn(_cx: &StepCx) -> Result<(), PostError> {
 pub async fn announce(_cx: &StepCx) -> Result<(), PostError> {
     Ok(())
 }
+
+pub use saga_core as library;
+
+/// Declares a step that reaches the library through `$crate`, from names and types of another crate.
+#[macro_export]
+macro_rules! declare_step {
+    ($name:ident, $undo:ident, $input:ty) => {
+        #[$crate::library::step(compensable(undo = $undo), idempotent, crate = $crate::library)]
+        pub async fn $name(_cx: &$crate::library::StepCx, _input: $input) -> Result<(), $crate::PostError> {
+            Ok(())
+        }
+    };
+}

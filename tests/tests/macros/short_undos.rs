@@ -123,3 +123,9 @@ impl From<StepError<HandWritten>> for HandWritten {
         HandWritten
     }
 }
+
+async fn nothing(_cx: &UndoCx) -> Result<(), RemoteError> {
+    Ok(())
+}
+
+steps_elsewhere::declare_step!(from_a_macro, nothing, u64);

@@ -73,26 +73,39 @@ pub async fn export(cx: &mut Saga) -> Result<String, PlainFailure> {
     pay_abroad(cx).await
 }
 
-#[step(read_only, idempotent)]
-pub async fn fee(_cx: &StepCx) -> Result<u64, PlainFailure> {
-    Ok(1)
+mod fees {
+    use super::{PlainFailure, StepCx, step};
+
+    #[step(read_only, idempotent)]
+    pub(super) async fn fee(_cx: &StepCx) -> Result<u64, PlainFailure> {
+        Ok(1)
+    }
 }
 
-#[step(read_only, idempotent, name = "fee")]
-pub async fn tax(_cx: &StepCx) -> Result<u64, PlainFailure> {
-    Ok(2)
-}
+/// Both steps have the same module and function name, as in two releases of one crate. Only their types differ.
+fn with_two_fees(harness: &Harness) -> EngineBuilder<()> {
+    mod fees {
+        use super::{PlainFailure, StepCx, step};
 
-#[saga(version = 1, owner = "shop")]
-pub async fn quote(cx: &mut Saga) -> Result<u64, PlainFailure> {
-    Ok(*fee(cx).await? + *tax(cx).await?)
+        #[step(read_only, idempotent)]
+        pub(super) async fn fee(_cx: &StepCx) -> Result<u64, PlainFailure> {
+            Ok(2)
+        }
+    }
+
+    #[saga(version = 1, owner = "shop")]
+    async fn quote(cx: &mut Saga) -> Result<u64, PlainFailure> {
+        Ok(*self::fees::fee(cx).await? + *fees::fee(cx).await?)
+    }
+
+    Engine::builder(harness.store.clone(), ()).saga::<quote>()
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_engine_with_a_clash_does_not_start() {
     let harness = Harness::new();
     assert_names(worker(&harness).saga::<two_approvals>().start().await, APPROVALS);
-    assert_names(worker(&harness).saga::<quote>().start().await, ["fee", "tax"]);
+    assert_names(with_two_fees(&harness).start().await, ["fees::fee", "with_two_fees::fees::fee"]);
     assert_names(worker(&harness).saga::<eu::payment>().saga::<us::payment>().start().await, PAYMENTS);
     assert_names(worker(&harness).saga::<eu::payment>().saga::<export>().start().await, PAYMENTS);
 }
