@@ -1,8 +1,9 @@
 //! Everything about a saga or part that its open runs depend on, for a lock file. It needs no environment.
 
 use super::registry::RegisteredSaga;
+use crate::authoring::generated::PartOn;
 use crate::authoring::step_table::{PayloadShapes, Types};
-use crate::authoring::{Part, SignalShape, SiteOn, StepTable, definition_of_part};
+use crate::authoring::{Part, SignalShape, StepTable, definition_of_part};
 use saga_model::definition::{Definition, Revision};
 use saga_model::shape::JsonShape;
 use std::collections::BTreeMap;
@@ -31,7 +32,7 @@ impl Snapshot {
     }
 
     /// Returns the snapshot of a part.
-    pub fn of_part<T: Part + SiteOn<P>, P>() -> Snapshot {
+    pub fn of_part<T: Part + PartOn<P>, P>() -> Snapshot {
         let mut table = StepTable::<P>::new();
         T::register(&mut table);
         let definition = definition_of_part::<T>();

@@ -47,7 +47,7 @@ pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
 }
 
 pub(super) fn check_part(part: &SagaModel, errors: &mut Errors) {
-    let Some(&version) = part.settings.number("version") else { return };
+    let Some((_, version)) = part.part_version() else { return };
     for (_, at) in part.graph.since.iter().filter(|(since, _)| !(2..=version).contains(since)) {
         errors.push(syn::Error::new(*at, messages::SINCE_OUT_OF_RANGE.replace("this saga", "this part")));
     }

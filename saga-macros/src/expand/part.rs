@@ -1,9 +1,10 @@
 //! Expands `#[part]` to the user's function and a marker type that holds its graph.
 
+use super::part_function::stubbable;
 use super::saga::{
     assertions, fallback, imports, order, placeholder_macros, reading, registration, shapes, signals_of_parts, steps,
 };
-use super::{notes, outline, text};
+use super::{conversions, notes, outline, text};
 use crate::errors::Errors;
 use crate::model::{Graph, SagaModel, arguments, evidence_in};
 use crate::syntax::mentions_any;
@@ -19,9 +20,9 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     }
     // An invalid part still implements `Part`, so that its callers get no follow-up errors.
     let (is_sound, incomplete) = (errors.is_empty() && part.body.is_some(), Graph::incomplete());
-    let function = if is_sound { super::conversions::explicit(part, function) } else { function };
     let (graph, precise) = if is_sound { (&part.graph, part.checked()) } else { (&incomplete, &incomplete) };
-    let function = is_sound.then(|| super::part_function::stubbable(part)).flatten().unwrap_or(function);
+    let function =
+        if is_sound { stubbable(part).unwrap_or_else(|| conversions::explicit(part, function)) } else { function };
     let (marker, fallback, imports) = (text::marker(item), fallback(part), imports(part));
     let steps =
         text::code(&part.settings, &format!("::saga_core::__private::nodes::<{}>()", steps(&outline::steps(graph))));

@@ -43,7 +43,8 @@ pub(super) fn stubbable(part: &SagaModel) -> Option<TokenStream> {
     signature.output = syn::parse_quote! {
         -> #krate::__private::generated::PartCall<#name, impl ::core::future::Future<Output = #result>>
     };
-    let (shown, everywhere, written) = (&item.attributes.shown, &item.attributes.everywhere, item.named(name));
+    let (shown, everywhere, written) =
+        (&item.attributes.shown, &item.attributes.everywhere, super::conversions::explicit(part, item.named(name)));
     Some(quote! {
         #(#shown)* #(#everywhere)* #visibility #signature {
             #written

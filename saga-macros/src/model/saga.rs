@@ -7,6 +7,7 @@ use super::krate::krate;
 use super::mutations::add_probes;
 use super::parameters::{self, Parameter, Passed};
 use super::walk::{Context, Walk};
+use crate::constant::Number;
 use crate::errors::Errors;
 use crate::lint::Lint;
 use crate::messages;
@@ -164,9 +165,9 @@ impl SagaModel {
 
     /// Returns the name and version of a part that declares its own `version`.
     pub(crate) fn part_version(&self) -> Option<(String, u32)> {
-        let version = *self.settings.number("version").filter(|_| self.is_part)?;
+        let Number::Now(version) = self.settings.number("version").filter(|_| self.is_part)? else { return None };
         let function = || self.item.signature.ident.unraw().to_string();
-        Some((self.settings.text("name").map_or_else(function, syn::LitStr::value), version))
+        Some((self.settings.text("name").map_or_else(function, syn::LitStr::value), version.try_into().ok()?))
     }
 
     /// Gives the body of a part with a `version` a context whose `since` refers to that version.

@@ -7,7 +7,8 @@ pub use report::LockReport;
 
 use crate::fail;
 use file::{Entries, Item};
-use saga_engine::authoring::{Part, RunsOn, SiteOn};
+use saga_engine::authoring::generated::PartOn;
+use saga_engine::authoring::{Part, RunsOn};
 use saga_engine::runtime::snapshot::Snapshot;
 use saga_engine::{ChildrenRunOn, EngineBuilder, Registrar};
 use std::collections::BTreeMap;
@@ -53,7 +54,7 @@ impl<P: Send + Sync + 'static> LockFile<P> {
     }
 
     /// Adds a part that other crates call, with the sagas that it starts.
-    pub fn part<T: Part + SiteOn<P> + ChildrenRunOn<P> + 'static>(mut self) -> Self {
+    pub fn part<T: Part + PartOn<P> + ChildrenRunOn<P> + 'static>(mut self) -> Self {
         self.parts.push(Snapshot::of_part::<T, P>());
         self.configure(EngineBuilder::children_of_part::<T>)
     }

@@ -110,6 +110,10 @@ releases! {
         declare_hold!(place_hold(cents) -> Hold, void, name = "hold");
         part_with!(secure, place_hold);
     }
+    mod renames_a_parameter {
+        declare_hold!(hold(#[name = "cents"] amount) -> Hold, void);
+        part_with!(secure, hold);
+    }
     mod validates_an_input {
         use super::first::hold;
         #[part]

@@ -41,7 +41,7 @@ macro_rules! same_calls {
 
 same_calls! {
     moves_the_module renames_an_undo renames_the_part changes_a_timeout adds_an_optional_field
-    adds_a_field_with_a_default renames_a_step validates_an_input extracts_a_part adds_a_check
+    adds_a_field_with_a_default renames_a_step renames_a_parameter validates_an_input extracts_a_part adds_a_check
 }
 
 #[tokio::test(start_paused = true)]

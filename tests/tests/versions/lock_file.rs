@@ -39,6 +39,7 @@ verdicts! {
     adds_an_optional_field: false, "the output of `hold` has changed. After a rollback, the field `fee` is ignored";
     adds_a_field_with_a_default: false, "`fee`";
     renames_a_step: false, "";
+    renames_a_parameter: false, "";
     validates_an_input: false, "";
     extracts_a_part: false, "";
     adds_a_check: false, "";
