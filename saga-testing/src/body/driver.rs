@@ -11,7 +11,7 @@ use saga_model::decide::{
     self, AttemptStart, BodyState, Command, Item, JOURNAL_LIMIT, Next, Outcome, Permits, RetryDefaults, Situation,
     to_perform,
 };
-use saga_model::definition::Definition;
+use saga_model::definition::{Definition, PartVersions};
 use saga_model::exchange::{FailureReport, PartStubs, RequestKind};
 use saga_model::journal::{By, CallState, ChildReport, Entry, Look, Phase, Run, RunPhase, StepState, WaitKind};
 use saga_model::payload::Payload;
@@ -67,6 +67,8 @@ pub(super) struct Driver<'a> {
     build: fn(RunId, Payload) -> Body,
     stubs: Vec<Stub<'a>>,
     pub(super) real_steps: Option<RealSteps>,
+    /// The versions of the parts in the first turn.
+    pub(super) part_versions: Option<PartVersions>,
     retries: RetryDefaults,
     pub(super) now: Timestamp,
     /// The future events, in the order in which they were scheduled.
@@ -148,6 +150,7 @@ impl<'a> Driver<'a> {
             build,
             stubs,
             real_steps: None,
+            part_versions: None,
             retries,
             now,
             events,
@@ -173,6 +176,9 @@ impl<'a> Driver<'a> {
         let run = Run::begin(RunId::fresh(), &started, self.now).map_err(|error| error.to_string())?;
         let body = (self.build)(run.id, inputs);
         body.set_history(&run);
+        if let Some(versions) = self.part_versions.take() {
+            body.set_part_versions(versions);
+        }
         let parts = self.stubs.iter().filter(|stub| matches!(stub.respond, Respond::Part(_)));
         let delays = parts.map(|stub| (stub.target.id, stub.delay)).collect();
         body.exchange().stub_parts(PartStubs { delays, ..PartStubs::default() });

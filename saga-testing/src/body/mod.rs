@@ -15,11 +15,14 @@ use crate::fail;
 use driver::{Driver, Stub};
 use inputs::{NOT_A_CALL, Reply, Respond, step_reply};
 use real_steps::RealSteps;
-use saga_engine::authoring::{Answers, Awaits, Found, Request, RunsOn, SagaType, Signal, Start, Step, test_hooks};
+use saga_engine::authoring::{
+    Answers, Awaits, Found, Part, Request, RunsOn, SagaType, Signal, Start, Step, definition_of_part, test_hooks,
+};
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::definition_of;
 use saga_model::contract::Retry;
 use saga_model::decide::{Command, JOURNAL_LIMIT, Outcome, RetryDefaults};
+use saga_model::definition::PartVersions;
 use saga_model::journal::{Cause, End, Phase, Run};
 use saga_model::payload::Payload;
 use saga_model::run::Timestamp;
@@ -50,6 +53,7 @@ pub fn body<'a, S: SagaType>(start: Start<S>) -> BodyTest<'a, S> {
         last: None,
         start: START,
         version: S::DEFINITION.version,
+        part_versions: S::SINCE.part_versions(),
         turns: 1,
         retries: RetryDefaults::BUILT_IN,
         saga: PhantomData,
@@ -67,6 +71,7 @@ pub struct BodyTest<'a, S> {
     last: Option<Added>,
     start: Timestamp,
     version: u32,
+    part_versions: PartVersions,
     turns: u64,
     retries: RetryDefaults,
     saga: PhantomData<fn() -> S>,
@@ -201,6 +206,18 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
         BodyTest { version, ..self }
     }
 
+    /// Starts the run under an earlier `version` of a part. This determines the result of `since` in that part.
+    pub fn part_started_under<T: Part>(mut self, version: u32) -> Self {
+        let name = definition_of_part::<T>().name;
+        match self.part_versions.get_mut(name).filter(|current| (1..=**current).contains(&version)) {
+            Some(current) => *current = version,
+            None => self.reject(format!(
+                "`.part_started_under({version})` needs a later `version` of the part `{name}` in this saga"
+            )),
+        }
+        self
+    }
+
     /// Sets the most turns of an endless saga that run. The default is 1.
     pub fn turns(mut self, turns: u64) -> Self {
         if turns == 0 {
@@ -228,6 +245,7 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
         let BodyTest { inputs, stubs, real_steps, messages, start, version, turns, retries, .. } = self;
         let mut driver = Driver::new(definition_of::<S>(), S::KEEPS, Body::of::<S>, stubs, messages, start, retries);
         driver.real_steps = real_steps;
+        driver.part_versions = Some(self.part_versions);
         let outcome = inputs.and_then(|inputs| run_turns::<S>(&mut driver, version, inputs, turns));
         let problem = match (outcome, driver.unused()) {
             (Ok(outcome), unused) if unused.is_empty() => {

@@ -6,6 +6,7 @@ use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship};
 use saga_core::operator::Role;
 use saga_core::simulate::explore;
 use saga_core::store::{RunFilter, Store};
+use saga_core::testing::body;
 use saga_core::time::{millis, minutes, seconds};
 use saga_core::{Awaits, Client, Handle, RunOutcome, RunsOn, Saga, SagaType, Start, replay, saga};
 
@@ -203,4 +204,13 @@ async fn a_replay_covers_the_runs_of_earlier_releases() {
     assert!(replay::<replaces_a_step::order>(&lines).run().unwrap_err().to_string().contains("`.other_revisions()`"));
     assert_eq!(replay::<replaces_a_step::order>(&lines).other_revisions().run(), Ok(2));
     assert_eq!(replay::<first::order>(&lines).other_revisions().run().unwrap_err().misfits.len(), 1);
+}
+
+#[test]
+fn a_body_test_takes_the_path_of_an_earlier_release() {
+    let first_call = |version| {
+        let test = body(replaces_a_step::order()).environment(FakeRemote::default()).signal(Go);
+        test.part_started_under::<replaces_a_step::secure>(version).run().calls()[0].to_owned()
+    };
+    assert_eq!([first_call(1), first_call(2)], ["hold(500)", "screen()"]);
 }
