@@ -151,7 +151,7 @@ pub fn start_inputs<S: SagaType>(start: Start<S>) -> Result<Payload, String> {
 pub fn steps_of<S: RunsOn<P>, P>(environment: P) -> Vec<Arc<dyn AnyStep>> {
     let mut table = StepTable::new();
     S::register(&mut table);
-    let steps = table.bind((&Arc::new(environment)).into());
+    let steps = table.bind(Some(&Arc::new(environment)));
     steps.contracts().filter_map(|contract| steps.get(contract.name).cloned()).collect()
 }
 

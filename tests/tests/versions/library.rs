@@ -26,8 +26,8 @@ macro_rules! declare_hold {
 }
 
 #[step(read_only, idempotent)]
-pub async fn screen(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
-    cx.env().act("screen", cx.key(), 0).await
+pub async fn screen(cx: &StepCx<FakeRemote>) -> Result<(), RemoteError> {
+    cx.env().act("screen", cx.key(), 0).await.map(drop)
 }
 
 /// Declares the part of the first release.

@@ -189,7 +189,7 @@ fn the_simulator_plays_the_deploy_and_the_rollback_of_a_release() {
     let simulation = explore(inserts_a_step::order).environment(|_| FakeRemote::default()).deploy_from(first::order);
     let simulation = simulation
         .output::<first::hold>(|| library::Hold { id: 1 })
-        .output::<library::screen>(|| 0)
+        .output::<library::screen>(|| ())
         .output::<ship>(|| 2);
     simulation.signal(Go).faults(0).events(2).prove();
 }
