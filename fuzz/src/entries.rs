@@ -118,10 +118,10 @@ pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
     }
 }
 
-/// Generates an entry of the `once` protocol. Other crates can only deserialize most of them.
+/// Generates an entry of the `once` protocol, or about converted values. Other crates can only deserialize most of them.
 fn claim(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
     let call = call(bytes, run);
-    let entry = match bytes.below(5) {
+    let entry = match bytes.below(6) {
         0 => return Entry::StepQueued { call },
         1 => {
             let (name, key) = (bytes.text(), bytes.text());
@@ -129,6 +129,10 @@ fn claim(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
         }
         2 => json!({"claim_taken": {"call": call}}),
         3 => json!({"claim_released": {"call": call}}),
+        4 => {
+            let (phase, digest) = (phase(bytes), bytes.flag().then(|| bytes.text()));
+            json!({"values_converted": {"call": call, "phase": phase, "digest": digest, "is_lossy": bytes.flag()}})
+        }
         _ => {
             let holder = json!({"run": run.id, "call": self::call(bytes, run)});
             json!({"claim_denied": {"call": call, "holder": holder, "in_progress": bytes.flag()}})
