@@ -152,7 +152,7 @@ fn expected_step_verdict(
     }
     let unmet = |required: &StepName| states.iter().any(|(_, completed)| completed & bit(*required) == 0);
     let is_reported = |(number, required): (usize, &StepName)| {
-        unmet(required) && (actual == Fault::Missing(number) || !may_survive_an_undo(definition, *required))
+        unmet(required) && (actual == Fault::Missing(number) || !may_survive_an_undo(definition, index, *required))
     };
     if let Some(missing) = contract.requires.iter().enumerate().position(is_reported) {
         return Fault::Missing(missing);

@@ -82,12 +82,22 @@ pub(crate) fn undone(kind: NodeKind) -> u32 {
     }
 }
 
-/// Returns whether an undo may be of another step, or leave another effect of this one. The rules may then leave the
-/// requirement to the engine.
-pub(crate) fn may_survive_an_undo(definition: &Definition, step: StepName) -> bool {
+/// Returns whether an undo before this node may be of another step, or leave another effect of this one. The rules may
+/// then leave the requirement to the engine.
+pub(crate) fn may_survive_an_undo(definition: &Definition, node: usize, step: StepName) -> bool {
     let kinds = || definition.nodes.iter().map(|node| node.kind);
     let calls = kinds().filter(|kind| kind.contract().is_some_and(|contract| contract.name == step.name)).count();
-    kinds().any(|kind| matches!(kind, NodeKind::Value(name) if name == "undo" || name == step.name && calls > 1))
+    let is_ambiguous = |kind| matches!(kind, NodeKind::Value(name) if name == "undo" || name == step.name && calls > 1);
+    let mut open = Vec::from_iter(kinds().enumerate().filter(|(_, kind)| is_ambiguous(*kind)).map(|(undo, _)| undo));
+    // An undo in a concurrent branch has no path to the node.
+    if definition.has_branches() {
+        return !open.is_empty();
+    }
+    let mut reached = BTreeSet::new();
+    while let Some(from) = open.pop() {
+        open.extend(definition.next(from).iter().map(|edge| usize::from(edge.to)).filter(|to| reached.insert(*to)));
+    }
+    reached.contains(&node)
 }
 
 pub(crate) fn bit(step: StepName) -> u32 {
