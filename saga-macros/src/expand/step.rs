@@ -294,8 +294,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         true => setters.iter().any(Option::is_some).then_some(defaults)?,
         false => quote!(#contract::StepContract { #fields ..#defaults }),
     };
-    let settle = wrapper::wrapped(step).map(|wrapped| quote!(.with_settle_time_of(&#wrapped::CONTRACT)));
-    Some(quote!(const CONTRACT: #contract::StepContract = #value #settle;))
+    Some(quote!(const CONTRACT: #contract::StepContract = #value;))
 }
 
 /// Returns the journal's names for `redact(..)`, and the Rust names that differ from them.

@@ -10,22 +10,14 @@ impl StepContract {
         let (own, fields) = (self.inputs.0, &mut contract.inputs.0);
         (fields.function, fields.consumed) = (own.function, own.consumed);
         fields.declared_retries.step |= own.declared_retries.step;
+        // The service is no faster under a shorter timeout.
+        if wrapped.timeout.as_nanos() > fields.earlier_timeout.as_nanos() {
+            fields.earlier_timeout = wrapped.timeout;
+        }
         if !own.required_functions.is_empty() {
             (fields.alternatives, fields.required_functions) = (own.alternatives, own.required_functions);
             contract.requires = self.requires;
         }
         contract
-    }
-
-    /// Keeps a shorter timeout from also shortening the default settle time, which describes the remote service.
-    #[doc(hidden)]
-    pub const fn with_settle_time_of(mut self, wrapped: &StepContract) -> StepContract {
-        if let Some(check) = &mut self.verification
-            && !check.declares_settle()
-            && self.timeout.as_nanos() < wrapped.timeout.as_nanos()
-        {
-            check.settle = wrapped.timeout;
-        }
-        self
     }
 }

@@ -161,5 +161,5 @@ fn a_wrapper_inherits_what_it_does_not_declare() {
     assert_eq!((contract.remembered(), contract.redacted), (Some(hours(1)), &["output"][..]));
     assert!(contract.is_compensable() && extras.worth.is_some() && extras.limit.is_some());
     assert!(insert::CONTRACT.is_transactional());
-    assert_eq!(capture_us::CONTRACT.verification.unwrap().settle, payments::capture::CONTRACT.timeout);
+    assert_eq!(capture_us::CONTRACT.longest_timeout(), payments::capture::CONTRACT.timeout);
 }
