@@ -278,12 +278,7 @@ impl RunDriver {
                 return Ok(Some(WaitFor::Until(Some(shared.clock.now().plus(crash_throttle::RECHECK)))));
             }
             Next::Write(entries) if let Some(problem) = self.unreadable_attempt(&entries) => {
-                // A quarantine drops the attempts in flight and the buffered outcomes, so finish those first.
-                return match (self.attempts.has_any(), self.journal.is_empty()) {
-                    (true, _) => Ok(Some(WaitFor::Until(None))),
-                    (false, false) => Ok(Some(WaitFor::Commit)),
-                    (false, true) => Err(self.diverged(&problem)),
-                };
+                return self.quarantine_when_idle(&problem, self.journal.is_empty());
             }
             Next::Write(mut entries) => {
                 self.add_run_after_undo(shared, &mut entries)?;
@@ -340,7 +335,9 @@ impl RunDriver {
             }
             Next::Blocked { on: Blocker::Key, until } => return Ok(Some(WaitFor::Key(until))),
             Next::Blocked { on: Blocker::Claims(calls), until } => return Ok(Some(WaitFor::Claims(calls, until))),
-            Next::Diverged(divergence) => return Err(self.diverged(&divergence)),
+            Next::Diverged(divergence) => {
+                return self.quarantine_when_idle(&divergence, self.journal.facts().is_empty());
+            }
             Next::Ended => return Ok(Some(WaitFor::End)),
         }
         Ok(None)
@@ -352,6 +349,16 @@ impl RunDriver {
             && let Some(field) = dropped_input(&self.run, self.registered.definition, requests, call)
         {
             warn!(run = %self.id(), call = call.0, field, "a changed type drops a recorded value: the run continues without it");
+        }
+    }
+
+    /// A quarantine drops the attempts in flight and the buffered outcomes. The next claim would repeat those attempts, so
+    /// finish them first.
+    fn quarantine_when_idle(&self, divergence: &str, is_committed: bool) -> Result<Option<WaitFor>, Stop> {
+        match (self.attempts.has_any(), is_committed) {
+            (true, _) => Ok(Some(WaitFor::Until(None))),
+            (false, false) => Ok(Some(WaitFor::Commit)),
+            (false, true) => Err(self.diverged(divergence)),
         }
     }
 

@@ -3,6 +3,7 @@
 //! Timestamps decide, not processing order: a signal that arrived after a wait timed out does not end that wait,
 //! however late a worker sees both.
 
+use super::requests::check_open_call;
 use super::{BodyState, Item, Next, Situation, answers};
 use crate::exchange::RequestKind;
 use crate::journal::{Entry, WaitKind, WaitName, WaitState};
@@ -43,6 +44,11 @@ fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, 
         // Only the body can deserialize the signal.
         BodyState::Unknown => return Some(Next::Poll),
         BodyState::Pending(requests) => {
+            if let Some((request, known)) = requests.get(call).zip(at.run.calls.get(call.0 as usize))
+                && let Err(reason) = check_open_call(at.run, request, known)
+            {
+                return Some(Next::Diverged(reason));
+            }
             match requests.get(call).map(|asked| &asked.kind) {
                 Some(RequestKind::Signal { matching, reads, .. }) => {
                     let is_match = |payload: &Payload| {

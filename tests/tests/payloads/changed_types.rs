@@ -329,3 +329,11 @@ async fn inputs_in_a_blob_store_are_compared_by_meaning_also_after_a_rewind() {
     order.assert_state(State::Completed).await;
     assert_eq!((order.sent("hold"), order.sent("unhold")), (2, 1));
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_outcome_of_a_retry_is_stored_before_a_divergence_quarantines_the_run() {
+    let mut order = Deployment::start(first::worker, first::order(plain()), "hold").await;
+    order.deploy(reversing::worker).await;
+    order.review(Reason::JournalBroken, "`cart.lines[0]` differs").await;
+    assert_eq!(order.sent("hold"), 2);
+}

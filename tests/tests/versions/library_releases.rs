@@ -2,13 +2,13 @@
 
 use super::library::{self, first, inserts_a_step, replaces_a_step};
 use crate::fixtures::FakeRemote;
-use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship};
+use crate::harness::{Failed, Go, Harness, charge, let_workers_run, outcome, ship};
 use saga_core::operator::Role;
 use saga_core::simulate::explore;
 use saga_core::store::{RunFilter, Store};
 use saga_core::testing::body;
 use saga_core::time::{millis, minutes, seconds};
-use saga_core::{Awaits, Client, Handle, RunOutcome, RunsOn, Saga, SagaType, Start, replay, saga};
+use saga_core::{Awaits, Client, Handle, RunOutcome, RunsOn, Saga, SagaType, Start, replay, saga, signal};
 
 /// Leaves a run of this code waiting inside the part.
 async fn open<S: RunsOn<FakeRemote>>(harness: &Harness, start: Start<S>) -> Handle<S> {
@@ -213,4 +213,30 @@ fn a_body_test_takes_the_path_of_an_earlier_release() {
         test.part_started_under::<replaces_a_step::secure>(version).run().calls()[0].to_owned()
     };
     assert_eq!([first_call(1), first_call(2)], ["hold(500)", "screen()"]);
+}
+
+macro_rules! charging_above {
+    ($name:ident, $limit:literal) => {
+        #[saga(version = 1, owner = "shop", name = "threshold")]
+        pub async fn $name(cx: &mut Saga, cents: u64) -> Result<(), Failed> {
+            if cents > $limit {
+                charge(cx, cents).await?;
+            }
+            signal::<Go>(cx).forever().await;
+            Ok(())
+        }
+    };
+}
+charging_above!(high_threshold, 900);
+charging_above!(low_threshold, 100);
+
+#[tokio::test(start_paused = true)]
+async fn a_step_in_place_of_an_open_wait_quarantines_the_run() {
+    let harness = Harness::new();
+    let run = open(&harness, high_threshold(500)).await;
+    let _engine = harness.worker().saga::<low_threshold>().start().await.unwrap();
+    run.send(Go).await.unwrap();
+    let_workers_run().await;
+    let quarantine = harness.store.run(run.run()).await.unwrap().unwrap().quarantined;
+    assert!(format!("{quarantine:?}").contains("but the body asks for `charge`"), "{quarantine:?}");
 }
