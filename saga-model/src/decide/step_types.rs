@@ -45,8 +45,8 @@ pub(super) struct Conversion {
     pub(super) dropped: Option<String>,
     /// Whether the inputs lack a recorded value, even one that the step did not receive either.
     lacks_input: bool,
-    /// Whether the step lacked a recorded value, and the attempt would receive other inputs than the step.
-    restores_input: bool,
+    /// Whether the attempt would receive a value that the step did not, and that may identify another effect.
+    has_other_input: bool,
     /// Whether more differs than names and empty fields.
     pub(super) changes_values: bool,
     pub(super) has_random_order: bool,
@@ -65,9 +65,9 @@ impl Conversion {
         ConvertedValues { digest: self.digest(), is_lossy }
     }
 
-    /// Returns whether only one of the step and this attempt has a recorded value.
+    /// Returns whether only one of the step and this attempt has a value.
     pub(super) fn may_miss_effect(&self) -> bool {
-        self.dropped.is_some() || self.restores_input
+        self.dropped.is_some() || self.has_other_input
     }
 
     /// Returns whether the latest attempt of this phase received the same values.
@@ -133,7 +133,8 @@ impl StepTypes<'_> {
 
     fn convert(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Option<Conversion> {
         let reader = self.reader(values.step)?;
-        let inputs = reader.inputs.0(values.inputs, &run.outputs(values.evidence.into_iter().flatten()))?;
+        let read = || reader.inputs.0(values.inputs, &run.outputs(values.evidence.into_iter().flatten()));
+        let inputs = read()?;
         let mut conversion =
             Conversion { has_random_order: inputs.current.has_random_order(), ..Conversion::default() };
         if !self.may_convert(run, values) {
@@ -144,7 +145,11 @@ impl StepTypes<'_> {
         // The effect cannot depend on a field that the step did not receive either.
         if !conversion.repeats(run, values.call, Phase::Forward) {
             conversion.dropped = dropped;
-            conversion.restores_input = run.converted(values.call, Phase::Forward).is_lossy;
+            // A constant default is what the old value means. A wrong `NotApplied` doubles the effect, so a check is
+            // not trusted even with that.
+            let is_other =
+                if phase == Phase::Undo { read()?.current != inputs.current } else { !inputs.keeps_exact_values() };
+            conversion.has_other_input = is_other || run.converted(values.call, Phase::Forward).is_lossy;
         }
         if let Some(step) = run.step(values.call).filter(|_| phase == Phase::Undo)
             && let Some(output) = step.output()

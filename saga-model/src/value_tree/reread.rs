@@ -5,7 +5,7 @@ use crate::exchange::catch_panic;
 use crate::journaled::Journaled;
 use crate::payload::Payload;
 use crate::run::CallNumber;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// The scalars that stand for the absence of a value.
@@ -72,10 +72,19 @@ impl Reread {
 
     /// Returns whether the current type at most renames fields, and adds or drops empty ones.
     pub(crate) fn keeps_values(&self) -> bool {
-        Contents::of(&self.recorded).values() == Contents::of(&self.current).values()
+        self.has_same_values(&EMPTY) && self.dropped_field().is_none()
     }
 
-    /// Returns the path of a recorded field that has a value, and that the current type has under no name.
+    /// Like `keeps_values`, but only `null` counts as empty.
+    pub(crate) fn keeps_exact_values(&self) -> bool {
+        self.has_same_values(&["null"])
+    }
+
+    fn has_same_values(&self, ignored: &[&str]) -> bool {
+        Contents::of(&self.recorded).values(ignored) == Contents::of(&self.current).values(ignored)
+    }
+
+    /// Returns the path of a recorded field whose value the current type has under no name.
     pub(crate) fn dropped_field(&self) -> Option<String> {
         let (recorded, current) = (Contents::of(&self.recorded), Contents::of(&self.current));
         let mut renamed: BTreeMap<&str, usize> = BTreeMap::new();
@@ -102,7 +111,6 @@ type Path<'a> = Vec<&'a str>;
 #[derive(Default)]
 struct Contents<'a> {
     keys: BTreeMap<Path<'a>, Key>,
-    /// The scalars that are not empty.
     scalars: Vec<(Path<'a>, &'a str)>,
 }
 
@@ -115,7 +123,6 @@ impl<'a> Contents<'a> {
 
     fn add(&mut self, path: &[&'a str], tree: &'a ValueTree) {
         match tree {
-            ValueTree::Scalar(json) if EMPTY.contains(&json.as_str()) => {}
             ValueTree::Scalar(json) => self.scalars.push((path.to_vec(), json)),
             ValueTree::List(items) | ValueTree::Set(items) => items.iter().for_each(|item| self.add(path, item)),
             ValueTree::Object(members) => {
@@ -128,13 +135,24 @@ impl<'a> Contents<'a> {
         }
     }
 
-    /// Returns the scalars whose paths `other` does not have.
+    /// Returns the scalars that `other` does not have at their path, except for empty fields that it omits. An empty
+    /// scalar counts if its whole parent is missing, because its key may then be data.
     fn missing_in(&self, other: &Contents<'a>) -> impl Iterator<Item = &(Path<'a>, &'a str)> {
-        self.scalars.iter().filter(|(path, _)| !path.is_empty() && !other.keys.contains_key(path))
+        let theirs = BTreeSet::from_iter(&other.scalars);
+        let is_omitted = |path: &Path<'a>| match path.split_last() {
+            Some((_, parent)) => {
+                !other.keys.contains_key(path) && (parent.is_empty() || other.keys.contains_key(parent))
+            }
+            None => false,
+        };
+        self.scalars
+            .iter()
+            .filter(move |scalar| !(theirs.contains(scalar) || EMPTY.contains(&scalar.1) && is_omitted(&scalar.0)))
     }
 
-    fn values(&self) -> Vec<&'a str> {
-        let mut values = Vec::from_iter(self.scalars.iter().map(|(_, value)| *value));
+    fn values(&self, ignored: &[&str]) -> Vec<&'a str> {
+        let mut values =
+            Vec::from_iter(self.scalars.iter().map(|(_, value)| *value).filter(|value| !ignored.contains(value)));
         values.sort_unstable();
         values
     }

@@ -1,7 +1,9 @@
 //! Open runs survive compatible changes of their types, and no such change alters a request that is in doubt.
 
 use super::codec::cipher;
-use super::releases::{Service, Site, first, renamed, reversing, second, skipping, strict};
+use super::releases::{
+    Service, Site, defaulted, first, random, regional, renamed, reversing, seated, second, skipping, strict,
+};
 use crate::harness::{Go, Harness, assert_done, let_workers_run};
 use saga_core::blobs::{Blobs, MemoryBlobs};
 use saga_core::decide::State;
@@ -336,4 +338,35 @@ async fn the_outcome_of_a_retry_is_stored_before_a_divergence_quarantines_the_ru
     order.deploy(reversing::worker).await;
     order.review(Reason::JournalBroken, "`cart.lines[0]` differs").await;
     assert_eq!(order.sent("hold"), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_check_with_a_new_default_does_not_prove_absence() {
+    let mut listing = Deployment::start(first::worker, first::listing(plain()), "announce").await;
+    listing.site.service.set_empty(true);
+    listing.deploy(defaulted::worker).await;
+    listing.review(Reason::UnknownOutcome, "`cart.shard`").await;
+    assert_eq!(listing.sent("announce"), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_undo_runs_with_a_constant_default_but_not_with_a_random_one() {
+    for (release, undos) in [(defaulted::worker as Release, 1), (random::worker, 0)] {
+        let mut order = Deployment::start(first::worker, first::order(plain()), "").await;
+        order.deploy(release).await;
+        let _ = order.run.cancel("anna", "test").await.unwrap();
+        assert_eq!((order.settle().await.len(), order.sent("unhold")), (1 - undos, undos));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_undo_waits_for_a_person_if_a_variant_or_a_map_key_is_lost() {
+    for (region, seat, field) in [("Us", None, "`cart.region`"), ("Eu", Some(("12A".to_owned(), None)), "`cart.seats`")]
+    {
+        let cart = seated::Cart { region: region.to_owned(), seats: seat.into_iter().collect(), ..Default::default() };
+        let mut order = Deployment::start(seated::worker, seated::order(cart), "").await;
+        order.deploy(regional::worker).await;
+        let _ = order.run.cancel("anna", "test").await.unwrap();
+        order.review(Reason::UndoFailed, field).await;
+    }
 }

@@ -163,3 +163,20 @@ fn prepared<T: std::any::Any>(mut cart: T) -> T {
     }
     cart
 }
+
+release!(defaulted { pub cents: u64, pub lines: Vec<u8>, #[serde(default)] pub shard: u8 });
+release!(random { pub cents: u64, pub lines: Vec<u8>, #[serde(default = "fresh_id")] pub id: String });
+release!(seated { pub cents: u64, pub lines: Vec<u8>, pub seats: BTreeMap<String, Option<u8>>, pub region: String });
+release!(regional { pub cents: u64, pub lines: Vec<u8>, pub region: Region });
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub enum Region {
+    #[default]
+    Eu,
+    #[serde(other)]
+    Unknown,
+}
+
+fn fresh_id() -> String {
+    saga_core::RunId::fresh().to_string()
+}
