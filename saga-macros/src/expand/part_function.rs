@@ -17,7 +17,7 @@ pub(super) fn stubbable(part: &SagaModel) -> Option<TokenStream> {
     }));
     // A stub's result is passed as `Any`, so it must be one type that borrows nothing.
     let is_generic = generics.iter().any(|name| mentions_any(result, &[&name.to_string()]));
-    if is_generic || mentions_any(result, &["impl"]) || may_borrow(result) {
+    if is_generic || mentions_any(result, &["impl", "Cow"]) || may_borrow(result) {
         return None;
     }
     let mut arguments = Vec::new();

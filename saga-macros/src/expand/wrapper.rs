@@ -117,6 +117,8 @@ impl VisitMut for Calls<'_> {
         visit_mut::visit_expr_await_mut(self, wait);
         if let Expr::Call(call) = &mut *wait.base
             && call.args.first().and_then(as_ident) == self.step.context.as_ref()
+            // The check would hide the signature from which a closure gets its types. No step takes one.
+            && !call.args.iter().any(|argument| argument.to_token_stream().to_string().contains('|'))
             && as_path(&call.func).is_some_and(|path| self.is_function(path))
         {
             let (function, at) = (&call.func, call.func.span());

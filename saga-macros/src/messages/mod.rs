@@ -165,7 +165,7 @@ pub(crate) const NOT_A_FUNCTION: &str = "this attribute belongs on an `async fn`
 pub(crate) const IN_AN_IMPL: &str =
     "this attribute declares a type, which an `impl` block cannot contain\nhelp: write a free function";
 pub(crate) const STEP_NOT_ASYNC: &str = "a step is an `async fn`\nhelp: write `async fn`";
-pub(crate) const STEP_GENERIC: &str = "a step has one name, one environment and one serialized format, so it cannot be generic\nhelp: for any provider, take `cx: &StepCx<Arc<dyn Provider>>`\nhelp: for any payload, take a `serde_json::Value`, or declare one step per type with `macro_rules!`";
+pub(crate) const STEP_GENERIC: &str = "a step has one name, one environment and one serialized format, so it cannot be generic\nhelp: for any provider, take `cx: &StepCx<Arc<dyn Provider>>`, and return boxed futures from its methods\nhelp: for any payload, take a `serde_json::Value`, or declare one step per type with `macro_rules!`";
 pub(crate) const STEP_LIFETIMES: &str = "a step cannot have lifetime parameters\nnote: its inputs are read back from the journal\nhelp: write `&str` or `&T` without a lifetime";
 pub(crate) const RECEIVER: &str =
     "a method cannot be a step\nhelp: write a free function, and get the fields of `self` from `cx.env()`";

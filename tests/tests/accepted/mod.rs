@@ -36,6 +36,7 @@ pub mod explicit_undo;
 pub mod failures_in_ok;
 pub mod handled_effects;
 pub mod if_let_on_a_step;
+pub mod inference;
 pub mod labelled_blocks;
 pub mod largest;
 mod let_else;
