@@ -90,10 +90,11 @@ impl<S: SagaType> Replay<'_, S> {
         let run = codec::fold(None, exported.row.run, &exported.journal, &self.encoding)
             .map_err(|broken| broken.to_string())?;
         let run = run.ok_or("its journal is empty")?;
-        let current = S::SINCE.part_versions();
+        let continued = S::earlier_versions().into_iter().find(|(old, ..)| old.version == run.version);
+        let (known, since) = continued.map_or((definition_of::<S>(), S::SINCE), |(old, _, since)| (old, since));
+        let current = since.part_versions();
         let replayed = Self::replay_with(&run, current.clone());
-        let mut versions = S::continued().into_iter().chain([definition_of::<S>()]);
-        if !versions.any(|known| known.version == run.version && known.fingerprint() != run.fingerprint) {
+        if known.version != run.version || known.fingerprint() == run.fingerprint {
             return replayed;
         }
         if !combinations(current).into_iter().any(|parts| Self::replay_with(&run, parts).is_ok()) {

@@ -29,12 +29,15 @@ pub struct SignalShape {
     pub(crate) form: SignalForm,
 }
 
-/// Sagas, each with its type. Used by generated code.
-pub type Versions = Vec<(&'static Definition, Identity)>;
+/// Sagas, each with its type and its calls of `since`. Used by generated code.
+pub type Versions = Vec<(&'static Definition, Identity, SinceCalls)>;
 
 /// Returns the definition of `Old`, and those of the versions that its `continues` covers. Used by generated code.
 pub fn continued<Old: SagaType>() -> Versions {
-    [(const { &Old::DEFINITION }, identity_of::<Old>())].into_iter().chain(Old::earlier_versions()).collect()
+    [(const { &Old::DEFINITION }, identity_of::<Old>(), Old::SINCE)]
+        .into_iter()
+        .chain(Old::earlier_versions())
+        .collect()
 }
 
 pub(crate) const fn identity_of<S: SagaType>() -> Identity {
@@ -157,7 +160,7 @@ pub trait SagaType: Sized + 'static {
     /// Returns the definitions of those versions.
     #[doc(hidden)]
     fn continued() -> Vec<&'static Definition> {
-        Self::earlier_versions().into_iter().map(|(definition, _)| definition).collect()
+        Self::earlier_versions().into_iter().map(|(definition, ..)| definition).collect()
     }
 
     /// Returns the signals that the saga's parts wait for.

@@ -13,7 +13,8 @@ impl Registry {
             all_apart(&Vec::from_iter(saga.signals.iter().map(|signal| signal.identity)), "signal")?;
             let versioned = saga.types.parts.iter().filter(|(part, _)| part.version > 1);
             all_apart(&Vec::from_iter(versioned.map(|(_, identity)| *identity)), "part")?;
-            for (definition, other) in saga.types.children.iter().chain(&saga.earlier) {
+            let earlier = saga.earlier.iter().map(|&(definition, identity, _)| (definition, identity));
+            for (definition, other) in saga.types.children.iter().copied().chain(earlier) {
                 if let Some(registered) = self.serving(definition) {
                     other.check_apart(registered.identity, "saga")?;
                 }

@@ -60,8 +60,9 @@ pub(crate) struct RegisteredSaga {
     /// The saga that `row` stands for. It distinguishes two with the same name, version and graph.
     pub(crate) identity: Identity,
     /// The versions that it continues.
-    pub(crate) earlier: Vec<(&'static Definition, Identity)>,
+    pub(crate) earlier: authoring::generated::Versions,
     pub(crate) types: Types,
+    /// The calls of `since` in the version that `row` stands for.
     pub(crate) since: SinceCalls,
     /// Set if `row` has the fingerprint of other code, whose runs this entry continues.
     pub(crate) stored_revision: Option<Revision>,
@@ -115,13 +116,15 @@ impl RegisteredSaga {
         }
         if let Some(stored) = &self.stored_revision {
             body.set_part_versions(stored.parts.clone());
+        } else if self.is_continued() {
+            body.set_part_versions(self.since.part_versions());
         }
         body
     }
 
     /// Returns the revision of the runs that this entry executes.
     pub(crate) fn revision(&self) -> Revision {
-        let continued = self.earlier.iter().map(|(old, _)| *old).find(|old| old.version == self.row.version);
+        let continued = self.earlier.iter().map(|(old, ..)| *old).find(|old| old.version == self.row.version);
         self.stored_revision.clone().unwrap_or_else(|| Revision::of(continued.unwrap_or(self.definition), &self.since))
     }
 
@@ -193,12 +196,12 @@ impl Registry {
     /// Adds a saga, which also serves the versions that it continues. Returns another that has its name and version.
     pub(crate) fn add(&mut self, registered: RegisteredSaga) -> Option<Identity> {
         let definition = registered.definition;
-        for &(old, identity) in &registered.earlier {
+        for &(old, identity, since) in &registered.earlier {
             let row = new_run::row_of(old);
             // An earlier version keeps its runs if it is registered too. Otherwise its newest successor takes them.
             let yields = |other: &RegisteredSaga| other.is_continued() && other.definition.version < definition.version;
             if self.sagas.get(&row).is_none_or(|other| yields(other)) {
-                self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, identity, ..registered.clone() }));
+                self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, identity, since, ..registered.clone() }));
             }
         }
         let row = &registered.row;

@@ -67,10 +67,10 @@ impl Registry {
 
 fn compare(saga: &RegisteredSaga, stored: &Revision) -> Option<Unserved> {
     let own = saga.revision();
-    if stored.is_later_than(&own) {
+    if stored.is_later_than(&own, saga.row.version) {
         return Some(Unserved::Later);
     }
-    let difference = own.can_continue(stored).err()?.located_in(saga.types.parts_by_path());
+    let difference = own.can_continue(stored, saga.row.version).err()?.located_in(saga.types.parts_by_path());
     let library = if saga.types.parts.is_empty() {
         ""
     } else {

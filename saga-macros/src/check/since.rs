@@ -51,17 +51,4 @@ pub(super) fn check_part(part: &SagaModel, errors: &mut Errors) {
     for (_, at) in part.graph.since.iter().filter(|(since, _)| !(2..=version).contains(since)) {
         errors.push(syn::Error::new(*at, messages::SINCE_OUT_OF_RANGE.replace("this saga", "this part")));
     }
-    // A nested part may have the condition, and a constant may hold its number.
-    let graph = &part.graph;
-    let is_since = |path: usize| graph.paths[path].segments.last().is_some_and(|last| last.ident == "since");
-    let sees_all =
-        part.parts().is_empty() && graph.sites().filter(|(_, site)| is_since(site.path)).count() == graph.since.len();
-    if version > 1
-        && sees_all
-        && part.body.is_some()
-        && errors.is_empty()
-        && graph.since.iter().all(|(since, _)| *since != version)
-    {
-        errors.at(&part.item.signature.ident, messages::part_version_unused(version));
-    }
 }

@@ -76,15 +76,28 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
     quote!(#own #of_parts)
 }
 
-/// Generates the constant `SINCE` if the body calls `since` or a part.
+/// Generates the constant `SINCE` for a part, and for a saga that calls `since` or a part.
 pub(super) fn since(saga: &SagaModel) -> Option<TokenStream> {
     let (krate, graph) = (&saga.krate, &saga.graph);
     let (own, parts) = (graph.since.iter().map(|(version, _)| version), graph.parts());
     let removing = &graph.removing;
     let aliases = parts.iter().map(|path| graph.alias(*path));
-    (!graph.since.is_empty() || !parts.is_empty() || saga.part_version().is_some()).then(|| {
+    (!graph.since.is_empty() || !parts.is_empty() || saga.is_part).then(|| {
+        let nodes = graph.nodes.len();
+        let part_calls = graph.sites().filter_map(|(node, site)| {
+            let part = parts.iter().position(|path| site.is_part && *path == site.path)?;
+            Some(quote!((#node, #part)))
+        });
+        let edges = graph.nodes.iter().enumerate().flat_map(|(from, node)| node.next.iter().map(move |edge| (from, edge)));
+        let guards = edges.filter_map(|(from, edge)| {
+            let (to, (version, answer)) = (edge.to, edge.guard?);
+            Some(quote!(((#from, #to), #version, #answer)))
+        });
         let ty = quote!(#krate::__private::notes::SinceCalls);
-        let calls = quote!(#ty { own: &[#(#own),*], removing: &[#(#removing),*], parts: &[#(<#aliases as #krate::__private::Part>::SINCE),*], versioned: ::core::option::Option::None });
+        let calls = quote!(#ty {
+            own: &[#(#own),*], removing: &[#(#removing),*], parts: &[#(<#aliases as #krate::__private::Part>::SINCE),*],
+            nodes: #nodes, part_calls: &[#(#part_calls),*], guards: &[#(#guards),*], versioned: ::core::option::Option::None
+        });
         match saga.part_version() {
             Some((name, version)) => quote!(const SINCE: #ty = #ty { versioned: ::core::option::Option::Some((#name, #version, &#calls)), ..#ty::NONE };),
             None => quote!(const SINCE: #ty = #calls;),

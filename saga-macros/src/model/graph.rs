@@ -176,7 +176,11 @@ pub(crate) struct GraphEdge {
     pub(crate) on: On,
     pub(crate) label: String,
     pub(crate) settles: Vec<Settle>,
+    pub(crate) guard: Guard,
 }
+
+/// The number of a `since`, and its answer, if only runs with that answer take an edge.
+pub(crate) type Guard = Option<(u32, bool)>;
 
 /// An edge whose target is not known yet.
 #[derive(Debug, Clone)]
@@ -187,11 +191,12 @@ pub(crate) struct Exit {
     pub(crate) settles: Vec<Settle>,
     /// The sides that have been assigned since the node `from`.
     pub(crate) assigned: Sides,
+    pub(crate) guard: Guard,
 }
 
 impl Exit {
     pub(crate) fn new(from: usize, on: On) -> Exit {
-        Exit { from, on, label: String::new(), settles: Vec::new(), assigned: Sides::new() }
+        Exit { from, on, label: String::new(), settles: Vec::new(), assigned: Sides::new(), guard: None }
     }
 }
 
@@ -272,11 +277,12 @@ impl Graph {
 
     /// Connects `from` to the node `to`. Parallel edges merge, and become `On::Any` if their conditions differ.
     pub(crate) fn connect(&mut self, from: Frontier, to: usize) {
-        for Exit { from, on, label, settles, .. } in from {
+        for Exit { from, on, label, settles, guard, .. } in from {
             let next = &mut self.nodes[from].next;
             match next.iter_mut().find(|edge| edge.to == to) {
                 Some(edge) => {
                     edge.settles.retain(|settle| settles.contains(settle));
+                    edge.guard.take_if(|own| Some(*own) != guard);
                     if edge.on != on {
                         edge.on = On::Any;
                     }
@@ -286,7 +292,7 @@ impl Graph {
                         edge.label.clear();
                     }
                 }
-                None => next.push(GraphEdge { to, on, label, settles }),
+                None => next.push(GraphEdge { to, on, label, settles, guard }),
             }
         }
     }

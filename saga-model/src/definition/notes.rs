@@ -67,6 +67,12 @@ pub struct SinceCalls {
     pub removing: &'static [u32],
     /// One entry for each part that the body declares.
     pub parts: &'static [SinceCalls],
+    /// The number of nodes before the parts are inlined. The next two fields refer to those nodes.
+    pub nodes: usize,
+    /// Each call of a part: its node, and its index in `parts`.
+    pub part_calls: &'static [(usize, usize)],
+    /// The edges that a run takes only if `since` gives this answer for this number.
+    pub guards: &'static [((usize, usize), u32, bool)],
     /// For a part with a `version`, its name, version and calls. These do not refer to the caller's version, so the
     /// other fields are then empty.
     pub versioned: Option<(&'static str, u32, &'static SinceCalls)>,
@@ -74,7 +80,8 @@ pub struct SinceCalls {
 
 impl SinceCalls {
     /// The value for a body that never calls `since`.
-    pub const NONE: SinceCalls = SinceCalls { own: &[], removing: &[], parts: &[], versioned: None };
+    pub const NONE: SinceCalls =
+        SinceCalls { own: &[], removing: &[], parts: &[], nodes: 0, part_calls: &[], guards: &[], versioned: None };
 
     /// Returns the versions above 1 of all parts, by name. A higher number that a nested part passes to `since` counts.
     pub fn part_versions(&self) -> BTreeMap<String, u32> {

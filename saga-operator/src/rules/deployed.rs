@@ -51,14 +51,14 @@ impl OperatorClient {
         let rows = workers.into_iter().flat_map(|worker| worker.definitions);
         let mut deployed = Vec::from_iter(rows.filter(|row| candidates.contains(row)));
         // A worker also has the revisions that it continues. A new run of those would skip the calls of later releases.
-        let mut conditions = HashMap::new();
+        let mut ranks = HashMap::new();
         let has_siblings =
             |row: &&DefinitionRow| deployed.iter().any(|other| other.version == row.version && other != *row);
         for row in Vec::from_iter(candidates.iter().filter(has_siblings)) {
             let revision = self.unrestricted().values(row).await?.and_then(|values| values.revision);
-            conditions.extend(revision.map(|revision| (row, revision.since_conditions)));
+            ranks.extend(revision.map(|revision| (row, revision.rank())));
         }
-        deployed.sort_by_key(|row| conditions.get(row).copied().unwrap_or(0));
+        deployed.sort_by_key(|row| ranks.get(row).copied().unwrap_or(0));
         Ok(deployed)
     }
 }

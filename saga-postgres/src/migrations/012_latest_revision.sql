@@ -13,14 +13,15 @@ BEGIN
     PERFORM {schema}.saga_check_name('a key', key);
     PERFORM {schema}.saga_check_name('a tenant', tenant) WHERE tenant IS DISTINCT FROM '';
     -- Pick the highest version among live workers. If none is alive, use the worker that was alive most recently.
-    -- A worker also has the revisions that it continues. The one with the latest parts has the most `since` conditions.
+    -- A worker also has the revisions that it continues. Pick the one with the latest parts.
     SELECT d.version, d.fingerprint, d.machine::jsonb INTO added.version, added.fingerprint, known
     FROM {schema}.saga_definitions d
     JOIN {schema}.saga_worker_definitions k ON (k.saga, k.version, k.fingerprint) = (d.saga, d.version, d.fingerprint)
     JOIN {schema}.saga_workers w ON w.worker = k.worker
     WHERE d.saga = $1 AND d.version = coalesce($5, d.version)
     ORDER BY least(w.until, statement_timestamp()) DESC, d.version DESC,
-             coalesce((d.machine::jsonb #>> '{values,revision,since_conditions}')::int, 0) DESC, w.until DESC LIMIT 1;
+             (SELECT coalesce(sum(p.value::bigint), 0) FROM jsonb_each_text(d.machine::jsonb #> '{values,revision,parts}') p) DESC,
+             w.until DESC LIMIT 1;
     IF known -> 'values' -> 'started' IS NULL THEN
         RAISE invalid_parameter_value USING
             MESSAGE = format('no worker has registered the saga %L%s: check the name, or start a worker that has it', saga, ' in version ' || version),

@@ -61,7 +61,8 @@ fn removal(entry: &Entry, added: &BTreeMap<Item, Snapshot>) -> Change {
 
 fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
     let mut changes = Vec::new();
-    if let Err(difference) = new.revision.can_continue(&old.revision) {
+    let version = matches!(old.item, Item::Saga { .. }).then_some(new.version);
+    if let Err(difference) = new.revision.can_replace(&old.revision, version) {
         // The shapes would repeat a renamed input.
         return vec![Change::Breaking(difference.located_in(new.parts.iter().copied()).to_string())];
     }

@@ -200,6 +200,18 @@ releases! {
         }
         pub use guarantee as secure;
     }
+    mod returns_early {
+        use super::first::hold;
+        #[part(version = 2)]
+        pub async fn secure(cx: &mut Saga, total: u64) -> Result<(), Failed> {
+            if since(cx, 2).await && total == 0 {
+                return Ok(());
+            }
+            hold(cx, total).await?;
+            signal::<Go>(cx).forever().await;
+            Ok(())
+        }
+    }
 
     // These releases break open runs.
     mod forgets_the_default {
@@ -242,6 +254,39 @@ releases! {
             hold(cx, total).await?;
             signal::<Go>(cx).forever().await;
             charge(cx, total).await?;
+            Ok(())
+        }
+    }
+    mod inverts_the_guard {
+        use super::first::hold;
+        #[part(version = 2)]
+        pub async fn secure(cx: &mut Saga, total: u64) -> Result<(), Failed> {
+            if !since(cx, 2).await {
+                screen(cx).await?;
+            }
+            hold(cx, total).await?;
+            signal::<Go>(cx).forever().await;
+            Ok(())
+        }
+    }
+    // These two follow `inserts_a_step`.
+    mod drops_the_guard {
+        use super::first::hold;
+        #[part(version = 2)]
+        pub async fn secure(cx: &mut Saga, total: u64) -> Result<(), Failed> {
+            screen(cx).await?;
+            hold(cx, total).await?;
+            signal::<Go>(cx).forever().await;
+            Ok(())
+        }
+    }
+    mod drops_the_version {
+        use super::first::hold;
+        #[part]
+        pub async fn secure(cx: &mut Saga, total: u64) -> Result<(), Failed> {
+            screen(cx).await?;
+            hold(cx, total).await?;
+            signal::<Go>(cx).forever().await;
             Ok(())
         }
     }

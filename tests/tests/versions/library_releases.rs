@@ -143,13 +143,10 @@ async fn a_breaking_release_is_refused_with_the_step_and_the_part() {
         ),
         (harness.worker().saga::<library::changes_a_contract::order>(), "`hold` has another contract".to_owned()),
         (
-            harness.worker().saga::<library::forgets_the_version::order>(),
-            format!("`screen` is new, {}", part("forgets_the_version")),
+            harness.worker().saga::<library::inverts_the_guard::order>(),
+            format!("`screen` is new to open runs, {}", part("inverts_the_guard")),
         ),
-        (
-            harness.worker().saga::<library::forgets_one_guard::order>(),
-            "`ship` no longer follows the wait for `Go`".to_owned(),
-        ),
+        (harness.worker().saga::<library::forgets_one_guard::order>(), "`charge` is new".to_owned()),
         (harness.worker().saga::<library::repeats_a_step::order>(), "`hold` can now follow the step `hold`".to_owned()),
     ];
     let mut errors = Vec::new();
@@ -239,4 +236,29 @@ async fn a_step_in_place_of_an_open_wait_quarantines_the_run() {
     let_workers_run().await;
     let quarantine = harness.store.run(run.run()).await.unwrap().unwrap().quarantined;
     assert!(format!("{quarantine:?}").contains("but the body asks for `charge`"), "{quarantine:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_guard_can_go_once_its_runs_have_ended_but_the_version_stays() {
+    let harness = Harness::new();
+    let run = open(&harness, inserts_a_step::order()).await;
+    let refused = harness.worker().saga::<library::drops_the_version::order>().start().await.unwrap_err().to_string();
+    assert!(refused.contains("version 2 of the part `secure` is gone"), "{refused}");
+    let _engine = harness.worker().saga::<library::drops_the_guard::order>().start().await.unwrap();
+    finish(&run).await;
+}
+
+#[saga(version = 2, owner = "shop", name = "order", parts(inserts_a_step::secure), continues = first::order)]
+pub async fn with_another_part(cx: &mut Saga) -> Result<(), Failed> {
+    inserts_a_step::secure(cx, 500).await?;
+    ship(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_continued_run_has_version_1_of_a_part_that_its_own_version_did_not_call() {
+    let harness = Harness::new();
+    let run = open(&harness, first::order()).await;
+    let _engine = harness.worker().saga::<with_another_part>().start().await.unwrap();
+    finish(&run).await;
 }

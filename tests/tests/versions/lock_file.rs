@@ -50,9 +50,21 @@ verdicts! {
     forgets_the_step_name: true, "the step `hold` is gone";
     forgets_the_parameter_name: true, "#[name";
     changes_a_contract: true, "another contract";
-    forgets_the_version: true, "the step `screen` is new";
-    forgets_one_guard: true, "no longer follows the wait for `Go`";
+    returns_early: false, "has version 2";
+    inverts_the_guard: true, "the step `screen` is new";
+    forgets_one_guard: true, "`charge` is new";
     repeats_a_step: true, "can now follow";
+}
+
+#[test]
+fn a_guard_must_hold_for_every_caller_and_every_earlier_release() {
+    use library::{drops_the_guard, forgets_the_version, inserts_a_step};
+    assert!(compare(LockFile::part::<inserts_a_step::secure>, LockFile::part::<drops_the_guard::secure>).is_breaking());
+    // Without a version of the part, the condition is false only in version 1 of a saga.
+    assert!(compare(LockFile::part::<first::secure>, LockFile::part::<forgets_the_version::secure>).is_breaking());
+    assert!(!compare(LockFile::saga::<first::order>, LockFile::saga::<forgets_the_version::order>).is_breaking());
+    let rescoped = compare(LockFile::part::<forgets_the_version::secure>, LockFile::part::<inserts_a_step::secure>);
+    assert!(rescoped.to_string().contains("referred to the saga's version"), "{rescoped}");
 }
 
 #[test]

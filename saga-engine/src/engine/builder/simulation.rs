@@ -44,7 +44,7 @@ impl Declarations {
         let steps = || saga.steps.extras.iter();
         Declarations {
             definition: saga.definition,
-            continues: saga.earlier.iter().map(|(old, _)| old.version).collect(),
+            continues: saga.earlier.iter().map(|(old, ..)| old.version).collect(),
             alone: saga.alone.filter(|_| !saga.inherits_alone),
             part_versions: saga.since.part_versions(),
             keeps: saga.keeps,

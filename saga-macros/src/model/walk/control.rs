@@ -99,7 +99,11 @@ impl Walk<'_> {
                     return ([ok, other.clone()].concat(), [err, other].concat());
                 }
                 let after = value.all();
-                (after.clone(), after)
+                let answering = |answer| {
+                    let guard = since_number(cond).map(|version| (version, answer));
+                    after.iter().map(|exit| Exit { guard: guard.or(exit.guard), ..exit.clone() }).collect()
+                };
+                (answering(true), answering(false))
             }
         }
     }
@@ -324,7 +328,8 @@ impl Walk<'_> {
 fn exit_through(frontier: &Frontier, node: usize) -> Exit {
     let mut settles = frontier.first().map(|first| first.settles.clone()).unwrap_or_default();
     settles.retain(|settle| frontier.iter().all(|exit| exit.settles.contains(settle)));
-    Exit { settles, ..exit(node) }
+    let guard = frontier.iter().map(|exit| exit.guard).reduce(|one, other| one.filter(|_| one == other)).flatten();
+    Exit { settles, guard, ..exit(node) }
 }
 
 /// Returns the patterns of the preceding arms, except those with a `#[cfg]`.

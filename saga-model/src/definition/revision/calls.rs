@@ -1,5 +1,6 @@
 //! A definition reduced to the calls that a journal records, and to the orders in which they can occur.
 
+use super::guards::{Guard, Guards};
 use crate::contract::{Idempotency, Reversibility};
 use crate::definition::node_set::Follow;
 use crate::definition::parts::PART_FAILS;
@@ -37,6 +38,8 @@ pub(super) enum Call {
     BranchEnd,
     Joined,
     End,
+    /// Not a call, but a point that only some runs can pass.
+    Since(Guard),
 }
 
 impl Call {
@@ -96,6 +99,9 @@ impl fmt::Display for Call {
             Call::BranchEnd => f.write_str("the end of a branch"),
             Call::Joined => f.write_str("the end of all branches"),
             Call::End => f.write_str("the end"),
+            Call::Since(Guard { version, answer, .. }) => {
+                write!(f, "{} {version}", if *answer { "since" } else { "before" })
+            }
         }
     }
 }
@@ -126,22 +132,42 @@ impl Point {
     }
 }
 
-/// The points in source order. The first is the start.
+/// The points of a body. The first is the start.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(super) struct CallGraph(Vec<Point>);
 
 impl CallGraph {
-    pub(super) fn of(definition: &Definition) -> CallGraph {
-        let calls =
-            Vec::from_iter((0..definition.nodes.len()).filter_map(|node| Some((node, Call::at(definition, node)?))));
+    pub(super) fn of(definition: &Definition, guards: &Guards) -> CallGraph {
+        let nodes =
+            (0..definition.nodes.len()).filter_map(|node| Some((Place::Node(node), Call::at(definition, node)?)));
+        let edges = guards.iter().map(|(&(from, to), guard)| (Place::Edge(from, to), Call::Since(guard.clone())));
+        let calls = Vec::from_iter(nodes.chain(edges));
         let (mut ids, mut counts) = (BTreeMap::new(), BTreeMap::new());
-        for (node, call) in &calls {
+        for (place, call) in &calls {
             let name = call.name().map_or_else(|| call.to_string(), str::to_owned);
             let count = counts.entry(name.clone()).and_modify(|count| *count += 1).or_insert(1);
-            ids.insert(*node, if *count == 1 { name } else { format!("{name} #{count}") });
+            ids.insert(*place, if *count == 1 { name } else { format!("{name} #{count}") });
         }
-        CallGraph(calls.into_iter().map(|(node, call)| point(definition, &ids, node, call)).collect())
+        CallGraph(calls.into_iter().map(|(place, call)| point(definition, &ids, place, call)).collect())
+    }
+
+    /// Returns the graph of the runs that can pass these guards, without the guards.
+    pub(super) fn resolved(&self, passes: impl Fn(&Guard) -> bool) -> CallGraph {
+        let points = BTreeMap::from_iter(self.0.iter().map(|point| (&point.at, point)));
+        let (mut resolved, mut reached) = (Vec::new(), Ids::new());
+        let mut open = VecDeque::from_iter(self.0.first().cloned());
+        while let Some(mut point) = open.pop_front() {
+            let mut failing = std::mem::take(&mut point.next_if_a_part_fails);
+            for ids in [&mut point.next, &mut point.next_if_refused].into_iter().chain(&mut point.next_by_branch) {
+                *ids = past_guards(&points, &passes, std::mem::take(ids), Some(&mut failing));
+            }
+            point.next_if_a_part_fails = past_guards(&points, &passes, failing, None);
+            let targets = point.exits().flatten().chain(&point.next_if_a_part_fails);
+            open.extend(targets.filter(|&id| reached.insert(id.clone())).map(|id| points[id].clone()));
+            resolved.push(point);
+        }
+        CallGraph(resolved)
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Call> {
@@ -184,6 +210,48 @@ impl CallGraph {
     }
 }
 
+/// Replaces each guard among `open` with the calls after it, or with none. The calls after a part's error go to
+/// `failing`, if it is given.
+fn past_guards(
+    points: &BTreeMap<&String, &Point>,
+    passes: impl Fn(&Guard) -> bool,
+    mut open: Ids,
+    mut failing: Option<&mut Ids>,
+) -> Ids {
+    let (mut calls, mut seen) = (Ids::new(), Ids::new());
+    while let Some(id) = open.pop_first() {
+        let Some(point) = points.get(&id).filter(|_| seen.insert(id.clone())) else { continue };
+        match &point.call {
+            Call::Since(guard) if passes(guard) => {
+                open.extend(point.next.iter().cloned());
+                failing.as_deref_mut().unwrap_or(&mut open).extend(point.next_if_a_part_fails.iter().cloned());
+            }
+            Call::Since(_) => {}
+            _ => _ = calls.insert(id),
+        }
+    }
+    calls
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    Node(usize),
+    Edge(usize, usize),
+}
+
+impl Place {
+    /// Returns the edges of a node, or the target of an edge.
+    fn successors(self, definition: &Definition, follow: Option<Follow>) -> Vec<Place> {
+        let node = match self {
+            Place::Node(node) => node,
+            Place::Edge(_, to) => return vec![Place::Node(to)],
+        };
+        let targets = definition.next(node).iter().map(|edge| usize::from(edge.to));
+        let followed = targets.filter(|to| follow.is_none_or(|follow| definition.successors(node, follow).has(*to)));
+        followed.map(|to| Place::Edge(node, to)).collect()
+    }
+}
+
 /// The way in which a path has left its last call.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Path {
@@ -193,37 +261,39 @@ enum Path {
     PartFailed,
 }
 
-/// Builds the point of a node. `ids` has the ID of each node that is a call.
-fn point(definition: &Definition, ids: &BTreeMap<usize, String>, node: usize, call: Call) -> Point {
-    let targets = |node: usize| definition.next(node).iter().map(|edge| usize::from(edge.to));
+/// Builds the point at a place. `ids` has the IDs of all points.
+fn point(definition: &Definition, ids: &BTreeMap<Place, String>, place: Place, call: Call) -> Point {
     let mut next_if_a_part_fails = Ids::new();
-    let mut first_calls = |mut open: Vec<(usize, Path)>| {
+    let mut first_points = |from: Vec<Place>, path: Path| {
+        let mut open = Vec::from_iter(from.into_iter().map(|place| (place, path)));
         let (mut found, mut seen) = (Ids::new(), BTreeSet::new());
-        while let Some((node, path)) = open.pop() {
-            if let Some(id) = ids.get(&node) {
+        while let Some((place, mut path)) = open.pop() {
+            if let Some(id) = ids.get(&place) {
                 if path == Path::PartFailed { &mut next_if_a_part_fails } else { &mut found }.insert(id.clone());
-            } else if seen.insert((node, path)) {
-                let path = match (path, definition.nodes[node].kind == NodeKind::Branch(PART_FAILS)) {
-                    (Path::Normal, true) => Path::PartFailed,
-                    (Path::Refused, false) => Path::Normal,
-                    _ => path,
-                };
-                open.extend(targets(node).map(|next| (next, path)));
+            } else if seen.insert((place, path)) {
+                if let Place::Node(node) = place {
+                    path = match (path, definition.nodes[node].kind == NodeKind::Branch(PART_FAILS)) {
+                        (Path::Normal, true) => Path::PartFailed,
+                        (Path::Refused, false) => Path::Normal,
+                        _ => path,
+                    };
+                }
+                open.extend(place.successors(definition, None).into_iter().map(|next| (next, path)));
             }
         }
         found
     };
-    let along = |follow: Follow, path: Path| {
-        Vec::from_iter(targets(node).filter(|to| definition.successors(node, follow).has(*to)).map(|to| (to, path)))
-    };
+    let exits = |follow| place.successors(definition, follow);
     let (mut next, mut next_if_refused, mut next_by_branch) = (Ids::new(), Ids::new(), Vec::new());
     match call {
-        Call::Fork(_) => next_by_branch.extend(targets(node).map(|to| first_calls(vec![(to, Path::Normal)]))),
-        Call::Step { .. } | Call::Child { .. } => {
-            next = first_calls(along(Follow::Done, Path::Normal));
-            next_if_refused = first_calls(along(Follow::Refused, Path::Refused));
+        Call::Fork(_) => {
+            next_by_branch.extend(exits(None).into_iter().map(|edge| first_points(vec![edge], Path::Normal)))
         }
-        _ => next = first_calls(targets(node).map(|to| (to, Path::Normal)).collect()),
+        Call::Step { .. } | Call::Child { .. } => {
+            next = first_points(exits(Some(Follow::Done)), Path::Normal);
+            next_if_refused = first_points(exits(Some(Follow::Refused)), Path::Refused);
+        }
+        _ => next = first_points(exits(None), Path::Normal),
     }
-    Point { at: ids[&node].clone(), call, next, next_if_refused, next_by_branch, next_if_a_part_fails }
+    Point { at: ids[&place].clone(), call, next, next_if_refused, next_by_branch, next_if_a_part_fails }
 }

@@ -13,7 +13,8 @@ pub struct Difference {
     remedy: &'static str,
 }
 
-const GUARD: &str = "raise the `version` of the saga or part that has changed, and guard the change with `since`";
+const GUARD: &str = "raise the `version` of the saga or part that has changed, and put the change directly inside \
+                     `if since(cx, N).await`, with the new version as a literal";
 
 impl Difference {
     fn of(call: &Call, change: String, remedy: &'static str) -> Difference {
@@ -21,7 +22,7 @@ impl Difference {
     }
 
     pub(super) fn added(call: &Call) -> Difference {
-        Difference::of(call, format!("{call} is new"), GUARD)
+        Difference::of(call, format!("{call} is new to open runs"), GUARD)
     }
 
     pub(super) fn removed(call: &Call) -> Difference {
@@ -52,15 +53,15 @@ impl Difference {
         Difference {
             change: format!("version {version} of the part `{part}` is gone"),
             subject: None,
-            remedy: "keep its `since` conditions; after a rename, declare the old name with `#[part(name = \"..\")]`",
+            remedy: "keep the part and its `version`; after a rename, declare the old name with `#[part(name = \"..\")]`",
         }
     }
 
-    pub(super) fn conditions() -> Difference {
+    pub(super) fn rescoped() -> Difference {
         Difference {
-            change: "the `since` conditions have changed".to_owned(),
+            change: "a `since` that referred to the saga's version now refers to a part's".to_owned(),
             subject: None,
-            remedy: "keep the existing ones, and pass a new `version` of the saga or part to each new one",
+            remedy: "leave it in a part without a `version`, and put the new calls in a nested part that has one",
         }
     }
 

@@ -6,14 +6,16 @@
 
 mod calls;
 mod difference;
+mod guards;
 
 pub use difference::Difference;
 
+use super::Definition;
 use super::notes::SinceCalls;
-use super::{Definition, markers};
 use calls::{Call, CallGraph};
+use guards::Guard;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The versions of the parts, by name. A part that is not listed has version 1.
 pub type PartVersions = BTreeMap<String, u32>;
@@ -22,8 +24,8 @@ pub type PartVersions = BTreeMap<String, u32>;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Revision {
     calls: CallGraph,
-    /// The number of `since` conditions. A later release of a part has more.
-    pub since_conditions: usize,
+    /// The number of `since` conditions that refer to the saga's version.
+    saga_conditions: usize,
     /// The versions of the parts.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parts: PartVersions,
@@ -33,45 +35,78 @@ impl Revision {
     /// Returns the revision of a saga or part.
     pub fn of(definition: &Definition, since: &SinceCalls) -> Revision {
         Revision {
-            calls: CallGraph::of(definition),
-            since_conditions: definition.nodes.iter().filter(|node| node.kind.is_mark(markers::SINCE)).count(),
+            calls: CallGraph::of(definition, &guards::of(since)),
+            saga_conditions: guards::count_for_saga(since),
             parts: since.part_versions(),
         }
     }
 
-    /// Checks that this code makes the calls that the runs of `old` expect. Like `continues`, it assumes that every
-    /// condition can go either way.
-    pub fn can_continue(&self, old: &Revision) -> Result<(), Difference> {
+    /// Checks that this code makes the calls that the runs of `old` expect, in this version of their saga. A condition
+    /// other than `since` is assumed to go either way.
+    pub fn can_continue(&self, old: &Revision, version: u32) -> Result<(), Difference> {
+        self.compare(old, version, &old.parts)
+    }
+
+    /// Like `can_continue`, but also for the runs of the earlier parts that `old` continues. For the revisions of a
+    /// part, pass no `version`: any saga may call it.
+    pub fn can_replace(&self, old: &Revision, version: Option<u32>) -> Result<(), Difference> {
+        let of_saga = self.guards().chain(old.guards()).filter(|guard| guard.part.is_none()).map(|guard| guard.version);
+        for version in version.map_or_else(|| BTreeSet::from_iter(of_saga.chain([1])), |only| [only].into()) {
+            self.can_continue(old, version)?;
+            for (part, added_in) in
+                BTreeSet::from_iter(old.guards().filter_map(|guard| Some((guard.part.as_ref()?, guard.version))))
+            {
+                let mut parts = old.parts.clone();
+                parts.insert(part.clone(), added_in.saturating_sub(1));
+                self.compare(old, version, &parts)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether this revision continues the runs of `other`, and has a higher version of a part.
+    pub fn is_later_than(&self, other: &Revision, version: u32) -> bool {
+        self.newer_part(other).is_some() && self.can_continue(other, version).is_ok()
+    }
+
+    /// Returns a number that grows with each release of a part. `saga_start` computes it too.
+    pub fn rank(&self) -> u64 {
+        self.parts.values().copied().map(u64::from).sum()
+    }
+
+    /// Compares the calls of a run that started with these versions.
+    fn compare(&self, old: &Revision, version: u32, parts: &PartVersions) -> Result<(), Difference> {
         if let Some((part, version)) = old.newer_part(self) {
             return Err(Difference::older_part(part, version));
         }
-        let is_raised = self.newer_part(old).is_some();
-        let is_guarded = is_raised && self.since_conditions > old.since_conditions;
-        if let Some(removed) = old.calls.first_missing_in(&self.calls) {
+        if self.saga_conditions < old.saga_conditions && self.newer_part(old).is_some() {
+            return Err(Difference::rescoped());
+        }
+        let passes = |guard: &Guard| {
+            let started = guard.part.as_ref().map_or(version, |part| parts.get(part).copied().unwrap_or(1));
+            guard.answer == (started >= guard.version)
+        };
+        let (before, after) = (old.calls.resolved(passes), self.calls.resolved(passes));
+        if let Some(removed) = before.first_missing_in(&after) {
             let is_namesake = |call: &&Call| call.name().is_some() && call.name() == removed.name();
-            return Err(match self.calls.iter().find(is_namesake) {
+            return Err(match after.iter().find(is_namesake) {
                 Some(changed) => Difference::changed(removed, changed),
                 None => Difference::removed(removed),
             });
         }
-        if let Some(added) = self.calls.first_missing_in(&old.calls).filter(|_| !is_guarded) {
+        if let Some(added) = after.first_missing_in(&before) {
             return Err(Difference::added(added));
         }
-        if let Some((after, call)) = old.calls.first_path_missing_in(&self.calls) {
-            return Err(Difference::order(call, "no longer follows", after));
+        if let Some((earlier, call)) = before.first_path_missing_in(&after) {
+            return Err(Difference::order(call, "no longer follows", earlier));
         }
-        if is_guarded {
-            return Ok(());
-        }
-        if let Some((after, call)) = self.calls.first_path_missing_in(&old.calls) {
-            return Err(Difference::order(call, "can now follow", after));
-        }
-        if is_raised || self.since_conditions != old.since_conditions { Err(Difference::conditions()) } else { Ok(()) }
+        after
+            .first_path_missing_in(&before)
+            .map_or(Ok(()), |(earlier, call)| Err(Difference::order(call, "can now follow", earlier)))
     }
 
-    /// Returns whether this revision has a higher version of a part than `other`, and no lower one.
-    pub fn is_later_than(&self, other: &Revision) -> bool {
-        self.newer_part(other).is_some() && other.newer_part(self).is_none()
+    fn guards(&self) -> impl Iterator<Item = &Guard> {
+        self.calls.iter().filter_map(|call| if let Call::Since(guard) = call { Some(guard) } else { None })
     }
 
     fn newer_part(&self, other: &Revision) -> Option<(&str, u32)> {
