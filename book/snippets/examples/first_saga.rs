@@ -1,9 +1,9 @@
-//! The tutorial's first program. It uses the shop example's payment steps and mock, as the reader does.
+//! The tutorial's first program. It uses the mock of the payments example, as the reader does.
 #![allow(clippy::print_stdout, reason = "the tutorial's program prints its outcomes")]
 
-#[path = "../../../examples/shop/src/payments.rs"]
+#[path = "first_saga/payments.rs"]
 pub mod payments;
-#[path = "../../../examples/shop/tests/mocks/provider.rs"]
+#[path = "../../../examples/payments/src/mock.rs"]
 pub mod provider;
 
 // ANCHOR: main

@@ -1,8 +1,8 @@
 //! The service's configuration, from environment variables.
 
-use crate::payments::Payments;
 use crate::shipping::Carrier;
 use anyhow::{Context, Result};
+use payments::Payments;
 use sqlx::postgres::PgConnectOptions;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -15,6 +15,7 @@ pub struct Config {
     pub listen_address: SocketAddr,
     pub(crate) database: PgConnectOptions,
     pub(crate) payments: Payments,
+    pub(crate) authorize_timeout: Duration,
     pub(crate) webhook_signatures: Signatures,
     pub(crate) carrier: Carrier,
     pub(crate) console_users: People,
@@ -29,6 +30,12 @@ impl Config {
     pub fn read(variable: impl Fn(&str) -> Option<String>) -> Result<Config> {
         let optional = |name| variable(name).filter(|value| !value.is_empty());
         let required = |name| optional(name).with_context(|| format!("the environment variable {name} is not set"));
+        let duration = |name, default: &str| {
+            (optional(name).as_deref().unwrap_or(default).parse().ok())
+                .filter(|seconds| (1..=3600).contains(seconds))
+                .map(Duration::from_secs)
+                .with_context(|| format!("{name}: expected a whole number from 1 to 3600"))
+        };
         Ok(Config {
             listen_address: (optional("LISTEN_ADDRESS").as_deref().unwrap_or("127.0.0.1:3000").parse())
                 .context("LISTEN_ADDRESS: expected an IP address and a port, such as 0.0.0.0:3000")?,
@@ -36,16 +43,14 @@ impl Config {
                 .context("DATABASE_URL: expected a URL such as postgres://shop@localhost/shop")?,
             payments: Payments::new(&required("PAYMENTS_URL")?, &required("PAYMENTS_API_KEY")?)
                 .context("PAYMENTS_URL or PAYMENTS_API_KEY is invalid")?,
+            authorize_timeout: duration("AUTHORIZE_TIMEOUT_SECONDS", "30")?,
             webhook_signatures: Signatures::standard(required("PAYMENTS_WEBHOOK_SECRETS")?.split(','))
                 .context("PAYMENTS_WEBHOOK_SECRETS is invalid")?,
             carrier: Carrier::new(&required("CARRIER_URL")?, &required("CARRIER_API_KEY")?)
                 .context("CARRIER_URL or CARRIER_API_KEY is invalid")?,
             console_users: People::read(&required("CONSOLE_USERS")?)
                 .context("CONSOLE_USERS: expected a JSON array of the objects that `saga token` prints")?,
-            lease: (optional("LEASE_SECONDS").as_deref().unwrap_or("15").parse().ok())
-                .filter(|seconds| (1..=3600).contains(seconds))
-                .map(Duration::from_secs)
-                .context("LEASE_SECONDS: expected a whole number from 1 to 3600")?,
+            lease: duration("LEASE_SECONDS", "15")?,
         })
     }
 }

@@ -6,8 +6,9 @@ pub mod db;
 mod error;
 mod monitoring;
 pub mod order;
-pub mod payments;
 pub mod server;
 pub mod shipping;
 mod state;
 mod webhook;
+
+pub use state::Services;

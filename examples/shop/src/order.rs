@@ -2,10 +2,9 @@
 
 // ANCHOR: types
 use crate::db::{OrderStatus, set_status};
-use crate::payments::{authorize, capture, refund};
 use crate::shipping::shipment;
+use payments::{FraudCheck, PaymentError, authorize, capture, refund};
 use serde::{Deserialize, Serialize};
-use typed_sagas::http::HttpFailure;
 use typed_sagas::prelude::*;
 
 /// An item of an order. Each ships separately.
@@ -15,13 +14,6 @@ pub struct Parcel {
     pub item: String,
     /// Its price when the order was placed.
     pub cents: i64,
-}
-
-/// The provider's verdict on a payment, which arrives by webhook.
-#[derive(Debug, Serialize, Deserialize, Signal)]
-pub struct FraudCheck {
-    /// Whether the payment is safe to capture.
-    pub passed: bool,
 }
 // ANCHOR_END: types
 
@@ -75,8 +67,8 @@ pub enum OrderError {
     Failed(String),
 }
 
-impl From<StepError<HttpFailure>> for OrderError {
-    fn from(error: StepError<HttpFailure>) -> OrderError {
+impl From<StepError<PaymentError>> for OrderError {
+    fn from(error: StepError<PaymentError>) -> OrderError {
         match error.error() {
             Some(failure) if failure.is_refusal() => OrderError::PaymentRefused(failure.to_string()),
             _ => OrderError::Failed(error.to_string()),

@@ -1,8 +1,7 @@
 //! Starts the engine and the HTTP server, and shuts them down.
 
 use crate::config::Config;
-use crate::order::{close_order, order};
-use crate::shipping::shipment;
+use crate::order::order;
 use crate::state::{App, Services};
 use crate::{api, db, monitoring, webhook};
 use anyhow::Context;
@@ -15,8 +14,15 @@ use std::sync::Arc;
 use tokio::net::TcpListener;
 // ANCHOR: imports
 use typed_sagas::prelude::*;
-use typed_sagas::{Settings, console::Served, operator::OperatorClient, postgres::PgOptions};
+use typed_sagas::{EngineBuilder, Settings, console::Served, operator::OperatorClient, postgres::PgOptions};
 // ANCHOR_END: imports
+
+// ANCHOR: register
+/// Registers the order saga, and the sagas that it starts.
+pub fn register(builder: EngineBuilder<Services>) -> EngineBuilder<Services> {
+    builder.saga_with_children::<order>().default_retry(Retry::PATIENT)
+}
+// ANCHOR_END: register
 
 /// Runs the service until it gets SIGTERM or Ctrl-C.
 ///
@@ -34,11 +40,8 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
     let mut settings = Settings::default();
     settings.lease = config.lease;
     settings.renew = settings.renew.min(config.lease / 4);
-    let engine = Engine::builder(Arc::new(store.clone()), services)
-        .saga::<order>()
-        .saga::<shipment>()
-        .saga::<close_order>()
-        .default_retry(Retry::PATIENT)
+    let engine = register(Engine::builder(Arc::new(store.clone()), services))
+        .step_policy::<payments::authorize>(|policy| policy.timeout(config.authorize_timeout))
         .settings(settings);
     let engine = Arc::new(engine.start().await?);
     // ANCHOR_END: engine

@@ -43,12 +43,7 @@ pub async fn buy_label(cx: &StepCx<Carrier>, order_id: &str, item: &str) -> Resu
 }
 
 /// Cancels the label. The carrier then also rejects a delayed request with the step's key.
-pub async fn cancel_label(
-    cx: &UndoCx<Carrier>,
-    _order_id: &str,
-    _item: &str,
-    _label: Made<'_, Label>,
-) -> Result<(), HttpFailure> {
+pub async fn cancel_label(cx: &UndoCx<Carrier>) -> Result<(), HttpFailure> {
     cx.env().0.post("/cancellations").json(&json!({ "key": cx.effect_key() })).send(cx).await?;
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The state that the steps and the request handlers share.
 
-use crate::payments::Payments;
 use crate::shipping::Carrier;
+use payments::Payments;
 use sqlx::PgPool;
 use std::sync::Arc;
 use typed_sagas::prelude::*;
@@ -10,7 +10,7 @@ use typed_sagas::webhook::Signatures;
 // ANCHOR: state
 /// The steps' environment. A step that takes `StepCx<T>` gets the field of type `T`.
 #[derive(Environment)]
-pub(crate) struct Services {
+pub struct Services {
     pub(crate) payments: Payments,
     pub(crate) carrier: Carrier,
     pub(crate) store: PgStore,

@@ -1,11 +1,12 @@
 //! Receives the payment provider's webhooks, and passes them to the orders as signals.
 
 use crate::error::ApiError;
-use crate::order::{FraudCheck, order};
+use crate::order::order;
 use crate::state::App;
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
+use payments::FraudCheck;
 use serde::Deserialize;
 use std::time::SystemTime;
 // ANCHOR: webhook

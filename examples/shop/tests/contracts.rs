@@ -5,8 +5,8 @@
 
 use crate::mocks::{self, carrier, provider};
 use axum::Router;
+use payments::{Payments, authorize, capture, refund};
 use serde_json::Value;
-use shop::payments::{Payments, authorize, capture, refund};
 use shop::shipping::{Carrier, buy_label, dispatch};
 use std::error::Error;
 use std::sync::Arc;

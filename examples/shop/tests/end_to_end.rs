@@ -72,7 +72,7 @@ async fn each_ending_updates_the_row_and_settles_the_payment() {
     let shop = Shop::start(&mut outside.command());
 
     shop.place("partly", "visa", &["book", "piano"]).await;
-    shop.wait_for("partly", "/progress/waiting_for/0", "FraudCheck").await;
+    shop.wait_for("partly", "/progress/waiting_for/0", "payments.fraud_check").await;
     assert_eq!(shop.fraud_check("whsec_c29tZWJvZHkgZWxzZSdzIHNlY3JldCEh", "partly", false).await, 400);
     assert_eq!(status(shop.post("/webhooks/payments").body("{}")).await, 400);
     assert_eq!(shop.fraud_check(WEBHOOK_SECRET, "partly", true).await, 200);
@@ -99,7 +99,7 @@ async fn each_ending_updates_the_row_and_settles_the_payment() {
     shop.wait_for("fraud", "/status", "declined").await;
 
     shop.place("cancelled", "visa", &["book"]).await;
-    shop.wait_for("cancelled", "/progress/waiting_for/0", "FraudCheck").await;
+    shop.wait_for("cancelled", "/progress/waiting_for/0", "payments.fraud_check").await;
     assert_eq!(status(shop.post("/orders/cancelled/cancel")).await, 202);
     shop.wait_for("cancelled", "/status", "cancelled").await;
     assert_eq!(status(shop.post("/orders/cancelled/cancel")).await, 200);
@@ -188,8 +188,15 @@ async fn probes_and_metrics_show_the_state_of_the_service() {
 #[tokio::test]
 async fn a_missing_or_invalid_variable_is_named() {
     let outside = Surroundings::start().await;
-    let invalid =
-        ["LISTEN_ADDRESS", "DATABASE_URL", "CARRIER_URL", "PAYMENTS_WEBHOOK_SECRETS", "CONSOLE_USERS", "LEASE_SECONDS"];
+    let invalid = [
+        "LISTEN_ADDRESS",
+        "DATABASE_URL",
+        "CARRIER_URL",
+        "PAYMENTS_WEBHOOK_SECRETS",
+        "CONSOLE_USERS",
+        "LEASE_SECONDS",
+        "AUTHORIZE_TIMEOUT_SECONDS",
+    ];
     for (name, value) in invalid.map(|name| (name, "?")).into_iter().chain([("PAYMENTS_API_KEY", "")]) {
         let output = outside.command().env(name, value).output().unwrap();
         let message = String::from_utf8_lossy(&output.stderr);

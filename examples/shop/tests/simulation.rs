@@ -2,10 +2,10 @@
 
 use crate::mocks::carrier::{self, Depot};
 use crate::mocks::provider::{self, Provider};
+use payments::{FraudCheck, Payments};
 use shop::db::set_status;
-use shop::order::{FraudCheck, Parcel, close_order, order};
-use shop::payments::Payments;
-use shop::shipping::{Carrier, shipment};
+use shop::order::{Parcel, order};
+use shop::shipping::Carrier;
 // ANCHOR: simulation
 use typed_sagas::prelude::*;
 use typed_sagas::simulate::{End, explore};
@@ -31,8 +31,7 @@ fn no_fault_leaves_money_or_a_parcel_behind() {
         .mock(PAYMENTS, |world| provider::router(world.state()))
         .mock(CARRIER, |world| carrier::router(world.state()))
         .output::<set_status>(|| ())
-        .child::<shipment>()
-        .child::<close_order>()
+        .with_children()
         .signal(FraudCheck { passed: true })
         .signal(FraudCheck { passed: false })
         .default_retry(Retry::PATIENT)

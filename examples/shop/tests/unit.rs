@@ -1,9 +1,9 @@
 //! Unit tests of single steps, and of single paths through the sagas. They need no database.
 
 use crate::mocks::provider;
+use payments::{FraudCheck, Payment, Payments, authorize, capture, refund};
 use shop::db::{OrderStatus, set_status};
-use shop::order::{FraudCheck, OrderError, Parcel, close_order, order};
-use shop::payments::{Payment, Payments, authorize, capture, refund};
+use shop::order::{OrderError, Parcel, close_order, order};
 use shop::shipping::{Label, shipment};
 use std::sync::Arc;
 // ANCHOR: step
@@ -20,13 +20,20 @@ async fn a_declined_card_is_a_refusal() {
 }
 // ANCHOR_END: step
 
+// ANCHOR: lock
+#[test]
+fn open_runs_survive_this_build() {
+    typed_sagas::testing::lock_file::<shop::Services>("sagas.lock").configure(shop::server::register).assert();
+}
+// ANCHOR_END: lock
+
 fn book_and_piano() -> typed_sagas::Start<order> {
     let parcels = [("book", 1500), ("piano", 250_000)].map(|(item, cents)| Parcel { item: item.to_owned(), cents });
     order("order-1".to_owned(), "visa".to_owned(), parcels.to_vec())
 }
 
 fn payment() -> Payment {
-    Payment { id: "pay_1".to_owned() }
+    Payment::new("pay_1")
 }
 
 // ANCHOR: body
@@ -53,12 +60,12 @@ fn a_parcel_that_cannot_be_shipped_is_refunded() {
 fn the_hold_is_released_if_no_fraud_check_arrives_within_a_day() {
     let run = body(book_and_piano()).stub(authorize, |_| Ok(payment())).run();
     assert!(matches!(run.outcome, BodyOutcome::Refused(OrderError::Failed(_))));
-    assert_eq!((run.undone(), run.elapsed()), (vec!["authorize"], hours(24)));
+    assert_eq!((run.undone(), run.elapsed()), (vec!["payments.authorize"], hours(24)));
 }
 
 #[test]
 fn an_outage_is_not_blamed_on_the_card() {
-    let run = body(book_and_piano()).stub(authorize, |_| Err(HttpFailure::transient("no connection"))).run();
+    let run = body(book_and_piano()).stub(authorize, |_| Err(HttpFailure::transient("no connection").into())).run();
     let (id, error) = run.inputs(close_order).remove(0);
     let closing = body(close_order(id, error)).stub(set_status, |_| Ok(())).run();
     assert_eq!(closing.inputs(set_status), [("order-1", OrderStatus::Failed)]);

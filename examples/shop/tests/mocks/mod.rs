@@ -1,7 +1,7 @@
 //! Mocks of the remote services. The demo, the simulator and all other tests use the same ones.
 
 pub(crate) mod carrier;
-pub(crate) mod provider;
+pub(crate) use payments::mock as provider;
 
 use axum::Router;
 use tokio::net::TcpListener;

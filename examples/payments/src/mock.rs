@@ -9,47 +9,69 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-#[derive(Default)]
-pub(crate) struct Provider(Mutex<Ledger>);
+/// The state of one account.
+#[derive(Debug, Default)]
+pub struct Provider(Mutex<Ledger>);
 
-#[derive(Default)]
-pub(crate) struct Ledger {
-    pub(crate) payments: Vec<Payment>,
-    pub(crate) refunds: Vec<Refund>,
+/// The provider's records.
+#[derive(Debug, Default)]
+pub struct Ledger {
+    /// All payments, oldest first.
+    pub payments: Vec<Payment>,
+    /// All refunds, oldest first.
+    pub refunds: Vec<Refund>,
     voided_keys: BTreeSet<String>,
     stuck_keys: BTreeSet<String>,
 }
 
-#[derive(Clone, Serialize)]
-pub(crate) struct Payment {
-    pub(crate) id: String,
-    pub(crate) key: String,
-    pub(crate) order_id: String,
-    pub(crate) card: String,
-    pub(crate) cents: i64,
+/// The record of a payment.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct Payment {
+    /// The provider's ID.
+    pub id: String,
+    /// The idempotency key of its request.
+    pub key: String,
+    /// The merchant's ID of the order.
+    pub order_id: String,
+    /// The card that pays.
+    pub card: String,
+    /// The amount.
+    pub cents: i64,
     /// `held`, `captured` or `voided`.
-    pub(crate) state: &'static str,
+    pub state: &'static str,
+    /// Whether the merchant has approved it.
+    pub approved: bool,
 }
 
-#[derive(Clone, Serialize)]
-pub(crate) struct Refund {
-    pub(crate) id: String,
-    pub(crate) key: String,
-    pub(crate) payment_id: String,
-    pub(crate) cents: i64,
+/// The record of a refund.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct Refund {
+    /// The provider's ID.
+    pub id: String,
+    /// The idempotency key of its request.
+    pub key: String,
+    /// The ID of the refunded payment.
+    pub payment_id: String,
+    /// The amount.
+    pub cents: i64,
 }
 
 impl Provider {
-    pub(crate) fn ledger(&self) -> MutexGuard<'_, Ledger> {
+    /// Locks the records.
+    pub fn ledger(&self) -> MutexGuard<'_, Ledger> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 // ANCHOR: router
-pub(crate) fn router(provider: Arc<Provider>) -> Router {
+/// Returns the provider's API.
+pub fn router(provider: Arc<Provider>) -> Router {
     Router::new()
         .route("/payments", post(authorize).get(list_payments))
         .route("/holds/{key}", get(find).delete(void))
+        .route("/payments/{id}/approve", post(approve))
         .route("/payments/{id}/capture", post(capture))
         .route("/refunds", post(refund).get(list_refunds))
         .with_state(provider)
@@ -67,7 +89,8 @@ async fn authorize(State(provider): Shared, headers: HeaderMap, Json(new): Json<
         return Err(error(StatusCode::PAYMENT_REQUIRED, "insufficient funds"));
     }
     let id = format!("pay_{}", ledger.payments.len() + 1);
-    let payment = Payment { id, key, order_id: new.order_id, card: new.card, cents: new.cents, state: "held" };
+    let NewPayment { order_id, card, cents } = new;
+    let payment = Payment { id, key, order_id, card, cents, state: "held", approved: false };
     ledger.payments.push(payment.clone());
     Ok(Json(payment))
 }
@@ -92,6 +115,13 @@ async fn void(State(provider): Shared, Path(key): Path<String>) -> Reply<()> {
         payment.state = "voided";
     }
     ledger.voided_keys.insert(key);
+    Ok(Json(()))
+}
+
+async fn approve(State(provider): Shared, Path(id): Path<String>) -> Reply<()> {
+    let mut ledger = provider.ledger();
+    let payment = ledger.payments.iter_mut().find(|payment| payment.id == id);
+    payment.ok_or_else(|| error(StatusCode::NOT_FOUND, "no such hold"))?.approved = true;
     Ok(Json(()))
 }
 
