@@ -7,8 +7,14 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Folders whose files are in no target of this workspace. trybuild, the macros' tests or an xtask command read them.
-const EXEMPT_FOLDERS: &[&str] =
-    &["tests/ui/fail", "saga-macros/expansions", "tests/bodies", "tests/compat", "benches/peers"];
+const EXEMPT_FOLDERS: &[&str] = &[
+    "tests/ui/fail",
+    "saga-macros/expansions",
+    "tests/bodies",
+    "tests/compat",
+    "tests/upgrade/payments-1.0",
+    "benches/peers",
+];
 
 /// Returns the candidate files for the `mod` lines of `file`, each with the folder of its own submodules.
 fn modules(file: &Path, folder: &Path, text: &str) -> Vec<(PathBuf, PathBuf)> {

@@ -1,5 +1,8 @@
 //! The installation check. It installs the library outside the checkout, from packages and from git, and then acts as a
-//! new user: it runs the README's program and lists the runs with the `saga` command.
+//! new user: it runs the README's program and lists the runs with the `saga` command. It also upgrades a packaged
+//! library of sagas under open runs.
+
+mod upgrade;
 
 use crate::Result;
 use crate::command::{command_line, run_command};
@@ -65,6 +68,7 @@ pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Resu
         command: vec!["--git".into(), address, "--rev".into(), commit, "--locked".into(), "saga-cli".into()],
     };
     sandbox.try_sources(&from_packages, &from_git, program, expected)?;
+    upgrade::check(&sandbox, &from_packages)?;
     if installations == Installations::All {
         sandbox.try_sources(&from_git, &from_packages, program, expected)?;
     }
@@ -95,6 +99,11 @@ impl Sandbox<'_> {
         Ok(Sandbox { folder, workspace })
     }
 
+    /// Returns the target folder that all builds of this check share.
+    fn target(&self) -> PathBuf {
+        self.workspace.target.join("install")
+    }
+
     fn cargo(&self, folder: &Path, from: &Source, arguments: &[&str]) -> Command {
         let mut cargo = self.workspace.cargo(arguments);
         cargo.current_dir(folder);
@@ -105,7 +114,7 @@ impl Sandbox<'_> {
         for name in NON_INCREMENTAL.map(|(name, _)| name) {
             cargo.env_remove(name);
         }
-        cargo.env("CARGO_TARGET_DIR", self.workspace.target.join("install"));
+        cargo.env("CARGO_TARGET_DIR", self.target());
         cargo
     }
 
@@ -169,16 +178,21 @@ fn packages(workspace: &Workspace, sandbox: &Sandbox<'_>) -> Result<Packages> {
     let packages = Packages { folder: sandbox.folder.join("unpacked"), version: env!("CARGO_PKG_VERSION").to_owned() };
     std::fs::create_dir_all(&packages.folder).map_err(|error| error.to_string())?;
     for name in PACKAGES {
-        let file = workspace.target.join(format!("package/{name}-{}.crate", packages.version));
-        let mut unpack = Command::new("tar");
-        unpack.arg("-xzf").arg(&file).arg("-C").arg(&packages.folder);
-        run_command(unpack)?;
+        unpack(&workspace.target, &format!("{name}-{}", packages.version), &packages.folder)?;
         let missing = REQUIRED_FILES.iter().find(|required| !packages.folder(name).join(required).is_file());
         if let Some(required) = missing {
             return Err(format!("the package {name} has no {required}"));
         }
     }
     Ok(packages)
+}
+
+/// Unpacks a package that `cargo package` has written to `target`, and returns its new folder in `parent`.
+fn unpack(target: &Path, name_and_version: &str, parent: &Path) -> Result<PathBuf> {
+    let mut tar = Command::new("tar");
+    tar.arg("-xzf").arg(target.join(format!("package/{name_and_version}.crate"))).arg("-C").arg(parent);
+    run_command(tar)?;
+    Ok(parent.join(name_and_version))
 }
 
 /// Commits the working tree to a new repository. The checkout itself may have uncommitted changes, or no history to
