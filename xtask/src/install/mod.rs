@@ -53,22 +53,24 @@ pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Resu
     let expected = block(&readme, "```text\n").ok_or("README.md does not show what its program prints")?;
     let sandbox = Sandbox::new(workspace)?;
     let packages = packages(workspace, &sandbox)?;
-    let from_packages = Source {
+    let mut from_packages = Source {
         name: "packages",
         dependency: format!("\"{}\"", packages.version),
         config: Some(packages.patches()?),
+        shares_build_with: None,
         command: vec!["--path".into(), packages.folder("saga-cli").display().to_string()],
     };
+    from_packages.shares_build_with = Some(upgrade::check(&sandbox, &from_packages)?);
     let (repository, commit) = repository(workspace, &sandbox)?;
     let address = format!("file://{}", repository.display());
     let from_git = Source {
         name: "git",
         dependency: format!("{{ git = \"{address}\", rev = \"{commit}\" }}"),
         config: None,
+        shares_build_with: None,
         command: vec!["--git".into(), address, "--rev".into(), commit, "--locked".into(), "saga-cli".into()],
     };
     sandbox.try_sources(&from_packages, &from_git, program, expected)?;
-    upgrade::check(&sandbox, &from_packages)?;
     if installations == Installations::All {
         sandbox.try_sources(&from_git, &from_packages, program, expected)?;
     }
@@ -82,6 +84,9 @@ struct Source {
     dependency: String,
     /// A cargo configuration file that points to the local packages, which no registry has.
     config: Option<PathBuf>,
+    /// A package that is built already. In one workspace with it, the README's program gets the same features of all
+    /// dependencies, so they are not compiled again.
+    shares_build_with: Option<PathBuf>,
     /// The arguments with which `cargo install` finds the `saga` command.
     command: Vec<String>,
 }
@@ -129,9 +134,12 @@ impl Sandbox<'_> {
                 .map_err(|error| format!("{}: {error}", path.display()))
         };
         let manifest = "[package]\nname = \"trips\"\nedition = \"2024\"\n\n[dependencies]\ntyped-sagas = ";
-        write("Cargo.toml", &format!("{manifest}{}\n", library.dependency))?;
+        let members = library.shares_build_with.as_ref().map_or(String::new(), |other| {
+            format!("\n[workspace]\nmembers = ['{0}']\ndefault-members = ['.', '{0}']\n", other.display())
+        });
+        write("Cargo.toml", &format!("{manifest}{}\n{members}", library.dependency))?;
         write("src/main.rs", program)?;
-        let printed = output(self.cargo(&project, library, &["run", "--quiet"]))?;
+        let printed = output(self.cargo(&project, library, &["run", "--quiet", "--bin", "trips"]))?;
         if masked(&printed) != masked(expected) {
             return Err(format!("the README's program printed\n{printed}\nbut the README shows\n{expected}"));
         }

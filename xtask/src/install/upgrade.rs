@@ -12,12 +12,15 @@ const NEW: &str = "1.1.0";
 /// A package's `Cargo.lock` would need typed-sagas in a registry.
 const PACKAGE: &[&str] = &["package", "--quiet", "--no-verify", "--allow-dirty", "--exclude-lockfile"];
 
-/// Runs the check with typed-sagas from `library`, in the target folder of the README's program.
-pub(super) fn check(sandbox: &Sandbox<'_>, library: &Source) -> Result<()> {
+/// Runs the check with typed-sagas from `library`. Returns the application's folder, which is in that of the README's
+/// program.
+pub(super) fn check(sandbox: &Sandbox<'_>, library: &Source) -> Result<PathBuf> {
     println!("  an application with open runs, and two releases of its payments library");
     let (workspace, folder) = (sandbox.workspace, &sandbox.folder);
     run_command(workspace.cargo(&[PACKAGE, &["--package", "payments", "--package", "saga-upgrade"]].concat()))?;
-    let application = unpack(&workspace.target, &format!("saga-upgrade-{}", env!("CARGO_PKG_VERSION")), folder)?;
+    let project = folder.join(library.name);
+    std::fs::create_dir_all(&project).map_err(|error| format!("{}: {error}", project.display()))?;
+    let application = unpack(&workspace.target, &format!("saga-upgrade-{}", env!("CARGO_PKG_VERSION")), &project)?;
     let new = unpack(&workspace.target, &format!("payments-{NEW}"), folder)?;
     let old = package_old_release(sandbox, library, &new)?;
 
@@ -34,7 +37,8 @@ pub(super) fn check(sandbox: &Sandbox<'_>, library: &Source) -> Result<()> {
     let (old, new) = (build(&old, "old-application")?, build(&new, "new-application")?);
     let mut scenario = Command::new(&new);
     scenario.arg("scenario").args([folder.join("orders.db"), old, new]);
-    run_command(scenario)
+    run_command(scenario)?;
+    Ok(application)
 }
 
 /// Packages the new release's source with the old one's files and version. Returns the unpacked package.
