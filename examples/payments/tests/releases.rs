@@ -1,7 +1,7 @@
 //! Checks that this release continues the open runs of earlier ones.
 
 use payments::mock::{self, Provider};
-use payments::{FraudCheck, Payment, Payments, payment, refund, secure};
+use payments::{FraudCheck, Payments, payment, refund, secure};
 use std::sync::Arc;
 use typed_sagas::http::Remote;
 use typed_sagas::prelude::*;
@@ -10,14 +10,7 @@ use typed_sagas::testing::{BodyOutcome, body, lock_file};
 // ANCHOR: lock
 #[test]
 fn open_runs_survive_this_release() {
-    lock_file::<Payments>("sagas.lock").configure(payments::register).part::<secure>().part::<other_steps>().assert();
-}
-
-/// Puts the public steps that no part or saga of the library calls into the lock file.
-#[part]
-async fn other_steps(cx: &mut Saga, payment: &Payment) -> Result<(), payments::PaymentError> {
-    refund(cx, payment, 1).await?;
-    Ok(())
+    lock_file::<Payments>("sagas.lock").configure(payments::register).part::<secure>().step::<refund>().assert();
 }
 // ANCHOR_END: lock
 

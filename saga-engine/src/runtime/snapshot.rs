@@ -3,12 +3,13 @@
 use super::registry::RegisteredSaga;
 use crate::authoring::generated::PartOn;
 use crate::authoring::step_table::{PayloadShapes, Types};
-use crate::authoring::{Part, SignalShape, StepTable, definition_of_part};
-use saga_model::definition::{Definition, Revision};
+use crate::authoring::{Part, SignalShape, SiteOn, Step, StepTable, definition_of_part};
+use saga_model::definition::notes::SinceCalls;
+use saga_model::definition::{Definition, Edge, Node, NodeKind, On, Revision};
 use saga_model::shape::JsonShape;
 use std::collections::BTreeMap;
 
-/// One version of a saga, or a part.
+/// One version of a saga, a part or a step.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Snapshot {
     /// Its name in the store.
@@ -39,7 +40,18 @@ impl Snapshot {
         Snapshot::new(definition, Revision::of(definition, &T::SINCE), &table.types, &T::signals())
     }
 
-    fn new(definition: &'static Definition, revision: Revision, types: &Types, signals: &[SignalShape]) -> Snapshot {
+    /// Returns the snapshot of a step, as that of a part which only calls it.
+    pub fn of_step<S: Step + SiteOn<P>, P>() -> Snapshot {
+        let mut table = StepTable::<P>::new();
+        S::register(&mut table);
+        let nodes =
+            const { &[Node { kind: NodeKind::Start, first: 0, edges: 1 }, Node { kind: S::NODE, first: 1, edges: 0 }] };
+        let edges = &[Edge { to: 1, on: On::Any, label: "" }];
+        let caller = Definition { name: S::CONTRACT.name, version: 1, owner: "", deadline: None, nodes, edges };
+        Snapshot::new(&caller, Revision::of(&caller, &SinceCalls::NONE), &table.types, &[])
+    }
+
+    fn new(definition: &Definition, revision: Revision, types: &Types, signals: &[SignalShape]) -> Snapshot {
         let mut snapshot = Snapshot {
             name: definition.name,
             version: definition.version,

@@ -17,12 +17,14 @@ const WIDTH: usize = 110;
 pub(super) enum Item {
     Saga { name: String, version: u32 },
     Part(String),
+    Step(String),
 }
 
 impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Item::Saga { name, version } => write!(f, "the saga `{name}` v{version}"),
+            Item::Step(name) => write!(f, "the step `{name}`"),
             Item::Part(name) => write!(f, "the part `{name}`"),
         }
     }

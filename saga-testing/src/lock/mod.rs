@@ -8,7 +8,7 @@ pub use report::LockReport;
 use crate::fail;
 use file::{Entries, Item};
 use saga_engine::authoring::generated::PartOn;
-use saga_engine::authoring::{Part, RunsOn};
+use saga_engine::authoring::{Part, RunsOn, SiteOn, Step};
 use saga_engine::runtime::snapshot::Snapshot;
 use saga_engine::{ChildrenRunOn, EngineBuilder, Registrar};
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ const VARIABLE: &str = "SAGA_LOCK";
 /// `P` is an environment that provides what their steps need. Cargo runs a test in its package's folder, so a relative
 /// path starts there.
 pub fn lock_file<P>(path: impl Into<PathBuf>) -> LockFile<P> {
-    LockFile { path: path.into(), registrations: Vec::new(), parts: Vec::new() }
+    LockFile { path: path.into(), registrations: Vec::new(), exports: Vec::new() }
 }
 
 /// A lock file, and the code to compare it with. Returned by [`lock_file`].
@@ -30,7 +30,8 @@ pub fn lock_file<P>(path: impl Into<PathBuf>) -> LockFile<P> {
 pub struct LockFile<P> {
     path: PathBuf,
     registrations: Vec<Registration<P>>,
-    parts: Vec<Snapshot>,
+    /// The listed parts and steps.
+    exports: Vec<(Item, Snapshot)>,
 }
 
 type Registration<P> = Box<dyn Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync>;
@@ -55,8 +56,15 @@ impl<P: Send + Sync + 'static> LockFile<P> {
 
     /// Adds a part that other crates call, with the sagas that it starts.
     pub fn part<T: Part + PartOn<P> + ChildrenRunOn<P> + 'static>(mut self) -> Self {
-        self.parts.push(Snapshot::of_part::<T, P>());
+        let part = Snapshot::of_part::<T, P>();
+        self.exports.push((Item::Part(part.name.to_owned()), part));
         self.configure(EngineBuilder::children_of_part::<T>)
+    }
+
+    /// Adds a step that other crates call. The steps of the listed sagas and parts are already covered.
+    pub fn step<S: Step + SiteOn<P>>(mut self) -> Self {
+        self.exports.push((Item::Step(S::CONTRACT.name.to_owned()), Snapshot::of_step::<S, P>()));
+        self
     }
 
     /// Adds the sagas that this function registers with the application's engine. Its overrides are checked too.
@@ -105,7 +113,7 @@ impl<P: Send + Sync + 'static> LockFile<P> {
     /// Returns the differences between the file and the code. A missing file counts as empty.
     ///
     /// # Errors
-    /// Fails if the file cannot be read, two parts have one name, or an engine would refuse these sagas.
+    /// Fails if the file cannot be read, two items have one name, or an engine would refuse these sagas.
     pub fn compare(&self) -> io::Result<LockReport> {
         Ok(LockReport::of(&Entries::read(&self.path)?, &self.snapshots()?))
     }
@@ -113,7 +121,7 @@ impl<P: Send + Sync + 'static> LockFile<P> {
     /// Replaces the file, whatever has changed.
     ///
     /// # Errors
-    /// Fails if the file cannot be written, two parts have one name, or an engine would refuse these sagas.
+    /// Fails if the file cannot be written, two items have one name, or an engine would refuse these sagas.
     pub fn write(&self) -> io::Result<()> {
         Entries::of(&self.snapshots()?).write(&self.path)
     }
@@ -124,16 +132,13 @@ impl<P: Send + Sync + 'static> LockFile<P> {
         let mut snapshots = BTreeMap::from_iter(
             sagas.map(|saga| (Item::Saga { name: saga.name.to_owned(), version: saga.version }, saga)),
         );
-        for part in &self.parts {
-            if snapshots.insert(Item::Part(part.name.to_owned()), part.clone()).is_some_and(|other| other != *part) {
-                return Err(io::Error::other(format!(
-                    "two parts are called `{}`: give one of them another `name`",
-                    part.name
-                )));
+        for (item, snapshot) in &self.exports {
+            if snapshots.insert(item.clone(), snapshot.clone()).is_some_and(|other| other != *snapshot) {
+                return Err(io::Error::other(format!("{item} has a namesake: give one of them another `name`")));
             }
         }
         if snapshots.is_empty() {
-            return Err(io::Error::other("expected at least one `.saga::<..>()` or `.part::<..>()`"));
+            return Err(io::Error::other("expected at least one saga, part or step"));
         }
         Ok(snapshots)
     }

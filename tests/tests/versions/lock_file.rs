@@ -68,6 +68,14 @@ fn a_guard_must_hold_for_every_caller_and_every_earlier_release() {
 }
 
 #[test]
+fn an_exported_step_is_locked_without_a_caller() {
+    let is_breaking = |new| compare(LockFile::step::<first::hold>, new).is_breaking();
+    assert!(!is_breaking(LockFile::step::<library::renames_a_step::place_hold>));
+    assert!(is_breaking(LockFile::step::<library::changes_a_contract::hold>));
+    assert!(is_breaking(LockFile::step::<library::forgets_the_default::hold>));
+}
+
+#[test]
 fn a_version_must_stay_registered_or_be_continued() {
     assert!(!compare(LockFile::saga::<first::order>, LockFile::saga::<v2::order>).is_breaking());
     let report = compare(LockFile::saga::<v2::order>, LockFile::saga::<library::inserts_a_step::order>).to_string();
@@ -102,7 +110,9 @@ fn a_damaged_file_and_an_incomplete_listing_are_errors() {
     assert!(
         error(|file| file.saga::<first::order>().saga::<library::adds_a_check::order>()).contains("registered twice")
     );
-    assert!(error(|file| file.part::<first::secure>().part::<library::adds_a_check::secure>()).contains("two parts"));
+    assert!(
+        error(|file| file.part::<first::secure>().part::<library::adds_a_check::secure>()).contains("has a namesake")
+    );
     for (text, expected) in [("<<<<<<< HEAD", "restore"), ("", "restore"), (r#"{"format":2}"#, "update typed-sagas")] {
         std::fs::write(&path, text).unwrap();
         assert!(error(LockFile::saga::<first::order>).contains(expected));
