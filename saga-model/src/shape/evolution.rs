@@ -75,11 +75,13 @@ impl Losses {
     fn compare_members(&mut self, members: &[Member], stored: &[Member], path: &str) {
         // Serde does not tell which of a field's names it writes, so any common name counts.
         let is_same = |one: &Member, other: &Member| one.names().any(|name| other.has_name(name));
-        let added = Vec::from_iter(members.iter().filter(|member| !stored.iter().any(|old| is_same(member, old))));
+        let mut added = Vec::from_iter(members.iter().filter(|member| !stored.iter().any(|old| is_same(member, old))));
         for old in stored {
             let field = join(path, &old.name);
-            match (members.iter().find(|member| is_same(member, old)), added.iter().find(|new| new.shape == old.shape))
-            {
+            match (
+                members.iter().find(|member| is_same(member, old)),
+                added.iter().position(|new| new.shape == old.shape),
+            ) {
                 (Some(member), _) => {
                     self.compare(&member.shape, &old.shape, &field);
                     if let Some(name) = old.names().find(|name| !member.has_name(name)) {
@@ -88,9 +90,8 @@ impl Losses {
                         self.add(format!("the field `{field}` has no default"), Some("keep it optional"));
                     }
                 }
-                (None, Some(new)) => {
-                    self.add(format!("the field `{field}` seems to be called `{}`", new.name), Some(ALIAS))
-                }
+                (None, Some(new)) => self
+                    .add(format!("the field `{field}` seems to be called `{}`", added.remove(new).name), Some(ALIAS)),
                 (None, None) => self.add(format!("the field `{field}` is ignored"), None),
             }
         }

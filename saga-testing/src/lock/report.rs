@@ -76,13 +76,15 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
     if changes.is_empty() && new.revision != old.revision {
         changes.push(Change::Compatible("the control flow has changed, but it makes the same calls".to_owned()));
     }
+    let mut added = Vec::new();
     for (title, shape) in &new.payloads {
         match old.shapes.get(title) {
             Some(stored) if stored != shape => changes.extend(compare_shapes(title, stored, shape)),
             Some(_) => {}
-            None => changes.push(Change::Compatible(format!("{title} is new"))),
+            None => added.push(title.as_str()),
         }
     }
+    changes.extend((!added.is_empty()).then(|| Change::Compatible(format!("it also stores {}", added.join(", ")))));
     changes
 }
 

@@ -44,7 +44,7 @@ verdicts! {
     extracts_a_part: false, "";
     adds_a_check: false, "";
     appends_a_step: false, "the part `secure` has version 2";
-    inserts_a_step: false, "the output of `screen` is new";
+    inserts_a_step: false, "also stores the error of `screen`, the input";
     replaces_a_step: false, "the part `secure` has version 3";
     forgets_the_default: true, "in the output of `hold`, the field `fee` is required";
     forgets_the_step_name: true, "the step `hold` is gone";
