@@ -16,7 +16,7 @@ let pollingIntervalMs;
 // The shapes that need a queue. The queue has the name of its shape.
 const QUEUES = {
   client: {},
-  alone: { partitionConcurrency: 1 },
+  exclusive: { partitionConcurrency: 1 },
   limit: { globalConcurrency: 1000, rateLimit: { limitPerPeriod: 100_000, periodSec: 1 } },
 };
 
@@ -76,8 +76,8 @@ const signalled = (target) => async (number, input) => {
   return handle.getResult();
 };
 
-async function alone(number, input) {
-  const options = { queueName: 'alone', enqueueOptions: { queuePartitionKey: String(number) } };
+async function exclusive(number, input) {
+  const options = { queueName: 'exclusive', enqueueOptions: { queuePartitionKey: String(number) } };
   const handle = await DBOS.startWorkflow(threeSteps, options)(number, input);
   return handle.getResult({ pollingIntervalMs });
 }
@@ -109,6 +109,6 @@ if (role === 'client') {
   };
   await serve({ client }, (_, atOnce) => (pollingIntervalMs = pollingInterval(atOnce)));
 } else {
-  const shapes = { plain: threeSteps, child: withChild, limit: withLimit, alone };
+  const shapes = { plain: threeSteps, child: withChild, limit: withLimit, exclusive };
   await serve({ ...shapes, signal: signalled(withSignal), realistic: signalled(realistic) }, relaunch);
 }

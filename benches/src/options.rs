@@ -25,7 +25,7 @@ profile a fixed number of sagas of one shape on one store, for use with a profil
 
 Words of one kind are alternatives. The words of speed and profile are:
     table          bare, shapes, counts, items, peers
-    shape          plain, client, signal, child, alone, limit, realistic; steps, children, loop, replay
+    shape          plain, client, signal, child, exclusive, limit, realistic; steps, children, loop, replay
     store          memory, sqlite, postgres, mysql
     concurrency    1, 16, 128 (bare); 1, 64 (shapes); 2000 (realistic)
     peer           dbos, durare, restate, temporal

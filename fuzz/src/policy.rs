@@ -56,8 +56,8 @@ fn duration(text: &str) {
     let by_library = parse(text);
     let literal = Literal::string(text);
     let mut errors = Errors::default();
-    let settings = read(Place::Retry, quote!(base = #literal), &mut errors);
-    let by_macro = settings.micros("base").copied();
+    let settings = read(Place::Retry, quote!(initial_interval = #literal), &mut errors);
+    let by_macro = settings.micros("initial_interval").copied();
     assert_eq!(by_macro.is_some(), errors.is_empty(), "{text:?} must give either a value or an error");
     let messages = errors.into_tokens().to_string();
     match reference_parse(text) {

@@ -15,7 +15,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-#[step(compensable(undo = refund), idempotent(key), unknown = review, worth(amount = cents, currency = "EUR"))]
+#[step(compensable(undo = refund), idempotent(key), unknown = review, amount(value = cents, currency = "EUR"))]
 pub async fn charge(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteError> {
     let _ = cents;
     cx.env().act("charge", cx.key(), 1).await

@@ -2,10 +2,10 @@
 
 pub use saga_engine::authoring::transaction::{Begin, NoTransaction, Open, Worked, begin};
 pub use saga_engine::authoring::{
-    AfterUndo, All, Alone, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Compound, Extras,
-    FindsEnvironment, Given, Input, InputReader, InputWriter, Join, Labels, Machine, More, NoEnvironment, NotAStep,
-    Once, Order, Part, ProvidedEnvironment, Race, Reading, SignalForm, SignalShape, Site, SiteOn, StepTable, Steps,
-    StepsOn, UndoContext, UndoOutput, WholeNumber, WithParts, Worth, compared, consumed, continued, fallback,
+    AfterUndo, All, AmountOf, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Compound, Exclusive,
+    Extras, FindsEnvironment, Given, Input, InputReader, InputWriter, Join, Labels, Machine, More, NoEnvironment,
+    NotAStep, Once, Order, Part, ProvidedEnvironment, Race, Reading, SignalForm, SignalShape, Site, SiteOn, StepTable,
+    Steps, StepsOn, UndoContext, UndoOutput, WholeNumber, WithParts, compared, consumed, continued, fallback,
     generated, items, lent, needed, nodes, owned, text, undo_error,
 };
 pub use saga_engine::telemetry::terminal::speak_up;

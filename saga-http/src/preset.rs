@@ -21,7 +21,7 @@ pub enum Preset {
     /// PayPal's Orders and Payments APIs v2. A capture or refund must be `COMPLETED`, and an authorization or a new
     /// order `CREATED`. Keys are sent as UUIDs in `PayPal-Request-Id`.
     ///
-    /// The Orders API forgets a key after six hours, so declare `idempotent(key, remembered = "6h")`.
+    /// The Orders API forgets a key after six hours, so declare `idempotent(key, ttl = "6h")`.
     PayPal,
     /// Any GraphQL API. Every response must have `data` and no `errors`. A mutation's result must not be null or have
     /// `userErrors`.

@@ -105,7 +105,7 @@ impl Shop {
     }
 }
 
-#[step(compensable(undo = release), verifiable(check = find_hold, settle = "10s"), idempotent(key), retry(times = 2), allow(misused_key))]
+#[step(compensable(undo = release), verifiable(check = find_hold, settle = "10s"), idempotent(key), retry(max_attempts = 2), allow(misused_key))]
 async fn hold(cx: &StepCx<Shop>) -> Result<u64, HttpFailure> {
     let Shop { bank, quirk } = cx.env();
     let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
@@ -164,7 +164,7 @@ async fn release(cx: &UndoCx<Shop>, made: Made<'_, u64>) -> Result<(), HttpFailu
     }
 }
 
-#[step(irreversible, idempotent(key), retry(times = 2))]
+#[step(irreversible, idempotent(key), retry(max_attempts = 2))]
 async fn pay(cx: &StepCx<Shop>, _hold: Done<hold>) -> Result<(), HttpFailure> {
     cx.env().bank.post("/payments").send(cx).await.map(drop)
 }

@@ -31,7 +31,13 @@ enum Release {
 
 struct App(Remote, Release, Arc<Mutex<Books>>);
 
-#[step(irreversible, idempotent(key), retriable, timeout = "2m", retry(times = 3, base = "1m", cap = "1m"))]
+#[step(
+    irreversible,
+    idempotent(key),
+    retriable,
+    timeout = "2m",
+    retry(max_attempts = 3, initial_interval = "1m", max_interval = "1m")
+)]
 async fn pay(cx: &StepCx<App>) -> Result<(), HttpFailure> {
     let App(remote, release, _) = cx.env();
     if let Release::Customer { .. } = release {

@@ -9,7 +9,7 @@ use saga_core::time::minutes;
 use saga_core::{Engine, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use std::sync::Arc;
 
-#[step(compensable(undo = refund, retry(times = 1)), not_idempotent, unknown = review, timeout = "10m")]
+#[step(compensable(undo = refund, retry(max_attempts = 1)), not_idempotent, unknown = review, timeout = "10m")]
 async fn charge(cx: &StepCx<Remote>, statuses: [u16; 2]) -> Result<(), HttpFailure> {
     cx.env().post(format!("/{}", statuses[0])).send(cx).await.map(drop)
 }

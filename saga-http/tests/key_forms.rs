@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex};
 /// A status in a script for a request that gets no response. The steps' timeouts outlast a dropped worker's lease.
 const HANG: u16 = 0;
 
-#[step(compensable(undo = refund, retry(times = 3, base = "1m", cap = "1m")), idempotent(key), timeout = "2m", retry(times = 3, base = "1m", cap = "1m"))]
+#[step(compensable(undo = refund, retry(max_attempts = 3, initial_interval = "1m", max_interval = "1m")), idempotent(key), timeout = "2m", retry(max_attempts = 3, initial_interval = "1m", max_interval = "1m"))]
 async fn charge(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post("/charges").send(cx).await.map(drop)
 }
@@ -32,7 +32,7 @@ async fn returned(cx: &mut Saga, after: u32) -> Result<(), PlainFailure> {
 }
 
 /// Sends the long form beside the header, as metadata.
-#[step(compensable(undo = refund), idempotent(key), timeout = "2m", retry(times = 3, base = "1m", cap = "1m"))]
+#[step(compensable(undo = refund), idempotent(key), timeout = "2m", retry(max_attempts = 3, initial_interval = "1m", max_interval = "1m"))]
 async fn tag(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post(format!("/tagged/{}", cx.key())).send(cx).await.map(drop)
 }

@@ -41,7 +41,7 @@ async fn transfer(cx: &StepCx<Shop>) -> Result<(), PayError> {
     Err(cx.env().1.clone())
 }
 
-#[step(compensable(undo = release), idempotent(key), retry(times = 2))]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 2))]
 async fn hold(cx: &StepCx<Shop>) -> Result<(), PayError> {
     cx.env().0.post("/holds").send(cx).await?;
     Err(cx.env().1.clone())

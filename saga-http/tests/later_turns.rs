@@ -19,7 +19,7 @@ enum Case {
     Hasty,
 }
 
-#[step(irreversible, verifiable(check = find), idempotent(key), retry(times = 2))]
+#[step(irreversible, verifiable(check = find), idempotent(key), retry(max_attempts = 2))]
 async fn pay(cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
     Ok(cx.env().post("/busy").send(cx).await.map(drop)?)
 }
@@ -28,7 +28,7 @@ async fn find(_cx: &StepCx<Remote>) -> Result<Found<()>, PlainFailure> {
     Ok(Found::NotApplied)
 }
 
-#[step(compensable(undo = release), idempotent(key), retry(times = 1))]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 1))]
 async fn hold(cx: &StepCx<Remote>, seats: u32) -> Result<(), HttpFailure> {
     for seat in 0..seats {
         cx.env().post(format!("/{seat}")).item(seat).send(cx).await?;
@@ -45,7 +45,7 @@ async fn release(cx: &UndoCx<Remote>, seats: u32, _made: Made<'_, ()>) -> Result
 }
 
 /// Takes every failure for a decline.
-#[step(compensable(undo = release), idempotent(key), retry(times = 1))]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 1))]
 async fn hold_or_refuse(cx: &StepCx<Remote>, _seats: u32) -> Result<(), HttpFailure> {
     cx.env().post("/0").send(cx).await.map(drop).map_err(|_| HttpFailure::refused("sold out"))
 }

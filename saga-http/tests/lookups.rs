@@ -219,7 +219,7 @@ async fn in_step(cx: &mut Saga, work: Work) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[step(compensable(undo = release), idempotent(key), retry(times = 1))]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 1))]
 async fn hold(cx: &StepCx<Remote>, _work: Work) -> Result<(), HttpFailure> {
     cx.env().post("/hold").send(cx).await.map(drop)
 }

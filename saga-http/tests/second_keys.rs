@@ -42,7 +42,7 @@ const PLACES: [Place; 10] = [
     Place::SigningHash,
 ];
 
-#[step(compensable(undo = release), idempotent(key), retry(times = 1))]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 1))]
 async fn hold(cx: &StepCx<Remote>, _place: Place) -> Result<(), HttpFailure> {
     cx.env().post("/hold").send(cx).await.map(drop)
 }
@@ -120,7 +120,7 @@ fn the_simulator_plays_the_second_key_in_the_child_of_a_later_turn() {
     }
 }
 
-#[step(compensable(undo = release), verifiable(check = find), idempotent(key), retry(times = 1))]
+#[step(compensable(undo = release), verifiable(check = find), idempotent(key), retry(max_attempts = 1))]
 async fn checked_hold(cx: &StepCx<Remote>, _place: Place) -> Result<(), HttpFailure> {
     cx.env().post("/hold").send(cx).await.map(drop)
 }

@@ -148,7 +148,7 @@ fn an_undo_that_believes_a_proxy_is_found() {
 
 const SEATS: [&str; 2] = ["A-1", "A-2"];
 
-#[step(compensable(undo = free_seats), idempotent(key), retry(times = 2))]
+#[step(compensable(undo = free_seats), idempotent(key), retry(max_attempts = 2))]
 async fn hold_seats(cx: &StepCx<(Remote, KeyForm)>) -> Result<(), HttpFailure> {
     for seat in SEATS {
         cx.env().0.post("/holds").json(seat).item(seat).send(cx).await?;

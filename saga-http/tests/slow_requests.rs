@@ -50,7 +50,7 @@ async fn a_check_that_is_trusted_without_settle_logs_a_warning() {
     }
 }
 
-#[step(compensable(undo = release), idempotent(key), timeout = "2s", retry(times = 1))]
+#[step(compensable(undo = release), idempotent(key), timeout = "2s", retry(max_attempts = 1))]
 async fn hold(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post("/hold").send(cx).await.map(drop)
 }

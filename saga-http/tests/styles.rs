@@ -238,17 +238,17 @@ async fn remove(cx: &UndoCx<Api>, _made: Made<'_, Value>) -> Result<(), HttpFail
     }
 }
 
-#[step(compensable(undo = remove), verifiable(check = find, settle = "10s"), idempotent(key), retry(times = 2), timeout = "30s")]
+#[step(compensable(undo = remove), verifiable(check = find, settle = "10s"), idempotent(key), retry(max_attempts = 2), timeout = "30s")]
 pub(crate) async fn keyed(cx: &StepCx<Api>) -> Result<Value, HttpFailure> {
     create(cx).await
 }
 
-#[step(compensable(undo = remove), verifiable(check = find, settle = "10s"), idempotent, retry(times = 2))]
+#[step(compensable(undo = remove), verifiable(check = find, settle = "10s"), idempotent, retry(max_attempts = 2))]
 async fn natural(cx: &StepCx<Api>) -> Result<Value, HttpFailure> {
     create(cx).await
 }
 
-#[step(compensable(undo = remove), verifiable(check = find, settle = "10s"), not_idempotent, retry(times = 2))]
+#[step(compensable(undo = remove), verifiable(check = find, settle = "10s"), not_idempotent, retry(max_attempts = 2))]
 async fn unrepeatable(cx: &StepCx<Api>) -> Result<Value, HttpFailure> {
     create(cx).await
 }

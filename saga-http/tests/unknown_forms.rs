@@ -135,7 +135,7 @@ async fn the_default_header_of_a_lost_attempt_does_not_replace_the_form_of_a_che
     assert_eq!(play(payout(), Killed("/transfer")).await, "/note /transfer");
 }
 
-#[step(compensable(undo = void), idempotent(key), retry(times = 1), timeout = "2m")]
+#[step(compensable(undo = void), idempotent(key), retry(max_attempts = 1), timeout = "2m")]
 async fn reserve(cx: &StepCx<Remote>, is_item: bool) -> Result<(), HttpFailure> {
     // After a lookup, the form is stored ahead of the write, also in a simulation.
     cx.env().get("/price").send(cx).await?;

@@ -169,7 +169,7 @@ fn a_missing_child_is_reported_with_the_simulators_own_method() {
     assert!(finding.fault.contains("`.child::<single>()` to a simulation"), "{finding}");
 }
 
-#[step(irreversible, idempotent(key), retry(times = 2))]
+#[step(irreversible, idempotent(key), retry(max_attempts = 2))]
 async fn ship(cx: &StepCx<Api>) -> Result<(), HttpFailure> {
     Remote::new("https://carrier.test/v1").unwrap().post("/charges").send(cx).await.map(drop)
 }

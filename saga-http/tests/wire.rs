@@ -187,7 +187,7 @@ async fn a_request_carries_the_trace_context() {
     assert!(request.contains(&format!("traceparent: {PARENT}")) && request.contains("tracestate: shop=1"), "{request}");
 }
 
-#[step(irreversible, idempotent(key), retry(times = 2, base = "1s"))]
+#[step(irreversible, idempotent(key), retry(max_attempts = 2, initial_interval = "1s"))]
 async fn charge(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post("/charges").send(cx).await.map(drop)
 }

@@ -23,7 +23,7 @@ fn classify(fault: Fault) -> PlainFailure {
     }
 }
 
-#[step(compensable(undo = dequeue), idempotent(key), retry(times = 2))]
+#[step(compensable(undo = dequeue), idempotent(key), retry(max_attempts = 2))]
 async fn enqueue(cx: &StepCx<Queue>) -> Result<(), PlainFailure> {
     let (key, mistake) = (cx.key().to_owned(), cx.env().1);
     let sent = cx.env().0.send(move |world| match mistake {

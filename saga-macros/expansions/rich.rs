@@ -1,11 +1,11 @@
 /// Takes the money.
 #[step(
-    compensable(undo = refund, needs = output, retry(times = 8)),
+    compensable(undo = refund, needs = output, retry(max_attempts = 8)),
     verifiable(check = find_payment, settle = "10s"),
     idempotent(key),
-    retry(times = 5, base = "200ms", factor = 2.0, cap = "30s", jitter = false),
+    retry(max_attempts = 5, initial_interval = "200ms", factor = 2.0, max_interval = "30s", jitter = false),
     timeout = "5s",
-    within = "2m",
+    total_timeout = "2m",
     requires(inventory::reserve),
     owner = "payments",
     redact(card),

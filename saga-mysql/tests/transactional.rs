@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 // ANCHOR: step
-#[step(transactional, irreversible, retry(times = 5, base = "1ms"))]
+#[step(transactional, irreversible, retry(max_attempts = 5, initial_interval = "1ms"))]
 pub async fn record(_cx: &StepCx<MySqlStore>, tx: &mut MySqlTransaction, number: i32) -> Result<(), PlainFailure> {
     sqlx::query("INSERT INTO orders VALUES (?)").bind(number).execute(&mut **tx).await?;
     tx.publish("orders", "key", number.to_string()).await?;

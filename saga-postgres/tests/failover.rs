@@ -53,7 +53,7 @@ pub async fn unannounce(_cx: &StepCx<Arc<Gate>>, _output: Option<&()>) -> Result
 }
 
 /// Has only two attempts, so the step would fail if a failover used them up.
-#[step(transactional, irreversible, retry(times = 2, base = "1ms"))]
+#[step(transactional, irreversible, retry(max_attempts = 2, initial_interval = "1ms"))]
 pub async fn sell(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount - 1").await?;
     Ok(())
@@ -67,7 +67,7 @@ pub async fn order(cx: &mut Saga) -> Result<(), StepError<Shop>> {
 }
 
 /// Has one attempt, and blocks halfway while the table `till` is locked.
-#[step(transactional, irreversible, retry(times = 1))]
+#[step(transactional, irreversible, retry(max_attempts = 1))]
 pub async fn sell_at_the_till(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount - 1").await?;
     tx.execute("UPDATE till SET sales = sales + 1").await?;
@@ -80,7 +80,7 @@ pub async fn slow_order(cx: &mut Saga) -> Result<(), StepError<Shop>> {
     Ok(())
 }
 
-#[step(transactional, compensable(undo = unreserve), retry(times = 2, base = "1ms"))]
+#[step(transactional, compensable(undo = unreserve), retry(max_attempts = 2, initial_interval = "1ms"))]
 pub async fn reserve(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount - 1").await?;
     Ok(())

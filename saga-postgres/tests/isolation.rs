@@ -41,7 +41,7 @@ async fn wait_for_blocked(url: &str, count: i64) {
 }
 
 /// Returns whether the room was free. It has one attempt, so a conflict must not count.
-#[step(transactional, irreversible, retry(times = 1))]
+#[step(transactional, irreversible, retry(max_attempts = 1))]
 pub async fn book(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<bool, PlainFailure> {
     let booked = tx.execute("INSERT INTO bookings SELECT 7 WHERE NOT EXISTS (TABLE bookings)").await?;
     tx.execute(PASS_GATE).await?;
@@ -53,7 +53,7 @@ pub async fn stay(cx: &mut Saga) -> Result<bool, PlainFailure> {
     Ok(*book(cx).await?)
 }
 
-#[step(transactional, irreversible, retry(times = 1))]
+#[step(transactional, irreversible, retry(max_attempts = 1))]
 pub async fn announce(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), PlainFailure> {
     tx.execute(PASS_GATE).await?;
     tx.publish("desk", "key", "arrived").await?;

@@ -109,7 +109,7 @@ async fn connection_errors_are_transient_and_hide_the_password() {
     check("postgres", "postgres").await;
 }
 
-#[step(irreversible, idempotent, retry(times = 3, base = "1ms"))]
+#[step(irreversible, idempotent, retry(max_attempts = 3, initial_interval = "1ms"))]
 pub async fn take_seat(cx: &StepCx<PgPool>) -> Result<(), PlainFailure> {
     cx.env().execute("INSERT INTO seats VALUES (7)").await?;
     Ok(())
@@ -137,7 +137,7 @@ async fn unique_violation_after_a_lost_reply_opens_a_review() {
 }
 
 /// Loses its connection in the first attempt, and finds no row in the second.
-#[step(transactional, irreversible, retry(times = 5, base = "1ms"))]
+#[step(transactional, irreversible, retry(max_attempts = 5, initial_interval = "1ms"))]
 pub async fn add_seat(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), PlainFailure> {
     let insert = "INSERT INTO seats VALUES (nextval('attempts') + 10) RETURNING number";
     match sqlx::query_scalar(insert).fetch_one(&mut **tx).await? {

@@ -85,7 +85,7 @@ pub async fn careless(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(
 }
 
 /// Writes, and then always fails.
-#[step(transactional, compensable(undo = unjam), retry(times = 3, base = "1ms"))]
+#[step(transactional, compensable(undo = unjam), retry(max_attempts = 3, initial_interval = "1ms"))]
 pub async fn jammed(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     sqlx::query("UPDATE stock SET amount = amount - 1").execute(&mut **tx).await?;
     Err(Shop::Database("jammed".to_owned()))

@@ -328,7 +328,7 @@ impl<'a> Driver<'a> {
                 return false;
             }
             if self.context.pace().is_polling(row.run) {
-                // The run is waiting for an `alone` key. If the key's holder is waiting for a message, this run
+                // The run is waiting for an `exclusive` key. If the key's holder is waiting for a message, this run
                 // eventually stops polling and counts as idle.
                 all &= self.due(row).await.is_none();
             } else if row.state == State::Waiting {

@@ -1,7 +1,7 @@
 //! Backoff for polling, so that days of virtual time pass in a few steps.
 //!
-//! Runs that wait for an `alone` key and workers that wait at a limit poll frequently. The simulator spaces those polls
-//! out exponentially while nothing changes, and resets the interval after any change.
+//! Runs that wait for an `exclusive` key and workers that wait at a limit poll frequently. The simulator spaces those
+//! polls out exponentially while nothing changes, and resets the interval after any change.
 
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Append, Due, LeaseAction};

@@ -24,14 +24,14 @@ pub(crate) fn filter_attempt_faults(context: &Context, options: &mut Vec<Choice>
     }
     options.retain(|option| match option {
         Choice::BlobStoreFails => false,
-        // If a worker may hold an `alone` key or a share of a limit, the exact moment of its death matters.
+        // If a worker may hold an `exclusive` key or a share of a limit, the exact moment of its death matters.
         Choice::DieBefore | Choice::DieAfter => context.sagas.is_contested(),
         _ => true,
     });
 }
 
 /// Limits the search to one secondary fault per schedule, in a call's first attempt or first retry. Only a request in
-/// progress also follows an event, because it can outlast the `alone` key that a competitor waits for.
+/// progress also follows an event, because it can outlast the `exclusive` key that a competitor waits for.
 pub(crate) fn filter_secondary_faults(context: &Context, attempt: u32, options: &mut Vec<Choice>) {
     if !context.chooser.is_searching() {
         return;
@@ -64,7 +64,8 @@ pub(crate) fn filter_commit_faults(context: &Context, append: &Append, options: 
     options.retain(|option| match option {
         // The worker retries the same commit.
         Choice::StoreFails => false,
-        // To other workers, a freeze looks like a death, unless the worker holds an `alone` key or a share of a limit.
+        // To other workers, a freeze looks like a death, unless the worker holds an `exclusive` key or a share of a
+        // limit.
         Choice::Freeze => context.sagas.is_contested(),
         // An unwind reads no signals. Outside an unwind, one early signal is enough, as each wait tries every signal.
         Choice::Post(_) => !is_undoing && Some(*option) == first_post,

@@ -91,14 +91,15 @@ impl SagaSet {
         self.declarations.iter().any(|saga| !saga.once.is_empty())
     }
 
-    /// Whether runs can compete for a limit, an `alone` key or a `once` key.
+    /// Whether runs can compete for a limit, an `exclusive` key or a `once` key.
     pub(crate) fn is_contested(&self) -> bool {
-        self.declarations.iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty()) || self.has_once()
+        self.declarations.iter().any(|saga| saga.exclusive.is_some() || !saga.limits.is_empty()) || self.has_once()
     }
 
     /// Whether a worker could claim a related run or take a key in another run's commit.
     pub(crate) fn can_use_direct_claims(&self) -> bool {
-        let is_candidate = |saga: &Declarations| saga.alone.is_some() || saga.definition.children().next().is_some();
+        let is_candidate =
+            |saga: &Declarations| saga.exclusive.is_some() || saga.definition.children().next().is_some();
         self.declarations.iter().chain(&self.old_declarations).any(is_candidate) || self.has_once()
     }
 

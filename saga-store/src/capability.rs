@@ -6,7 +6,7 @@
 pub enum Capability {
     /// Starting the next turn of an endless saga.
     EndlessSagas,
-    /// Registers, which sagas with `limit`, `alone` or `once` need.
+    /// Registers, which sagas with `limit`, `exclusive` or `once` need.
     Registers,
     /// Stored schedules.
     Schedules,

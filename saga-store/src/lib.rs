@@ -401,7 +401,7 @@ pub trait Store: Any + Send + Sync {
         false
     }
 
-    /// Returns the store's support for registers, if any. Sagas with `limit`, `alone` or `once` need it.
+    /// Returns the store's support for registers, if any. Sagas with `limit`, `exclusive` or `once` need it.
     fn registers(&self) -> Option<&dyn RegisterStore> {
         None
     }

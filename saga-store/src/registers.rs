@@ -1,5 +1,5 @@
 //! Registers: named strings that all workers share and update by compare-and-swap. They hold the state of limits,
-//! `alone` keys, `once` claims, alerts and operator actions, and the ownership records of blobs.
+//! `exclusive` keys, `once` claims, alerts and operator actions, and the ownership records of blobs.
 
 use super::{Store, StoreError, StoreFuture, limits};
 use saga_model::run::RunId;

@@ -26,7 +26,7 @@ fn find(cx: &StepCx<World>) -> Result<Found<u64>, Refused> {
     Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(1) } else { Found::NotApplied })
 }
 
-#[step(compensable(undo = release), idempotent(key), retry(times = 2))]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 2))]
 pub async fn reserve(cx: &StepCx<World>) -> Result<u64, Refused> {
     apply(cx)
 }
@@ -37,7 +37,7 @@ pub async fn release(cx: &StepCx<World>, _made: Option<&u64>) -> Result<(), Refu
 }
 
 /// Borrows the evidence of a reservation.
-#[step(compensable(undo = tear_off), idempotent(key), retry(times = 2))]
+#[step(compensable(undo = tear_off), idempotent(key), retry(max_attempts = 2))]
 pub async fn label(cx: &StepCx<World>, _slot: &Done<reserve>) -> Result<u64, Refused> {
     apply(cx)
 }
@@ -48,25 +48,25 @@ pub async fn tear_off(cx: &StepCx<World>, _slot: &Done<reserve>, _made: Option<&
 }
 
 /// A pivot without requirements.
-#[step(irreversible, idempotent(key), retry(times = 2))]
+#[step(irreversible, idempotent(key), retry(max_attempts = 2))]
 pub async fn publish(cx: &StepCx<World>) -> Result<u64, Refused> {
     apply(cx)
 }
 
 /// A pivot that requires any earlier reservation.
-#[step(irreversible, idempotent(key), retry(times = 2), requires(reserve))]
+#[step(irreversible, idempotent(key), retry(max_attempts = 2), requires(reserve))]
 pub async fn publish_any(cx: &StepCx<World>) -> Result<u64, Refused> {
     apply(cx)
 }
 
 /// A pivot that consumes the evidence of a reservation.
-#[step(irreversible, idempotent(key), retry(times = 2))]
+#[step(irreversible, idempotent(key), retry(max_attempts = 2))]
 pub async fn publish_reserved(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, Refused> {
     apply(cx)
 }
 
 /// A retriable step, which may follow a pivot.
-#[step(verifiable(check = find_thanks), idempotent(key), retriable, retry(times = 2))]
+#[step(verifiable(check = find_thanks), idempotent(key), retriable, retry(max_attempts = 2))]
 pub async fn thank(cx: &StepCx<World>) -> Result<u64, Refused> {
     apply(cx)
 }

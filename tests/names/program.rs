@@ -42,7 +42,7 @@ pub enum AirlineError {
 pub struct Go;
 
 /// Reserves a seat. The step is both compensable and verifiable.
-#[step(compensable(undo = release, needs = output), verifiable(check = find), idempotent(key), retry(times = 2), timeout = "5s")]
+#[step(compensable(undo = release, needs = output), verifiable(check = find), idempotent(key), retry(max_attempts = 2), timeout = "5s")]
 pub async fn reserve(cx: &StepCx<Airline>, flight: u32, passenger: &str) -> Result<String, AirlineError> {
     if flight == 0 { Err(AirlineError::Full { flight }) } else { Ok(cx.env().book(passenger, cx.key())) }
 }

@@ -26,7 +26,7 @@ pub struct Go;
     compensable(undo = refund),
     idempotent(key),
     unknown = review,
-    worth(amount = cents, currency = "EUR"),
+    amount(value = cents, currency = "EUR"),
     approval(above = 10_000),
     link = "https://bank.example/payments?key={key}",
     owner = "payments",

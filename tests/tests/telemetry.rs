@@ -43,12 +43,12 @@ pub async fn sale(cx: &mut Saga, card: Card) -> Result<(), StepError<CardError>>
     Ok(())
 }
 
-#[step(read_only, idempotent, retry(times = 1), timeout = "1ms")]
+#[step(read_only, idempotent, retry(max_attempts = 1), timeout = "1ms")]
 pub async fn hang(_cx: &StepCx) -> Result<(), CardError> {
     std::future::pending().await
 }
 
-#[step(read_only, idempotent, retry(times = 1))]
+#[step(read_only, idempotent, retry(max_attempts = 1))]
 pub async fn overflow(_cx: &StepCx) -> Result<String, CardError> {
     Ok("x".repeat(saga_core::LARGEST_PAYLOAD))
 }

@@ -6,7 +6,7 @@
 /// [`Failure`](crate::Failure). In a saga it is called with the [`Saga`](crate::Saga) in place of the context:
 /// `reserve(cx, &city).await?`.
 ///
-/// Each step declares **exactly one** kind of reversibility: `compensable`, `verifiable` (on its own), `may_stay`,
+/// Each step declares **exactly one** kind of reversibility: `compensable`, `verifiable` (on its own), `no_undo`,
 /// `irreversible` or `read_only`. It also declares **exactly one** of `idempotent`, `not_idempotent` and
 /// `transactional`. The other properties are optional. Durations are strings such as `"200ms"`, `"5s"`, `"2m"`, `"4h"`
 /// and `"7d"`. Durations, owners and numbers can also be constants. A renamed input keeps its name in the journal with
@@ -26,7 +26,7 @@
 /// #     async fn hold(&self, _city: &str, _key: &str) -> Result<u32, PlainFailure> { Ok(17) }
 /// #     async fn release(&self, _key: &str) -> Result<(), PlainFailure> { Ok(()) }
 /// # }
-/// #[step(compensable(undo = release, retry(times = 12)), idempotent(key))]
+/// #[step(compensable(undo = release, retry(max_attempts = 12)), idempotent(key))]
 /// async fn reserve(cx: &StepCx<Airline>, city: &str) -> Result<u32, PlainFailure> {
 ///     cx.env().hold(city, cx.key()).await
 /// }
@@ -63,7 +63,7 @@
 /// default is the step's timeout. A nested `retry(..)` sets the retry policy of the lookups.
 /// ```
 /// # use typed_sagas::{Found, PlainFailure, StepCx, step};
-/// #[step(verifiable(check = find, settle = "10s", retry(times = 5)), idempotent)]
+/// #[step(verifiable(check = find, settle = "10s", retry(max_attempts = 5)), idempotent)]
 /// async fn save_draft(_cx: &StepCx, text: &str) -> Result<usize, PlainFailure> {
 ///     Ok(text.len())
 /// }
@@ -84,13 +84,13 @@
 /// }
 /// ```
 ///
-/// ## `may_stay`
+/// ## `no_undo`
 /// The effect, such as an email, may stay when the run is undone, and cannot be looked up. After a lost reply, the
-/// effect may or may not exist, and no review is opened. Combining `may_stay` with `worth` causes the warning
+/// effect may or may not exist, and no review is opened. Combining `no_undo` with `amount` causes the warning
 /// `money_may_stay`.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
-/// #[step(may_stay, not_idempotent)]
+/// #[step(no_undo, not_idempotent)]
 /// async fn mail(_cx: &StepCx, to: &str) -> Result<(), PlainFailure> {
 ///     println!("to {to}");
 ///     Ok(())
@@ -124,7 +124,7 @@
 ///
 /// ## `not_idempotent`
 /// The engine never retries the step while its effect may exist. After an unknown outcome, the engine looks up the
-/// effect or opens a review, so the step must be `verifiable` or declare `unknown = review`. A `may_stay` or
+/// effect or opens a review, so the step must be `verifiable` or declare `unknown = review`. A `no_undo` or
 /// `read_only` step needs neither.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
@@ -166,7 +166,7 @@
 /// attempts, a base of 200 ms, a factor of 2.0, a cap of 30 s, and jitter, which last 3 seconds at most.
 /// `retry = CONSTANT` names a [`Retry`](crate::Retry), such as `Retry::PATIENT`, which outlasts an outage of an hour. A
 /// step without `retry` uses the [engine's default](crate::EngineBuilder::default_retry). `timeout` limits one attempt (default: 30 s), and
-/// `within` is the time from the first attempt until retries stop. A `retriable` step never returns `Err` to a saga:
+/// `total_timeout` is the time from the first attempt until retries stop. A `retriable` step never returns `Err` to a saga:
 /// the engine retries it until it succeeds or a person decides.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
@@ -174,9 +174,9 @@
 ///     irreversible,
 ///     idempotent,
 ///     retriable,
-///     retry(times = 20, base = "1s", factor = 1.5, cap = "5m", jitter = false),
+///     retry(max_attempts = 20, initial_interval = "1s", factor = 1.5, max_interval = "5m", jitter = false),
 ///     timeout = "10s",
-///     within = "2h"
+///     total_timeout = "2h"
 /// )]
 /// async fn tell_customer(_cx: &StepCx) -> Result<(), PlainFailure> {
 ///     Ok(())
@@ -205,7 +205,7 @@
 /// | property | means |
 /// | --- | --- |
 /// | `provisional` | before the saga succeeds, each effect must be consumed, undone, or named in the saga's `keeps(..)`. For holds and locks |
-/// | `once(payment = invoice)` | at most one effect exists for each tenant, name and value, across all runs. A second call is not sent, and opens a review. `remembered = "30d"` sets the time for which that outlives a purge |
+/// | `once(payment = invoice)` | at most one effect exists for each tenant, name and value, across all runs. A second call is not sent, and opens a review. `ttl = "30d"` sets the time for which that outlives a purge |
 /// | `requires(a, b \| c)` | `a`, and either `b` or `c`, must have completed on every path to this step. A parameter `&Done<step>` requires the same. A parameter `Done<step>` also [consumes](crate::Done) the evidence |
 /// | `unknown = review` | an unknown outcome opens a review immediately |
 /// | `owner = ".."` | the owner of this step's reviews; defaults to the saga's owner |
@@ -240,7 +240,7 @@
 ///
 /// | property | means |
 /// | --- | --- |
-/// | `worth(amount = cents, currency = "EUR")` | the [`Amount`](crate::Amount) of the effect, in the currency's smallest unit. Both values are expressions over the inputs, and are stored in clear text |
+/// | `amount(value = cents, currency = "EUR")` | the [`Amount`](crate::Amount) of the effect, in the currency's smallest unit. Both values are expressions over the inputs, and are stored in clear text |
 /// | `approval(above = 100_000)` | like `approval = "two"`, but only for amounts above this one |
 /// | `link = "https://.."` | a URL at which operators can find the effect. After the host, it may contain the placeholders `{key}`, `{short_key}` and `{uuid_key}` (the forms of the idempotency key), and `{reference}` (the latest reference that a failure reported) |
 /// | `limit = CONSTANT` | a [`Limit`](crate::Limit) on the attempts of all steps that name it, including their checks and undos, across all workers |
@@ -251,7 +251,7 @@
 /// #[step(
 ///     irreversible,
 ///     idempotent(key),
-///     worth(amount = cents, currency = "EUR"),
+///     amount(value = cents, currency = "EUR"),
 ///     approval(above = 100_000),
 ///     link = "https://bank.example/payments?key={key}",
 ///     limit = BANK
@@ -284,7 +284,7 @@ pub use saga_macros::typed_step as step;
 /// | `after_undo = \|reason, error\| other(input, reason, error)` | a saga to start when a run has been undone. Its arguments may use this saga's inputs, the [`UndoReason`](crate::UndoReason), and the body's error as an `Option`. The closure may omit `error` |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
 /// | `labels(customer: String = order.customer)` | values from the inputs by which runs can be filtered; see [`Label`](crate::Label) |
-/// | `alone(account)`, `alone(account = order.account)` | only one run at a time executes for each value of this input or expression. All sagas that use the same name (`account`) exclude each other |
+/// | `exclusive(account)`, `exclusive(account = order.account)` | only one run at a time executes for each value of this input or expression. All sagas that use the same name (`account`) exclude each other |
 /// | `continues = v1::trip` | this version takes over the open runs of the named version. It compiles only if those runs can continue under the new body; guard new calls with [`since`](crate::since()) |
 /// | `allow(half_done, ..)` | turns off the named warnings for this saga. Each warning shows its name |
 /// | `crate = path` | the path of the library, if this crate does not depend on it directly |

@@ -58,7 +58,7 @@ async fn declared(cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
     cx.env().call("declared")
 }
 
-#[step(read_only, idempotent, retry(base = "200ms"))]
+#[step(read_only, idempotent, retry(initial_interval = "200ms"))]
 async fn partial(cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
     cx.env().call("partial")
 }

@@ -31,7 +31,7 @@ impl Case {
             Shape::Client => Threshold::AtLeast(0.6),
             Shape::Signal => Threshold::AtLeast(0.55),
             Shape::Child => Threshold::AtLeast(0.5),
-            Shape::Alone => Threshold::AtLeast(0.8),
+            Shape::Exclusive => Threshold::AtLeast(0.8),
             Shape::Limit => Threshold::AtLeast(0.85),
         }
     }

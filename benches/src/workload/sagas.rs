@@ -35,7 +35,7 @@ pub async fn release(_cx: &StepCx, _made: Option<&String>) -> Result<(), Never> 
     Ok(())
 }
 
-#[step(verifiable(check = find), may_stay, idempotent(key))]
+#[step(verifiable(check = find), no_undo, idempotent(key))]
 pub async fn record(cx: &StepCx, _slot: Done<reserve>) -> Result<String, Never> {
     std::hint::black_box(cx.key());
     Ok(payload())

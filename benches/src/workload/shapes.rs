@@ -26,7 +26,7 @@ pub(crate) enum Shape {
     /// Runs its second step in a child saga.
     Child,
     /// Holds an exclusive key that no other run wants.
-    Alone,
+    Exclusive,
     /// Runs its second step under a limit that is never reached.
     Limit,
     /// Has a signal and a child, and each step takes [`STEP_TIME`].
@@ -35,7 +35,7 @@ pub(crate) enum Shape {
 
 impl Shape {
     pub(crate) const ALL: [Shape; 7] =
-        [Shape::Plain, Shape::Client, Shape::Signal, Shape::Child, Shape::Alone, Shape::Limit, Shape::Realistic];
+        [Shape::Plain, Shape::Client, Shape::Signal, Shape::Child, Shape::Exclusive, Shape::Limit, Shape::Realistic];
 
     /// Returns the numbers of concurrent sagas at which this shape is measured.
     pub(crate) fn concurrencies(self) -> &'static [usize] {
@@ -53,7 +53,7 @@ impl Shape {
             Shape::Plain | Shape::Client => builder.saga::<three_steps>(),
             Shape::Signal => builder.saga::<with_signal>(),
             Shape::Child => builder.saga::<with_child>().saga::<one_step>(),
-            Shape::Alone => builder.saga::<with_key>(),
+            Shape::Exclusive => builder.saga::<with_key>(),
             Shape::Limit => builder.saga::<with_limit>(),
             Shape::Realistic => builder.saga::<realistic>().saga::<one_slow_step>(),
         };
@@ -75,7 +75,7 @@ impl Shape {
             Shape::Child => {
                 expect_completed(engine.start(with_child(number, payload())).await?.outcome().await?, number)
             }
-            Shape::Alone => expect_completed(engine.start(with_key(number, payload())).await?.outcome().await?, ()),
+            Shape::Exclusive => expect_completed(engine.start(with_key(number, payload())).await?.outcome().await?, ()),
             Shape::Limit => expect_completed(engine.start(with_limit(payload())).await?.outcome().await?, ()),
             Shape::Realistic => {
                 let run = engine.start(realistic(payload())).await?;
@@ -126,7 +126,7 @@ pub async fn with_child(cx: &mut Saga, number: u64, input: String) -> Result<u64
     Ok(number)
 }
 
-#[saga(version = 1, owner = "benches", alone(account))]
+#[saga(version = 1, owner = "benches", exclusive(account))]
 pub async fn with_key(cx: &mut Saga, account: u64, input: String) -> Result<(), StepError<Never>> {
     let _ = (account, input);
     let slot = reserve(cx).await?;
@@ -137,7 +137,7 @@ pub async fn with_key(cx: &mut Saga, account: u64, input: String) -> Result<(), 
 
 const PROVIDER: Limit = Limit::named("provider").at_once(1_000).rate(100_000, Duration::from_secs(1));
 
-#[step(verifiable(check = find), may_stay, idempotent(key), limit = PROVIDER)]
+#[step(verifiable(check = find), no_undo, idempotent(key), limit = PROVIDER)]
 pub async fn record_limited(cx: &StepCx, _slot: Done<reserve>) -> Result<String, Never> {
     std::hint::black_box(cx.key());
     Ok(payload())

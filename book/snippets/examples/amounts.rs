@@ -18,7 +18,7 @@ use typed_sagas::{
     compensable(undo = refund),
     idempotent(key),
     unknown = review,
-    worth(amount = cents, currency = "EUR"),
+    amount(value = cents, currency = "EUR"),
     approval(above = 100_000),
     link = "https://bank.example/payments?key={key}"
 )]

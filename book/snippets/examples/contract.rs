@@ -11,7 +11,7 @@ use typed_sagas::{
 
 // ANCHOR: compensable
 /// Compensable: `release` succeeds even if nothing was reserved.
-#[step(compensable(undo = release, retry(times = 4)), idempotent(key))]
+#[step(compensable(undo = release, retry(max_attempts = 4)), idempotent(key))]
 pub async fn reserve(cx: &StepCx<Gateway>, title: &str, copies: u32) -> Result<u64, GatewayError> {
     cx.env().post("reserve", cx.key(), &format!("{copies} copies of {title}")).await
 }
@@ -57,7 +57,7 @@ pub async fn find_draft(cx: &StepCx<Gateway>) -> Result<Found<u64>, GatewayError
 }
 
 /// An email can be neither undone nor looked up. It is not idempotent, so it is sent at most once.
-#[step(may_stay, not_idempotent)]
+#[step(no_undo, not_idempotent)]
 pub async fn mail(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("mail", cx.key()).await
 }
@@ -72,7 +72,7 @@ pub async fn print(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 
 // ANCHOR: after
 /// May follow a pivot: it is retried until it succeeds or opens a review.
-#[step(verifiable(check = find_notice), idempotent, retriable, retry(times = 20, base = "1s", cap = "5m"))]
+#[step(verifiable(check = find_notice), idempotent, retriable, retry(max_attempts = 20, initial_interval = "1s", max_interval = "5m"))]
 pub async fn notify(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("notify", cx.key()).await
 }

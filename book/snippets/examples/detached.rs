@@ -69,7 +69,7 @@ pub async fn issue_ticket(cx: &StepCx<Gateway>, _seat: Done<reserve_seat>) -> Re
     cx.env().apply("ticket", cx.key()).await
 }
 
-#[step(may_stay, idempotent(key))]
+#[step(no_undo, idempotent(key))]
 pub async fn notify(cx: &StepCx<Gateway>, _traveller: &str, _message: &str) -> Result<u64, GatewayError> {
     cx.env().apply("notify", cx.key()).await
 }

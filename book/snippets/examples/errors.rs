@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use typed_sagas::{Failure, Made, Saga, StepCx, StepError, UndoCx, contract::Class, decide::State, saga, step, undo};
 
-#[step(compensable(undo = cancel_first), idempotent(key), retry(times = 2, base = "1ms"))]
+#[step(compensable(undo = cancel_first), idempotent(key), retry(max_attempts = 2, initial_interval = "1ms"))]
 pub async fn first_choice(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("first_choice", cx.key()).await
 }

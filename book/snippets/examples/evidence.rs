@@ -32,7 +32,7 @@ pub async fn remove_label(
 
 // ANCHOR: consumes
 /// Consumes the evidence: once this step completes, the reservation is no longer undone.
-#[step(verifiable(check = find_handover), may_stay, idempotent(key))]
+#[step(verifiable(check = find_handover), no_undo, idempotent(key))]
 pub async fn hand_over(cx: &StepCx<Gateway>, slot: Done<reserve>) -> Result<u64, GatewayError> {
     cx.env().post("hand_over", cx.key(), &format!("slot {}", *slot)).await
 }
@@ -77,7 +77,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let run = run_scripted(consumed(), &[]).await?;
     assert_eq!(run.status.state, State::Refused);
     assert_eq!(run.sent, ["reserve", "hand_over"]);
-    assert_eq!(run.effects, ["reserve", "hand_over"]); // the handover is `may_stay`
+    assert_eq!(run.effects, ["reserve", "hand_over"]); // the handover is `no_undo`
     Ok(())
 }
 

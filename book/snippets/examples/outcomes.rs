@@ -17,25 +17,25 @@ async fn found(cx: &StepCx<Gateway>) -> Result<Found<u64>, GatewayError> {
 
 // ANCHOR: steps
 /// Idempotent, with an undo that is safe if the effect does not exist.
-#[step(compensable(undo = release), idempotent(key), retry(times = 3, base = "1ms"), timeout = "100ms")]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 3, initial_interval = "1ms"), timeout = "100ms")]
 pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("send", cx.key()).await
 }
 
 /// Not idempotent, but verifiable.
-#[step(irreversible, verifiable(check = find, settle = "0s"), not_idempotent, retry(times = 3, base = "1ms"))]
+#[step(irreversible, verifiable(check = find, settle = "0s"), not_idempotent, retry(max_attempts = 3, initial_interval = "1ms"))]
 pub async fn charge(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("send", cx.key()).await
 }
 
 /// Neither idempotent nor verifiable.
-#[step(irreversible, not_idempotent, unknown = review, retry(times = 3, base = "1ms"))]
+#[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 3, initial_interval = "1ms"))]
 pub async fn print(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("send", cx.key()).await
 }
 
 /// Retriable. The tests call it after a pivot.
-#[step(verifiable(check = find), idempotent(key), retriable, retry(times = 3, base = "1ms"))]
+#[step(verifiable(check = find), idempotent(key), retriable, retry(max_attempts = 3, initial_interval = "1ms"))]
 pub async fn notify(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("send", cx.key()).await
 }

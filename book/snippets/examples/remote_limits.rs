@@ -46,15 +46,15 @@ pub async fn set_balance(cx: &StepCx<Bank>, account: usize, cents: u64) -> Resul
 }
 // ANCHOR_END: limit
 
-// ANCHOR: alone
-/// Without `alone`, two deposits could read the same balance, and one would be lost.
-#[saga(version = 1, owner = "payments", alone(account))]
+// ANCHOR: exclusive
+/// Without `exclusive`, two deposits could read the same balance, and one would be lost.
+#[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn deposit(cx: &mut Saga, account: usize, cents: u64) -> Result<(), StepError<GatewayError>> {
     let before = balance(cx, account).await?;
     set_balance(cx, account, *before + cents).await?;
     Ok(())
 }
-// ANCHOR_END: alone
+// ANCHOR_END: exclusive
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {

@@ -11,7 +11,7 @@ use typed_sagas::{
     store::{MemoryStore, Page},
 };
 
-#[step(compensable(undo = release, retry(times = 2, base = "1ms")), idempotent(key))]
+#[step(compensable(undo = release, retry(max_attempts = 2, initial_interval = "1ms")), idempotent(key))]
 pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await
 }

@@ -12,7 +12,7 @@ use typed_sagas::{
     time::{days, millis, seconds},
 };
 
-#[step(compensable(undo = release), idempotent(key), retry(times = 3, base = "1ms"))]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 3, initial_interval = "1ms"))]
 pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await
 }

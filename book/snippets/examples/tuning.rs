@@ -15,7 +15,7 @@ pub mod payments {
 
     const PROVIDER: Limit = Limit::named("payments").rate(100, seconds(1));
 
-    #[step(may_stay, idempotent, timeout = "10s", limit = PROVIDER)]
+    #[step(no_undo, idempotent, timeout = "10s", limit = PROVIDER)]
     pub async fn authorize(_cx: &StepCx<Bank>) -> Result<(), PlainFailure> {
         Ok(())
     }

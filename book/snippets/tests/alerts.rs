@@ -23,7 +23,7 @@ fn run_promtool_tests(file: &Path) {
     assert!(output.status.success(), "{stdout}{stderr}");
 }
 
-#[step(compensable(undo = refund), idempotent(key), worth(amount = cents, currency = "EUR"))]
+#[step(compensable(undo = refund), idempotent(key), amount(value = cents, currency = "EUR"))]
 async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayError> {
     cx.env().post("charge", cx.key(), &cents.to_string()).await
 }

@@ -36,10 +36,10 @@ pub enum Refusal {
 
 /// Reserves a slot for the submission. The slot is `provisional`: a run cannot succeed and leave it unused.
 #[step(
-    compensable(undo = release_slot, retry(times = 4, base = "100ms", cap = "1s")),
+    compensable(undo = release_slot, retry(max_attempts = 4, initial_interval = "100ms", max_interval = "1s")),
     provisional,
     idempotent(key),
-    retry(times = 5, base = "100ms", cap = "2s", jitter),
+    retry(max_attempts = 5, initial_interval = "100ms", max_interval = "2s", jitter),
     timeout = "2s"
 )]
 pub async fn reserve_slot(cx: &StepCx<Gateway>, submission: &Submission) -> Result<Slot, GatewayError> {
@@ -63,10 +63,10 @@ pub async fn release_slot(
 /// revision is published at most once, whichever run asks.
 #[step(
     irreversible,
-    verifiable(check = find_publication, settle = "1s", retry(times = 10, base = "200ms", cap = "2s")),
+    verifiable(check = find_publication, settle = "1s", retry(max_attempts = 10, initial_interval = "200ms", max_interval = "2s")),
     idempotent(key),
     once(publication = (&submission.id, submission.revision)),
-    retry(times = 4, base = "100ms", cap = "2s", jitter),
+    retry(max_attempts = 4, initial_interval = "100ms", max_interval = "2s", jitter),
     timeout = "2s"
 )]
 pub async fn publish(

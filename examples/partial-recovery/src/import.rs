@@ -4,7 +4,7 @@ use crate::services::{Record, ServiceError, Services};
 use typed_sagas::{Done, Found, Made, Saga, StepCx, StepError, UndoCx, saga, step};
 
 /// Creates the customer's order.
-#[step(compensable(undo = cancel_order, retry(times = 2, base = "10ms")), idempotent, retry(times = 3, base = "10ms"), owner = "warehouse")]
+#[step(compensable(undo = cancel_order, retry(max_attempts = 2, initial_interval = "10ms")), idempotent, retry(max_attempts = 3, initial_interval = "10ms"), owner = "warehouse")]
 pub async fn create_order(cx: &StepCx<Services>, record: &Record) -> Result<String, ServiceError> {
     // The warehouse deduplicates orders by record.
     cx.env().order(record)
@@ -23,7 +23,7 @@ pub async fn cancel_order(cx: &UndoCx<Services>, record: &Record, _made: Made<'_
 /// A false registration incurs a fine, so two operators must agree on an outcome that the check could not determine.
 #[step(
     compensable(undo = deregister, needs = output),
-    verifiable(check = find_registration, settle = "10ms", retry(times = 2, base = "10ms")),
+    verifiable(check = find_registration, settle = "10ms", retry(max_attempts = 2, initial_interval = "10ms")),
     not_idempotent,
     once(registration = record.tax_number),
     approval = "two",
@@ -51,7 +51,13 @@ pub async fn find_registration(cx: &StepCx<Services>, record: &Record) -> Result
 }
 
 /// Notifies the customer. A sent message cannot be undone.
-#[step(irreversible, idempotent(key), retriable, retry(times = 3, base = "10ms"), owner = "mail-room")]
+#[step(
+    irreversible,
+    idempotent(key),
+    retriable,
+    retry(max_attempts = 3, initial_interval = "10ms"),
+    owner = "mail-room"
+)]
 pub async fn notify(
     cx: &StepCx<Services>,
     order: Done<create_order>,

@@ -118,7 +118,7 @@ pub async fn strike(
     idempotent(key),
     once(payment = order.number),
     timeout = "2s",
-    retry(times = 8, base = "50ms", cap = "1s")
+    retry(max_attempts = 8, initial_interval = "50ms", max_interval = "1s")
 )]
 pub async fn charge(cx: &StepCx<Payments>, order: &Order) -> Result<Charge, PaymentError> {
     cx.env().charge(cx.key(), order.cents).await

@@ -38,7 +38,7 @@ pub(crate) struct Goodwill {
     idempotent(key),
     unknown = review,
     timeout = "1h",
-    worth(amount = cents, currency = "EUR"),
+    amount(value = cents, currency = "EUR"),
     approval(above = 10_000),
     link = "https://bank.example/payments?key={key}"
 )]

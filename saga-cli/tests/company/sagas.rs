@@ -34,7 +34,7 @@ pub struct Add {
     unknown = review,
     owner = "payments",
     timeout = "1h",
-    worth(amount = cents, currency = "EUR"),
+    amount(value = cents, currency = "EUR"),
     approval(above = 100_000)
 )]
 pub async fn charge(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteError> {

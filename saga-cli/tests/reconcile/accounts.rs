@@ -9,7 +9,7 @@ use saga_sqlite::SqliteStore;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-#[step(compensable(undo = cancel), idempotent(key), unknown = review, worth(amount = cents, currency = "EUR"))]
+#[step(compensable(undo = cancel), idempotent(key), unknown = review, amount(value = cents, currency = "EUR"))]
 pub async fn collect(cx: &StepCx<FakeRemote>, cents: u64) -> Result<Value, RemoteError> {
     cx.env().act("collect", &cx.key_in(KeyForm::Short), 1).await?;
     Ok(json!({"intent": {"id": format!("pi_{cents}")}}))

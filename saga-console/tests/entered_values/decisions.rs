@@ -8,7 +8,7 @@ use saga_core::{Engine, RunOutcome, Saga, Signal, StepCx, StepError, saga, signa
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 
-#[step(may_stay, not_idempotent, unknown = review, timeout = "200ms")]
+#[step(no_undo, not_idempotent, unknown = review, timeout = "200ms")]
 pub async fn book(cx: &StepCx<FakeRemote>) -> Result<(Decimal, chrono::NaiveDate), RemoteError> {
     cx.env().act("book", cx.key(), 1).await.map(|_| Default::default())
 }

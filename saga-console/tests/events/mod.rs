@@ -64,7 +64,7 @@ pub async fn free_room(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(
     compensable(undo = pay_back),
     idempotent(key),
     unknown = review,
-    worth(amount = cents, currency = "EUR"),
+    amount(value = cents, currency = "EUR"),
     approval(above = 100_000),
     link = "https://bank.example/payments?key={key}&id={short_key}",
     timeout = "30s"

@@ -40,7 +40,7 @@ pub async fn price(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("price", cx.key(), 1).await
 }
 
-#[step(compensable(undo = release), idempotent(key), retry(times = 4, base = "40ms", jitter = false))]
+#[step(compensable(undo = release), idempotent(key), retry(max_attempts = 4, initial_interval = "40ms", jitter = false))]
 pub async fn book(cx: &StepCx<FakeRemote>, _what: u32) -> Result<u64, RemoteError> {
     cx.env().act("book", cx.key(), 1).await
 }

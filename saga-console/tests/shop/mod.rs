@@ -51,7 +51,7 @@ pub async fn free_table(cx: &UndoCx<FakeRemote>, _guests: u32, _made: Option<&u6
 }
 
 // Some tests retry this step from a day-old review, so its idempotency key must stay valid longer than a day.
-#[step(compensable(undo = refund), verifiable(check = find_charge), idempotent(key, remembered = "7d"), unknown = review, owner = "payments", redact(card), timeout = "2s")]
+#[step(compensable(undo = refund), verifiable(check = find_charge), idempotent(key, ttl = "7d"), unknown = review, owner = "payments", redact(card), timeout = "2s")]
 pub async fn charge_card(cx: &StepCx<FakeRemote>, card: &str, cents: u64) -> Result<u64, BankError> {
     let _ = (card, cents);
     bank(cx.env().act("charge_card", cx.key(), 1).await, cx.key())

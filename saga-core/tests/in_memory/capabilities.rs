@@ -28,7 +28,7 @@ pub async fn audit(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "shop", alone(account))]
+#[saga(version = 1, owner = "shop", exclusive(account))]
 pub async fn deposit(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
     signal::<Go>(cx).forever().await;
     Ok(account)
@@ -85,7 +85,7 @@ async fn children_and_detached_runs_are_checked_too() {
 }
 
 #[tokio::test]
-async fn alone_needs_registers_whatever_the_store_claims() {
+async fn exclusive_needs_registers_whatever_the_store_claims() {
     assert_eq!(missing(on_custom_store().saga::<deposit>()).await, ("deposit", Capability::Registers));
     let unusual = Engine::builder(Arc::new(UnusualStore(Arc::new(MemoryStore::new()))), ());
     assert_eq!(missing(unusual.saga::<deposit>()).await, ("deposit", Capability::Registers));

@@ -4,7 +4,7 @@ use saga_core::blobs::{Blob, BlobError};
 use saga_core::simulate::{World, explore};
 use saga_core::{PlainFailure, Saga, StepCx, StepError, again, child, saga, step};
 
-#[step(read_only, idempotent, retry(times = 2))]
+#[step(read_only, idempotent, retry(max_attempts = 2))]
 pub async fn load(cx: &StepCx) -> Result<(), BlobError> {
     if cx.attempt() <= 3 { Err(BlobError::Misplaced("a blob".to_owned())) } else { Ok(()) }
 }

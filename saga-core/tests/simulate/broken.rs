@@ -500,7 +500,7 @@ fn an_output_that_does_not_round_trip_is_found() {
     );
 }
 
-#[step(may_stay, not_idempotent)]
+#[step(no_undo, not_idempotent)]
 pub async fn mail(cx: &StepCx<World>) -> Result<(), RemoteError> {
     cx.env().add(cx.key());
     Ok(())
@@ -512,7 +512,7 @@ pub async fn mailing(cx: &mut Saga) -> Result<bool, StepError<RemoteError>> {
 }
 
 #[test]
-fn a_may_stay_step_may_have_an_unknown_outcome() {
+fn a_no_undo_step_may_have_an_unknown_outcome() {
     let summary = explorer(mailing).run().unwrap_or_else(|found| panic!("{found}"));
     assert!(summary.ends.keys().any(|end| end.contains("there: mail")), "{summary}");
 }

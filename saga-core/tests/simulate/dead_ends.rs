@@ -5,7 +5,7 @@ use saga_core::simulate::{World, explore};
 use saga_core::time::{days, hours};
 use saga_core::{PlainFailure, Saga, StepCx, all, saga, step};
 
-#[step(irreversible, verifiable(check = find, settle = "1s"), not_idempotent, retry(times = 3, base = "1m", cap = "1h"))]
+#[step(irreversible, verifiable(check = find, settle = "1s"), not_idempotent, retry(max_attempts = 3, initial_interval = "1m", max_interval = "1h"))]
 pub async fn post(cx: &StepCx<World>) -> Result<(), PlainFailure> {
     let key = cx.key().to_owned();
     let sent = cx.env().send(move |world| world.add(&key)).await;
@@ -29,7 +29,7 @@ fn a_resend_after_a_check_obeys_retry_after() {
     assert_eq!(ends, ["completed, there: post"]);
 }
 
-#[step(irreversible, retriable, idempotent(key), retry(times = 1))]
+#[step(irreversible, retriable, idempotent(key), retry(max_attempts = 1))]
 pub async fn pay(cx: &StepCx<World>, supplier: u32) -> Result<u32, PlainFailure> {
     cx.env().apply(cx.key());
     Ok(supplier)
@@ -66,7 +66,7 @@ fn a_mark_gets_past_a_stored_refusal() {
     setup().prove();
 }
 
-#[step(compensable(undo = void, until = "2h"), idempotent(key))]
+#[step(compensable(undo = void, expires_after = "2h"), idempotent(key))]
 pub async fn hold(cx: &StepCx<World>) -> Result<(), PlainFailure> {
     cx.env().apply(cx.key());
     Ok(())
@@ -81,7 +81,7 @@ pub async fn rental(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn a_retry_sends_an_expired_undo() {
-    // The lease of a dead worker outlasts `until`.
+    // The lease of a dead worker outlasts `expires_after`.
     let summary = explore(rental).environment(World::clone).lease(days(1)).events(0).faults(1).prove();
     assert!(summary.ends.contains_key("review (undo_failed), there: hold"), "{summary}");
 }

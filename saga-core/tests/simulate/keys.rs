@@ -7,7 +7,7 @@ use saga_core::{Found, KeyForm, Made, Saga, StepCx, StepError, UndoCx, saga, ste
 /// The simulated world, and the key forms used by the step, its check and its undo, in that order.
 pub struct Provider(World, [KeyForm; 3]);
 
-#[step(compensable(undo = refund), verifiable(check = find, settle = "10s"), idempotent(key), retry(times = 1))]
+#[step(compensable(undo = refund), verifiable(check = find, settle = "10s"), idempotent(key), retry(max_attempts = 1))]
 pub async fn pay(cx: &StepCx<Provider>) -> Result<u64, RemoteError> {
     cx.env().0.apply(&cx.key_in(cx.env().1[0]));
     Ok(1)

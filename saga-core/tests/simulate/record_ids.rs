@@ -59,7 +59,7 @@ async fn find(cx: &StepCx<Disks>, id: &str) -> Reply<Found<()>> {
     Ok(if exists { Found::Applied(()) } else { Found::NotApplied })
 }
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 async fn label(cx: &StepCx<Disks>, id: &str) -> Reply {
     cx.env().put(id).await
 }

@@ -94,7 +94,7 @@ fn the_faults_reach_the_child_of_each_turn() {
     }
 }
 
-#[step(irreversible, verifiable(check = find), idempotent(key), retry(times = 2), timeout = "3h")]
+#[step(irreversible, verifiable(check = find), idempotent(key), retry(max_attempts = 2), timeout = "3h")]
 pub async fn print(cx: &StepCx<World>) -> Result<(), PlainFailure> {
     cx.env().apply(cx.key());
     Ok(())
@@ -134,7 +134,7 @@ pub async fn write_balance(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "bank", alone(account))]
+#[saga(version = 1, owner = "bank", exclusive(account))]
 pub async fn deposit(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
     write_balance(cx).await?;
     Ok(account)
@@ -192,7 +192,7 @@ pub async fn flag(cx: &StepCx<World>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "shop", alone(account))]
+#[saga(version = 1, owner = "shop", exclusive(account))]
 pub async fn hurried(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
     flag(cx).await?;
     first!(

@@ -8,16 +8,16 @@ use saga_model::payload::{Payload, PayloadError};
 use std::time::Duration;
 
 /// Computes the amount of a call from its inputs.
-pub type Worth = fn(&InputReader<'_>) -> Result<Amount, DecodeError>;
+pub type AmountOf = fn(&InputReader<'_>) -> Result<Amount, DecodeError>;
 
-/// The name of a saga's `alone` key, and the function that computes its value from the inputs.
-pub type Alone = (&'static str, fn(&InputReader<'_>) -> Result<String, DecodeError>);
+/// The name of a saga's `exclusive` key, and the function that computes its value from the inputs.
+pub type Exclusive = (&'static str, fn(&InputReader<'_>) -> Result<String, DecodeError>);
 
 /// The declarations of a step that are not part of its contract.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Extras {
-    /// `worth(..)`.
-    pub worth: Option<Worth>,
+    /// `amount(..)`.
+    pub amount: Option<AmountOf>,
     /// `approval(above = ..)`.
     pub two_people_above: Option<u64>,
     /// `limit = ..`.
@@ -28,7 +28,7 @@ pub struct Extras {
     pub once: Option<Once>,
 }
 
-/// A step's `once(name = value, remembered = "..")`.
+/// A step's `once(name = value, ttl = "..")`.
 #[derive(Debug, Clone, Copy)]
 pub struct Once {
     /// The name of the business key. Steps with the same name share their claims.

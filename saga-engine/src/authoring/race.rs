@@ -17,7 +17,7 @@ use std::sync::Arc;
 /// - Their waits end and consume no further signals.
 /// - The engine waits for the outcomes of their steps and children, and undoes them in reverse order. Only then does
 ///   the body continue.
-/// - The compiler therefore rejects a branch with a step that cannot be undone. The exception is a `may_stay` step
+/// - The compiler therefore rejects a branch with a step that cannot be undone. The exception is a `no_undo` step
 ///   without a check.
 ///
 /// `first!(cx, item in items => { .. })` runs one branch per item, and returns `Ok(None)` if there are no items. The

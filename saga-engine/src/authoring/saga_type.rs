@@ -131,9 +131,9 @@ pub trait SagaType: Sized + 'static {
     /// The parameters that reach nothing but inputs of steps. Each input is an index into `STEPS`, and a position.
     #[doc(hidden)]
     const INPUT_USES: &'static [(&'static str, &'static [(usize, usize)])] = &[];
-    /// The saga's `alone` key. Only one run at a time executes for each value of the key.
+    /// The saga's `exclusive` key. Only one run at a time executes for each value of the key.
     #[doc(hidden)]
-    const ALONE: Option<super::Alone> = None;
+    const ALONE: Option<super::Exclusive> = None;
     /// The items of `keeps(..)`.
     #[doc(hidden)]
     const KEEPS: &'static [saga_model::contract::Keep] = &[];

@@ -79,7 +79,7 @@ pub const fn inherited_extras(
     let mut extras = match wrapped {
         Some(extras) => extras,
         None if limit.is_none() && link.is_none() => return None,
-        None => Extras { worth: None, two_people_above: None, limit: None, link: None, once: None },
+        None => Extras { amount: None, two_people_above: None, limit: None, link: None, once: None },
     };
     if limit.is_some() {
         extras.limit = limit;

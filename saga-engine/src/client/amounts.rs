@@ -22,7 +22,7 @@ pub struct Sums {
     pub left_behind: u64,
 }
 
-/// The total worth of the effects of a set of runs, by currency.
+/// The total amount of the effects of a set of runs, by currency.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct Amounts(BTreeMap<String, Sums>);

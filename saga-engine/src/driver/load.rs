@@ -1,8 +1,8 @@
 //! Creates a driver for a new run, a claimed run or a reclaimed one, and reloads it when memory and store disagree.
 
-use super::alone::KeyState;
 use super::attempts::Attempts;
 use super::body_driver::BodyDriver;
+use super::exclusive::KeyState;
 use super::inbox::Inbox;
 use super::journal_buffer::JournalBuffer;
 use super::{PendingCreate, RunDriver, Stop};

@@ -9,10 +9,10 @@
 //! It coordinates the [`BodyDriver`], the [`JournalBuffer`], the [`Attempts`] and the [`Inbox`], which are independent.
 
 mod after_undo;
-mod alone;
 mod attempts;
 mod body_driver;
 mod checkpoint;
+mod exclusive;
 pub(crate) mod execution;
 mod inbox;
 mod journal_buffer;
@@ -25,12 +25,12 @@ mod persist;
 mod turns;
 mod validation;
 
-pub(super) use self::alone::sweep_keys;
+pub(super) use self::exclusive::sweep_keys;
 pub(super) use self::once::sweep_claims;
 
-use self::alone::KeyState;
 use self::attempts::Attempts;
 use self::body_driver::BodyDriver;
+use self::exclusive::KeyState;
 use self::inbox::Inbox;
 use self::journal_buffer::{JournalBuffer, notifies_owner, starts_run};
 use self::limits::Tickets;
@@ -106,7 +106,7 @@ enum WaitFor {
     Until(Option<Timestamp>),
     /// Like `Until`, but a permit from a limit also ends the wait.
     Permit(Option<Timestamp>),
-    /// The exclusive key of `alone`. The wait also ends at the given time.
+    /// The exclusive key of `exclusive`. The wait also ends at the given time.
     Key(Option<Timestamp>),
     /// The registers of these calls' `once` claims. A wait for an attempt also ends at the given time.
     Claims(Vec<CallNumber>, Option<Timestamp>),
@@ -260,7 +260,7 @@ impl RunDriver {
             WaitFor::Until(_) if self.must_retain_key() => Box::pin(self.retain_key(shared)).await,
             WaitFor::Until(until) => self.suspend(shared, until).await,
             WaitFor::End => {
-                match self.registered.alone {
+                match self.registered.exclusive {
                     Some(_) => Box::pin(self.end_with_key(shared)).await?,
                     None => self.persist(shared, LeaseAction::Release(Due::Never), true).await?,
                 }

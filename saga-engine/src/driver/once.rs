@@ -130,8 +130,8 @@ impl RunDriver {
 
     fn can_assume_free(&self, shared: &Shared, call: CallNumber) -> bool {
         let is_intent = |entry: &Entry| matches!(entry, Entry::StepIntended { .. }) && entry.call() == Some(call);
-        // A commit changes at most one register, and that of a new run may be its `alone` key.
-        let has_register = self.journal.claim.is_some() || self.create.is_some() && self.registered.alone.is_some();
+        // A commit changes at most one register, and that of a new run may be its `exclusive` key.
+        let has_register = self.journal.claim.is_some() || self.create.is_some() && self.registered.exclusive.is_some();
         shared.writer.has_extras()
             && !has_register
             && self.claims.as_ref().is_none_or(|claims| !claims.is_contended)

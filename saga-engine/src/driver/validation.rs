@@ -102,14 +102,15 @@ impl RunDriver {
         }
     }
 
-    /// Returns the entry that records the amount of a call, if its step declares `worth`.
+    /// Returns the entry that records the amount of a call, if its step declares `amount`.
     pub(super) fn amount_entry(&self, call: CallNumber) -> Option<Entry> {
         let step = self.run.step(call)?;
-        let worth = self.registered.steps.extras.get(step.step.as_str())?.worth?;
+        let amount = self.registered.steps.extras.get(step.step.as_str())?.amount?;
         let evidence = self.run.outputs(step.needs.iter().chain(&step.consumes));
-        let amount = catch_panic(|| worth(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
+        let amount =
+            catch_panic(|| amount(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
         if amount.is_none() {
-            warn!(run = %self.id(), step = step.step, "an expression in `worth(..)` panicked: the call has no amount");
+            warn!(run = %self.id(), step = step.step, "an expression in `amount(..)` panicked: the call has no amount");
         }
         let Amount { units, currency, .. } = amount?;
         let currency = currency[..currency.floor_char_boundary(MAX_CURRENCY_LEN)].trim();

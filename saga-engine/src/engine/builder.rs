@@ -97,8 +97,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Undos and checks that declare no policy use it too, if it lasts longer than their own default. They still give
     /// up after 1,000 attempts or a day of delays, so that a person learns of the effect.
     ///
-    /// A declared policy is never replaced. The fields that `retry(times = 3)` omits come from the built-in default,
-    /// not from this one.
+    /// A declared policy is never replaced. The fields that `retry(max_attempts = 3)` omits come from the built-in
+    /// default, not from this one.
     ///
     /// The policy is not stored. It applies to open runs too, and needs no new saga version. Give all engines of a
     /// store the same policy. [`EngineBuilder::start`] fails if it is invalid.
@@ -201,7 +201,7 @@ impl EngineBuilder<()> {
         // Ignore an error, because `supports` can fail on a store that has the capability. If the store is down, the
         // next request reports the outage.
         let is_missing = matches!(self.store.supports(capability).await, Ok(false))
-            // A wrapper may forward `supports` but not `registers`. Limits and `alone` would then be ignored.
+            // A wrapper may forward `supports` but not `registers`. Limits and `exclusive` would then be ignored.
             || (capability == Capability::Registers && self.store.registers().is_none());
         if is_missing {
             return Err(BuildError::CapabilityMissing { saga, version, capability });

@@ -1,11 +1,13 @@
-//! How far a worker has scanned the store for runs that need an exclusive key. `driver/alone/scan.rs` does the scans.
+//! How far a worker has scanned the store for runs that need an exclusive key. `driver/exclusive/scan.rs` does the
+//! scans.
 
 use saga_model::run::{RunId, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-/// Keyed by the name in `alone(..)`. A scan holds the lock, so all runs that queue for the lock share the next scan.
+/// Keyed by the name in `exclusive(..)`. A scan holds the lock, so all runs that queue for the lock share the next
+/// scan.
 pub(crate) type KeyScans = Mutex<BTreeMap<&'static str, KeyScan>>;
 
 #[derive(Debug, Default)]

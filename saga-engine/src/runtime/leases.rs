@@ -44,7 +44,7 @@ pub(crate) struct HeldLease {
     /// When the store confirmed the lease. The response to an earlier renewal request may omit it although it is valid.
     confirmed_at: Mutex<Option<Instant>>,
     lost: AtomicBool,
-    /// Whether the commit that creates the run also acquires its `alone` key.
+    /// Whether the commit that creates the run also acquires its `exclusive` key.
     created_with_key: AtomicBool,
     inbox_last: AtomicU64,
     /// Inbox items that this worker has committed itself, and so need not read.
@@ -156,7 +156,7 @@ impl HeldLeases {
         self.with(|runs| runs.contains_key(&run))
     }
 
-    /// Returns whether this worker holds the run, and acquired its `alone` key when it created it.
+    /// Returns whether this worker holds the run, and acquired its `exclusive` key when it created it.
     pub(crate) fn was_created_with_key(&self, run: RunId) -> bool {
         self.with(|runs| runs.get(&run).is_some_and(|lease| lease.created_with_key.load(Ordering::Acquire)))
     }

@@ -5,7 +5,7 @@ use super::changed_keys::ChangedKeys;
 use super::input_uses::InputUses;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable, Types};
 use crate::authoring::{
-    self, AfterUndo, Alone, Extras, Identity, Labels, RunsOn, SagaType, SignalShape, can_begin, identity_of,
+    self, AfterUndo, Exclusive, Extras, Identity, Labels, RunsOn, SagaType, SignalShape, can_begin, identity_of,
 };
 use crate::storage::new_run;
 use saga_model::contract::{Keep, KeyMemory, Limit, RaisedTimeout, SettleWindow};
@@ -37,9 +37,9 @@ pub(crate) struct RegisteredSaga {
     input_uses: InputUses,
     pub(crate) has_parts: bool,
     pub(crate) keeps: &'static [Keep],
-    pub(crate) alone: Option<Alone>,
-    /// Whether `alone` comes from a later version of the saga.
-    pub(crate) inherits_alone: bool,
+    pub(crate) exclusive: Option<Exclusive>,
+    /// Whether `exclusive` comes from a later version of the saga.
+    pub(crate) inherits_exclusive: bool,
     /// The names of its steps that have a limit.
     pub(crate) limited: Vec<&'static str>,
     /// The names of its steps that declare `once`.
@@ -99,8 +99,8 @@ impl RegisteredSaga {
             input_uses: InputUses { parameters: S::INPUT_USES, steps: S::STEPS },
             has_parts: S::HAS_PARTS,
             keeps: S::KEEPS,
-            alone: S::ALONE,
-            inherits_alone: false,
+            exclusive: S::ALONE,
+            inherits_exclusive: false,
             identity: identity_of::<S>(),
             earlier: S::earlier_versions(),
             types,
@@ -129,7 +129,7 @@ impl RegisteredSaga {
     }
 
     pub(crate) fn needs_registers(&self) -> bool {
-        (self.alone.is_some() && !self.inherits_alone)
+        (self.exclusive.is_some() && !self.inherits_exclusive)
             || self.steps.extras.values().any(|extras| extras.limit.is_some() || extras.once.is_some())
     }
 
@@ -212,7 +212,7 @@ impl Registry {
             self.sagas.values().filter(|other| (&other.row.saga, other.row.version) == (&row.saga, row.version));
         let other = namesakes.find(|other| other.row != *row || has_other_type(other)).map(|other| other.identity);
         self.sagas.insert(row.clone(), Arc::new(registered));
-        self.inherit_alone(definition.name);
+        self.inherit_exclusive(definition.name);
         other
     }
 
@@ -222,35 +222,36 @@ impl Registry {
             .insert(row.clone(), Arc::new(RegisteredSaga { row, stored_revision: Some(revision), ..saga.clone() }));
     }
 
-    /// Copies a later version's `alone` to the versions that predate it, so that their open runs hold the key too.
-    fn inherit_alone(&mut self, name: &str) {
+    /// Copies a later version's `exclusive` to the versions that predate it, so that their open runs hold the key too.
+    fn inherit_exclusive(&mut self, name: &str) {
         let rows: Vec<DefinitionRow> = self.sagas.keys().filter(|row| row.saga == name).cloned().collect();
         for row in rows {
-            let later = self.later_alone(&row);
+            let later = self.later_exclusive(&row);
             // The `Arc`s are not shared yet during registration.
             if let Some(saga) = self.sagas.get_mut(&row).and_then(Arc::get_mut)
-                && (saga.alone.is_none() || saga.inherits_alone)
+                && (saga.exclusive.is_none() || saga.inherits_exclusive)
             {
-                (saga.alone, saga.inherits_alone) = (later, later.is_some());
+                (saga.exclusive, saga.inherits_exclusive) = (later, later.is_some());
             }
         }
     }
 
-    /// Returns the `alone` of the lowest version that declares one, among `row` and later versions.
-    fn later_alone(&self, row: &DefinitionRow) -> Option<Alone> {
+    /// Returns the `exclusive` of the lowest version that declares one, among `row` and later versions.
+    fn later_exclusive(&self, row: &DefinitionRow) -> Option<Exclusive> {
         let later = self.sagas.values().filter(|saga| saga.row.saga == row.saga && saga.row.version >= row.version);
-        let declaring = later.filter(|saga| saga.alone.is_some() && !saga.inherits_alone);
-        declaring.min_by_key(|saga| (saga.row.version, saga.row.fingerprint.0))?.alone
+        let declaring = later.filter(|saga| saga.exclusive.is_some() && !saga.inherits_exclusive);
+        declaring.min_by_key(|saga| (saga.row.version, saga.row.fingerprint.0))?.exclusive
     }
 
-    /// Returns the `alone` that applies to the runs of a definition, even if this worker does not have that version.
-    pub(crate) fn alone_of(&self, row: &DefinitionRow) -> Option<Alone> {
-        self.get(row).map_or_else(|| self.later_alone(row), |saga| saga.alone)
+    /// Returns the `exclusive` that applies to the runs of a definition, even if this worker does not have that
+    /// version.
+    pub(crate) fn exclusive_of(&self, row: &DefinitionRow) -> Option<Exclusive> {
+        self.get(row).map_or_else(|| self.later_exclusive(row), |saga| saga.exclusive)
     }
 
-    /// Returns the names of the sagas whose `alone` has this name.
+    /// Returns the names of the sagas whose `exclusive` has this name.
     pub(crate) fn with_key(&self, name: &str) -> BTreeSet<&'static str> {
-        let sagas = self.sagas.values().filter(|saga| saga.alone.is_some_and(|(key, _)| key == name));
+        let sagas = self.sagas.values().filter(|saga| saga.exclusive.is_some_and(|(key, _)| key == name));
         sagas.map(|saga| saga.definition.name).collect()
     }
 
@@ -363,7 +364,7 @@ impl Registry {
             )
         };
         let step_notes = |(name, extras): (&&str, &Extras)| {
-            let (has_worth, link) = (extras.worth.is_some(), extras.link.map(str::to_owned));
+            let (has_worth, link) = (extras.amount.is_some(), extras.link.map(str::to_owned));
             ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
         };
         let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
@@ -374,7 +375,7 @@ impl Registry {
             is_coded: false,
             origin: Some(self.origin(saga)),
             revision: Some(saga.revision()),
-            is_exclusive: Some(saga.alone.is_some()),
+            is_exclusive: Some(saga.exclusive.is_some()),
             success_edges: (0..)
                 .zip(saga.definition.edges)
                 .filter(|(_, edge)| edge.on == On::Done)
@@ -409,8 +410,8 @@ impl Registry {
         all.all(|limit| *limits.entry(limit.name).or_insert(limit) == limit).then_some(limits)
     }
 
-    pub(crate) fn has_alone(&self) -> bool {
-        self.sagas.values().any(|saga| saga.alone.is_some())
+    pub(crate) fn has_exclusive(&self) -> bool {
+        self.sagas.values().any(|saga| saga.exclusive.is_some())
     }
 
     pub(crate) fn has_once(&self) -> bool {
@@ -418,7 +419,8 @@ impl Registry {
     }
 
     pub(crate) fn with_amounts(&self) -> BTreeSet<&'static str> {
-        let has_amounts = |saga: &&Arc<RegisteredSaga>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
+        let has_amounts =
+            |saga: &&Arc<RegisteredSaga>| saga.steps.extras.values().any(|extras| extras.amount.is_some());
         self.sagas.values().filter(has_amounts).map(|saga| saga.definition.name).collect()
     }
 

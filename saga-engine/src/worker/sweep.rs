@@ -36,10 +36,10 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
                 Err(error) => warn!(%error, "could not remove the `once` claims that have ended"),
             }
         }
-        if shared.registry.has_alone() {
+        if shared.registry.has_exclusive() {
             match sweep_keys(&shared, next_key.as_deref()).await {
                 Ok(next) => next_key = next,
-                Err(error) => warn!(%error, "could not remove the `alone` registers of runs that have ended"),
+                Err(error) => warn!(%error, "could not remove the `exclusive` registers of runs that have ended"),
             }
         }
     }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 type Failed = StepError<PlainFailure>;
 
-#[step(compensable(undo = release), idempotent, timeout = "10s", retry(times = 9))]
+#[step(compensable(undo = release), idempotent, timeout = "10s", retry(max_attempts = 9))]
 pub async fn reserve(cx: &StepCx) -> Result<(), PlainFailure> {
     match cx.attempt() {
         1 => Err(PlainFailure::transient("busy\n INFO run ended\u{1b}[0m")),

@@ -60,7 +60,7 @@ impl Bank {
     }
 }
 
-#[step(compensable(undo = credit), idempotent(key, remembered = "30m"))]
+#[step(compensable(undo = credit), idempotent(key, ttl = "30m"))]
 async fn debit(cx: &StepCx<Arc<Bank>>) -> Result<(), PlainFailure> {
     cx.env().apply("debit", cx.key())
 }
@@ -69,7 +69,7 @@ async fn credit(cx: &UndoCx<Arc<Bank>>, _made: Made<'_, ()>) -> Result<(), Plain
     cx.env().apply("credit", cx.undo_key())
 }
 
-#[step(compensable(undo = release), idempotent(key, remembered = "30m"), retry(times = 2))]
+#[step(compensable(undo = release), idempotent(key, ttl = "30m"), retry(max_attempts = 2))]
 async fn hold(cx: &StepCx<Arc<Bank>>) -> Result<(), PlainFailure> {
     cx.env().apply("hold", cx.key())
 }

@@ -8,24 +8,24 @@ use syn::{Expr, ExprLit, Lit};
 
 pub(super) fn check(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
-    if let (Some(at), Some(worth)) = (settings.get("amount"), settings.inside("amount")) {
-        let values: Vec<&Expr> = ["amount", "currency"].into_iter().filter_map(|name| worth.expression(name)).collect();
+    if let (Some(at), Some(amount)) = (settings.get("amount"), settings.inside("amount")) {
+        let values: Vec<&Expr> = ["value", "currency"].into_iter().filter_map(|name| amount.expression(name)).collect();
         if settings.has("read_only") {
-            errors.at(at, messages::READ_ONLY_WORTH);
-        } else if values.len() < 2 && !worth.has_unread() {
-            errors.at(at, messages::WORTH_INCOMPLETE);
+            errors.at(at, messages::READ_ONLY_AMOUNT);
+        } else if values.len() < 2 && !amount.has_unread() {
+            errors.at(at, messages::AMOUNT_INCOMPLETE);
         }
-        if let Some(may_stay) = settings.get("no_undo") {
-            errors.warn(may_stay.span(), messages::MONEY_MAY_STAY);
+        if let Some(no_undo) = settings.get("no_undo") {
+            errors.warn(no_undo.span(), messages::MONEY_MAY_STAY);
         }
-        if let Some(Expr::Lit(ExprLit { lit, .. })) = worth.expression("currency")
+        if let Some(Expr::Lit(ExprLit { lit, .. })) = amount.expression("currency")
             && !matches!(lit, Lit::Str(text) if !text.value().trim().is_empty())
         {
             errors.at(lit, messages::BAD_CURRENCY);
         }
         for name in settings.names("redact").into_iter().flatten().map(ToString::to_string) {
             if let Some(value) = values.iter().find(|value| mentions(value, &name)) {
-                errors.at(value, messages::worth_is_redacted(&name));
+                errors.at(value, messages::amount_is_redacted(&name));
             }
         }
     }
@@ -33,7 +33,7 @@ pub(super) fn check(step: &StepModel, errors: &mut Errors) {
         && !settings.has("amount")
         && !settings.mentioned("amount")
     {
-        errors.at(above, messages::ABOVE_WITHOUT_WORTH);
+        errors.at(above, messages::ABOVE_WITHOUT_AMOUNT);
     }
     if let Some(link) = settings.text("link")
         && let Some(error) = link_error(&link.value())

@@ -178,12 +178,12 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
             // A read can safely be sent again.
             let verified = settings.has("verifiable") || settings.has("read_only");
             // The outcome of a `no_undo` step does not have to be known.
-            let may_stay = settings.has("no_undo");
-            if !reviewed && !verified && !may_stay {
+            let no_undo = settings.has("no_undo");
+            if !reviewed && !verified && !no_undo {
                 errors.at(at, messages::NOT_IDEMPOTENT_UNVERIFIED);
             }
-            if let (true, false, Some(retriable)) = (may_stay, reviewed || verified, settings.get("retriable")) {
-                errors.at(retriable, messages::MAY_STAY_RETRIABLE);
+            if let (true, false, Some(retriable)) = (no_undo, reviewed || verified, settings.get("retriable")) {
+                errors.at(retriable, messages::NO_UNDO_RETRIABLE);
             }
             if let (Some(lookup), Some(inside)) = (settings.get("verifiable"), settings.inside("verifiable"))
                 && !inside.has("settle")
@@ -203,7 +203,7 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
     }
     let Some(key) = settings.get_inside("idempotent", "key") else {
         if let Some(at) = settings.get_inside("idempotent", "ttl") {
-            errors.at(at, messages::REMEMBERED_WITHOUT_KEY);
+            errors.at(at, messages::TTL_WITHOUT_KEY);
         }
         return;
     };

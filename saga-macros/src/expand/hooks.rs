@@ -14,7 +14,7 @@ use syn::spanned::Spanned;
 pub(super) fn constants(saga: &SagaModel) -> TokenStream {
     let function = inputs::renamed_path(&saga.item.signature.ident, &saga.settings);
     let function = function.map(|path| quote!(const FUNCTION: &'static str = #path;));
-    [function, after_undo(saga), labels(saga), alone(saga), keeps(saga), input_uses::constant(saga)]
+    [function, after_undo(saga), labels(saga), exclusive(saga), keeps(saga), input_uses::constant(saga)]
         .into_iter()
         .flatten()
         .collect()
@@ -50,14 +50,14 @@ fn key_name(key: &Key, inputs: &[Parameter]) -> String {
     inputs::input_name(&key.name, if key.is_shorthand { inputs } else { &[] })
 }
 
-fn alone(saga: &SagaModel) -> Option<TokenStream> {
+fn exclusive(saga: &SagaModel) -> Option<TokenStream> {
     let (krate, key @ Key { value, .. }) = (&saga.krate, saga.settings.named("exclusive")?);
     let (name, inputs) = (key_name(key, &saga.inputs), read_inputs(krate, &saga.inputs));
     let compared = krate_span(krate, value.span());
     let value = quote_spanned!(value.span()=> #compared::__private::compared(&(#value)));
     Some(quote! {
         #[allow(unused_parens)]
-        const ALONE: ::core::option::Option<#krate::__private::Alone> = ::core::option::Option::Some((#name, |__inputs| {
+        const ALONE: ::core::option::Option<#krate::__private::Exclusive> = ::core::option::Option::Some((#name, |__inputs| {
             #inputs
             ::core::result::Result::Ok(#value)
         }));
@@ -67,9 +67,9 @@ fn alone(saga: &SagaModel) -> Option<TokenStream> {
 /// Generates `Step::EXTRAS`, which holds the properties that are not part of the contract.
 pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     let (krate, settings) = (&step.krate, &step.settings);
-    let worth =
-        settings.inside("amount").and_then(|worth| worth.expression("amount").zip(worth.expression("currency")));
-    let worth = worth.map(|(amount, currency)| {
+    let amount =
+        settings.inside("amount").and_then(|amount| amount.expression("value").zip(amount.expression("currency")));
+    let amount = amount.map(|(amount, currency)| {
         let (inputs, at) = (read_inputs(krate, &step.inputs), krate_span(krate, amount.span()));
         let amount = quote_spanned!(amount.span()=> #at::__private::WholeNumber::units(&(#amount)));
         let currency = quote_spanned!(currency.span()=> ::std::string::ToString::to_string(&(#currency)));
@@ -86,13 +86,13 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
         let extras = quote!(#krate::__private::generated::inherited_extras(#wrapped::EXTRAS, #limit, #link));
         return Some(quote!(const EXTRAS: ::core::option::Option<#krate::__private::Extras> = #extras;));
     }
-    let fields = [worth, above, limit, settings.text("link").map(ToTokens::to_token_stream), once(step)];
+    let fields = [amount, above, limit, settings.text("link").map(ToTokens::to_token_stream), once(step)];
     fields.iter().any(Option::is_some).then(|| {
-        let [worth, above, limit, link, once] = fields.map(option);
+        let [amount, above, limit, link, once] = fields.map(option);
         quote! {
             #[allow(unused_parens)]
             const EXTRAS: ::core::option::Option<#krate::__private::Extras> =
-                ::core::option::Option::Some(#krate::__private::Extras { worth: #worth, two_people_above: #above, limit: #limit, link: #link, once: #once });
+                ::core::option::Option::Some(#krate::__private::Extras { amount: #amount, two_people_above: #above, limit: #limit, link: #link, once: #once });
         }
     })
 }

@@ -152,7 +152,7 @@ pub(crate) static LIMIT: Replayed = repeats(
 
 // ---- branches
 
-pub(crate) const AGAIN_IN_A_BRANCH: &str = "a turn cannot end inside a branch or block\nhelp: return a value from the branch or block, and call `continue_as_new` afterwards";
+pub(crate) const TURN_ENDS_IN_A_BRANCH: &str = "a turn cannot end inside a branch or block\nhelp: return a value from the branch or block, and call `continue_as_new` afterwards";
 pub(crate) const RETURN_IN_A_RACE: &str = "this `return` ends the branch, not the saga\nhelp: end the branch with a value that says what happened, and `match` on it after `first!`";
 
 /// Returns the message that shows the correct syntax of a branching macro.

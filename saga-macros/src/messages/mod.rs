@@ -307,10 +307,10 @@ pub(crate) const NEEDS_OUTPUT: &str = "this undo needs the step's output, which 
 pub(crate) const NOT_IDEMPOTENT_UNVERIFIED: &str = "after a lost reply nobody can tell whether this step happened\nhelp: add `verifiable(check = ..)`, or `unknown = review` so \
      that a person decides";
 
-pub(crate) const MAY_STAY_RETRIABLE: &str = "this `no_undo` step cannot be `retriable`\nnote: after a lost reply nobody can tell whether it was sent, which would open a \
+pub(crate) const NO_UNDO_RETRIABLE: &str = "this `no_undo` step cannot be `retriable`\nnote: after a lost reply nobody can tell whether it was sent, which would open a \
      review each time\nhelp: remove `retriable`, and ignore a failure with `let _ = step(cx, ..).await;`";
 
-pub(crate) const REMEMBERED_WITHOUT_KEY: &str =
+pub(crate) const TTL_WITHOUT_KEY: &str =
     "`ttl` applies only to a key\nhelp: write `idempotent(key, ttl = \"..\")`, and send `cx.key()`";
 
 pub(crate) fn key_unused(context: Option<&Ident>) -> String {

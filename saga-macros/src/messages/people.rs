@@ -4,11 +4,11 @@ pub(crate) const ONLY_WITH_ASK: &str =
     "this setting requires `ask`\nhelp: name the team that answers the signal, as in `ask = \"editors\"`";
 pub(crate) const ASKED_REQUEST: &str = "the answer to a request goes to the program that sent it, and cannot go to a person\nhelp: remove `ask` or `answer`";
 pub(crate) const NO_FORM: &str = "a type that uses serde's `untagged`, `tag` or `flatten` cannot be shown as a form or validated\nhelp: remove this attribute, or remove `ask`";
-pub(crate) const WORTH_INCOMPLETE: &str =
-    "`amount(..)` needs both `amount` and `currency`\nhelp: write `amount(amount = cents, currency = \"EUR\")`";
-pub(crate) const READ_ONLY_WORTH: &str =
+pub(crate) const AMOUNT_INCOMPLETE: &str =
+    "`amount(..)` needs both `value` and `currency`\nhelp: write `amount(value = cents, currency = \"EUR\")`";
+pub(crate) const READ_ONLY_AMOUNT: &str =
     "a `read_only` step has no effect that could have an amount\nhelp: remove `amount(..)`";
-pub(crate) const ABOVE_WITHOUT_WORTH: &str = "this step has no amount to compare\nhelp: add `amount(amount = cents, currency = \"EUR\")`, or write `approval = \"two\"`";
+pub(crate) const ABOVE_WITHOUT_AMOUNT: &str = "this step has no amount to compare\nhelp: add `amount(value = cents, currency = \"EUR\")`, or write `approval = \"two\"`";
 pub(crate) const BAD_LINK: &str = "a link begins with `https://` and a host, and has no spaces\nhelp: write `link = \"https://bank.example/payments?key={key}\"`";
 pub(crate) const LINK_WITH_VARIABLE_HOST: &str = "the host of a link is fixed\nnote: a response of the remote service must not send people to another site\nhelp: put `{key}` and `{reference}` after the first `/`";
 pub(crate) const LINK_PLACEHOLDER: &str = "a link has no such placeholder\nhelp: use `{key}`, `{short_key}` or `{uuid_key}` for the effect's key, or `{reference}` for the `reference` of the last failure";
@@ -17,7 +17,7 @@ pub(crate) const BAD_CURRENCY: &str =
 pub(crate) const OUTPUT_CHANGED: &str = "the earlier version has a different output type\nnote: the parents and clients of its open runs expect the old type\nhelp: write the same type in both versions, or remove `continues` and register both";
 pub(crate) const SINCE_OUT_OF_RANGE: &str = "`since` takes a number from 2 to the `version` of this saga\nhelp: the version that added the calls inside its `if`";
 
-pub(crate) fn worth_is_redacted(name: &str) -> String {
+pub(crate) fn amount_is_redacted(name: &str) -> String {
     format!(
         "this step redacts `{name}`, but an amount is stored and shown in clear text\nhelp: compute the amount from another input"
     )

@@ -159,7 +159,7 @@ impl StepContract {
         self.inputs.0.undone_within
     }
 
-    /// Sets the durations that `remembered` and `undone_within` return. Used by generated code.
+    /// Sets the durations that `ttl` and `undone_within` return. Used by generated code.
     #[doc(hidden)]
     pub const fn with_windows(mut self, remembered: Option<Duration>, undone_within: Option<Duration>) -> StepContract {
         (self.inputs.0.remembered, self.inputs.0.undone_within) = (remembered, undone_within);

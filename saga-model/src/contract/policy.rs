@@ -109,7 +109,7 @@ impl StepPolicy {
         {
             return Err(format!(
                 "the service may forget its key within the `timeout` of {timeout:?}\nhelp: use a `timeout` below \
-                 `remembered`, which is {:?}",
+                 `ttl`, which is {:?}",
                 declared.remembered().unwrap_or(super::DEFAULT_MEMORY)
             ));
         }

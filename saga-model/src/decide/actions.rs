@@ -36,7 +36,7 @@ pub(super) fn available_actions(
     let forward = call.map_or(run.phase == RunPhase::Forward, |call| run.goes_forward(call));
     let step = call.and_then(|call| run.step(call));
     let (Some(step), Some(contract)) = (step, contract) else {
-        // An unwind that could not acquire its `alone` key can be retried, although its review names no step.
+        // An unwind that could not acquire its `exclusive` key can be retried, although its review names no step.
         if forward || call.is_none() && reason == Reason::UndoFailed {
             actions.push(Action::Retry);
         }

@@ -1,8 +1,8 @@
 //! Shortens the deadline of an open run if the current code declares an earlier one.
 //!
 //! This applies in two cases: a later version has taken the run over with `continues`, or a step has an undo window
-//! (`until`). In the second case, the deadline must start the unwind before the window closes. The new deadline counts
-//! from now, so that a deploy does not cancel all old runs at once. It is capped at the last moment at which the
+//! (`expires_after`). In the second case, the deadline must start the unwind before the window closes. The new deadline
+//! counts from now, so that a deploy does not cancel all old runs at once. It is capped at the last moment at which the
 //! existing effects can be undone.
 
 use super::{Next, Situation};

@@ -68,7 +68,7 @@ pub enum Directive {
         /// The version that continues the run.
         version: u32,
     },
-    /// The `alone` key that the run is waiting for may be free.
+    /// The `exclusive` key that the run is waiting for may be free.
     Wake,
     /// A worker has obtained a permit for the limit that the run is waiting on.
     PermitGranted,

@@ -1,7 +1,8 @@
 //! Unanswered requests that can take effect after their run has moved on.
 //!
 //! A successful retry does not show that the first request has arrived. Unless the service deduplicates by key, that
-//! request can overwrite later work: the step's own undo, or the work that an `alone` key is meant to keep in order.
+//! request can overwrite later work: the step's own undo, or the work that an `exclusive` key is meant to keep in
+//! order.
 
 use super::{Next, Situation};
 use crate::contract::{Idempotency, StepContract};
@@ -46,7 +47,7 @@ pub fn repeats_early_undo(run: &Run, call: CallNumber, contract: &StepContract, 
         && run.settles_at(call, Phase::Forward, contract).is_some_and(|settled| settled <= now)
 }
 
-/// Under an `alone` key, replaces `next` with a wait if a late request could overwrite the work that follows it.
+/// Under an `exclusive` key, replaces `next` with a wait if a late request could overwrite the work that follows it.
 pub(super) fn keep_order(at: &Situation<'_>, next: Next) -> Next {
     let moves_on = |entry: &Entry| match entry {
         Entry::Ended { end: End::Abandoned { .. } } => false,

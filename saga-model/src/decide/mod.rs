@@ -120,7 +120,7 @@ pub struct Situation<'a> {
     pub fresh: Uuid,
     /// The name of the worker that will perform the attempts.
     pub worker: &'a str,
-    /// The permits that the run has for limited steps, and whether it holds its `alone` key.
+    /// The permits that the run has for limited steps, and whether it holds its `exclusive` key.
     #[doc(hidden)]
     pub permits: Permits<'a>,
     /// The engine's retry policies for the steps, undos and checks that declare none.
@@ -157,7 +157,7 @@ pub enum Next {
         /// The time at which to decide again; `None` if only an event can wake the run.
         until: Option<Timestamp>,
     },
-    /// Like `Suspend`, but also decide again as soon as the run gets a permit or its `alone` key.
+    /// Like `Suspend`, but also decide again as soon as the run gets a permit or its `exclusive` key.
     Blocked {
         /// The permits or the key that the run lacks.
         on: Blocker,
@@ -176,7 +176,7 @@ pub fn next(at: &Situation<'_>) -> Next {
     changed_types::record(at, next)
 }
 
-/// Decides as if the run held its `alone` key.
+/// Decides as if the run held its `exclusive` key.
 fn next_with_key(at: &Situation<'_>) -> Next {
     let run = at.run;
     if run.ended().is_some() {

@@ -1,7 +1,7 @@
-//! Limits and `alone` keys as inputs of a decision.
+//! Limits and `exclusive` keys as inputs of a decision.
 //!
 //! An attempt of a step with a `limit` starts only with a permit, and waiting for one blocks only its own branch.
-//! In a saga with `alone`, no call and no attempt starts unless the run holds its key.
+//! In a saga with `exclusive`, no call and no attempt starts unless the run holds its key.
 
 use super::{BodyState, Next, Situation};
 use crate::contract::Class;
@@ -20,9 +20,9 @@ pub struct Permits<'a> {
     pub once: &'a [&'static str],
     /// The calls that wait for the holder of their claim, in ascending order, and when each looks again.
     pub claim_waits: &'a [(CallNumber, Timestamp)],
-    /// Whether the saga has `alone` and the run does not hold its key.
+    /// Whether the saga has `exclusive` and the run does not hold its key.
     pub lacks_key: bool,
-    /// Whether the run or an ancestor may hold an `alone` key. It matters only to a run with an unanswered attempt.
+    /// Whether the run or an ancestor may hold an `exclusive` key. It matters only to a run with an unanswered attempt.
     pub is_exclusive: bool,
     /// A turn of an endless saga that holds the key, and may never release it. Set only if this run has made calls.
     pub endless_holder: Option<RunId>,
@@ -84,8 +84,8 @@ pub(super) fn blocked(at: &Situation<'_>, on: Blocker, until: Option<Timestamp>)
     Next::Blocked { on, until }
 }
 
-/// Replaces `next` with a wait or a review if it needs the `alone` key and the run does not hold that key. Entries that
-/// only record an event, such as a cancel or a report, need no key.
+/// Replaces `next` with a wait or a review if it needs the `exclusive` key and the run does not hold that key. Entries
+/// that only record an event, such as a cancel or a report, need no key.
 pub(super) fn require_key(at: &Situation<'_>, next: Next) -> Next {
     let needs_key = at.permits.lacks_key
         && match &next {
@@ -107,7 +107,7 @@ pub(super) fn require_key(at: &Situation<'_>, next: Next) -> Next {
 fn starvation_review(at: &Situation<'_>, holder: RunId) -> Next {
     let reason = if at.run.phase == RunPhase::Forward { Reason::ForwardExhausted } else { Reason::UndoFailed };
     let message = format!(
-        "the run needs its `alone` key, which the endless saga of run {holder} holds across turns: end that saga, \
+        "the run needs its `exclusive` key, which the endless saga of run {holder} holds across turns: end that saga, \
          then retry"
     );
     at.review(None, reason, FailureReport::internal(Class::Transient, "key_held", message))

@@ -14,7 +14,7 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Lasting<Name> {
-    /// A step without an undo. A `may_stay` step, such as a reminder, counts as harmless unless it declares a check or
+    /// A step without an undo. A `no_undo` step, such as a reminder, counts as harmless unless it declares a check or
     /// `unknown = review`.
     Step(Name),
     /// The start of a detached run of this saga.

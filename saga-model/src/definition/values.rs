@@ -33,7 +33,7 @@ pub struct Values {
     /// The configured timeouts that exceed the declared ones, by step name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub raised_timeouts: BTreeMap<String, RaisedTimeout>,
-    /// Whether the saga has an `alone` key; `None` if an older version of this library wrote the metadata.
+    /// Whether the saga has an `exclusive` key; `None` if an older version of this library wrote the metadata.
     #[serde(default)]
     pub is_exclusive: Option<bool>,
     /// The template of a run's first entry, used to start a run from SQL.
@@ -117,7 +117,7 @@ pub struct SignalNotes {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StepNotes {
-    /// Whether the step declares `worth(..)`.
+    /// Whether the step declares `amount(..)`.
     pub has_worth: bool,
     /// The amount above which a decision needs a second person.
     pub two_people_above: Option<u64>,

@@ -50,8 +50,8 @@ pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
 
     /// Returns the delay that the remote service requests before a retry, as in HTTP's `Retry-After` header.
     ///
-    /// An attempt that fails with such a delay does not count towards the step's retry policy, but `within` and the
-    /// saga's deadline still apply. The delay is ignored if the class is `refused`.
+    /// An attempt that fails with such a delay does not count towards the step's retry policy, but `total_timeout` and
+    /// the saga's deadline still apply. The delay is ignored if the class is `refused`.
     fn retry_after(&self) -> Option<Duration> {
         None
     }
@@ -174,7 +174,7 @@ pub enum Found<T> {
 }
 
 /// The error that a saga's body gets when a step fails. **The effect does not exist**: it never happened, or the engine
-/// has undone it. The exception is a `may_stay` step without a check or `unknown = review`, whose effect may exist.
+/// has undone it. The exception is a `no_undo` step without a check or `unknown = review`, whose effect may exist.
 ///
 /// It does not always contain the step's own error `E`: a step whose attempts all timed out never returned one. Give
 /// the error type of your saga a variant that wraps the `StepError`:

@@ -393,7 +393,7 @@ pub enum Entry {
         /// The parent of the run's spans.
         context: TraceContext,
     },
-    /// The step that has just started has this amount, computed by its `worth(..)`. Since journal format 3.
+    /// The step that has just started has this amount, computed by its `amount(..)`. Since journal format 3.
     Valued {
         /// The call number of the step.
         call: CallNumber,

@@ -185,7 +185,8 @@ impl Run {
                 self.attempt_started(*call, *phase, *attempt)?;
                 match phase {
                     Phase::Forward if *attempt > 1 => drop(self.rare().retries.insert(*call, at)),
-                    // Time spent queued does not count against `within`, `until` or the lifetime of the key.
+                    // Time spent queued does not count against `total_timeout`, `expires_after` or the lifetime of the
+                    // key.
                     Phase::Forward => self.step_mut(*call)?.intended = at,
                     Phase::Undo => self.rare().undos.push((*call, at)),
                     Phase::Check => {}

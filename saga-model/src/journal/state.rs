@@ -53,9 +53,9 @@ pub(super) struct Index {
 }
 
 impl RulesVersion {
-    /// An idempotency key is trusted forever, unless its step declares `remembered`.
+    /// An idempotency key is trusted forever, unless its step declares `ttl`.
     pub const ORIGINAL: RulesVersion = RulesVersion(0);
-    /// Without `remembered`, a key is trusted for [`DEFAULT_MEMORY`](crate::contract::DEFAULT_MEMORY).
+    /// Without `ttl`, a key is trusted for [`DEFAULT_MEMORY`](crate::contract::DEFAULT_MEMORY).
     pub const EXPIRING_KEYS: RulesVersion = RulesVersion(1);
     /// In a part, `since` with a version above the saga's own is false.
     pub const SINCE_IN_PARTS: RulesVersion = RulesVersion(2);
@@ -452,7 +452,7 @@ pub(super) struct Rare {
     /// The amounts of the effects, sorted by call.
     pub(super) amounts: Vec<(CallNumber, Amount)>,
     pub(super) leftovers: BTreeMap<CallNumber, Leftover>,
-    /// The `may_stay` steps that returned an error although their effects may exist.
+    /// The `no_undo` steps that returned an error although their effects may exist.
     pub(super) failed_in_doubt: BTreeSet<CallNumber>,
     pub(super) claims: BTreeMap<CallNumber, OnceClaim>,
     /// The calls whose claim has to be taken or released.

@@ -32,14 +32,14 @@ impl Member {
         preview(&self.run, |step| self.definition.as_ref()?.step(step).map(|promise| promise.reversibility))
     }
 
-    /// Returns the `may_stay` effects that were already left in place, such as in a losing branch. `plan` omits them.
+    /// Returns the `no_undo` effects that were already left in place, such as in a losing branch. `plan` omits them.
     pub(crate) fn already_kept(&self) -> impl Iterator<Item = Planned> {
         let may_stay = |step: &str| {
             let promise = self.definition.as_ref().and_then(|definition| definition.step(step));
             promise.is_some_and(|promise| promise.reversibility == Reversibility::Kept)
         };
         let kept = self.run.steps().filter(move |(call, step)| {
-            // A `may_stay` step can be settled with its outcome still unknown, so its effect may exist.
+            // A `no_undo` step can be settled with its outcome still unknown, so its effect may exist.
             let may_exist =
                 step.kept || step.output().is_none() && step.first_unknown.is_some() && step.settled.is_some();
             may_exist && may_stay(&step.step) && !self.run.is_rewound(*call)
@@ -47,7 +47,7 @@ impl Member {
         kept.map(|(call, step)| Planned { call, step: step.step.clone(), plan: Plan::Keep })
     }
 
-    /// Returns the `may_stay` steps that this run or its future children may still send before its parent undoes it.
+    /// Returns the `no_undo` steps that this run or its future children may still send before its parent undoes it.
     fn may_still_keep(&self) -> impl Iterator<Item = &String> {
         let is_running = self.run.phase == RunPhase::Forward && self.run.held.is_none();
         let own = self.definition.iter().flat_map(|definition| &definition.steps);

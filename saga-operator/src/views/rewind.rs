@@ -23,7 +23,7 @@ pub struct RewindPreview {
     pub step: String,
     /// The number of calls that the run has made. The rewind happens only if this number has not changed by then.
     pub calls: u32,
-    /// What happens to each effect from call `to` onwards, in order. A child's `may_stay` effects appear under its
+    /// What happens to each effect from call `to` onwards, in order. A child's `no_undo` effects appear under its
     /// call, even those that it has yet to make. They are not undone, so the new child will repeat them.
     pub plan: Vec<Planned>,
     /// The value of the effects that are undone in the run and its descendants: one sum for each currency.

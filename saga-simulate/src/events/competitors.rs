@@ -1,4 +1,4 @@
-//! Extra runs with the same saga and input that compete for its limits, and its `alone` and `once` keys.
+//! Extra runs with the same saga and input that compete for its limits, and its `exclusive` and `once` keys.
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;

@@ -1,7 +1,7 @@
 //! Rate and concurrency limits are never exceeded, and no step waits while its limit has capacity.
 
-use super::alone;
 use super::commit::{Commit, TOLERANCE};
+use super::exclusive;
 use crate::context::Context;
 use crate::record::{LimitedAttempt, Rollout};
 use crate::runs::RunSnapshot;
@@ -51,7 +51,8 @@ pub(super) fn check_delay(context: &Context, run: &RunSnapshot, commit: &Commit)
     if record.rollout != Rollout::None {
         return None;
     }
-    if record.may_delay_runs() || context.declarations(run)?.alone.is_some() && !record.active.contains_key(&run.id) {
+    if record.may_delay_runs() || context.declarations(run)?.exclusive.is_some() && !record.active.contains_key(&run.id)
+    {
         return None;
     }
     // The last time at which an earlier attempt may have used the capacity.
@@ -61,7 +62,7 @@ pub(super) fn check_delay(context: &Context, run: &RunSnapshot, commit: &Commit)
     };
     let free = record.limited.iter().filter(|other| other.limit == limit).map(released_at).max();
     let since =
-        [Some(commit.previous?), run.delayed_until, record.excused_until, free, alone::waits_until(context, run)];
+        [Some(commit.previous?), run.delayed_until, record.excused_until, free, exclusive::waits_until(context, run)];
     let since = since.into_iter().flatten().max()?;
     let waited = now.since(since);
     (waited > TOLERANCE).then(|| {

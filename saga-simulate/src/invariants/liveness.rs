@@ -1,13 +1,13 @@
 //! Every open run can make progress: it has a due time, an awaited signal or a review, or it waits for such a run.
 
-use super::alone::waits_for_key;
+use super::exclusive::waits_for_key;
 use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_model::journal::Reason;
 use saga_store::ReviewRow;
 
-/// Whether the run is blocked for a reason outside its journal: another run holds its `alone` key, or its family has an
-/// open discrepancy review.
+/// Whether the run is blocked for a reason outside its journal: another run holds its `exclusive` key, or its family
+/// has an open discrepancy review.
 pub(crate) fn is_held_by_others(context: &Context, runs: &Runs, run: &RunSnapshot, reviews: &[ReviewRow]) -> bool {
     let is_of_family = |review: &ReviewRow| runs.family(review.run) == runs.family(run.id);
     let has_a_discrepancy = reviews.iter().any(|review| review.reason == Reason::Discrepancy && is_of_family(review));

@@ -5,7 +5,6 @@
 //! need [`Explore::everything`](super::Explore::everything).
 
 mod accepted;
-pub(super) mod alone;
 pub(super) mod approvals;
 pub(super) mod backoff;
 pub(super) mod base;
@@ -13,6 +12,7 @@ mod commit;
 pub(super) mod compounds;
 mod decisions;
 pub(super) mod declarations;
+pub(super) mod exclusive;
 pub(super) mod inbox;
 pub(super) mod keys;
 pub(super) mod limits;
@@ -66,7 +66,7 @@ async fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option
     let run = runs.by_id(commit.run)?;
     pivots::check(context, runs, run, commit)
         .or_else(|| pauses::check(context, runs, run, commit))
-        .or_else(|| alone::check(context, runs, run, commit))
+        .or_else(|| exclusive::check(context, runs, run, commit))
         .or_else(|| limits::check_delay(context, run, commit))
         .or_else(|| takeovers::check(context, run))
         .or_else(|| timers::check(context, run, commit))

@@ -10,7 +10,7 @@ use saga_store::{Append, Due, LeaseAction};
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// The documented default of `remembered`.
+/// The documented default of `ttl`.
 const REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
 
 pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {

@@ -1,8 +1,8 @@
 //! Timers start and fire on time, whatever other branches do. The same holds for sending a step that has no rate or
 //! concurrency limit. An answer that arrives after a timer has expired never wins against that timer.
 
-use super::alone;
 use super::commit::{Commit, TOLERANCE};
+use super::exclusive;
 use crate::context::Context;
 use crate::record::Generation;
 use crate::runs::{RunSnapshot, Runs};
@@ -11,13 +11,13 @@ use saga_model::journal::{CallState, Entry};
 pub(super) fn check(context: &Context, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let (record, now) = (context.record(), context.now());
     let may_wait_for_key =
-        context.declarations(run)?.alone.is_some() && record.active.get(&run.id) != Some(&Generation::New);
+        context.declarations(run)?.exclusive.is_some() && record.active.get(&run.id) != Some(&Generation::New);
     if record.may_delay_runs() || may_wait_for_key {
         return None;
     }
     let ready = [Some(commit.previous?), run.delayed_until, record.excused_until].into_iter().flatten().max()?;
     // A wait is held up with the step that begins in the same write.
-    let may_begin = || alone::waits_until(context, run).map_or(ready, |until| until.max(ready));
+    let may_begin = || exclusive::waits_until(context, run).map_or(ready, |until| until.max(ready));
     commit.entries.iter().find_map(|&(kind, call)| {
         let call = call.filter(|call| commit.was_ready_for(kind, *call))?;
         let (action, due) = match (kind, run.calls.get(call.0 as usize)?) {

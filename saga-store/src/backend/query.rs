@@ -34,7 +34,8 @@ pub enum Query {
     /// [`OpenRuns`](crate::OpenRuns): one row for each definition and state that has open runs. Do not read ended runs.
     OpenRuns { due_before: Timestamp },
     /// [`RunRow`](crate::RunRow): the open runs of this saga that were created at `from` or later. This precedes each
-    /// start with an `alone` key. If the saga has more than `few` open runs, find them by their creation time instead.
+    /// start with an `exclusive` key. If the saga has more than `few` open runs, find them by their creation time
+    /// instead.
     RecentOpenRuns { saga: String, from: Timestamp, few: u32 },
     /// [`RunId`]: the given runs that have ended or do not exist.
     EndedRuns(Vec<RunId>),

@@ -40,7 +40,7 @@ const MAX_LISTED_CALLS: usize = 30;
 /// Prepares a test of a saga's body: `body(order(7)).stub(charge, |cents| Ok(cents)).run()`.
 ///
 /// The test needs no environment, store or async runtime. The engine's own decision function drives the body, so
-/// retries, timeouts, the deadline and the order of undos are as in production. Limits and `alone` do not apply.
+/// retries, timeouts, the deadline and the order of undos are as in production. Limits and `exclusive` do not apply.
 ///
 /// Time is virtual. A wait for which the test has no signal times out at once. `new_uuid` returns the same distinct
 /// values in every execution. The undo of a stub always succeeds.

@@ -155,7 +155,7 @@ impl Lab<'_> {
             Some((0, _)) => holds("the count did not change, as `read_only` declares"),
             Some((count, _)) => violated(
                 format!("two requests changed the count by {count}"),
-                "replace `read_only` with `compensable(undo = ..)`, `may_stay` or `irreversible`",
+                "replace `read_only` with `compensable(undo = ..)`, `no_undo` or `irreversible`",
             ),
             None => self.needs_count("both requests succeeded, but their replies cannot show that nothing changed"),
         }
@@ -280,8 +280,7 @@ impl Lab<'_> {
     }
 
     async fn undo_twice(&mut self) -> Judged {
-        const WRONG_UNDO: &str =
-            "make the undo remove the effect; if nothing can, declare `irreversible` or `may_stay`";
+        const WRONG_UNDO: &str = "make the undo remove the effect; if nothing can, declare `irreversible` or `no_undo`";
         const REPEATED: &str = "send `cx.undo_key()` as the undo's idempotency key, and treat \"already undone\" as \
                                 `Ok`; if the undo already does, look up whether the effect is undone first";
         let trial = self.trial().await?;

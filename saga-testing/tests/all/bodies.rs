@@ -138,7 +138,7 @@ struct Address {
     city: String,
 }
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 async fn label(_cx: &StepCx, _to: &Address, _parcels: &[u32], _from: Address) -> Result<(), GatewayError> {
     unreachable!()
 }

@@ -174,7 +174,7 @@ async fn retry_after_is_honoured_and_a_false_read_only_is_found() {
     assert_eq!(contract(Gateway::default(), |cx| quote(cx, 600)).run().await.verdict(SentTwice), Failed);
 }
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 async fn grant_roles(_cx: &StepCx) -> Result<std::collections::HashSet<u8>, PlainFailure> {
     Ok((0..20).collect())
 }

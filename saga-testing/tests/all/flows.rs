@@ -57,14 +57,14 @@ async fn print(_cx: &StepCx, _page: u32) -> Result<(), GatewayError> {
     unreachable!()
 }
 
-#[saga(version = 1, owner = "shop", alone(job))]
+#[saga(version = 1, owner = "shop", exclusive(job))]
 async fn printing(cx: &mut Saga, job: String) -> Result<String, PlainFailure> {
     all!(cx, page in [1, 2] => { print(cx, page).await }).await?;
     Ok(job)
 }
 
 #[test]
-fn limits_and_alone_do_not_apply() {
+fn limits_and_exclusive_do_not_apply() {
     let run = body(printing("a".to_owned())).stub(print, |_| Ok(())).after(seconds(1)).run();
     assert_eq!((run.elapsed(), run.outcome), (seconds(1), BodyOutcome::Completed("a".to_owned())));
 }

@@ -101,7 +101,7 @@ async fn a_conflict_for_a_used_key_is_correct() {
     }
 }
 
-#[step(may_stay, idempotent(key))]
+#[step(no_undo, idempotent(key))]
 async fn fail_after_the_first(cx: &StepCx<Records>, has_effect: bool) -> Result<(), PlainFailure> {
     let is_first = cx.env().sum(|_, _| true) == 0;
     if is_first || has_effect {

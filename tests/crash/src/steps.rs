@@ -5,7 +5,7 @@ use crate::ledger::{Remote, UndoTarget};
 use crate::ledger_client::{LedgerClient, LedgerError};
 use saga_core::{Done, Found, StepCx, step};
 
-#[step(compensable(undo = unreserve, retry(times = 8, base = "20ms")), idempotent(key), timeout = "20s")]
+#[step(compensable(undo = unreserve, retry(max_attempts = 8, initial_interval = "20ms")), idempotent(key), timeout = "20s")]
 pub async fn reserve(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "reserve", cx.key(), Remote::DropsDuplicates).await
 }
@@ -24,7 +24,7 @@ pub async fn unmark(cx: &StepCx<LedgerClient>, item: &str, _output: Option<&u64>
 
 #[step(
     compensable(undo = refund),
-    verifiable(check = find_charge, settle = "50ms", retry(times = 50, base = "20ms", cap = "50ms")),
+    verifiable(check = find_charge, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
     timeout = "20s"
 )]
@@ -49,7 +49,7 @@ pub async fn recall(cx: &StepCx<LedgerClient>, _item: &str, _output: Option<&u64
 /// The undo needs the number that the step returned, because nothing else identifies the effect.
 #[step(
     compensable(undo = cancel_ticket, needs = output),
-    verifiable(check = find_ticket, settle = "50ms", retry(times = 50, base = "20ms", cap = "50ms")),
+    verifiable(check = find_ticket, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
     timeout = "20s"
 )]
@@ -65,7 +65,7 @@ pub async fn find_ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found
 
 /// Has no undo, so the effect remains however the run ends.
 #[step(
-    verifiable(check = find_archived, settle = "50ms", retry(times = 50, base = "20ms", cap = "50ms")),
+    verifiable(check = find_archived, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
     timeout = "20s"
 )]
@@ -88,7 +88,7 @@ pub async fn publish(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<
 
 #[step(
     irreversible,
-    verifiable(check = find_printed, settle = "50ms", retry(times = 50, base = "20ms", cap = "50ms")),
+    verifiable(check = find_printed, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
     timeout = "20s"
 )]
@@ -100,7 +100,7 @@ pub async fn find_printed(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Re
 }
 
 #[step(
-    verifiable(check = find_delivered, settle = "50ms", retry(times = 50, base = "20ms", cap = "50ms")),
+    verifiable(check = find_delivered, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
     retriable,
     timeout = "20s"

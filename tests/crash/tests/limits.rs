@@ -1,4 +1,4 @@
-//! Limits and `alone` hold across worker processes on a real store, even when a worker is killed while it holds
+//! Limits and `exclusive` hold across worker processes on a real store, even when a worker is killed while it holds
 //! permits.
 //!
 //! A folder simulates the remote service, a bank. Each counter of the bank is a file, which a request locks while
@@ -35,7 +35,7 @@ pub async fn visit(cx: &StepCx, bank: &str, account: u32) -> Result<(), PlainFai
     Ok(())
 }
 
-#[saga(version = 1, owner = "support", alone(account))]
+#[saga(version = 1, owner = "support", exclusive(account))]
 pub async fn visit_twice(cx: &mut Saga, bank: String, account: u32) -> Result<(), PlainFailure> {
     visit(cx, &bank, account).await?;
     visit(cx, &bank, account).await?;

@@ -4,7 +4,7 @@
 //! any finding is a bug in the engine or the simulator. Two rules in particular keep it correct:
 //!
 //! - An error from a part or from concurrent branches always ends the body or an `undo_on_error!` block.
-//! - All runs acquire their `alone` keys in the same order.
+//! - All runs acquire their `exclusive` keys in the same order.
 //!
 //! The exceptions are duplicate `once` keys and leftover effects, which the engine must stop with a review.
 
@@ -22,7 +22,7 @@ struct Context {
     past_pivot: bool,
     /// Whether this point is in a branch that can lose a race, in this run or an ancestor.
     can_lose: bool,
-    /// Whether this run and all its ancestors have a deadline. A step that declares `until` requires one.
+    /// Whether this run and all its ancestors have a deadline. A step that declares `expires_after` requires one.
     has_deadline: bool,
     in_part: bool,
     in_loop: bool,
@@ -155,7 +155,8 @@ impl Writer<'_> {
         properties.extend(deadline.map(|versions| (versions, format!("deadline = \"{length}\""))));
         if self.random.one_in(3) {
             // Only the root may have a second key, so that no two runs take two keys in opposite order.
-            let key = if role == Role::Root && self.random.one_in(3) { "alone(turn)" } else { "alone(account)" };
+            let key =
+                if role == Role::Root && self.random.one_in(3) { "exclusive(turn)" } else { "exclusive(account)" };
             properties.push((since(&mut self.random), key.to_owned()));
         }
         if self.random.one_in(3) {

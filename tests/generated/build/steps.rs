@@ -7,7 +7,7 @@ pub(crate) enum Class {
     Compensable,
     /// Verifiable, without an undo.
     Kept,
-    MayStay,
+    NoUndo,
     Irreversible,
     ReadOnly,
 }
@@ -52,7 +52,7 @@ const PATTERN: [(Class, bool); 12] = [
     (Class::Compensable, true),
     (Class::Kept, false),
     (Class::Compensable, false),
-    (Class::MayStay, false),
+    (Class::NoUndo, false),
     (Class::Irreversible, true),
     (Class::Compensable, false),
     (Class::ReadOnly, false),
@@ -77,7 +77,7 @@ pub(crate) fn pool(random: &mut Random) -> Vec<Step> {
     let mut pool = Vec::new();
     for index in 0..ORDINARY {
         let (class, source) = (PATTERN[index % PATTERN.len()].0, random.below(SOURCES));
-        let can_consume = !matches!(class, Class::MayStay | Class::ReadOnly);
+        let can_consume = !matches!(class, Class::NoUndo | Class::ReadOnly);
         let takes = if can_consume && random.below(3) > 0 { Takes::Consumed(source) } else { Takes::Borrowed(source) };
         pool.push(step(random, &pool, (index >= 2 * PATTERN.len()).then_some(takes)));
     }
@@ -100,8 +100,8 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
     };
     let is_transactional = idempotency == Idempotency::Transactional;
     let can_be_in_doubt = !is_transactional && class != Class::ReadOnly;
-    let is_verifiable = class == Class::Kept || can_be_in_doubt && class != Class::MayStay && random.one_in(2);
-    let needs_review = idempotency == Idempotency::None && !is_verifiable && class != Class::MayStay;
+    let is_verifiable = class == Class::Kept || can_be_in_doubt && class != Class::NoUndo && random.one_in(2);
+    let needs_review = idempotency == Idempotency::None && !is_verifiable && class != Class::NoUndo;
     let is_reviewed = can_be_in_doubt && (needs_review || random.one_in(5));
     let needs_output = (is_verifiable || is_reviewed || is_transactional) && random.one_in(3);
     let needs_deadline =
@@ -110,7 +110,7 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
     let kind = match class {
         Class::Compensable => "reserve",
         Class::Kept => "record",
-        Class::MayStay => "mail",
+        Class::NoUndo => "mail",
         Class::Irreversible => "ship",
         Class::ReadOnly => "look",
     };
@@ -118,12 +118,12 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
     let when = |condition: bool, text: &'static str| if condition { text } else { "" };
     let mut properties = vec![match class {
         Class::Compensable => format!(
-            "compensable(undo = undo_{name}, retry(times = 2){}{})",
+            "compensable(undo = undo_{name}, retry(max_attempts = 2){}{})",
             when(needs_output, ", needs = output"),
-            when(needs_deadline, ", until = \"11d\"")
+            when(needs_deadline, ", expires_after = \"11d\"")
         ),
-        Class::Kept => when(takes.is_some(), "may_stay").to_owned(),
-        Class::MayStay => "may_stay".to_owned(),
+        Class::Kept => when(takes.is_some(), "no_undo").to_owned(),
+        Class::NoUndo => "no_undo".to_owned(),
         Class::Irreversible => "irreversible".to_owned(),
         Class::ReadOnly => "read_only".to_owned(),
     }];
@@ -131,21 +131,25 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
         // A step that is not idempotent needs a settle window. Otherwise a lagging lookup would double its effect, and
         // the simulator would correctly report that.
         let window = when(idempotency == Idempotency::None || random.one_in(2), ", settle = \"10s\"");
-        properties.push(format!("verifiable(check = find_{name}, retry(times = 2){window})"));
+        properties.push(format!("verifiable(check = find_{name}, retry(max_attempts = 2){window})"));
     }
-    let approval = random.pick(&[WORTH, WORTH_WITH_APPROVAL, "approval = \"two\"", "", "", ""]);
+    let approval = random.pick(&[AMOUNT, AMOUNT_WITH_APPROVAL, "approval = \"two\"", "", "", ""]);
     let others = [
         match idempotency {
             Idempotency::Natural => "idempotent",
-            Idempotency::ByKey if random.one_in(4) => "idempotent(key, remembered = \"30m\")",
+            Idempotency::ByKey if random.one_in(4) => "idempotent(key, ttl = \"30m\")",
             Idempotency::ByKey => "idempotent(key)",
             Idempotency::None => "not_idempotent",
             Idempotency::Transactional => "transactional",
         },
         when(is_reviewed, "unknown = review"),
         when(is_retriable, "retriable"),
-        random.pick(&["retry(times = 1)", "retry(times = 2)", "retry(times = 3, base = \"20s\")"]),
-        when(random.one_in(8), "within = \"30s\""),
+        random.pick(&[
+            "retry(max_attempts = 1)",
+            "retry(max_attempts = 2)",
+            "retry(max_attempts = 3, initial_interval = \"20s\")",
+        ]),
+        when(random.one_in(8), "total_timeout = \"30s\""),
         when(class != Class::ReadOnly, approval),
         random.pick(&["limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "", "", "", "", "", ""]),
     ];
@@ -187,9 +191,9 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
             "pub async fn find_{name}(cx: &StepCx<World>, {inputs}) -> Result<Found<u64>, Declined> {{ find(cx) }}\n"
         );
     }
-    let is_lasting = matches!(class, Class::Kept | Class::Irreversible) || class == Class::MayStay && is_reviewed;
+    let is_lasting = matches!(class, Class::Kept | Class::Irreversible) || class == Class::NoUndo && is_reviewed;
     Step { name, class, takes, is_retriable, needs_deadline, is_transactional, is_lasting, source }
 }
 
-const WORTH: &str = "worth(amount = cents, currency = \"EUR\")";
-const WORTH_WITH_APPROVAL: &str = "worth(amount = cents, currency = \"EUR\"), approval(above = 1_000)";
+const AMOUNT: &str = "amount(value = cents, currency = \"EUR\")";
+const AMOUNT_WITH_APPROVAL: &str = "amount(value = cents, currency = \"EUR\"), approval(above = 1_000)";

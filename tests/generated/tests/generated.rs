@@ -16,10 +16,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 #[rustfmt::skip]
 const CONSTRUCTS: &[&str] = &[
     // Steps.
-    "step(compensable(", "needs = output", "step(verifiable(", "step(may_stay, verifiable(", "fn mail_",
-    "step(irreversible", "step(read_only", ", idempotent,", "idempotent(key)", "remembered = ", "not_idempotent",
-    "transactional", "unknown = review", "retriable", "within = ", "worth(", "approval(above", "approval = \"two\"",
-    "until = ", "limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "evidence: &Done<", "evidence: Done<",
+    "step(compensable(", "needs = output", "step(verifiable(", "step(no_undo, verifiable(", "fn mail_",
+    "step(irreversible", "step(read_only", ", idempotent,", "idempotent(key)", "ttl = ", "not_idempotent",
+    "transactional", "unknown = review", "retriable", "total_timeout = ", "amount(", "approval(above", "approval = \"two\"",
+    "expires_after = ", "limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "evidence: &Done<", "evidence: Done<",
     "once(payment", "once(item", "provisional", "requires(",
     // Bodies.
     "undo(cx, done", "sleep(cx", "sleep_until(cx", ".forever()", "signal::<Go>", "signal::<Verdict>",
@@ -28,7 +28,7 @@ const CONSTRUCTS: &[&str] = &[
     "again(cx", "if since(cx", "if !since(cx", "asked::Consent", "undo_on_error!(", "all!(cx, _parcel",
     "new_uuid(cx",
     // Sagas.
-    "after_undo = ", "alone(account)", "alone(turn)", "deadline = ", "labels(", "keeps(", ".deploy_from(",
+    "after_undo = ", "exclusive(account)", "exclusive(turn)", "deadline = ", "labels(", "keeps(", ".deploy_from(",
     ".old_child::<", "keeps(reserve_38 if ",
     // Starts and payloads.
     ".in_a_transaction()", ".after(", ".on_a_schedule(", ".blobs(",

@@ -33,7 +33,7 @@ pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
     .await
 }
 
-#[step(irreversible, not_idempotent, unknown = review, retry(times = 2, base = "20s"))]
+#[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 2, initial_interval = "20s"))]
 pub async fn transfer(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().add(cx.key());
     Ok(1)
@@ -91,13 +91,13 @@ pub async fn expiring(cx: &mut Saga) -> Result<(), SagaError> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "shop", alone(account))]
+#[saga(version = 1, owner = "shop", exclusive(account))]
 pub async fn deposit(cx: &mut Saga, account: u64) -> Result<u64, SagaError> {
     sleep(cx, hours(1)).await;
     Ok(account)
 }
 
-/// Two deposits queue while the first one holds their `alone` key.
+/// Two deposits queue while the first one holds their `exclusive` key.
 #[saga(version = 1, owner = "shop")]
 pub async fn deposits(cx: &mut Saga) -> Result<(), SagaError> {
     for _ in 0..3 {

@@ -61,17 +61,17 @@ pub async fn unshipped(cx: &mut Saga, ships: bool) -> Result<(), SagaError> {
     Ok(())
 }
 
-#[step(may_stay, idempotent(key), retry(times = 1), once(reminder = 7))]
+#[step(no_undo, idempotent(key), retry(max_attempts = 1), once(reminder = 7))]
 pub async fn mail(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     apply(cx)
 }
 
-#[step(may_stay, idempotent(key), once(reminder = 7))]
+#[step(no_undo, idempotent(key), once(reminder = 7))]
 pub async fn text(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     apply(cx)
 }
 
-/// The error of a `may_stay` step does not prove that it has no effect.
+/// The error of a `no_undo` step does not prove that it has no effect.
 #[saga(version = 1, owner = "shop")]
 pub async fn reminders(cx: &mut Saga) -> Result<(), SagaError> {
     if mail(cx).await.is_err() {

@@ -6,7 +6,7 @@ use saga_core::simulate::World;
 use saga_core::{Saga, StepCx, all, saga, step};
 
 /// Declares no `settle`, and its service accepts a request that arrives after the undo.
-#[step(compensable(undo = take_back), verifiable(check = find_sent), idempotent(key), retry(times = 1))]
+#[step(compensable(undo = take_back), verifiable(check = find_sent), idempotent(key), retry(max_attempts = 1))]
 pub async fn book(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     if !cx.env().holds(cx.key()) {
         cx.env().add(cx.key());
@@ -20,7 +20,7 @@ pub async fn booking(cx: &mut Saga) -> Result<u64, SagaError> {
 }
 
 /// Its backoff is longer than its `settle` window.
-#[step(irreversible, verifiable(check = find_sent, settle = "1s"), not_idempotent, retry(times = 2, base = "20s"))]
+#[step(irreversible, verifiable(check = find_sent, settle = "1s"), not_idempotent, retry(max_attempts = 2, initial_interval = "20s"))]
 pub async fn post(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().add(cx.key());
     Ok(1)
@@ -37,13 +37,13 @@ pub async fn write_balance(_cx: &StepCx<World>) -> Result<(), ServiceError> {
 }
 
 /// A late write would overwrite that of the key's next holder.
-#[saga(version = 1, owner = "shop", alone(account))]
+#[saga(version = 1, owner = "shop", exclusive(account))]
 pub async fn update(cx: &mut Saga, account: u64) -> Result<u64, SagaError> {
     write_balance(cx).await?;
     Ok(account)
 }
 
-#[step(irreversible, retriable, idempotent(key), retry(times = 1))]
+#[step(irreversible, retriable, idempotent(key), retry(max_attempts = 1))]
 pub async fn pay_out(cx: &StepCx<World>, supplier: u64) -> Result<u64, ServiceError> {
     cx.env().apply(cx.key());
     Ok(supplier)
@@ -61,7 +61,7 @@ pub async fn funded_payout(cx: &mut Saga) -> Result<u64, SagaError> {
     Ok(*pay_out(cx, 1).await?)
 }
 
-#[step(compensable(undo = take_back, until = "30m"), idempotent(key))]
+#[step(compensable(undo = take_back, expires_after = "30m"), idempotent(key))]
 pub async fn hold_deposit(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().apply(cx.key());
     Ok(1)

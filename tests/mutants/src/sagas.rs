@@ -44,7 +44,7 @@ fn look_up(cx: &StepCx<World>) -> Result<Found<u64>, ServiceError> {
 
 macro_rules! step_with_undo {
     ($name:ident, $undo:ident, [$($class:tt)*]) => {
-        #[step(compensable(undo = $undo, retry(times = 1)), $($class)*)]
+        #[step(compensable(undo = $undo, retry(max_attempts = 1)), $($class)*)]
         pub async fn $name(cx: &StepCx<World>) -> Result<u64, ServiceError> {
             apply(cx)
         }
@@ -54,17 +54,17 @@ macro_rules! step_with_undo {
     };
 }
 
-step_with_undo!(reserve, release, [idempotent(key), retry(times = 2)]);
-step_with_undo!(pack, unpack, [idempotent(key), retry(times = 2)]);
-step_with_undo!(pay, give_back, [idempotent(key), retry(times = 2)]);
-step_with_undo!(board, get_off, [idempotent(key), retry(times = 2)]);
+step_with_undo!(reserve, release, [idempotent(key), retry(max_attempts = 2)]);
+step_with_undo!(pack, unpack, [idempotent(key), retry(max_attempts = 2)]);
+step_with_undo!(pay, give_back, [idempotent(key), retry(max_attempts = 2)]);
+step_with_undo!(board, get_off, [idempotent(key), retry(max_attempts = 2)]);
 
 /// Is not idempotent, so an unknown outcome is resolved by its check.
 #[step(
-    compensable(undo = take_back, retry(times = 2)),
+    compensable(undo = take_back, retry(max_attempts = 2)),
     verifiable(check = find_sent, settle = "10s"),
     not_idempotent,
-    retry(times = 2)
+    retry(max_attempts = 2)
 )]
 pub async fn send(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().add(cx.key());
@@ -79,9 +79,9 @@ pub async fn find_sent(cx: &StepCx<World>) -> Result<Found<u64>, ServiceError> {
     look_up(cx)
 }
 
-/// Consumes the reservation. This step is `may_stay`, so once it completes, an unwind undoes neither the step nor the
+/// Consumes the reservation. This step is `no_undo`, so once it completes, an unwind undoes neither the step nor the
 /// reservation.
-#[step(verifiable(check = find_moved), may_stay, idempotent(key))]
+#[step(verifiable(check = find_moved), no_undo, idempotent(key))]
 pub async fn take_over(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, ServiceError> {
     apply(cx)
 }
@@ -91,7 +91,7 @@ pub async fn find_moved(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Foun
 }
 
 /// Consumes the reservation, and can be undone.
-#[step(compensable(undo = hand_back, retry(times = 2)), idempotent(key), retry(times = 2))]
+#[step(compensable(undo = hand_back, retry(max_attempts = 2)), idempotent(key), retry(max_attempts = 2))]
 pub async fn hold(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, ServiceError> {
     apply(cx)
 }

@@ -3,7 +3,7 @@
 use saga_tests::prelude::*;
 use typed_sagas::{again, part};
 
-#[step(may_stay, idempotent, worth(amount = cents, currency = "EUR"), allow(money_may_stay))]
+#[step(no_undo, idempotent, amount(value = cents, currency = "EUR"), allow(money_may_stay))]
 pub async fn tip(_cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
     Ok(cents)
 }

@@ -18,7 +18,7 @@ pub async fn warning(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 pub async fn is_valid(_cx: &StepCx<Gateway>) -> Result<bool, Refused> {
     Ok(true)
 }

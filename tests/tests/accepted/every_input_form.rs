@@ -3,12 +3,12 @@
 use saga_tests::prelude::*;
 
 #[step(
-    compensable(undo = unpay, retry(times = 8, cap = "2m")),
-    verifiable(check = find, settle = "10s", retry(times = 3)),
+    compensable(undo = unpay, retry(max_attempts = 8, max_interval = "2m")),
+    verifiable(check = find, settle = "10s", retry(max_attempts = 3)),
     idempotent(key),
-    retry(times = 5, base = "200ms", factor = 2.0, cap = "30s", jitter = false),
+    retry(max_attempts = 5, initial_interval = "200ms", factor = 2.0, max_interval = "30s", jitter = false),
     timeout = "5s",
-    within = "2m",
+    total_timeout = "2m",
     unknown = review,
     requires(reserve),
     owner = "payments",

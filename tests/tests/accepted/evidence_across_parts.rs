@@ -51,7 +51,7 @@ pub async fn undone_before_the_next_turn(cx: &mut Saga, ids: Vec<u64>) -> Result
     again(cx, undone_before_the_next_turn(ids)).await
 }
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 pub async fn record(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }

@@ -189,7 +189,7 @@ pub async fn refused_by_a_function(cx: &mut Saga) -> Result<(), Refusal> {
 }
 
 /// Sends a text message. The saga below tries a different number in each iteration, until one succeeds.
-#[step(may_stay, not_idempotent)]
+#[step(no_undo, not_idempotent)]
 pub async fn text(_cx: &StepCx<Gateway>, phone: &str) -> Result<(), Refused> {
     if phone.is_empty() { Err(Refused) } else { Ok(()) }
 }

@@ -31,7 +31,7 @@ pub async fn counts(cx: &mut Saga, text: String) -> Result<usize> {
 
 macro_rules! reporting_step {
     ($name:ident, $given:ty, $other:ty) => {
-        #[step(may_stay, idempotent)]
+        #[step(no_undo, idempotent)]
         pub async fn $name(_cx: &StepCx<Gateway>, _given: $given, _other: $other) -> Result<(), Refused> {
             Ok(())
         }

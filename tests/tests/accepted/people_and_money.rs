@@ -30,7 +30,7 @@ pub const BANK: Limit = Limit::named("bank").at_once(10).rate(100, seconds(1));
 #[step(
     compensable(undo = credit),
     idempotent,
-    worth(amount = cart.prices.iter().sum::<u64>(), currency = cart.currency),
+    amount(value = cart.prices.iter().sum::<u64>(), currency = cart.currency),
     limit = BANK
 )]
 pub async fn invoice(_cx: &StepCx<Gateway>, cart: &Cart) -> Result<usize, Refused> {
@@ -40,19 +40,19 @@ pub async fn invoice(_cx: &StepCx<Gateway>, cart: &Cart) -> Result<usize, Refuse
 #[step(
     compensable(undo = unseat),
     idempotent,
-    worth(amount = names.len(), currency = "seats"),
+    amount(value = names.len(), currency = "seats"),
     link = "https://hall.example?key={key}"
 )]
 pub async fn seat(_cx: &StepCx<Gateway>, _slot: &Done<reserve>, names: &[String]) -> Result<usize, Refused> {
     Ok(names.len())
 }
 
-#[step(irreversible, idempotent, worth(amount = *held, currency = currency), approval(above = 100_000), limit = BANK)]
+#[step(irreversible, idempotent, amount(value = *held, currency = currency), approval(above = 100_000), limit = BANK)]
 pub async fn capture(_cx: &StepCx<Gateway>, held: Done<reserve>, currency: &str) -> Result<String, Refused> {
     Ok(format!("{} {currency}", *held))
 }
 
-#[saga(version = 1, owner = "me", alone(account = (&cart.shop, customer)))]
+#[saga(version = 1, owner = "me", exclusive(account = (&cart.shop, customer)))]
 pub async fn order(cx: &mut Saga, customer: u64, cart: Cart) -> Result<(), Refusal> {
     let held = reserve(cx, customer).await?;
     let Some(Verdict::Approve) = signal::<Verdict>(cx).within(days(3)).await else { return Err(Refusal::No) };

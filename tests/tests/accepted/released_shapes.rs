@@ -132,7 +132,7 @@ mod own_names {
         Ok(saga_tests::prelude::publish(cx, 1).await?)
     }
 
-    #[step(may_stay, idempotent)]
+    #[step(no_undo, idempotent)]
     pub async fn undo(_cx: &StepCx<Gateway>, _edit: &str) -> Result<(), Refused> {
         Ok(())
     }

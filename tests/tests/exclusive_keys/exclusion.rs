@@ -6,14 +6,14 @@ use saga_core::store::Store;
 use saga_core::time::{millis, seconds};
 use saga_core::{Client, RunOutcome, Saga, saga, signal};
 
-#[saga(version = 1, owner = "support", alone(account))]
+#[saga(version = 1, owner = "support", exclusive(account))]
 pub async fn transfer(cx: &mut Saga, account: u32) -> Result<u32, Failed> {
     reserve(cx, "a").await?;
     signal::<Go>(cx).forever().await;
     Ok(account)
 }
 
-#[saga(version = 1, owner = "support", alone(account = input.0), deadline = "1m")]
+#[saga(version = 1, owner = "support", exclusive(account = input.0), deadline = "1m")]
 pub async fn closing(cx: &mut Saga, input: (u32, bool)) -> Result<bool, Failed> {
     reserve(cx, "b").await?;
     Ok(input.1)

@@ -25,7 +25,7 @@ pub async fn unbook(cx: &UndoCx<FakeRemote>, name: &str, _made: Made<'_, ()>) ->
     Ok(())
 }
 
-#[saga(version = 1, owner = "payments", alone(account))]
+#[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn entry(cx: &mut Saga, account: u32, name: String, pause: u32) -> Result<u32, PlainFailure> {
     book(cx, &name).await?;
     if pause > 0 {
@@ -42,7 +42,7 @@ pub async fn batch(cx: &mut Saga, names: String, pause: u32) -> Result<(), Plain
     Ok(())
 }
 
-#[saga(version = 1, owner = "payments", alone(account))]
+#[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn statement(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
     book(cx, "s").await?;
     all!(cx, names in ["ab", "cd"] => { Ok(child(cx, batch(names.to_owned(), 0)).await?) }).await?;
@@ -92,7 +92,7 @@ pub async fn cousins(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "payments", alone(account))]
+#[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn dispatch(cx: &mut Saga, account: u32) -> Result<u32, Failed> {
     ship(cx).await?;
     Ok(account)

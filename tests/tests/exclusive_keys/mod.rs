@@ -1,4 +1,4 @@
-//! Exclusive keys, which `alone(..)` declares.
+//! Exclusive keys, which `exclusive(..)` declares.
 
 pub mod exclusion;
 pub mod families;

@@ -9,19 +9,19 @@ use saga_core::{
     CancelAnswer, Client, PlainFailure, RunOutcome, Saga, StepCx, again, saga, signal, sleep, start_detached, step,
 };
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 pub async fn note(cx: &StepCx<FakeRemote>, text: &str) -> Result<(), PlainFailure> {
     cx.env().note(text);
     Ok(())
 }
 
-#[saga(version = 1, owner = "payments", alone(account))]
+#[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn event(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
     note(cx, &name.to_string()).await?;
     Ok(account)
 }
 
-#[saga(version = 1, owner = "payments", alone(account))]
+#[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn other_event(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
     note(cx, &name.to_string()).await?;
     Ok(account)
@@ -36,7 +36,7 @@ pub async fn feed(cx: &mut Saga, names: String) -> Result<(), PlainFailure> {
 }
 
 /// Has one turn for each of its accounts.
-#[saga(version = 1, owner = "payments", alone(account = accounts[0]), keeps(note))]
+#[saga(version = 1, owner = "payments", exclusive(account = accounts[0]), keeps(note))]
 pub async fn poller(cx: &mut Saga, accounts: Vec<u32>) -> Result<(), PlainFailure> {
     note(cx, &accounts[0].to_string()).await?;
     sleep(cx, seconds(30)).await;
@@ -58,11 +58,11 @@ mod before {
     }
 }
 
-/// `alone` is added under the same version.
+/// `exclusive` is added under the same version.
 mod same {
     use super::*;
 
-    #[saga(version = 1, owner = "payments", alone(account))]
+    #[saga(version = 1, owner = "payments", exclusive(account))]
     pub async fn transfer(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
         note(cx, &name.to_string()).await?;
         signal::<Go>(cx).forever().await;
@@ -71,11 +71,11 @@ mod same {
     }
 }
 
-/// `alone` is added by a version that continues the open runs.
+/// `exclusive` is added by a version that continues the open runs.
 mod continuing {
     use super::*;
 
-    #[saga(version = 2, owner = "payments", alone(account), continues = before::transfer)]
+    #[saga(version = 2, owner = "payments", exclusive(account), continues = before::transfer)]
     pub async fn transfer(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
         note(cx, &name.to_string()).await?;
         signal::<Go>(cx).forever().await;
@@ -84,11 +84,11 @@ mod continuing {
     }
 }
 
-/// `alone` is added by a version that runs alongside the old one.
+/// `exclusive` is added by a version that runs alongside the old one.
 mod next {
     use super::*;
 
-    #[saga(version = 2, owner = "payments", alone(account))]
+    #[saga(version = 2, owner = "payments", exclusive(account))]
     pub async fn transfer(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
         note(cx, &name.to_string()).await?;
         signal::<Go>(cx).forever().await;
@@ -153,7 +153,7 @@ async fn an_endless_saga_keeps_its_key_until_the_key_changes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn runs_that_predate_alone_go_first_and_one_at_a_time() {
+async fn runs_that_predate_exclusive_go_first_and_one_at_a_time() {
     for deploy in ["same version", "continues", "both versions"] {
         let harness = Harness::new();
         let old = harness.worker().saga::<before::transfer>().start().await.unwrap();
@@ -209,7 +209,7 @@ mod unkeyed {
     }
 }
 
-#[saga(version = 1, owner = "payments", alone(account = _account))]
+#[saga(version = 1, owner = "payments", exclusive(account = _account))]
 pub async fn booking(cx: &mut Saga, _account: u32) -> Result<(), Failed> {
     charge(cx, 500).await?;
     signal::<Go>(cx).forever().await;

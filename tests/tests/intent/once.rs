@@ -182,7 +182,7 @@ async fn the_child_of_a_later_turn_conflicts_with_that_of_an_earlier_one() {
     assert_eq!(harness.remote.count("charge"), 2);
 }
 
-#[step(may_stay, not_idempotent, once(reminder = invoices[0]))]
+#[step(no_undo, not_idempotent, once(reminder = invoices[0]))]
 pub async fn remind(cx: &StepCx<FakeRemote>, invoices: &[u32]) -> Result<u64, RemoteError> {
     let _ = invoices;
     cx.env().act("remind", cx.key(), 1).await
@@ -222,7 +222,7 @@ fn unordered(count: u32) -> std::collections::HashSet<u32> {
     (0..count).collect()
 }
 
-#[step(may_stay, idempotent, once(statement = unordered(count)))]
+#[step(no_undo, idempotent, once(statement = unordered(count)))]
 pub async fn send_statement(_cx: &StepCx<FakeRemote>, count: u32) -> Result<u32, RemoteError> {
     Ok(count)
 }
@@ -281,8 +281,8 @@ async fn a_free_claim_shares_the_commit_of_its_intent() {
     assert_eq!(harness.remote.sent(), ["charge", "hold", "charge", "charge", "hold"]);
 }
 
-#[saga(version = 1, owner = "billing", alone(account))]
-pub async fn pay_alone(cx: &mut Saga, account: u32, invoice: u32) -> Result<u32, Failed> {
+#[saga(version = 1, owner = "billing", exclusive(account))]
+pub async fn pay_exclusively(cx: &mut Saga, account: u32, invoice: u32) -> Result<u32, Failed> {
     charge(cx, invoice).await?;
     Ok(account)
 }
@@ -290,11 +290,11 @@ pub async fn pay_alone(cx: &mut Saga, account: u32, invoice: u32) -> Result<u32,
 #[tokio::test(start_paused = true)]
 async fn a_run_that_is_created_with_its_exclusive_key_takes_its_claim_too() {
     let harness = Harness::new();
-    let engine = harness.worker().saga::<pay_alone>().start().await.unwrap();
+    let engine = harness.worker().saga::<pay_exclusively>().start().await.unwrap();
     for invoice in [1, 2] {
-        assert_eq!(outcome!(engine.start(pay_alone(1, invoice)).await.unwrap()), RunOutcome::Completed(1));
+        assert_eq!(outcome!(engine.start(pay_exclusively(1, invoice)).await.unwrap()), RunOutcome::Completed(1));
     }
-    harness.violation(engine.start(pay_alone(2, 2)).await.unwrap().run(), CONFLICT).await;
+    harness.violation(engine.start(pay_exclusively(2, 2)).await.unwrap().run(), CONFLICT).await;
 }
 
 /// Fails the first release of a claim.

@@ -30,7 +30,7 @@ pub async fn refund(cx: &UndoCx<FakeRemote>, _invoice: u32, _made: Made<'_, u64>
     cx.env().act("refund", cx.undo_key(), -1).await.map(drop)
 }
 
-#[step(irreversible, idempotent(key), once(payment = invoice, remembered = "10m"), approval = "two")]
+#[step(irreversible, idempotent(key), once(payment = invoice, ttl = "10m"), approval = "two")]
 pub async fn wire(cx: &StepCx<FakeRemote>, invoice: &str) -> Result<u64, RemoteError> {
     let _ = invoice;
     cx.env().act("wire", cx.key(), 1).await

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 const GATE: Limit = Limit::named("gate").at_once(1);
 const TEXTS: Limit = Limit::named("texts").rate(1, seconds(100));
 
-#[step(compensable(undo = leave), idempotent(key), limit = GATE, retry(times = 2, base = "1s"), within = "2m", timeout = "1m")]
+#[step(compensable(undo = leave), idempotent(key), limit = GATE, retry(max_attempts = 2, initial_interval = "1s"), total_timeout = "2m", timeout = "1m")]
 pub async fn enter(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("enter", cx.key(), 1).await
 }

@@ -69,7 +69,7 @@ impl Interceptor for LateSwap {
     }
 }
 
-#[saga(version = 1, owner = "shop", alone(account))]
+#[saga(version = 1, owner = "shop", exclusive(account))]
 pub async fn booking(cx: &mut Saga, account: u32) -> Result<u32, Failed> {
     reserve(cx, "a seat").await?;
     Ok(account)

@@ -40,7 +40,7 @@ pub async fn credit(cx: &UndoCx<Connection>, _made: Made<'_, u64>) -> Result<(),
     cx.env().act("credit", cx.undo_key(), -1).await.map(drop)
 }
 
-#[step(read_only, idempotent, limit = MAIL, retry(times = 3, base = "1ms"))]
+#[step(read_only, idempotent, limit = MAIL, retry(max_attempts = 3, initial_interval = "1ms"))]
 pub async fn look(cx: &StepCx<Connection>) -> Result<u64, RemoteError> {
     cx.env().act("look", cx.key(), 1).await
 }

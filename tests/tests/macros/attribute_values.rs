@@ -77,7 +77,7 @@ pub mod after {
         timeout = seconds(10),
         total_timeout = hours(1),
         owner = TEAM,
-        amount(amount = ttl, currency = "EUR"),
+        amount(value = ttl, currency = "EUR"),
         approval(above = LARGE),
         once(ttl, ttl = WEEK),
         redact(number)

@@ -8,7 +8,7 @@ use std::path::Path;
 const BY_RUSTC: &[&str] = &[
     "labels_that_are_unknown",
     "request_answered_twice",
-    "alone_of_no_input",
+    "exclusive_of_no_input",
     "amount_of_no_input",
     "awaits_another_saga",
     "check_of_wrong_shape",

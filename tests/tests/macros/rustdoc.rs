@@ -9,7 +9,7 @@ const LIBRARY: &str = r#"
 use saga_core::{Done, PlainFailure, Saga, StepCx, UndoCx, part, saga, step};
 
 /// Holds an amount.
-#[step(compensable(undo = void), idempotent(key, remembered = "48h"), retry(times = 3))]
+#[step(compensable(undo = void), idempotent(key, ttl = "48h"), retry(max_attempts = 3))]
 pub async fn authorize(cx: &StepCx, cents: u64) -> Result<String, PlainFailure> {
     Ok(cx.key().to_owned())
 }
@@ -24,7 +24,7 @@ pub async fn secure(cx: &mut Saga) -> Result<Done<authorize>, PlainFailure> {
 }
 
 /// Pays.
-#[saga(version = 3, owner = "payments", parts(secure), alone(account))]
+#[saga(version = 3, owner = "payments", parts(secure), exclusive(account))]
 pub async fn payment(cx: &mut Saga, account: u64) -> Result<String, PlainFailure> {
     Ok(secure(cx).await?.into_inner())
 }

@@ -10,7 +10,7 @@ pub mod payments {
     use super::{FakeRemote, RemoteError};
     use saga_core::{Done, Found, StepCx, UndoCx, step};
 
-    #[step(compensable(undo = void), idempotent(key, ttl = "1h"), amount(amount = cents, currency = "EUR"), redact(output))]
+    #[step(compensable(undo = void), idempotent(key, ttl = "1h"), amount(value = cents, currency = "EUR"), redact(output))]
     pub async fn authorize(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteError> {
         cx.env().act("authorize", cx.key(), 1).await.map(|_| cents)
     }
@@ -159,7 +159,7 @@ fn a_wrapper_inherits_what_it_does_not_declare() {
     let (contract, extras) = (authorize_slowly::CONTRACT, authorize_slowly::EXTRAS.unwrap());
     assert_eq!((contract.name, contract.owner), ("authorize_slowly", Some("finance")));
     assert_eq!((contract.remembered(), contract.redacted), (Some(hours(1)), &["output"][..]));
-    assert!(contract.is_compensable() && extras.worth.is_some() && extras.limit.is_some());
+    assert!(contract.is_compensable() && extras.amount.is_some() && extras.limit.is_some());
     assert!(insert::CONTRACT.is_transactional());
     assert_eq!(capture_us::CONTRACT.longest_timeout(), payments::capture::CONTRACT.timeout);
 }

@@ -24,10 +24,10 @@ const HOTEL: Limit = Limit::named("hotel").at_once(1).rate(3, seconds(1));
 pub struct Confirmed(bool);
 
 #[step(
-    compensable(undo = release, retry(times = 30, base = "100ms")),
+    compensable(undo = release, retry(max_attempts = 30, initial_interval = "100ms")),
     idempotent(key),
-    retry(times = 30, base = "100ms"),
-    worth(amount = cents, currency = "EUR"),
+    retry(max_attempts = 30, initial_interval = "100ms"),
+    amount(value = cents, currency = "EUR"),
     limit = HOTEL,
     timeout = "1m"
 )]
@@ -40,7 +40,7 @@ pub async fn release(cx: &UndoCx<FakeRemote>, _cents: u64, _made: Made<'_, u64>)
     cx.env().act("release", cx.undo_key(), -1).await.map(drop)
 }
 
-#[saga(version = 1, owner = "support", alone(guest))]
+#[saga(version = 1, owner = "support", exclusive(guest))]
 pub async fn room(cx: &mut Saga, guest: u32) -> Result<u64, Failed> {
     Ok(hold(cx, guest.into()).await?.into_inner())
 }
@@ -54,7 +54,7 @@ pub enum JourneyError {
 }
 
 /// A completed run has seven effects of `hold`.
-#[saga(version = 1, owner = "support", alone(guest))]
+#[saga(version = 1, owner = "support", exclusive(guest))]
 pub async fn journey(cx: &mut Saga, guest: u32) -> Result<(), JourneyError> {
     hold(cx, 1).await?;
     child(cx, room(guest)).await?;

@@ -21,7 +21,7 @@ pub async fn unwrap(cx: &UndoCx<FakeRemote>, _slot: Done<reserve>, _made: Made<'
     cx.env().act("unwrap", cx.undo_key(), -1).await.map(drop)
 }
 
-#[step(verifiable(check = find_handed_out), may_stay, idempotent(key))]
+#[step(verifiable(check = find_handed_out), no_undo, idempotent(key))]
 pub async fn hand_out(cx: &StepCx<FakeRemote>, _parcel: Done<wrap>) -> Result<u64, RemoteError> {
     cx.env().act("hand_out", cx.key(), 1).await
 }
@@ -30,7 +30,7 @@ pub async fn find_handed_out(cx: &StepCx<FakeRemote>, _parcel: Done<wrap>) -> Re
     cx.env().look("hand_out", cx.effect_key()).await
 }
 
-#[step(may_stay, idempotent(key))]
+#[step(no_undo, idempotent(key))]
 pub async fn remind(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("remind", cx.key(), 1).await
 }

@@ -307,7 +307,7 @@ async fn a_cancelled_run_undoes_a_step_that_waits_for_the_blob_store() {
     assert_eq!(setup.remote.count("unbook"), 1);
 }
 
-#[step(may_stay, idempotent(key, remembered = "2m"))]
+#[step(no_undo, idempotent(key, ttl = "2m"))]
 pub async fn archive(cx: &StepCx<FakeRemote>) -> Result<Blob, BlobError> {
     cx.env().act("archive", cx.key(), 1).await.unwrap();
     cx.write_blob()?.finish().await

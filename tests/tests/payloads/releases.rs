@@ -74,8 +74,8 @@ macro_rules! release {
             pub struct Cart { $($fields)* }
 
             #[step(
-                compensable(undo = unhold, retry(times = 9, base = "1h", cap = "1h")), idempotent(key),
-                retry(times = 9, base = "1h", cap = "1h")
+                compensable(undo = unhold, retry(max_attempts = 9, initial_interval = "1h", max_interval = "1h")), idempotent(key),
+                retry(max_attempts = 9, initial_interval = "1h", max_interval = "1h")
             )]
             pub async fn hold(cx: &StepCx<Service>, cart: &Cart) -> Result<Cart, PlainFailure> {
                 cx.env().send("hold", cx.key(), cart).map(|()| cart.clone())
@@ -85,14 +85,14 @@ macro_rules! release {
                 cx.env().send("unhold", cx.undo_key(), cart)
             }
 
-            #[step(may_stay, idempotent, retry(times = 9, base = "1h", cap = "1h"), redact(carts))]
+            #[step(no_undo, idempotent, retry(max_attempts = 9, initial_interval = "1h", max_interval = "1h"), redact(carts))]
             pub async fn save(cx: &StepCx<Service>, carts: &[Cart]) -> Result<(), PlainFailure> {
                 cx.env().send("save", "", &carts)
             }
 
             #[step(
-                may_stay, idempotent(key), verifiable(check = find, settle = "1s"),
-                retry(times = 9, base = "1h", cap = "1h")
+                no_undo, idempotent(key), verifiable(check = find, settle = "1s"),
+                retry(max_attempts = 9, initial_interval = "1h", max_interval = "1h")
             )]
             pub async fn announce(cx: &StepCx<Service>, cart: Cart) -> Result<(), PlainFailure> {
                 cx.env().send("announce", cx.key(), &cart)
@@ -102,7 +102,7 @@ macro_rules! release {
                 Ok(cx.env().find(cx.key()))
             }
 
-            #[step(irreversible, idempotent(key), retry(times = 9, base = "1h", cap = "1h"))]
+            #[step(irreversible, idempotent(key), retry(max_attempts = 9, initial_interval = "1h", max_interval = "1h"))]
             pub async fn capture(cx: &StepCx<Service>, held: Done<hold>) -> Result<(), PlainFailure> {
                 cx.env().send("capture", cx.key(), &*held)
             }

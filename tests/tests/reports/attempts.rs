@@ -10,7 +10,7 @@ use saga_core::time::seconds;
 use saga_core::{Engine, Handle, Made, RunOutcome, Saga, StepCx, Timestamp, UndoCx, again, saga, signal, step};
 use saga_faults::wait_for;
 
-#[step(compensable(undo = credit), not_idempotent, unknown = review, retry(times = 3, base = "1m", cap = "1m", jitter = false))]
+#[step(compensable(undo = credit), not_idempotent, unknown = review, retry(max_attempts = 3, initial_interval = "1m", max_interval = "1m", jitter = false))]
 pub async fn debit(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("debit", cx.key(), 1).await
 }

@@ -41,7 +41,7 @@ async fn a_report_after_the_decision_to_abandon_opens_a_review() {
     assert_only_there(&harness, run).await;
 }
 
-#[step(irreversible, not_idempotent, unknown = review, retriable, retry(times = 2, base = "1s"))]
+#[step(irreversible, not_idempotent, unknown = review, retriable, retry(max_attempts = 2, initial_interval = "1s"))]
 pub async fn wire(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("wire", cx.key(), 1).await
 }

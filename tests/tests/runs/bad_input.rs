@@ -107,7 +107,7 @@ async fn entries_beyond_the_append_limit_are_split_across_appends() {
     assert_eq!(remote.sent(), ["reserve", "reserve"]);
 }
 
-#[saga_core::step(compensable(undo = unweigh), idempotent, retry(times = 2, base = "1ms"))]
+#[saga_core::step(compensable(undo = unweigh), idempotent, retry(max_attempts = 2, initial_interval = "1ms"))]
 pub async fn weigh(cx: &saga_core::StepCx<FakeRemote>) -> Result<f64, fixtures::RemoteError> {
     cx.env().act("weigh", cx.key(), 1).await.map(|_| f64::NAN)
 }

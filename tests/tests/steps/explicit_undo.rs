@@ -1,4 +1,4 @@
-//! Explicit `undo` calls in the middle of a saga, and `may_stay` steps.
+//! Explicit `undo` calls in the middle of a saga, and `no_undo` steps.
 
 use saga_faults::wait_until;
 use std::sync::{Arc, Mutex};
@@ -33,7 +33,7 @@ pub async fn release(cx: &UndoCx<Arc<EffectLog>>, slot: u32, _made: Made<'_, u32
     if slot == 13 && cx.attempt() == 1 { Err(PlainFailure::refused("nobody is there")) } else { Ok(()) }
 }
 
-#[step(may_stay, not_idempotent)]
+#[step(no_undo, not_idempotent)]
 pub async fn mail(cx: &StepCx<Arc<EffectLog>>, lost: bool) -> Result<(), PlainFailure> {
     cx.env().record("mail".to_owned());
     if lost { Err(PlainFailure::unknown("no reply")) } else { Ok(()) }
@@ -145,7 +145,7 @@ async fn branches_can_undo_concurrently() {
 }
 
 #[tokio::test]
-async fn a_may_stay_step_never_opens_a_review() {
+async fn a_no_undo_step_never_opens_a_review() {
     let log = Arc::new(EffectLog::default());
     let engine = engine(&log).await;
     let run = engine.start(sends_mail(true, false)).await.unwrap();

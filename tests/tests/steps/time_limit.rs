@@ -1,4 +1,4 @@
-//! The `within` property limits the total time of a step's attempts, even if `retry` allows more.
+//! The `total_timeout` property limits the total time of a step's attempts, even if `retry` allows more.
 
 use crate::fixtures::{Act, FakeRemote, RemoteError, virtual_store};
 use saga_core::store::MemoryStore;
@@ -10,9 +10,9 @@ use tokio::time::Instant;
 #[step(
     compensable(undo = unbook),
     idempotent(key),
-    retry(times = 20, base = "10s", factor = 1.0, jitter = false),
+    retry(max_attempts = 20, initial_interval = "10s", factor = 1.0, jitter = false),
     timeout = "4s",
-    within = "35s"
+    total_timeout = "35s"
 )]
 async fn book(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("book", cx.key(), 1).await

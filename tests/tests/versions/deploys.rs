@@ -10,7 +10,7 @@ use saga_core::{
 };
 use serde::{Deserialize, Serialize};
 
-#[step(compensable(undo = void, until = "3h"), idempotent(key))]
+#[step(compensable(undo = void, expires_after = "3h"), idempotent(key))]
 pub async fn authorize(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("authorize", cx.key(), 1).await
 }

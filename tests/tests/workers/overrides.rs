@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 
 const BANK: Limit = Limit::named("bank").rate(100, seconds(1));
 
-#[step(compensable(undo = void, until = "3h"), idempotent(key, remembered = "5h"), limit = BANK)]
+#[step(compensable(undo = void, expires_after = "3h"), idempotent(key, ttl = "5h"), limit = BANK)]
 async fn hold(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("hold", cx.key(), 1).await
 }
@@ -26,7 +26,7 @@ async fn void(cx: &UndoCx<FakeRemote>, _made: Made<'_, u64>) -> Result<(), Remot
     cx.env().act("void", cx.undo_key(), -1).await.map(drop)
 }
 
-#[step(name = "bank.pay", irreversible, verifiable(check = find), idempotent(key), timeout = "1m", within = "10m", retry(times = 1))]
+#[step(name = "bank.pay", irreversible, verifiable(check = find), idempotent(key), timeout = "1m", total_timeout = "10m", retry(max_attempts = 1))]
 async fn pay(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("pay", cx.key(), 1).await
 }
@@ -69,7 +69,7 @@ async fn plan(cx: &mut Saga, turn: u32) -> Result<(), Failed> {
     again(cx, plan(turn + 1)).await
 }
 
-#[step(name = "hold", may_stay, idempotent)]
+#[step(name = "hold", no_undo, idempotent)]
 async fn hold_seat(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }
@@ -200,7 +200,7 @@ async fn an_invalid_override_is_rejected_and_its_remedy_works() {
         (step("hold", |policy| policy.total_timeout(days(40_000))), "must be 1us to 36500d"),
         (step("hold", |policy| policy.total_timeout(seconds(29))), "shorter than its `timeout` of 30s"),
         (step("bank.pay", |policy| policy.timeout(minutes(11))), "`total_timeout` of 600s"),
-        (step("hold", |policy| policy.timeout(hours(5))), "`remembered`"),
+        (step("hold", |policy| policy.timeout(hours(5))), "`ttl`"),
         (step("hold", |policy| policy.timeout(minutes(121))), "`deadline` of `deposit`"),
         (step("hold", |policy| policy.timeout(minutes(61))).saga::<new_deposit>(), "at most 3600s"),
         (step("hold", |policy| policy.max_attempts(0)), "at least 1"),

@@ -1,6 +1,6 @@
 use saga_tests::prelude::*;
 
-#[step(irreversible, idempotent, worth(amount = price, currency = "EUR"))]
+#[step(irreversible, idempotent, amount(value = price, currency = "EUR"))]
 pub async fn pay(_cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
     Ok(cents)
 }

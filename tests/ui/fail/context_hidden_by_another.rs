@@ -11,7 +11,7 @@ impl Client {
     }
 }
 
-#[step(may_stay, idempotent(key))]
+#[step(no_undo, idempotent(key))]
 pub async fn order(cx: &StepCx<Client>) -> Result<u64, Refused> {
     let cx = cx.env();
     cx.send(cx.key()).await

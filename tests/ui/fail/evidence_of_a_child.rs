@@ -5,7 +5,7 @@ pub async fn collection(cx: &mut Saga) -> Result<u64, Refusal> {
     Ok(reserve(cx, 1).await?.into_inner())
 }
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 pub async fn port(_cx: &StepCx<Gateway>, _fee: &Done<collection>) -> Result<(), Refused> {
     Ok(())
 }

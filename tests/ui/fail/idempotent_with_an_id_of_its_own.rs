@@ -2,7 +2,7 @@
 
 use saga_tests::prelude::*;
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 pub async fn insert(_cx: &StepCx<Gateway>, name: &str) -> Result<u64, Refused> {
     let id = Uuid::new_v4();
     send(name, &id.0).await

@@ -2,7 +2,7 @@
 
 use saga_tests::prelude::*;
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 pub async fn save(_cx: &StepCx<Gateway>, title: &str) -> Result<u64, Refused> {
     let now = std::time::Instant::now();
     send("put", &format!("drafts/{title}-{now:?}")).await

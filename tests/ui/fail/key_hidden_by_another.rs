@@ -1,6 +1,6 @@
 use saga_tests::prelude::*;
 
-#[step(may_stay, idempotent(key))]
+#[step(no_undo, idempotent(key))]
 pub async fn order(cx: &StepCx<Gateway>) -> Result<(), Refused> {
     let key = cx.key();
     println!("an order, {key}");

@@ -2,7 +2,7 @@
 
 use saga_tests::prelude::*;
 
-#[step(may_stay, idempotent(key))]
+#[step(no_undo, idempotent(key))]
 pub async fn order(cx: &StepCx<Gateway>) -> Result<(), Refused> {
     let mut headers = vec!["Accept: text/plain".to_owned()];
     headers.push(format!("Idempotency-Key: {}", cx.key()));

@@ -2,7 +2,7 @@
 
 use saga_tests::prelude::*;
 
-#[step(may_stay, idempotent(key))]
+#[step(no_undo, idempotent(key))]
 pub async fn pay(cx: &StepCx<Gateway>) -> Result<(), Refused> {
     transfer(&format!("{}:{}", std::process::id(), cx.key())).await
 }

@@ -3,7 +3,7 @@
 use saga_tests::prelude::*;
 use std::collections::BTreeMap;
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 pub async fn seat(_cx: &StepCx<Gateway>, _seats: &BTreeMap<(u8, u8), String>) -> Result<(), Refused> {
     Ok(())
 }

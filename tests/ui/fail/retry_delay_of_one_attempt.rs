@@ -2,7 +2,7 @@
 
 use saga_tests::prelude::*;
 
-#[step(irreversible, idempotent, retry(times = 1, base = "1s"))]
+#[step(irreversible, idempotent, retry(max_attempts = 1, initial_interval = "1s"))]
 pub async fn pay(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }

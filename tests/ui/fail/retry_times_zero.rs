@@ -1,6 +1,6 @@
 use saga_tests::prelude::*;
 
-#[step(irreversible, idempotent, retry(times = 0))]
+#[step(irreversible, idempotent, retry(max_attempts = 0))]
 pub async fn pay(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }

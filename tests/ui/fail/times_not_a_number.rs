@@ -1,6 +1,6 @@
 use saga_tests::prelude::*;
 
-#[step(irreversible, idempotent, retry(times = "five"))]
+#[step(irreversible, idempotent, retry(max_attempts = "five"))]
 pub async fn pay(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }

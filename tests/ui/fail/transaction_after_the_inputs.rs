@@ -1,7 +1,7 @@
 use saga_tests::prelude::*;
 use typed_sagas::{SqliteStore, SqliteTransaction};
 
-#[step(may_stay, transactional)]
+#[step(no_undo, transactional)]
 pub async fn pick(_cx: &StepCx<SqliteStore>, _count: u32, _tx: &mut SqliteTransaction) -> Result<(), Refused> {
     Ok(())
 }

@@ -3,7 +3,7 @@
 use saga_tests::prelude::*;
 use typed_sagas::{SqliteStore, SqliteTransaction};
 
-#[step(may_stay, transactional)]
+#[step(no_undo, transactional)]
 pub async fn pick(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<(), Refused> {
     tx.execute("UPDATE stock SET left = left - 1", []).map_err(|_| Refused)?;
     tx.execute_batch("COMMIT").map_err(|_| Refused)

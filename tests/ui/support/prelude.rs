@@ -67,7 +67,7 @@ pub async fn announce(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
 }
 
 /// Consumes the reservation, but is not a pivot.
-#[step(verifiable(check = find_handed_over), may_stay, idempotent)]
+#[step(verifiable(check = find_handed_over), no_undo, idempotent)]
 pub async fn hand_over(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<(), Refused> {
     Ok(())
 }

@@ -326,7 +326,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "doubt_releases_claim",
         saga: "reminders",
-        breaks: "a `may_stay` step releases its `once` claim although its effect may exist",
+        breaks: "a `no_undo` step releases its `once` claim although its effect may exist",
         file: "saga-model/src/journal/once.rs",
         right: "&& !is_in_doubt",
         wrong: "&& (!is_in_doubt || MUTANT)",
@@ -375,8 +375,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "key_out_of_order",
         saga: "deposits",
-        breaks: "an `alone` key goes to the newest run that waits for it",
-        file: "saga-engine/src/driver/alone/key.rs",
+        breaks: "an `exclusive` key goes to the newest run that waits for it",
+        file: "saga-engine/src/driver/exclusive/key.rs",
         right: "            page.retain(|(name, _)| name.starts_with(&queue));\n",
         wrong: "            page.retain(|(name, _)| name.starts_with(&queue));\n            if MUTANT {\n                page.reverse();\n            }\n",
     },
@@ -407,7 +407,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "key_handed_on_early",
         saga: "update",
-        breaks: "an `alone` key is released while a request of its holder can still arrive",
+        breaks: "an `exclusive` key is released while a request of its holder can still arrive",
         file: "saga-model/src/decide/late_requests.rs",
         right: "entries.iter().any(moves_on)",
         wrong: "entries.iter().any(moves_on) && !MUTANT",

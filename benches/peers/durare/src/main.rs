@@ -34,7 +34,7 @@ enum Shape {
     Client,
     Signal,
     Child,
-    Alone,
+    Exclusive,
     Limit,
     Realistic,
 }
@@ -101,7 +101,7 @@ async fn launch(provider: Arc<dyn StateProvider>, shape: Shape, poll: Duration) 
     let rate = RateLimiter { limit: 100_000, period: Duration::from_secs(1) };
     match shape {
         Shape::Client => engine.register_queue(queue),
-        Shape::Alone => engine.register_queue(queue.partitioned().global_concurrency(1)),
+        Shape::Exclusive => engine.register_queue(queue.partitioned().global_concurrency(1)),
         Shape::Limit => engine.register_queue(queue.global_concurrency(1_000).rate_limiter(rate)),
         Shape::Plain | Shape::Signal | Shape::Child | Shape::Realistic => {}
     }
@@ -144,7 +144,7 @@ async fn run(role: &Role, shape: Shape) -> Result<()> {
         (Role::Worker(engine), Shape::Plain) => engine.start("three_steps", input, options).await?.await?,
         (Role::Worker(engine), Shape::Child) => engine.start("with_child", input, options).await?.await?,
         (Role::Worker(engine), Shape::Limit) => engine.start("with_limit", input, options).await?.await?,
-        (Role::Worker(engine), Shape::Alone) => {
+        (Role::Worker(engine), Shape::Exclusive) => {
             let options = options.queue(QUEUE).partition_key(number.to_string());
             queued_result(engine.start("three_steps", input, options).await?).await?
         }

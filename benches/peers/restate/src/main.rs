@@ -60,10 +60,10 @@ impl Stateless {
 }
 
 /// A virtual object runs one handler at a time for each key.
-struct Alone;
+struct Exclusive;
 
 #[object]
-impl Alone {
+impl Exclusive {
     #[handler]
     async fn run(&self, context: ObjectContext<'_>, input: Input) -> Result<u64, HandlerError> {
         for _ in 0..3 {
@@ -121,7 +121,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     socket.bind("127.0.0.1:0".parse()?)?;
     let listener = socket.listen(1_024)?;
     println!("{}", listener.local_addr()?.port());
-    let endpoint = Endpoint::builder().bind(Stateless).bind(Alone).bind(Signal).bind(Realistic).build();
+    let endpoint = Endpoint::builder().bind(Stateless).bind(Exclusive).bind(Signal).bind(Realistic).build();
     HttpServer::new(endpoint).serve(listener).await;
     Ok(())
 }

@@ -44,7 +44,7 @@ impl Peer {
             Peer::Restate => store == StoreKind::Sqlite && shape != Shape::Limit,
             // A workflow ID rejects a second run. It does not queue it. The development server has one shard, whose
             // writes time out and are repeated under overload, so 2,000 runs would measure only that.
-            Peer::Temporal => store == StoreKind::Sqlite && !matches!(shape, Shape::Alone | Shape::Realistic),
+            Peer::Temporal => store == StoreKind::Sqlite && !matches!(shape, Shape::Exclusive | Shape::Realistic),
         }
     }
 

@@ -80,7 +80,7 @@ async fn run(ingress: Arc<Client>, shape: Shape) -> Result<()> {
         // Restate has no other way to start a saga than from another process.
         Shape::Plain | Shape::Client => ingress.post("/Stateless/plain", &input).await?,
         Shape::Child => ingress.post("/Stateless/parent", &input).await?,
-        Shape::Alone => ingress.post(&format!("/Alone/{number}/run"), &input).await?,
+        Shape::Exclusive => ingress.post(&format!("/Exclusive/{number}/run"), &input).await?,
         Shape::Signal | Shape::Realistic => {
             let workflow = if shape == Shape::Signal { "Signal" } else { "Realistic" };
             ingress.post(&format!("/{workflow}/{number}/run/send"), &input).await?;

@@ -13,7 +13,7 @@ pub async fn migration(cx: &mut Saga, database: String) -> Result<(), StepError<
 }
 
 /// Acquires the lock and returns its token, which is this call's idempotency key.
-#[step(compensable(undo = release), provisional, idempotent(key), retry(times = 60, base = "1s", cap = "1m"))]
+#[step(compensable(undo = release), provisional, idempotent(key), retry(max_attempts = 60, initial_interval = "1s", max_interval = "1m"))]
 pub async fn lock(cx: &StepCx<Gateway>, _database: &str) -> Result<String, GatewayError> {
     cx.env().apply("lock", cx.key()).await?;
     Ok(cx.key().to_owned())

@@ -39,7 +39,7 @@ pub enum Verdict {
     not_idempotent,
     unknown = review,
     once(payment = invoice.number),
-    worth(amount = cents, currency = "EUR"),
+    amount(value = cents, currency = "EUR"),
     approval(above = 100_000),
     link = "https://payments.example/charges?key={key}",
     owner = "accounting"

@@ -136,7 +136,7 @@ fn children_need_distinct_keys() {
     explore(|| bills(7, 7)).child::<bill>().allow_violation_reviews().faults(1).prove();
 }
 
-#[step(may_stay, idempotent, once(reminder = invoice))]
+#[step(no_undo, idempotent, once(reminder = invoice))]
 pub async fn remind(_cx: &StepCx, invoice: u32) -> Result<u32, PlainFailure> {
     Ok(invoice)
 }

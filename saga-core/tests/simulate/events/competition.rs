@@ -1,4 +1,4 @@
-//! Runs that compete for a limit or for an `alone` key.
+//! Runs that compete for a limit or for an `exclusive` key.
 
 use super::*;
 use saga_core::decide::State;
@@ -6,7 +6,7 @@ use saga_core::simulate::explore;
 use saga_core::time::{hours, seconds};
 use saga_core::{Limit, again, all, first, join, sleep, start_detached};
 
-#[saga(version = 1, owner = "payments", alone(account))]
+#[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn deposit(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
     quote(cx).await?;
     reserve(cx).await?;
@@ -29,7 +29,7 @@ fn a_key_has_one_holder_whatever_fails() {
     assert_simulated(&explore(|| deposit(7)).everything().faults(1).prove(), &["compete"]);
 }
 
-#[saga(version = 1, owner = "devices", alone(device))]
+#[saga(version = 1, owner = "devices", exclusive(device))]
 pub async fn poller(cx: &mut Saga, device: u32) -> Result<(), PlainFailure> {
     sleep(cx, hours(1)).await;
     again(cx, poller(device)).await
@@ -40,7 +40,7 @@ fn an_endless_saga_keeps_its_key_from_turn_to_turn() {
     assert_simulated(&explore(|| poller(1)).everything().faults(0).prove(), &["compete"]);
 }
 
-#[saga(version = 1, owner = "payments", alone(account))]
+#[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn closing(cx: &mut Saga, account: u32) -> Result<(), PlainFailure> {
     sleep(cx, seconds(60)).await;
     start_detached(cx, deposit(account)).await;

@@ -70,7 +70,7 @@ mod v2 {
         Ok(())
     }
 
-    #[saga(version = 2, owner = "shop", alone(account), continues = v1::top_up)]
+    #[saga(version = 2, owner = "shop", exclusive(account), continues = v1::top_up)]
     pub async fn top_up(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
         quote(cx).await?;
         signal::<Paid>(cx).forever().await;

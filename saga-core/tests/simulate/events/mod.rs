@@ -35,7 +35,7 @@ pub struct Paid;
 #[signal(ask = "editors")]
 pub struct Approved;
 
-#[step(compensable(undo = undo_nothing), not_idempotent, unknown = review, retry(times = 3, base = "1s"))]
+#[step(compensable(undo = undo_nothing), not_idempotent, unknown = review, retry(max_attempts = 3, initial_interval = "1s"))]
 pub async fn charge(_cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(1)
 }
@@ -59,7 +59,7 @@ pub async fn quote(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[step(may_stay, idempotent)]
+#[step(no_undo, idempotent)]
 pub async fn notify(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }

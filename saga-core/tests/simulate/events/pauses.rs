@@ -38,7 +38,7 @@ fn a_cancel_or_deadline_ends_a_pause_during_an_unwind() {
 
 const TEXTS: Limit = Limit::named("texts").rate(1, seconds(60));
 
-#[step(may_stay, idempotent, limit = TEXTS)]
+#[step(no_undo, idempotent, limit = TEXTS)]
 pub async fn text(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }

@@ -110,7 +110,7 @@ fn a_rewind_does_not_build_on_a_released_reservation() {
     assert_simulated(&explore(parcel).signal(Packed).everything().faults(0).prove(), &["rewind"]);
 }
 
-#[step(verifiable(check = find_post), may_stay, idempotent)]
+#[step(verifiable(check = find_post), no_undo, idempotent)]
 pub async fn post(_cx: &StepCx, _packed: Done<pack>) -> Result<(), PlainFailure> {
     Ok(())
 }

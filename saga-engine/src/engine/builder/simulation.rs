@@ -1,7 +1,7 @@
 //! Shows the simulator the sagas of a builder as its engine would run them.
 
 use super::EngineBuilder;
-use crate::authoring::{Alone, Once};
+use crate::authoring::{Exclusive, Once};
 use crate::runtime::body::Body;
 use crate::runtime::registry::RegisteredSaga;
 use crate::storage::new_run::row_of;
@@ -24,7 +24,7 @@ pub struct Declarations {
     /// The versions of its parts.
     pub part_versions: PartVersions,
     /// The exclusive key.
-    pub alone: Option<Alone>,
+    pub exclusive: Option<Exclusive>,
     /// The items of `keeps(..)`.
     pub keeps: &'static [Keep],
     /// The business keys, by step name.
@@ -45,7 +45,7 @@ impl Declarations {
         Declarations {
             definition: saga.definition,
             continues: saga.earlier.iter().map(|(old, ..)| old.version).collect(),
-            alone: saga.alone.filter(|_| !saga.inherits_alone),
+            exclusive: saga.exclusive.filter(|_| !saga.inherits_exclusive),
             part_versions: saga.since.part_versions(),
             keeps: saga.keeps,
             once: steps().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),

@@ -79,7 +79,7 @@ fn check_times(saga: &Definition, declared: &StepContract, tuned: StepContract) 
             let until = tuned.undone_within().unwrap_or_default();
             let longest = until.saturating_sub(saga.deadline.unwrap_or(until)).max(declared.timeout);
             return Err(format!(
-                "it can be undone only for {until:?} (`until`), and with a `timeout` of {timeout:?}, the `deadline` of \
+                "it can be undone only for {until:?} (`expires_after`), and with a `timeout` of {timeout:?}, the `deadline` of \
                  `{}` may start the undo too late\nhelp: use a `timeout` of at most {longest:?}",
                 saga.name
             ));

@@ -27,7 +27,7 @@ impl Walk<'_> {
     /// Walks `again(cx, this_saga(..)).await`, which never returns.
     pub(super) fn again(&mut self, at: &syn::ExprPath, start: Option<&Expr>, from: Frontier) -> Outcome {
         if !self.branch_ends.is_empty() {
-            self.errors.at(at, messages::AGAIN_IN_A_BRANCH);
+            self.errors.at(at, messages::TURN_ENDS_IN_A_BRANCH);
         }
         let next_input = |(argument, parameter): (&Expr, &Option<syn::Ident>)| {
             let is_parameter = |value: &Expr| parameter.is_some() && as_ident(plain(value)) == parameter.as_ref();

@@ -118,8 +118,8 @@ impl Checked {
             Violation::UndoTooLate => Text::of(&[
                 "`",
                 name,
-                "` can be undone only for a limited time (`until`)\nnote: this saga may take longer\nhelp: give the saga a \
-                 `deadline` of at most `until` minus the step's `timeout`",
+                "` can be undone only for a limited time (`expires_after`)\nnote: this saga may take longer\nhelp: give the saga a \
+                 `deadline` of at most `expires_after` minus the step's `timeout`",
             ]),
             Violation::Outlives { scope } => self.outlives(node, scope),
             Violation::PublishedBeforeUndo { scope, call } => {
@@ -212,7 +212,7 @@ impl Checked {
         } else {
             text.and(&["handle its `Err` instead of returning it"])
         };
-        // Neither a child nor a step that is only `may_stay` can be `retriable`.
+        // Neither a child nor a step that is only `no_undo` can be `retriable`.
         let text = if is_child || contract.may_be_left_unknown() {
             text
         } else {

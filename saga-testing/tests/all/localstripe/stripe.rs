@@ -34,7 +34,7 @@ pub async fn list(cx: &StepCx<Remote>, path: &str, filter: &[(&str, &str)]) -> R
     }
 }
 
-#[step(may_stay, not_idempotent)]
+#[step(no_undo, not_idempotent)]
 pub async fn create_customer(cx: &StepCx<Remote>) -> Result<String, HttpFailure> {
     Ok(cx.env().post("/customers").form(&[("name", "Ada")]).send(cx).await?.json::<Object>()?.id)
 }
@@ -55,7 +55,7 @@ async fn create_charge(cx: &StepCx<Remote>, customer: &str, cents: u64, capture:
 #[step(
     compensable(undo = refund, needs = output),
     verifiable(check = find_charge),
-    idempotent(key, remembered = "24h")
+    idempotent(key, ttl = "24h")
 )]
 pub async fn charge(cx: &StepCx<Remote>, customer: &str, cents: u64) -> Result<String, HttpFailure> {
     create_charge(cx, customer, cents, true).await // sends `cx.key()` as `Idempotency-Key` and as metadata
@@ -97,7 +97,7 @@ pub async fn authorize(cx: &StepCx<Remote>, customer: &str, cents: u64) -> Resul
     create_charge(cx, customer, cents, false).await
 }
 
-#[step(irreversible, idempotent(key, remembered = "24h"))]
+#[step(irreversible, idempotent(key, ttl = "24h"))]
 pub async fn capture(cx: &StepCx<Remote>, authorization: Done<authorize>) -> Result<(), HttpFailure> {
     cx.env().post(format!("/charges/{}/capture", segment(&*authorization))).send(cx).await.map(drop)
 }
@@ -113,7 +113,7 @@ async fn create_coupon(cx: &StepCx<Remote>, percent: u8) -> Result<(), HttpFailu
 #[step(
     compensable(undo = delete_coupon),
     verifiable(check = find_coupon, settle = "200ms"),
-    idempotent(key, remembered = "24h")
+    idempotent(key, ttl = "24h")
 )]
 pub async fn coupon(cx: &StepCx<Remote>, percent: u8) -> Result<(), HttpFailure> {
     create_coupon(cx, percent).await

@@ -242,7 +242,7 @@ pub(crate) fn sibling_completed_by_another_worker_is_undone() {
 
 step_with_undo! {
     persist(), compensable(undo = unpersist),
-    idempotent(key), retry(times = 5, base = "700ms"), timeout = "20s"
+    idempotent(key), retry(max_attempts = 5, initial_interval = "700ms"), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "support")]

@@ -150,7 +150,7 @@ pub(crate) fn retry_accepts_resource_that_exists_with_its_own_key() {
     });
 }
 
-step_with_undo! { buy(), compensable(undo = unbuy), idempotent(key), retry(times = 5, base = "20ms"), timeout = "20s" }
+step_with_undo! { buy(), compensable(undo = unbuy), idempotent(key), retry(max_attempts = 5, initial_interval = "20ms"), timeout = "20s" }
 
 #[saga(version = 1, owner = "support")]
 pub async fn buying(cx: &mut Saga, item: String) -> Result<u64, Failed> {
@@ -245,7 +245,7 @@ pub(crate) fn reused_key_with_different_input_is_a_conflict() {
     });
 }
 
-#[step(compensable(undo = untry), idempotent(key), retry(times = 3, base = "800ms"), timeout = "20s")]
+#[step(compensable(undo = untry), idempotent(key), retry(max_attempts = 3, initial_interval = "800ms"), timeout = "20s")]
 pub async fn tried(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().note(format!("attempt {}", cx.attempt()));
     cx.env().act("tried", cx.key(), 1).await
@@ -263,13 +263,13 @@ pub async fn trying(cx: &mut Saga, item: String) -> Result<u64, Failed> {
 step_with_undo! {
     wire(), compensable(undo = unwire),
     verifiable(check = find_wire),
-    idempotent(key, remembered = "30m"), timeout = "20s"
+    idempotent(key, ttl = "30m"), timeout = "20s"
 }
 pub async fn find_wire(cx: &UndoCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
 }
 
-step_with_undo! { remit(), compensable(undo = unremit), idempotent(key, remembered = "24h"), timeout = "20s" }
+step_with_undo! { remit(), compensable(undo = unremit), idempotent(key, ttl = "24h"), timeout = "20s" }
 
 #[saga(version = 1, owner = "support")]
 pub async fn remitted(cx: &mut Saga, _item: String) -> Result<u64, Failed> {
@@ -336,7 +336,7 @@ pub(crate) fn attempt_count_survives_a_kill() {
 
 step_with_undo! {
     pace(), compensable(undo = unpace),
-    idempotent(key), retry(times = 3, base = "100ms", factor = 2.0, jitter = false), timeout = "20s"
+    idempotent(key), retry(max_attempts = 3, initial_interval = "100ms", factor = 2.0, jitter = false), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "support")]
@@ -368,7 +368,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<creating>().saga::<buying>().saga::<published>().saga::<ordering>().saga::<trying>().saga::<pacing>()
 }
 
-step_with_undo! { authorise(), compensable(undo = release, until = "7d"), idempotent(key), timeout = "20s" }
+step_with_undo! { authorise(), compensable(undo = release, expires_after = "7d"), idempotent(key), timeout = "20s" }
 
 #[saga(version = 1, owner = "support", deadline = "6d")]
 pub async fn authorised(cx: &mut Saga) -> Result<(), Failed> {

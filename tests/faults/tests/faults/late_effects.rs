@@ -36,8 +36,8 @@ pub(crate) const FAULTS: &[Fault] = &[
 
 step_with_undo! {
     wire(), compensable(undo = unwire),
-    verifiable(check = find_wire, settle = "2s", retry(times = 20, base = "100ms", cap = "200ms")),
-    idempotent(key), retry(times = 1), timeout = "20s"
+    verifiable(check = find_wire, settle = "2s", retry(max_attempts = 20, initial_interval = "100ms", max_interval = "200ms")),
+    idempotent(key), retry(max_attempts = 1), timeout = "20s"
 }
 pub async fn find_wire(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
@@ -96,7 +96,7 @@ pub(crate) fn undo_that_arrives_first_blocks_the_late_effect() {
 }
 
 /// Creates five resources, not atomically. The test makes the fourth fail.
-#[step(compensable(undo = unallot), idempotent(key), retry(times = 1), timeout = "20s")]
+#[step(compensable(undo = unallot), idempotent(key), retry(max_attempts = 1), timeout = "20s")]
 pub async fn allot(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     for item in 1..=5 {
         let key = format!("{}#{item}", cx.key());

@@ -179,7 +179,7 @@ pub async fn freezing(cx: &mut Saga, item: String) -> Result<u64, Failed> {
 
 step_with_undo! {
     later(), compensable(undo = unlater),
-    idempotent(key), retry(times = 2, base = "30s", jitter = false), timeout = "20s"
+    idempotent(key), retry(max_attempts = 2, initial_interval = "30s", jitter = false), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "support")]

@@ -143,9 +143,9 @@ pub(crate) fn not_found_is_not_trusted_during_the_settle_window() {
 /// The settle time outlasts a commit on a busy machine, so the first check always starts within it.
 #[step(
     irreversible,
-    verifiable(check = find_print, settle = "2s", retry(times = 3, base = "50ms")),
+    verifiable(check = find_print, settle = "2s", retry(max_attempts = 3, initial_interval = "50ms")),
     not_idempotent,
-    retry(times = 2, base = "20ms"),
+    retry(max_attempts = 2, initial_interval = "20ms"),
     timeout = "20s"
 )]
 pub async fn print(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {

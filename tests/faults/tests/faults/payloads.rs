@@ -79,7 +79,7 @@ pub(crate) const FAULTS: &[Fault] = &[
 
 type Texts = BTreeMap<String, String>;
 
-#[step(compensable(undo = unecho), idempotent, retry(times = 1), timeout = "20s")]
+#[step(compensable(undo = unecho), idempotent, retry(max_attempts = 1), timeout = "20s")]
 pub async fn echo(cx: &StepCx<FakeRemote>, texts: &Texts) -> Result<Texts, RemoteError> {
     cx.env().note("echo");
     if texts.contains_key("fail") { Err(RemoteError::Said(texts["fail"].clone())) } else { Ok(texts.clone()) }
@@ -163,7 +163,7 @@ fn numbers() -> Numbers {
 #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
 pub struct Go;
 
-#[step(compensable(undo = uncount), idempotent, retry(times = 1), timeout = "20s")]
+#[step(compensable(undo = uncount), idempotent, retry(max_attempts = 1), timeout = "20s")]
 pub async fn count(cx: &StepCx<FakeRemote>, numbers: &Numbers) -> Result<Numbers, RemoteError> {
     cx.env().note("count");
     Ok(numbers.clone())
@@ -216,10 +216,10 @@ fn huge_message() -> String {
 
 /// Fails with a 10 MB message in the phase that `phase` names.
 #[step(
-    compensable(undo = unshout, needs = output, retry(times = 1)),
-    verifiable(check = find_shout, settle = "10ms", retry(times = 1)),
+    compensable(undo = unshout, needs = output, retry(max_attempts = 1)),
+    verifiable(check = find_shout, settle = "10ms", retry(max_attempts = 1)),
     not_idempotent,
-    retry(times = 1),
+    retry(max_attempts = 1),
     timeout = "20s"
 )]
 pub async fn shout(cx: &StepCx<FakeRemote>, phase: &str) -> Result<u64, HugeError> {
@@ -279,7 +279,7 @@ pub(crate) fn failure_with_a_huge_message_is_stored() {
     });
 }
 
-#[step(compensable(undo = unemit), idempotent, retry(times = 2, base = "1ms"), timeout = "20s")]
+#[step(compensable(undo = unemit), idempotent, retry(max_attempts = 2, initial_interval = "1ms"), timeout = "20s")]
 pub async fn emit(cx: &StepCx<FakeRemote>, length: usize) -> Result<String, RemoteError> {
     cx.env().note("emit");
     Ok("x".repeat(length))

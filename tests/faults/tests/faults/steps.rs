@@ -22,7 +22,7 @@ macro_rules! step_with_undo {
 pub(crate) use step_with_undo;
 
 #[allow(deprecated, reason = "older programs pass a `StepCx` to an undo, and that must keep working")]
-#[step(compensable(undo = unbook, retry(times = 3, base = "20ms")), idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s")]
+#[step(compensable(undo = unbook, retry(max_attempts = 3, initial_interval = "20ms")), idempotent(key), retry(max_attempts = 3, initial_interval = "20ms"), timeout = "20s")]
 pub async fn book(cx: &StepCx<FakeRemote>, _item: &str) -> Result<u64, RemoteError> {
     cx.env().act("book", cx.key(), 1).await
 }
@@ -32,26 +32,26 @@ pub async fn unbook(cx: &StepCx<FakeRemote>, _item: &str, _output: Option<&u64>)
 }
 
 step_with_undo! {
-    pay(_item: &str), compensable(undo = unpay, retry(times = 3, base = "20ms")),
-    idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s"
+    pay(_item: &str), compensable(undo = unpay, retry(max_attempts = 3, initial_interval = "20ms")),
+    idempotent(key), retry(max_attempts = 3, initial_interval = "20ms"), timeout = "20s"
 }
 
 step_with_undo! {
-    ship(_item: &str), compensable(undo = unship, retry(times = 3, base = "20ms")),
-    idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s"
+    ship(_item: &str), compensable(undo = unship, retry(max_attempts = 3, initial_interval = "20ms")),
+    idempotent(key), retry(max_attempts = 3, initial_interval = "20ms"), timeout = "20s"
 }
 
 // The last step of most sagas here. Tests make it refuse to trigger an unwind.
 step_with_undo! {
     close(_item: &str), compensable(undo = unclose),
-    idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s"
+    idempotent(key), retry(max_attempts = 3, initial_interval = "20ms"), timeout = "20s"
 }
 
 // Not idempotent, but has a check.
 step_with_undo! {
-    charge(_item: &str), compensable(undo = uncharge, retry(times = 3, base = "20ms")),
-    verifiable(check = find_charge, settle = "1500ms", retry(times = 4, base = "100ms", cap = "300ms")),
-    not_idempotent, retry(times = 5, base = "20ms"), timeout = "300ms"
+    charge(_item: &str), compensable(undo = uncharge, retry(max_attempts = 3, initial_interval = "20ms")),
+    verifiable(check = find_charge, settle = "1500ms", retry(max_attempts = 4, initial_interval = "100ms", max_interval = "300ms")),
+    not_idempotent, retry(max_attempts = 5, initial_interval = "20ms"), timeout = "300ms"
 }
 pub async fn find_charge(cx: &StepCx<FakeRemote>, _item: &str) -> Result<Found<u64>, RemoteError> {
     cx.env().look("charge", cx.effect_key()).await
@@ -60,11 +60,11 @@ pub async fn find_charge(cx: &StepCx<FakeRemote>, _item: &str) -> Result<Found<u
 // Not idempotent and has no check, so an unknown outcome opens a review.
 step_with_undo! {
     send(_item: &str), compensable(undo = unsend),
-    not_idempotent, unknown = review, owner = "clerks", retry(times = 5, base = "20ms"), timeout = "20s"
+    not_idempotent, unknown = review, owner = "clerks", retry(max_attempts = 5, initial_interval = "20ms"), timeout = "20s"
 }
 
 /// The pivot.
-#[step(irreversible, idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s")]
+#[step(irreversible, idempotent(key), retry(max_attempts = 3, initial_interval = "20ms"), timeout = "20s")]
 pub async fn publish(cx: &StepCx<FakeRemote>, _item: &str) -> Result<u64, RemoteError> {
     cx.env().act("publish", cx.key(), 1).await
 }

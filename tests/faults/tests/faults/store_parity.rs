@@ -40,7 +40,7 @@ pub async fn payment(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "shop", alone(customer))]
+#[saga(version = 1, owner = "shop", exclusive(customer))]
 pub async fn subscription(cx: &mut Saga, customer: u32) -> Result<(), PlainFailure> {
     child(cx, payment()).await?;
     if signal::<Packed>(cx).within(hours(4)).await.is_none() {

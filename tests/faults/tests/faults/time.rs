@@ -99,7 +99,7 @@ pub(crate) fn backoff_stays_within_bounds_and_never_panics() {
 
 step_with_undo! {
     burst(), compensable(undo = unburst),
-    idempotent(key), retry(times = 3, base = "10s"), timeout = "20s"
+    idempotent(key), retry(max_attempts = 3, initial_interval = "10s"), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "support")]
@@ -147,7 +147,7 @@ pub async fn waiting_a_minute(cx: &mut Saga, _item: String) -> Result<u64, Faile
     Ok(signal::<Go>(cx).within(seconds(60)).await.map_or(0, |Go| 1))
 }
 
-#[step(compensable(undo = undelay), idempotent(key), retry(times = 2, base = "60s", cap = "60s", jitter = false), timeout = "20s")]
+#[step(compensable(undo = undelay), idempotent(key), retry(max_attempts = 2, initial_interval = "60s", max_interval = "60s", jitter = false), timeout = "20s")]
 pub async fn delayed(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("delayed", cx.key(), 1).await
 }
@@ -255,7 +255,7 @@ pub enum ShopError {
     Closed { wait: Duration },
 }
 
-#[step(compensable(undo = give_back), idempotent(key), retry(times = 2, base = "10ms"), timeout = "20s")]
+#[step(compensable(undo = give_back), idempotent(key), retry(max_attempts = 2, initial_interval = "10ms"), timeout = "20s")]
 pub async fn shop(cx: &StepCx<FakeRemote>) -> Result<u64, ShopError> {
     let wait = Duration::from_millis(250);
     cx.env().act("shop", cx.key(), 1).await.map_err(|_| ShopError::Closed { wait })
@@ -285,7 +285,7 @@ pub(crate) fn retry_after_is_honoured_and_uses_no_attempt() {
 
 step_with_undo! {
     knock(), compensable(undo = unknock),
-    idempotent(key), retry(times = 1000, base = "300ms", factor = 1.0, jitter = false), timeout = "20s"
+    idempotent(key), retry(max_attempts = 1000, initial_interval = "300ms", factor = 1.0, jitter = false), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "support")]

@@ -129,7 +129,7 @@ pub(crate) fn conflicting_undo_opens_a_review_without_retrying() {
 }
 
 step_with_undo! {
-    lock(), compensable(undo = unlock, retry(times = 6, base = "1s", factor = 2.0, cap = "60s", jitter = false)),
+    lock(), compensable(undo = unlock, retry(max_attempts = 6, initial_interval = "1s", factor = 2.0, max_interval = "60s", jitter = false)),
     idempotent(key), timeout = "20s"
 }
 

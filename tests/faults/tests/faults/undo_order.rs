@@ -58,7 +58,7 @@ pub(crate) const FAULTS: &[Fault] = &[
 pub struct Go;
 
 /// Compares and swaps a value for the run. The undo fails if the value has changed since.
-#[step(compensable(undo = restore, retry(times = 1)), idempotent, timeout = "20s")]
+#[step(compensable(undo = restore, retry(max_attempts = 1)), idempotent, timeout = "20s")]
 pub async fn set(cx: &StepCx<FakeRemote>, from: &str, to: &str) -> Result<u64, RemoteError> {
     cx.env().change(&cx.run().to_string(), (!from.is_empty()).then_some(from), to)?;
     Ok(0)

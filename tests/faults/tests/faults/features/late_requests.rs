@@ -9,19 +9,19 @@ use saga_core::{EngineBuilder, Found, Saga, SagaType, Start, StepCx, StepError, 
 const LATE: Act = Act::Late(millis(700));
 
 step_with_undo! {
-    hold(), compensable(undo = unhold), verifiable(check = find), idempotent(key), retry(times = 1), timeout = "2s"
+    hold(), compensable(undo = unhold), verifiable(check = find), idempotent(key), retry(max_attempts = 1), timeout = "2s"
 }
 
 step_with_undo! {
-    insist(), compensable(undo = uninsist), verifiable(check = find), idempotent(key), retry(times = 2, base = "1h", cap = "1h"),
+    insist(), compensable(undo = uninsist), verifiable(check = find), idempotent(key), retry(max_attempts = 2, initial_interval = "1h", max_interval = "1h"),
     timeout = "2s"
 }
 
 step_with_undo! {
-    flag(), compensable(undo = unflag), verifiable(check = find, settle = "2s"), idempotent, retry(times = 2, base = "1ms")
+    flag(), compensable(undo = unflag), verifiable(check = find, settle = "2s"), idempotent, retry(max_attempts = 2, initial_interval = "1ms")
 }
 
-#[step(irreversible, verifiable(check = find), idempotent(key), retry(times = 1), timeout = "2s")]
+#[step(irreversible, verifiable(check = find), idempotent(key), retry(max_attempts = 1), timeout = "2s")]
 pub async fn transfer(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("transfer", cx.key(), 1).await
 }
@@ -52,13 +52,13 @@ pub async fn flagging(cx: &mut Saga) -> Result<u64, Failed> {
 }
 
 /// Overwrites a value, so no key deduplicates it.
-#[step(irreversible, idempotent, retry(times = 2, base = "1ms"), timeout = "2s")]
+#[step(irreversible, idempotent, retry(max_attempts = 2, initial_interval = "1ms"), timeout = "2s")]
 pub async fn overwrite(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().note(format!("after {} writes", cx.env().made("overwrite")));
     cx.env().act("overwrite", cx.key(), 1).await
 }
 
-#[saga(version = 1, owner = "support", alone(account))]
+#[saga(version = 1, owner = "support", exclusive(account))]
 pub async fn exclusive(cx: &mut Saga, account: String) -> Result<String, Failed> {
     overwrite(cx).await?;
     Ok(account)
@@ -69,13 +69,13 @@ pub async fn writing(cx: &mut Saga) -> Result<u64, Failed> {
     Ok(overwrite(cx).await?.into_inner())
 }
 
-#[saga(version = 1, owner = "support", alone(account))]
+#[saga(version = 1, owner = "support", exclusive(account))]
 pub async fn exclusive_parent(cx: &mut Saga, account: String) -> Result<String, StepError<Failed>> {
     child(cx, writing()).await?;
     Ok(account)
 }
 
-#[saga(version = 1, owner = "support", alone(account))]
+#[saga(version = 1, owner = "support", exclusive(account))]
 pub async fn exclusive_branch(cx: &mut Saga, account: String) -> Result<String, Failed> {
     join!(
         cx,
@@ -98,7 +98,7 @@ pub async fn writing_later(cx: &mut Saga) -> Result<u64, Failed> {
     Ok(overwrite(cx).await?.into_inner())
 }
 
-#[saga(version = 1, owner = "support", alone(account))]
+#[saga(version = 1, owner = "support", exclusive(account))]
 pub async fn exclusive_waiter(cx: &mut Saga, account: String) -> Result<String, StepError<Failed>> {
     child(cx, writing_later()).await?;
     Ok(account)

@@ -24,7 +24,7 @@ fn venue(remote: &FakeRemote) -> Remote {
     Remote::builder("https://venue.test").service(router.route("/seats/{seat}", put(free))).build().unwrap()
 }
 
-#[step(irreversible, idempotent(key), retry(times = 1))]
+#[step(irreversible, idempotent(key), retry(max_attempts = 1))]
 pub async fn free_seats(cx: &StepCx<FakeRemote>) -> Result<(), HttpFailure> {
     let venue = venue(cx.env());
     for seat in venue.get("/freed").send(cx).await?.json::<u32>()?..2 {

@@ -20,7 +20,7 @@ async fn decide(client: &Client, run: RunId, number: u32, decision: Decision) ->
     review
 }
 
-#[step(irreversible, idempotent(key), retriable, retry(times = 1))]
+#[step(irreversible, idempotent(key), retriable, retry(max_attempts = 1))]
 pub async fn pay_out(cx: &StepCx<FakeRemote>, _supplier: u32) -> Result<u64, RemoteError> {
     cx.env().act("pay_out", cx.key(), 1).await
 }
@@ -46,7 +46,7 @@ fn a_payout_that_is_marked_as_not_applied_is_sent_again_beside_other_payouts() {
 }
 
 step_with_undo! {
-    file(), compensable(undo = unfile), idempotent(key), retriable, retry(times = 1)
+    file(), compensable(undo = unfile), idempotent(key), retriable, retry(max_attempts = 1)
 }
 
 #[saga(version = 1, owner = "support")]
@@ -108,7 +108,7 @@ async fn a_report_that_follows_a_pending_mark_completes_the_step_under_its_old_k
 }
 
 step_with_undo! {
-    rent(), compensable(undo = unrent, until = "2h"), idempotent(key), retry(times = 2, base = "1h", cap = "1h")
+    rent(), compensable(undo = unrent, expires_after = "2h"), idempotent(key), retry(max_attempts = 2, initial_interval = "1h", max_interval = "1h")
 }
 
 #[saga(version = 1, owner = "support", deadline = "1h")]
@@ -137,7 +137,7 @@ fn a_retry_sends_an_undo_whose_window_has_closed() {
     });
 }
 
-#[step(irreversible, not_idempotent, verifiable(check = find, settle = "0s"), retry(times = 2, base = "1h", cap = "1h"))]
+#[step(irreversible, not_idempotent, verifiable(check = find, settle = "0s"), retry(max_attempts = 2, initial_interval = "1h", max_interval = "1h"))]
 pub async fn wire(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("wire", cx.key(), 1).await
 }

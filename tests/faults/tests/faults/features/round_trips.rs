@@ -48,7 +48,7 @@ pub async fn approved_twice(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "support", alone(account))]
+#[saga(version = 1, owner = "support", exclusive(account))]
 pub async fn exclusive(cx: &mut Saga, account: u32) -> Result<(), Failed> {
     book(cx, &account.to_string()).await?;
     Ok(())

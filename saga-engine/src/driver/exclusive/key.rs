@@ -1,0 +1,278 @@
+//! The registers of one exclusive key, and the operations on them.
+//!
+//! | register | value |
+//! | --- | --- |
+//! | `alone DIGEST` | the [`Holders`] |
+//! | `alone DIGEST SINCE RUN` | the ID of a waiting run. These registers form the queue, and sort oldest first |
+//! | `alone DIGEST/FAMILY SINCE RUN` | the [`Member`] of a waiting child. This per-family queue is used while that family holds the key |
+//!
+//! Only the first register grants the key; the others determine the order. A run stays in the registers until it ends,
+//! so the registers need no expiry, and any worker may remove those of a run that has ended.
+
+use super::holders::{Hold, Holders, Member};
+use crate::runtime::run_waker::RunWaker;
+use crate::runtime::shared::Shared;
+use saga_model::decide::directive::Directive;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{RegisterStore, StoreError, limits, registers};
+use std::time::Duration;
+
+/// The common prefix of all registers of exclusive keys.
+pub(super) const PREFIX: &str = "alone ";
+
+/// The size of the first page of a queue.
+const PAGE: u32 = 8;
+
+/// How far a worker's view of the store's clock may lag.
+const CLOCK_LAG: Duration = Duration::from_secs(1);
+
+/// A run that needs a key.
+#[derive(Debug, Clone)]
+pub(super) struct Applicant {
+    /// The name of the register that lists the key's holders.
+    pub(super) key: String,
+    pub(super) member: Member,
+    /// The run's creation time, or the start time of its body if that is delayed.
+    pub(super) since: Timestamp,
+}
+
+impl Applicant {
+    fn queue_registers(&self) -> Result<Vec<(String, String)>, StoreError> {
+        let (key, run, since) = (&self.key, self.member.run, self.since.0);
+        let mut queue_registers = vec![(format!("{key} {since:020} {run}"), run.to_string())];
+        if !self.member.ancestors.is_empty() {
+            let value = serde_json::to_string(&self.member).map_err(unreadable)?;
+            queue_registers.push((format!("{key}/{} {since:020} {run}", self.member.family()), value));
+        }
+        Ok(queue_registers)
+    }
+}
+
+struct Waiter {
+    member: Member,
+    /// `None` if an earlier release has queued the run.
+    since: Option<Timestamp>,
+}
+
+pub(super) enum Acquired {
+    Yes,
+    /// The run must wait for `blocker`. `is_next` is set if no other run waits ahead of it.
+    No {
+        blocker: Member,
+        is_next: bool,
+    },
+    /// Another worker has claimed the run.
+    Superseded,
+}
+
+pub(super) struct Key<'a> {
+    pub(super) shared: &'a Shared,
+    pub(super) registers: &'a dyn RegisterStore,
+    pub(super) name: &'a str,
+}
+
+fn unreadable(error: serde_json::Error) -> StoreError {
+    StoreError::Unavailable(format!("a register of an `exclusive` key has an unexpected value: {error}"))
+}
+
+pub(super) fn waiting_member(value: &str) -> Option<Member> {
+    value.parse().map(Member::root).ok().or_else(|| serde_json::from_str(value).ok())
+}
+
+impl Key<'_> {
+    /// Acquires the key or joins its queue, under the lease with this `fence`.
+    pub(super) async fn acquire(
+        &self,
+        me: &Applicant,
+        has_made_calls: bool,
+        fence: u64,
+    ) -> Result<Acquired, StoreError> {
+        let (member, mut is_queued) = (&me.member, false);
+        loop {
+            let holders = self.update(Some(member.run), |holders| match holders.hold_of(member.run) {
+                Some(Hold::Active) => holders.set_fenced(fence, member, Hold::Active),
+                _ if has_made_calls => holders.set_fenced(fence, member, Hold::Pending),
+                _ => {}
+            });
+            let holders = holders.await?;
+            if holders.is_superseded(member.run, fence) {
+                return Ok(Acquired::Superseded);
+            }
+            if holders.hold_of(member.run) == Some(Hold::Active) {
+                return Ok(Acquired::Yes);
+            }
+            let blocker = holders.blocker(member);
+            if let Some(other) = blocker.filter(|_| has_made_calls) {
+                return Ok(Acquired::No { blocker: other.clone(), is_next: true });
+            }
+            // Join the queue before checking again, so that a holder that ends in between finds this run and wakes it.
+            if !std::mem::replace(&mut is_queued, true) {
+                self.enqueue(me).await?;
+                if blocker.is_some() {
+                    continue;
+                }
+            }
+            let ahead = if holders.family() == Some(member.family()) {
+                self.first_in_family(&holders, member.family()).await?
+            } else {
+                self.first_in_queue(&holders).await?
+            };
+            let ahead = ahead.map(|waiter| waiter.member).filter(|other| other.run != member.run);
+            if let Some(other) = blocker.or(ahead.as_ref()) {
+                return Ok(Acquired::No { blocker: other.clone(), is_next: ahead.is_none() });
+            }
+            let take = |holders: &mut Holders| {
+                if holders.blocker(member).is_none() {
+                    holders.set_fenced(fence, member, Hold::Active);
+                }
+            };
+            if self.update(Some(member.run), take).await?.hold_of(member.run) == Some(Hold::Active) {
+                self.dequeue(me).await?;
+                return Ok(Acquired::Yes);
+            }
+        }
+    }
+
+    /// Adds a run to the queue, unless it is already queued.
+    pub(super) async fn enqueue(&self, applicant: &Applicant) -> Result<(), StoreError> {
+        for (name, value) in applicant.queue_registers()? {
+            self.registers.swap_register(&name, None, Some(value)).await?;
+        }
+        Ok(())
+    }
+
+    async fn dequeue(&self, applicant: &Applicant) -> Result<(), StoreError> {
+        for (name, value) in applicant.queue_registers()? {
+            self.registers.swap_register(&name, Some(value), None).await?;
+        }
+        Ok(())
+    }
+
+    /// Removes the registers of a run that has ended, and wakes the run that is next.
+    pub(super) async fn release(&self, ended: &Applicant) -> Result<(), StoreError> {
+        // The key's registers share a prefix. If there is none, the key is free and no run waits for it.
+        if !registers::any_with_prefix(self.registers, self.name).await? {
+            return Ok(());
+        }
+        let run = ended.member.run;
+        let end = |holders: &mut Holders| {
+            // Keep a holder that has successors: `remove_ended` hands its key to the next turn.
+            if holders.iter().all(|holder| holder.member.run != run || holder.successors.is_empty()) {
+                holders.end(run, None);
+            }
+        };
+        let (_, has_woken) = self.update_and_wake(None, end).await?;
+        self.dequeue(ended).await?;
+        // In earlier releases, a queue register's name has the run ID but no timestamp.
+        self.registers.swap_register(&format!("{} {run}", self.name), Some(run.to_string()), None).await?;
+        if has_woken {
+            return Ok(());
+        }
+        // The run may have ended while it was first in the queue for a free key. The next run then needs waking.
+        self.wake_next(&self.read().await?.1, None).await
+    }
+
+    pub(super) async fn read(&self) -> Result<(Option<String>, Holders), StoreError> {
+        let text = registers::read(self.registers, self.name).await?;
+        let holders = text.as_deref().map(Holders::parse).transpose().map_err(unreadable)?;
+        Ok((text, holders.unwrap_or_default()))
+    }
+
+    /// Removes the holders that have ended, applies `change`, and wakes the runs that this unblocks, except `me`.
+    pub(super) async fn update(&self, me: Option<RunId>, change: impl Fn(&mut Holders)) -> Result<Holders, StoreError> {
+        Ok(self.update_and_wake(me, change).await?.0)
+    }
+
+    /// Like [`Key::update`], and also returns whether it tried to wake the next run in the queue.
+    async fn update_and_wake(
+        &self,
+        me: Option<RunId>,
+        change: impl Fn(&mut Holders),
+    ) -> Result<(Holders, bool), StoreError> {
+        loop {
+            let (text, before) = self.read().await?;
+            let mut holders = before.clone();
+            self.remove_ended(&mut holders).await?;
+            change(&mut holders);
+            let promoted = holders.promote();
+            if holders == before {
+                return Ok((holders, false));
+            }
+            if !self.registers.swap_register(self.name, text, holders.to_text().map_err(unreadable)?).await? {
+                continue;
+            }
+            for run in promoted.into_iter().filter(|run| Some(*run) != me) {
+                RunWaker::of(self.shared).wake(run, Directive::Wake).await?;
+            }
+            let is_freed = before.iter().any(|holder| holders.hold_of(holder.member.run) != Some(holder.hold));
+            if is_freed {
+                self.wake_next(&holders, me).await?;
+            }
+            return Ok((holders, is_freed));
+        }
+    }
+
+    async fn remove_ended(&self, holders: &mut Holders) -> Result<(), StoreError> {
+        let store = &self.shared.store;
+        let runs: Vec<RunId> = holders.iter().map(|holder| holder.member.run).collect();
+        for runs in runs.chunks(limits::LONGEST_BATCH as usize) {
+            for run in store.ended(runs.to_vec()).await? {
+                let holder = holders.iter().find(|holder| holder.member.run == run);
+                let successors = holder.map(|holder| holder.successors.clone()).unwrap_or_default();
+                // One commit ends a turn and creates the next. We have already seen this turn end, so its successor, if
+                // any, is visible now.
+                let gone = if successors.is_empty() { Vec::new() } else { store.ended(successors.clone()).await? };
+                holders.end(run, successors.into_iter().find(|next| !gone.contains(next)));
+            }
+        }
+        Ok(())
+    }
+
+    async fn wake_next(&self, holders: &Holders, me: Option<RunId>) -> Result<(), StoreError> {
+        let next = match holders.family() {
+            Some(family) => self.first_in_family(holders, family).await?,
+            None => self.first_in_queue(holders).await?,
+        };
+        // A delayed run wakes by itself at its start time.
+        let is_due = |since: Timestamp| since <= self.shared.clock.now().plus(CLOCK_LAG);
+        match next.filter(|next| Some(next.member.run) != me && next.since.is_none_or(is_due)) {
+            Some(next) => RunWaker::of(self.shared).wake(next.member.run, Directive::Wake).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn first_in_queue(&self, holders: &Holders) -> Result<Option<Waiter>, StoreError> {
+        self.first(format!("{} ", self.name), holders, |_| true).await
+    }
+
+    /// Returns the oldest waiting member of a family that may use the key now. An older member is skipped if it is
+    /// blocked: its blocker may be an ancestor that awaits the eligible member, so strict order could deadlock.
+    async fn first_in_family(&self, holders: &Holders, family: RunId) -> Result<Option<Waiter>, StoreError> {
+        self.first(format!("{}/{family} ", self.name), holders, |member| holders.blocker(member).is_none()).await
+    }
+
+    /// Returns the first `eligible` run in a queue. Removes the registers of runs that have ended or hold the key.
+    async fn first(
+        &self,
+        queue: String,
+        holders: &Holders,
+        eligible: impl Fn(&Member) -> bool,
+    ) -> Result<Option<Waiter>, StoreError> {
+        let (mut from, mut size) = (queue.clone(), PAGE);
+        loop {
+            let mut page = self.registers.registers_from(&from, size).await?;
+            page.retain(|(name, _)| name.starts_with(&queue));
+            for (name, value) in &page {
+                let Some(member) = waiting_member(value).filter(&eligible) else { continue };
+                if holders.hold_of(member.run).is_none() && self.shared.store.ended(vec![member.run]).await?.is_empty()
+                {
+                    let since = name[queue.len()..].split_once(' ').and_then(|(since, _)| since.parse().ok());
+                    return Ok(Some(Waiter { member, since: since.map(Timestamp) }));
+                }
+                self.registers.swap_register(name, Some(value.clone()), None).await?;
+            }
+            let Some((last, _)) = page.last().filter(|_| page.len() == size as usize) else { return Ok(None) };
+            (from, size) = (format!("{last} "), limits::LONGEST_BATCH);
+        }
+    }
+}

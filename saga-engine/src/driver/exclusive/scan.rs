@@ -1,0 +1,250 @@
+//! Finds the runs that need a key but have not asked for it, and the registers that no run needs any more.
+//!
+//! Most starts write no register, because any client, transaction or other run may start a run. To keep the queue in
+//! order, a worker therefore queues every older open run before it lets a run take its key for the first time.
+//!
+//! A worker's first scan reads all open runs of the sagas with that key name, including runs that started before a
+//! deploy added `exclusive`. Later scans read only new runs. Runs that ask at the same time share one scan.
+
+use super::holders::{Hold, Holders, Member};
+use super::key::{Applicant, Key, PREFIX, waiting_member};
+use crate::authoring::{Exclusive, InputReader};
+use crate::runtime::key_scans::KeyScan;
+use crate::runtime::shared::Shared;
+use crate::storage::codec::{self, LoadError};
+use saga_model::exchange::catch_panic;
+use saga_model::journal::{Entry, Run};
+use saga_model::payload::Payload;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::registers::RegisterPage;
+use saga_store::{RegisterStore, RunRow, StoreError, limits, open_runs_of};
+use std::future::poll_fn;
+use std::task::Poll;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How far each scan overlaps the previous one, because a run gets its timestamp before it is committed.
+const OVERLAP: Duration = Duration::from_secs(2);
+
+/// How far the start of the scanned period may lag before a check moves it, which needs a read of the store's clock.
+const WINDOW_STEP: Duration = Duration::from_millis(250);
+
+/// A scan that looks back at most this far takes one query. A longer scan pages through the open runs.
+const RECENT: Duration = Duration::from_secs(60);
+
+/// How long a start waits for another scan to end, before it stores its run without the key.
+const MAX_CHECK_WAIT: Duration = Duration::from_millis(50);
+
+/// How many runs are read, and queued, concurrently. Their writes can then share a commit.
+const CONCURRENCY: usize = 32;
+
+/// Returns the register name of the key for these inputs, or `None` if the expression cannot be evaluated.
+pub(super) fn key_name((name, value): Exclusive, tenant: &str, run: RunId, inputs: &Payload) -> Option<String> {
+    let value = catch_panic(|| value(&InputReader::new(run, inputs, &[])?))?.ok()?;
+    Some(format!("{PREFIX}{}", Payload::written(&(tenant, name, value)).ok()?.digest()))
+}
+
+pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result<Applicant, StoreError> {
+    let ancestors = ancestors(shared, run).await?;
+    Ok(Applicant { key, member: Member { run: run.id, ancestors }, since: run.delayed_until.unwrap_or(run.started) })
+}
+
+/// Returns the ancestors of a run, starting with the root.
+pub(super) async fn ancestors(shared: &Shared, run: &Run) -> Result<Vec<RunId>, StoreError> {
+    let (mut ancestors, mut parent, encoding) = (Vec::new(), run.parent, shared.encoding.clone().lenient());
+    while let Some(ancestor) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
+        ancestors.insert(0, ancestor.run);
+        let first = shared.store.journal(ancestor.run, 0, 1).await?;
+        parent = match first.first().map(|entry| codec::decode(entry, &encoding)) {
+            Some(Ok(Entry::Started { parent, .. })) => parent,
+            _ => None,
+        };
+    }
+    Ok(ancestors)
+}
+
+/// Queues all open runs with a key called `name` that were created before `since`.
+pub(super) async fn queue_older_runs(
+    shared: &Shared,
+    registers: &dyn RegisterStore,
+    name: &'static str,
+    since: Timestamp,
+) -> Result<(), StoreError> {
+    let mut scans = shared.key_scans.lock().await;
+    let scan = scans.entry(name).or_default();
+    if scan.began.is_some_and(|began| began > since) {
+        return Ok(());
+    }
+    let began = shared.store.now().await?;
+    for rows in list_unseen(shared, name, scan, began).await?.chunks(CONCURRENCY) {
+        queue_runs(shared, registers, rows).await?;
+        scan.seen.extend(rows.iter().map(|row| (row.created, row.run)));
+    }
+    if let Some((newest, _)) = scan.seen.last() {
+        advance(scan, began.min(*newest));
+    }
+    scan.began = Some(began);
+    Ok(())
+}
+
+/// Returns whether every open run with a key called `name` is known to be among the holders or in the queue of its key.
+/// If so, a key without registers is free, and no older run wants it. This writes nothing.
+pub(super) async fn are_all_runs_registered(shared: &Shared, name: &'static str) -> Result<bool, StoreError> {
+    let asked = Instant::now();
+    let Ok(mut scans) = tokio::time::timeout(MAX_CHECK_WAIT, shared.key_scans.lock()).await else { return Ok(false) };
+    let scan = scans.entry(name).or_default();
+    // The first scan can be long, so it is not done while a caller waits for its start. A simulation has only one start.
+    if scan.began.is_none() && !shared.random.is_simulated() {
+        return Ok(false);
+    }
+    if scan.all_registered.is_some_and(|checked| checked > asked) {
+        return Ok(true);
+    }
+    let (checked, estimate) = (Instant::now(), shared.clock.now());
+    // The window moves only now and then, because that needs the store's own time.
+    let is_current = scan.from.is_some_and(|from| (OVERLAP / 2..OVERLAP + WINDOW_STEP).contains(&estimate.since(from)));
+    let began = if is_current { None } else { Some(shared.store.now().await?) };
+    if !list_unseen(shared, name, scan, estimate).await?.is_empty() {
+        return Ok(false);
+    }
+    began.into_iter().for_each(|began| advance(scan, began));
+    scan.all_registered = Some(checked);
+    Ok(true)
+}
+
+/// Makes the next scan start shortly before `time`.
+fn advance(scan: &mut KeyScan, time: Timestamp) {
+    let from = time.minus(OVERLAP).max(Timestamp(0));
+    while scan.seen.first().is_some_and(|(created, _)| *created < from) {
+        scan.seen.pop_first();
+    }
+    scan.from = Some(from);
+}
+
+/// Returns the open runs that may be missing from the registers of their key, oldest first. Marks the others as seen.
+async fn list_unseen(
+    shared: &Shared,
+    name: &'static str,
+    scan: &mut KeyScan,
+    now: Timestamp,
+) -> Result<Vec<RunRow>, StoreError> {
+    let mut rows = Vec::new();
+    for saga in shared.registry.with_key(name) {
+        let open = match scan.from.filter(|from| now.since(*from) <= RECENT) {
+            Some(from) => shared.store.recent_open_runs(saga.to_owned(), from).await?,
+            None => open_runs_of(&*shared.store, saga.to_owned(), scan.from).await?,
+        };
+        rows.extend(open.into_iter().filter(|row| !scan.seen.contains(&(row.created, row.run))));
+    }
+    // A run that this worker held when it was listed, and no longer holds, has usually just ended.
+    let has_left = |row: &&RunRow| row.worker.as_ref() == Some(&shared.worker) && !shared.leases.has(row.run);
+    let left: Vec<RunId> =
+        rows.iter().filter(has_left).map(|row| row.run).take(limits::LONGEST_BATCH as usize).collect();
+    let is_settled = |row: &mut RunRow| shared.leases.was_created_with_key(row.run);
+    scan.seen.extend(rows.extract_if(.., is_settled).map(|row| (row.created, row.run)));
+    if !left.is_empty() {
+        let ended = shared.store.ended(left).await?;
+        scan.seen.extend(rows.extract_if(.., |row| ended.contains(&row.run)).map(|row| (row.created, row.run)));
+    }
+    rows.sort_by_key(|row| (row.created, row.run));
+    Ok(rows)
+}
+
+async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunRow]) -> Result<(), StoreError> {
+    let found = try_join_all(rows.iter().map(|row| load_unlisted(shared, registers, row)).collect()).await?;
+    let found: Vec<(Applicant, Option<Hold>)> = found.into_iter().flatten().collect();
+    if found.is_empty() {
+        return Ok(());
+    }
+    let keys: Vec<Key<'_>> = found.iter().map(|(run, _)| Key { shared, registers, name: &run.key }).collect();
+    for (key, (Applicant { member, .. }, hold)) in keys.iter().zip(&found) {
+        if let Some(hold) = *hold {
+            // Add these runs one at a time, so that the oldest becomes the active holder.
+            let list = |holders: &mut Holders| {
+                if holders.hold_of(member.run).is_none() {
+                    holders.set(member, hold);
+                }
+            };
+            key.update(Some(member.run), list).await?;
+        }
+    }
+    let waiting = keys.iter().zip(&found).filter(|(_, (_, hold))| hold.is_none());
+    try_join_all(waiting.map(|(key, (run, _))| key.enqueue(run)).collect()).await?;
+    // A run that ended during the scan could not remove the registers that were just written, so remove them here.
+    let ended = shared.store.ended(found.iter().map(|(run, _)| run.member.run).collect()).await?;
+    for (key, (run, _)) in keys.iter().zip(&found).filter(|(_, (run, _))| ended.contains(&run.member.run)) {
+        key.release(run).await?;
+    }
+    Ok(())
+}
+
+/// Loads a run that is not among the holders of its key. If it has made calls, also returns the hold that it needs.
+async fn load_unlisted(
+    shared: &Shared,
+    registers: &dyn RegisterStore,
+    row: &RunRow,
+) -> Result<Option<(Applicant, Option<Hold>)>, StoreError> {
+    let exclusive = shared.registry.exclusive_of(&row.definition).filter(|_| !row.state.is_terminal());
+    let Some(exclusive) = exclusive else { return Ok(None) };
+    let read = async {
+        let first = shared.encoding.read_journal(&*shared.store, row.run, 0, 1).await?;
+        let Some(run) = codec::fold(None, row.run, &first, &shared.encoding)? else { return Ok(None) };
+        let Some(name) = key_name(exclusive, &run.tenant, run.id, &run.inputs) else { return Ok(None) };
+        if (Key { shared, registers, name: &name }).read().await?.1.hold_of(run.id).is_some() {
+            return Ok(None);
+        }
+        let run = match row.length {
+            1 => run,
+            _ => codec::load_remaining(Some(run), &*shared.store, &shared.encoding, row.run).await?,
+        };
+        let hold = if run.waits_for_parent().is_some() { Hold::Retained } else { Hold::Pending };
+        Ok(Some((applicant(shared, name, &run).await?, (!run.calls.is_empty()).then_some(hold))))
+    };
+    match read.await {
+        Err(LoadError::Store(error)) => Err(error),
+        // Skip an unreadable run. A worker that claims it quarantines it, and it asks for its key after the repair.
+        Err(_) => Ok(None),
+        Ok(found) => Ok(found),
+    }
+}
+
+async fn try_join_all<T, F>(futures: Vec<F>) -> Result<Vec<T>, StoreError>
+where
+    F: Future<Output = Result<T, StoreError>>,
+{
+    let mut tasks: Vec<_> = futures.into_iter().map(|future| (Box::pin(future), None)).collect();
+    poll_fn(|context| {
+        for (future, output) in tasks.iter_mut().filter(|(_, output)| output.is_none()) {
+            if let Poll::Ready(result) = future.as_mut().poll(context) {
+                *output = Some(result);
+            }
+        }
+        if tasks.iter().all(|(_, output)| output.is_some()) { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+    tasks.into_iter().filter_map(|(_, output)| output).collect()
+}
+
+/// Removes ended runs from one page of registers, and returns the name at which the next page starts.
+///
+/// A run normally removes its own registers. They remain if its worker dies right after the run ends, or if the run is
+/// abandoned in quarantine.
+pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
+    let Some(registers) = shared.store.registers() else { return Ok(None) };
+    let mut page = RegisterPage::read(registers, PREFIX, from).await?;
+    let is_queue_register = |name: &str| name[PREFIX.len()..].contains(' ');
+    // Checking only the first holder is enough: a register is left over only if all of its holders have ended.
+    let run_of = |name: &str, value: &str| match is_queue_register(name) {
+        true => waiting_member(value).map(|member| member.run),
+        false => Holders::parse(value).ok()?.iter().next().map(|holder| holder.member.run),
+    };
+    page.retain_ended(&*shared.store, run_of).await?;
+    for (name, value) in &page.entries {
+        if is_queue_register(name) {
+            registers.swap_register(name, Some(value.clone()), None).await?;
+        } else {
+            Key { shared, registers, name }.update(None, |_| ()).await?;
+        }
+    }
+    Ok(page.next)
+}

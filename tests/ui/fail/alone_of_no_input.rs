@@ -1,9 +1,0 @@
-use saga_tests::prelude::*;
-
-#[saga(version = 1, owner = "me", alone(account))]
-pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
-    reserve(cx, id).await?;
-    Ok(())
-}
-
-fn main() {}

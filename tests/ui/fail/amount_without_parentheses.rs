@@ -1,0 +1,8 @@
+use saga_tests::prelude::*;
+
+#[step(irreversible, idempotent, amount = cents)]
+pub async fn pay(_cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
+    Ok(cents)
+}
+
+fn main() {}

@@ -1,0 +1,9 @@
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me", exclusive(account))]
+pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    reserve(cx, id).await?;
+    Ok(())
+}
+
+fn main() {}

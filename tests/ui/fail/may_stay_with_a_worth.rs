@@ -1,9 +1,0 @@
-#![deny(deprecated)]
-use saga_tests::prelude::*;
-
-#[step(may_stay, idempotent, worth(amount = cents, currency = "EUR"))]
-pub async fn tip(_cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
-    Ok(cents)
-}
-
-fn main() {}

@@ -1,8 +1,0 @@
-use saga_tests::prelude::*;
-
-#[step(irreversible, idempotent, worth(amount = cents))]
-pub async fn pay(_cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
-    Ok(cents)
-}
-
-fn main() {}
