@@ -9,7 +9,7 @@ use crate::internals::{
 };
 use saga_core::decide::{Command, Item, Outcome, outcome};
 use saga_core::journal::{Phase, Run};
-use saga_core::{CallNumber, Found, RunId, Timestamp};
+use saga_core::{CallNumber, CheckResult, RunId, Timestamp};
 use uuid::Uuid;
 
 /// Fuzzes the decision function. Panics if a decision violates an invariant.
@@ -102,8 +102,8 @@ fn attempt_outcome(bytes: &mut Bytes<'_>, phase: Phase) -> Outcome {
         (1..=3, _) => Outcome::Failed(report(bytes), bytes.flag().then(|| payload(bytes))),
         (_, Phase::Forward) => Outcome::Done(payload(bytes)),
         (_, Phase::Undo) => Outcome::Undone,
-        (4, Phase::Check) => Outcome::Found(Found::Applied(payload(bytes))),
-        (_, Phase::Check) => Outcome::Found(bytes.pick(&[Found::NotApplied, Found::Pending, Found::CannotTell])),
+        (4, Phase::Check) => Outcome::Found(CheckResult::Applied(payload(bytes))),
+        (_, Phase::Check) => Outcome::Found(bytes.pick(&[CheckResult::NotApplied, CheckResult::Pending, CheckResult::CannotTell])),
     }
 }
 

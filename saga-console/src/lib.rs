@@ -21,7 +21,7 @@
 //! # }
 //! ```
 //!
-//! If you have no authentication of your own, use [`Served`], a standalone server. Users log in to it
+//! If you have no authentication of your own, use [`ConsoleServer`], a standalone server. Users log in to it
 //! with a token, through a proxy, or with OpenID Connect (feature `oidc`).
 
 mod batch_state;
@@ -48,6 +48,10 @@ pub use routes::Console;
 #[cfg(feature = "oidc")]
 pub use serve::Oidc;
 pub use serve::{
-    LoginConfigError, NotAProxy, NotPeople, People, PeopleFile, PeopleFileError, Person, Proxy, ProxyLogin, Served,
+    LoginConfigError, NotAProxy, ParseUsersError, Users, PeopleFile, PeopleFileError, Person, Proxy, ProxyLogin, ConsoleServer,
     client_address, fresh_token,
 };
+
+// Former names.
+#[doc(hidden)]
+pub use serve::{ConsoleServer as Served, ParseUsersError as NotPeople, Users as People};

@@ -4,7 +4,7 @@ use crate::chromium::{Browser, HEIGHT, browser};
 use crate::scene;
 use crate::scene::Scene;
 use crate::shop::path;
-use saga_console::{People, Person, Served, fresh_token};
+use saga_console::{Users, Person, ConsoleServer, fresh_token};
 use saga_core::RunId;
 use saga_core::journal::Decision;
 use saga_core::operator::Role;
@@ -23,7 +23,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
     let (token, anna) = person("anna", "Anna Berg", Role::Admin);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let console = format!("http://{}", listener.local_addr().unwrap());
-    let served = Served::new(scene.client.clone(), People::new(vec![anna]).unwrap());
+    let served = ConsoleServer::new(scene.client.clone(), Users::new(vec![anna]).unwrap());
     tokio::spawn(served.serve(listener, std::future::pending()));
     let browser = browser(console).await;
 

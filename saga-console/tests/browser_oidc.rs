@@ -7,7 +7,7 @@ use crate::provider::{SECRET, log_in_at_provider, provider};
 use crate::shop::{TestShop, reminder, shop};
 use axum::Router;
 use axum::http::StatusCode;
-use saga_console::{Oidc, People, Served};
+use saga_console::{Oidc, Users, ConsoleServer};
 use saga_core::store::audit::AuditRecord;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -19,8 +19,8 @@ fn account(name: &str, roles: Value, tenants: Value) -> Value {
     json!({"name": name, "realm_access": {"roles": roles}, "https://shop.example/tenants": tenants})
 }
 
-fn served(shop: &TestShop, people: People, config: &Value) -> Served {
-    Served::new(shop.client.clone(), people).with_oidc(Oidc::read(&config.to_string(), SECRET).unwrap())
+fn served(shop: &TestShop, people: Users, config: &Value) -> ConsoleServer {
+    ConsoleServer::new(shop.client.clone(), people).with_oidc(Oidc::read(&config.to_string(), SECRET).unwrap())
 }
 
 /// Returns a listener and its URL. The provider is on `127.0.0.1`, which browsers treat as another site.
@@ -53,7 +53,7 @@ async fn claims_decide_who_gets_in_and_with_which_access() {
     });
     let provider = provider(&console, accounts).await;
     let (token, spare) = entry("spare", "viewer", json!({}));
-    let served = served(&shop, People::read(&spare.to_string()).unwrap(), &provider.config);
+    let served = served(&shop, Users::read(&spare.to_string()).unwrap(), &provider.config);
     tokio::spawn(served.serve(listener, std::future::pending()));
     let browser = browser(console).await;
     browser.open("/").await;
@@ -122,7 +122,7 @@ async fn a_mounted_console_follows_key_rotation_and_rejects_faulty_responses() {
     provider.config["userinfo"] = json!(true);
     provider.config["session_lifetime"] = json!("30m");
     provider.config["mapping"]["owners"] = json!({"from": "team"});
-    let app = Router::new().nest_service("/ops", served(&shop, People::default(), &provider.config).router(false));
+    let app = Router::new().nest_service("/ops", served(&shop, Users::default(), &provider.config).router(false));
     tokio::spawn(axum::serve(listener, app).into_future());
     let browser = browser(console).await;
 
@@ -151,7 +151,7 @@ async fn a_mounted_console_follows_key_rotation_and_rejects_faulty_responses() {
 async fn a_response_is_accepted_only_from_the_browser_that_started_the_login() {
     let shop = shop().await;
     let provider = provider("https://ops.example", json!({})).await;
-    let app = served(&shop, People::default(), &provider.config).router(false);
+    let app = served(&shop, Users::default(), &provider.config).router(false);
     let start = async |to: &str| {
         let response = page(&app, &format!("/login/oidc?to={to}"), "").await;
         let (cookie, attributes) = response.headers["set-cookie"].to_str().unwrap().split_once("; ").unwrap();

@@ -8,7 +8,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::ConnectInfo;
 use axum::http::{Request, StatusCode};
-use saga_console::{People, ProxyLogin, Served};
+use saga_console::{Users, ProxyLogin, ConsoleServer};
 use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -27,8 +27,8 @@ fn config() -> Value {
     json!({"proxies": ["127.0.0.1"], "logout_url": "/oauth2/sign_out", "mapping": mapping})
 }
 
-fn served(shop: &TestShop) -> Served {
-    Served::new(shop.client.clone(), People::default())
+fn served(shop: &TestShop) -> ConsoleServer {
+    ConsoleServer::new(shop.client.clone(), Users::default())
         .with_proxy_login(ProxyLogin::read(&config().to_string()).unwrap())
 }
 
@@ -173,7 +173,7 @@ async fn a_login_is_audited_once_per_person_period_and_permissions() {
 async fn nobody_gets_in_while_logins_cannot_be_audited() {
     let shop = shop().await;
     let (token, bert) = entry("bert", "viewer", json!({}));
-    let served = Served::new(shop.client.clone(), People::read(&bert.to_string()).unwrap());
+    let served = ConsoleServer::new(shop.client.clone(), Users::read(&bert.to_string()).unwrap());
     let app = served.with_proxy_login(ProxyLogin::read(&config().to_string()).unwrap()).router(false);
     let log_in = async || {
         let by_token = post(&app, "/login", "", &format!("token={token}")).await;

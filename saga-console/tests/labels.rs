@@ -2,11 +2,11 @@
 
 use crate::shop::{get, shop};
 use axum::http::StatusCode;
-use saga_core::{Engine, PlainFailure, Saga, saga, show_state};
+use saga_core::{Engine, PlainFailure, Saga, saga, publish_state};
 
 #[saga(version = 1, owner = "me", labels(customer: String = customer))]
 async fn sale(cx: &mut Saga, customer: String) -> Result<(), PlainFailure> {
-    show_state::<String>(cx, format!("sold to {customer}")).await;
+    publish_state::<String>(cx, format!("sold to {customer}")).await;
     Ok(())
 }
 

@@ -4,14 +4,14 @@ use crate::shop::{self, TestResponse, send, shop};
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
-use saga_console::{People, Person, Served, fresh_token};
+use saga_console::{Users, Person, ConsoleServer, fresh_token};
 use saga_core::operator::Role;
 
 fn app(shop: &shop::TestShop, is_open: bool) -> (Router, String) {
     let (token, digest) = fresh_token();
     let anna =
         Person { token: digest, id: "anna".to_owned(), name: "Anna".to_owned(), role: Role::Operator, payloads: true };
-    (Served::new(shop.client.clone(), People::new(vec![anna]).unwrap()).router(is_open), token)
+    (ConsoleServer::new(shop.client.clone(), Users::new(vec![anna]).unwrap()).router(is_open), token)
 }
 
 pub async fn page(app: &Router, path: &str, cookie: &str) -> TestResponse {
@@ -124,7 +124,7 @@ async fn audit_records_have_the_client_address_behind_a_proxy() {
         Person { token: digest, id: "anna".to_owned(), name: "Anna".to_owned(), role: Role::Operator, payloads: true };
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let served = Served::new(shop.client.clone(), People::new(vec![anna]).unwrap());
+    let served = ConsoleServer::new(shop.client.clone(), Users::new(vec![anna]).unwrap());
     let served = served.behind(["127.0.0.1".parse().unwrap()]);
     tokio::spawn(served.serve(listener, std::future::pending()));
     let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().run();

@@ -3,7 +3,7 @@
 use crate::login::{cookie, page, post};
 use crate::shop::shop;
 use axum::http::StatusCode;
-use saga_console::{NotPeople, People, PeopleFile, Person, Served, fresh_token};
+use saga_console::{ParseUsersError, Users, PeopleFile, Person, ConsoleServer, fresh_token};
 use saga_core::operator::{Access, Role};
 use saga_core::store::audit::ActorKind;
 use serde_json::{Value, json};
@@ -67,7 +67,7 @@ async fn an_open_session_follows_the_file() {
     let write = |entries: Value| std::fs::write(&path, entries.to_string()).unwrap();
     let (token, mut anna) = entry("anna", "operator", json!({}));
     write(json!([anna]));
-    let app = Served::from_file(shop.client.clone(), PeopleFile::open(&path).unwrap()).router(false);
+    let app = ConsoleServer::from_file(shop.client.clone(), PeopleFile::open(&path).unwrap()).router(false);
     let log_in = async || post(&app, "/login", "", &format!("token={token}")).await;
     let run = shop.engine.start(crate::shop::reminder("a".to_owned())).await.unwrap().run();
     let note = async |session: &str| post(&app, &format!("/runs/{run}/note"), session, "why=hello").await.status;
@@ -105,10 +105,10 @@ async fn only_accepted_logins_are_audited() {
         role: Role::Viewer,
         payloads: false,
     };
-    let people = People::new(vec![billing]).unwrap();
-    assert!(matches!(people.clone().with_access("Billing", Access::all()), Err(NotPeople::Unknown(_))));
+    let people = Users::new(vec![billing]).unwrap();
+    assert!(matches!(people.clone().with_access("Billing", Access::all()), Err(ParseUsersError::Unknown(_))));
     let people = people.with_access("billing", Access::all().with_tenants(["acme"])).unwrap();
-    let app = Served::new(shop.client.clone(), people.with_program("billing").unwrap()).router(false);
+    let app = ConsoleServer::new(shop.client.clone(), people.with_program("billing").unwrap()).router(false);
     post(&app, "/login", "", "token=wrong").await;
     post(&app, "/login", "", &format!("token={token}")).await;
     let records: Vec<_> = shop.audit_records().await.into_iter().map(|recorded| recorded.deed).collect();
@@ -125,8 +125,8 @@ async fn assignees_are_suggested_only_from_shared_tenants() {
     let review = shop.dinner_in_review("a").await;
     let (token, anna) = entry("anna", "operator", json!({"tenants": [""]}));
     let others = [entry("bert", "operator", json!({})).1, entry("gina", "operator", json!({"tenants": ["globex"]})).1];
-    let people = People::read(&json!([anna, others[0], others[1]]).to_string()).unwrap();
-    let app = Served::new(shop.client.clone(), people).router(false);
+    let people = Users::read(&json!([anna, others[0], others[1]]).to_string()).unwrap();
+    let app = ConsoleServer::new(shop.client.clone(), people).router(false);
     let session = cookie(&post(&app, "/login", "", &format!("token={token}")).await);
     let text = page(&app, &crate::shop::path(&review, ""), &session).await.text;
     assert!(text.contains("BERT") && !text.contains("GINA"), "{text}");

@@ -5,7 +5,7 @@ use crate::shop::{self, Act, get, path, payout, post, reminder, send, shop};
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
-use saga_core::CancelAnswer;
+use saga_core::CancelResult;
 use saga_core::operator::Role;
 use saga_core::outbox::{AfterFailure, Outbox};
 use saga_core::store::audit::{AuditEntry, AuditFilter};
@@ -417,7 +417,7 @@ async fn pagination_skips_no_run_when_earlier_rows_disappear() {
     let next = next.split('"').next().unwrap().replace("&amp;", "&");
     for number in 30..50 {
         let run = shop.engine.find::<reminder>(&format!("r-{number}")).await.unwrap().unwrap();
-        assert_eq!(run.cancel("eve", "a test").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel("eve", "a test").await.unwrap(), CancelResult::Accepted);
         let _ = run.outcome().await.unwrap();
     }
     let second = get(&shop.app, "eve viewer", &next).await.text;

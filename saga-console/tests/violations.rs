@@ -1,7 +1,7 @@
 //! The reviews of a `once` conflict and of a leftover.
 
 use crate::shop::{get, post, shop};
-use saga_core::{Engine, Made, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step, undo};
+use saga_core::{Engine, StepOutput, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step, undo};
 use saga_faults::{FakeRemote, RemoteError};
 
 #[step(compensable(undo = unlock), idempotent(key), provisional, once(room))]
@@ -9,7 +9,7 @@ async fn lock(cx: &StepCx<FakeRemote>, room: u32) -> Result<u64, RemoteError> {
     Ok(cx.env().act("lock", cx.key(), 1).await? + u64::from(room))
 }
 
-async fn unlock(cx: &UndoCx<FakeRemote>, _room: u32, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+async fn unlock(cx: &UndoCx<FakeRemote>, _room: u32, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("unlock", cx.undo_key(), -1).await.map(drop)
 }
 

@@ -3,14 +3,14 @@
 //!
 //! ```
 //! use saga_core::http::{HttpFailure, Remote, segment};
-//! use saga_core::{Made, StepCx, UndoCx, step};
+//! use saga_core::{StepOutput, StepCx, UndoCx, step};
 //!
 //! #[step(compensable(undo = release), idempotent(key))]
 //! async fn reserve(cx: &StepCx<Remote>, seat: &str) -> Result<u64, HttpFailure> {
 //!     cx.env().post("/reservations").json(seat).send(cx).await?.json()
 //! }
 //!
-//! async fn release(cx: &UndoCx<Remote>, _seat: &str, _made: Made<'_, u64>) -> Result<(), HttpFailure> {
+//! async fn release(cx: &UndoCx<Remote>, _seat: &str, _made: StepOutput<'_, u64>) -> Result<(), HttpFailure> {
 //!     cx.env().delete(format!("/reservations/{}", segment(cx.effect_key()))).send(cx).await?;
 //!     Ok(())
 //! }

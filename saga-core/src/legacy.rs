@@ -11,6 +11,11 @@ pub use saga_model::journal::RetryCause as Urge;
 pub use saga_store::QuarantineDecision as AsideDecision;
 pub use saga_store::RelatedWrite as Relative;
 
+// These are not deprecated, because `allow(deprecated)` would also silence the macros' safety warnings.
+pub use saga_engine::CancelResult as CancelAnswer;
+pub use saga_engine::authoring::{StepOutput as Made, continue_as_new as again, publish_state as show_state};
+pub use saga_model::exchange::CheckResult as Found;
+
 // Generated code reaches these through `__private`.
 pub use saga_engine::authoring::{NotAStep, Site, SiteOn, StepTable, fallback};
 

@@ -35,11 +35,11 @@ pub use contract::duration as time;
 #[allow(deprecated, reason = "released names")]
 pub use legacy::StartHere;
 #[doc(hidden)]
-pub use legacy::{NotAStep, Site, SiteOn, StepTable, fallback};
+pub use legacy::{CancelAnswer, Found, Made, NotAStep, Site, SiteOn, StepTable, again, fallback, show_state};
 pub use saga_engine::authoring::{
-    Answers, AskedOf, Awaits, BodyFuture, Call, Classify, Done, Fence, Label, Labelled, Made, Matching, Ordered,
+    Answers, AskedOf, Awaits, BodyFuture, Call, Classify, Done, Fence, Label, Labelled, StepOutput, Matching, Ordered,
     PlainFailure, Provides, Reply, Request, RunsOn, SagaType, SentTo, Shows, Signal, SignalWait, Start, Step, StepCx,
-    UndoCx, UndoReason, again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep,
+    UndoCx, UndoReason, continue_as_new, answer_request, child, new_uuid, now, request, publish_state, signal, since, sleep,
     sleep_until, start_detached, undo,
 };
 pub use saga_engine::client::progress::RunProgress;
@@ -47,7 +47,7 @@ pub use saga_engine::client::progress::RunProgress;
 pub use saga_engine::client::schedules::{NewSchedule, Schedule, ScheduleStatus};
 pub use saga_engine::replay::{Replay, ReplayError, replay};
 pub use saga_engine::{
-    BuildError, CancelAnswer, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, NameClash,
+    BuildError, CancelResult, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, NameClash,
     Notifier, NotifyError, OutcomeOrReview, PayloadCodec, Resolution, RunOutcome, Sending, Settings, StartRun, Status,
     StepView, Uncommitted, all, first, join, undo_on_error,
 };
@@ -55,7 +55,7 @@ pub use saga_engine::{ChildrenRunOn, EngineHealth, HealthProblem, Registrar};
 pub use saga_macros::{Environment, Failure, Signal, part, saga, step};
 pub use saga_model::contract::{Limit, StepPolicy};
 pub use saga_model::exchange::{
-    DecodeError, EncodeError, Failure, FailureReport, Found, Saga, StepError, StepErrorRecord, Unanswered,
+    DecodeError, EncodeError, Failure, FailureReport, CheckResult, Saga, StepError, StepErrorRecord, Unanswered,
 };
 pub use saga_model::journal::Amount;
 pub use saga_model::journaled::Journaled;

@@ -9,11 +9,11 @@
 //! | simulate a saga with transactional steps, without a database | [`without_store!`] |
 //!
 //! ```
-//! # use saga_core::{Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+//! # use saga_core::{StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 //! use saga_core::testing::{BodyOutcome, TestCx, body};
 //! # #[step(compensable(undo = release), idempotent)]
 //! # pub async fn reserve(_cx: &StepCx, seats: u32) -> Result<u32, PlainFailure> { Ok(seats) }
-//! # pub async fn release(_: &UndoCx, _: u32, _: Made<'_, u32>) -> Result<(), PlainFailure> { Ok(()) }
+//! # pub async fn release(_: &UndoCx, _: u32, _: StepOutput<'_, u32>) -> Result<(), PlainFailure> { Ok(()) }
 //! # #[saga(version = 1, owner = "support")]
 //! # pub async fn trip(cx: &mut Saga, seats: u32) -> Result<u32, PlainFailure> {
 //! #     Ok(reserve(cx, seats).await?.into_inner())

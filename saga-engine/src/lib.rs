@@ -42,7 +42,7 @@ pub use client::outcome_or_review::OutcomeOrReview;
 pub use client::start::{StartOptions, StartRun, UntypedStart};
 pub use client::status::Status;
 pub use client::step_view::StepView;
-pub use client::untyped_handle::CancelAnswer;
+pub use client::untyped_handle::CancelResult;
 pub use driver::CreateResult;
 pub use driver::execution::key_of;
 pub use engine::adoption::{Adopted, Adopter, Adoption, UntypedAdoption};

@@ -6,7 +6,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use saga_core::http::{HttpFailure, Remote, segment};
 use saga_core::simulate::{Explore, explore};
-use saga_core::{Done, Found, KeyForm, Made, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{Done, CheckResult, KeyForm, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -137,25 +137,25 @@ async fn hold(cx: &StepCx<Shop>) -> Result<u64, HttpFailure> {
     response["id"].as_u64().ok_or_else(|| HttpFailure::refused("declined"))
 }
 
-async fn find_hold(cx: &StepCx<Shop>) -> Result<Found<u64>, HttpFailure> {
+async fn find_hold(cx: &StepCx<Shop>) -> Result<CheckResult<u64>, HttpFailure> {
     let Shop { bank, quirk } = cx.env();
     let form = if *quirk == Quirk::CheckUsesAnotherForm { KeyForm::Short } else { KeyForm::Long };
     match (bank.get(format!("/holds/{}", segment(cx.key_in(form)))).send_optional(cx).await, quirk) {
-        (Err(_), Quirk::CheckSwallowsErrors) => Ok(Found::NotApplied),
-        (Ok(None), Quirk::CheckAlwaysFinds) => Ok(Found::Applied(1)),
-        (_, Quirk::KeyIsNotSent | Quirk::KeyIsInAnotherHeader | Quirk::KeyChanges) => Ok(Found::CannotTell),
-        (_, Quirk::UndoNeedsTheOutput) => Ok(Found::CannotTell),
-        (result, _) => Ok(result?.map(|found| found.json()).transpose()?.map_or(Found::NotApplied, Found::Applied)),
+        (Err(_), Quirk::CheckSwallowsErrors) => Ok(CheckResult::NotApplied),
+        (Ok(None), Quirk::CheckAlwaysFinds) => Ok(CheckResult::Applied(1)),
+        (_, Quirk::KeyIsNotSent | Quirk::KeyIsInAnotherHeader | Quirk::KeyChanges) => Ok(CheckResult::CannotTell),
+        (_, Quirk::UndoNeedsTheOutput) => Ok(CheckResult::CannotTell),
+        (result, _) => Ok(result?.map(|found| found.json()).transpose()?.map_or(CheckResult::NotApplied, CheckResult::Applied)),
     }
 }
 
-async fn release(cx: &UndoCx<Shop>, made: Made<'_, u64>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Shop>, made: StepOutput<'_, u64>) -> Result<(), HttpFailure> {
     let Shop { bank, quirk } = cx.env();
     let key = match (quirk, made) {
         (Quirk::UndoSendsItsOwnKey, _) => cx.undo_key().to_owned(),
         (Quirk::UndoSendsAnotherForm, _) => cx.effect_key_in(KeyForm::Uuid),
         (Quirk::UndoNamesAnotherRecord, _) => "basket".to_owned(),
-        (Quirk::UndoNeedsTheOutput, Made::Unknown) => return Ok(()),
+        (Quirk::UndoNeedsTheOutput, StepOutput::Unknown) => return Ok(()),
         _ => cx.effect_key().to_owned(),
     };
     match bank.delete(format!("/holds/{}", segment(key))).send(cx).await {

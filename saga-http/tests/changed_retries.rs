@@ -6,7 +6,7 @@ use saga_core::http::{HttpFailure, Remote};
 use saga_core::journal::Decision;
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::time::{minutes, seconds};
-use saga_core::{Engine, Made, PlainFailure, RunId, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Engine, StepOutput, PlainFailure, RunId, Saga, StepCx, UndoCx, saga, step};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
@@ -65,7 +65,7 @@ async fn hold(cx: &StepCx<App>) -> Result<(), HttpFailure> {
     cx.env().0.put("/seats").send(cx).await.map(drop)
 }
 
-async fn release(cx: &UndoCx<App>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<App>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     let App(remote, release, books) = cx.env();
     let seats: Vec<u32> = match release {
         Release::OwnList => books.lock().unwrap().seats.clone(),

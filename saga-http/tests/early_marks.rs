@@ -6,7 +6,7 @@ use saga_core::operator::{OperatorClient, Principal, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::time::minutes;
-use saga_core::{Engine, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Engine, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use std::sync::Arc;
 
 #[step(compensable(undo = refund, retry(max_attempts = 1)), not_idempotent, unknown = review, timeout = "10m")]
@@ -14,7 +14,7 @@ async fn charge(cx: &StepCx<Remote>, statuses: [u16; 2]) -> Result<(), HttpFailu
     cx.env().post(format!("/{}", statuses[0])).send(cx).await.map(drop)
 }
 
-async fn refund(cx: &UndoCx<Remote>, statuses: [u16; 2], _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn refund(cx: &UndoCx<Remote>, statuses: [u16; 2], _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     cx.env().post(format!("/{}", statuses[1])).send(cx).await.map(drop)
 }
 

@@ -5,7 +5,7 @@ use axum::http::{Method, StatusCode};
 use saga_core::http::{HttpFailure, Preset, Remote, RemoteBuilder};
 use saga_core::simulate::{World, explore};
 use saga_core::store::{MemoryStore, VirtualClock};
-use saga_core::{Engine, Found, Made, OutcomeOrReview, PlainFailure, RunsOn, Saga, Start, StepCx, UndoCx, saga, step};
+use saga_core::{Engine, CheckResult, StepOutput, OutcomeOrReview, PlainFailure, RunsOn, Saga, Start, StepCx, UndoCx, saga, step};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use tokio::time::Instant;
@@ -15,7 +15,7 @@ async fn hold(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post("/holds").send(cx).await.map(drop)
 }
 
-async fn release(cx: &UndoCx<Remote>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Remote>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     match cx.env().delete(format!("/holds/{}", cx.effect_key())).send(cx).await {
         Err(failure) if failure.status() == Some(StatusCode::NOT_FOUND) => Ok(()),
         result => result.map(drop),
@@ -33,9 +33,9 @@ async fn pay(cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
     Ok(cx.env().post("/payment_intents").send(cx).await.map(drop)?)
 }
 
-async fn exists(cx: &StepCx<Remote>) -> Result<Found<()>, HttpFailure> {
+async fn exists(cx: &StepCx<Remote>) -> Result<CheckResult<()>, HttpFailure> {
     let found = cx.env().get(format!("/payment_intents/{}", cx.key())).send_optional(cx).await?;
-    Ok(found.map_or(Found::NotApplied, |_| Found::Applied(())))
+    Ok(found.map_or(CheckResult::NotApplied, |_| CheckResult::Applied(())))
 }
 
 #[saga(version = 1, owner = "support")]

@@ -7,7 +7,7 @@ use saga_core::http::{HeaderMap, HttpFailure, Remote, StatusCode, item_key};
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::testing::TestCx;
 use saga_core::{
-    Engine, Failure, Found, KeyForm, Made, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step,
+    Engine, Failure, CheckResult, KeyForm, StepOutput, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step,
 };
 use std::sync::{Arc, Mutex};
 
@@ -30,7 +30,7 @@ async fn hold(cx: &StepCx<Venue>) -> Result<(), HttpFailure> {
     cx.env().0.post("/holds").send(cx).await.map(drop)
 }
 
-async fn release(cx: &UndoCx<Venue>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Venue>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     let Venue(remote, style) = cx.env();
     let is_listed = *style == Style::ListedDeletes;
     let seats: Vec<u32> = if is_listed { remote.get("/seats").send(cx).await?.json()? } else { vec![1, 2, 3] };
@@ -115,9 +115,9 @@ async fn a_retried_undo_does_not_reuse_a_key_for_the_next_listed_item() {
 }
 
 /// Finds the first ticket.
-async fn find(cx: &StepCx<Remote>, _has_items: bool) -> Result<Found<()>, HttpFailure> {
+async fn find(cx: &StepCx<Remote>, _has_items: bool) -> Result<CheckResult<()>, HttpFailure> {
     let found = cx.env().get("/tickets").header("idempotency-key", cx.key()).send_optional(cx).await?;
-    Ok(found.map_or(Found::NotApplied, |_| Found::Applied(())))
+    Ok(found.map_or(CheckResult::NotApplied, |_| CheckResult::Applied(())))
 }
 
 #[saga(version = 1, owner = "support")]

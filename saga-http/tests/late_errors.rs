@@ -5,7 +5,7 @@ use saga_core::http::{Class, HeaderMap, HttpFailure, Preset, Remote, StatusCode}
 use saga_core::simulate::explore;
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::testing::TestCx;
-use saga_core::{Classify, Engine, Failure, Made, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Classify, Engine, Failure, StepOutput, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex};
 
@@ -47,7 +47,7 @@ async fn hold(cx: &StepCx<Shop>) -> Result<(), PayError> {
     Err(cx.env().1.clone())
 }
 
-async fn release(cx: &UndoCx<Shop>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Shop>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     cx.env().0.post("/releases").json(cx.effect_key()).send(cx).await.map(drop)
 }
 

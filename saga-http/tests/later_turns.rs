@@ -4,7 +4,7 @@ use axum::Router;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use saga_core::http::{HttpFailure, Remote};
 use saga_core::simulate::{End, Explore, explore};
-use saga_core::{Found, KeyForm, Made, PlainFailure, RunsOn, Saga, StepCx, UndoCx, again, child, saga, step};
+use saga_core::{CheckResult, KeyForm, StepOutput, PlainFailure, RunsOn, Saga, StepCx, UndoCx, continue_as_new, child, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -24,8 +24,8 @@ async fn pay(cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
     Ok(cx.env().post("/busy").send(cx).await.map(drop)?)
 }
 
-async fn find(_cx: &StepCx<Remote>) -> Result<Found<()>, PlainFailure> {
-    Ok(Found::NotApplied)
+async fn find(_cx: &StepCx<Remote>) -> Result<CheckResult<()>, PlainFailure> {
+    Ok(CheckResult::NotApplied)
 }
 
 #[step(compensable(undo = release), idempotent(key), retry(max_attempts = 1))]
@@ -37,7 +37,7 @@ async fn hold(cx: &StepCx<Remote>, seats: u32) -> Result<(), HttpFailure> {
 }
 
 /// Leaves it to the client to give each request its own key.
-async fn release(cx: &UndoCx<Remote>, seats: u32, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Remote>, seats: u32, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     for seat in 0..seats {
         cx.env().delete(format!("/{seat}")).send_optional(cx).await?;
     }
@@ -58,7 +58,7 @@ async fn print(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post("/ticket").send(cx).await.map(drop)
 }
 
-async fn shred(cx: &UndoCx<Remote>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn shred(cx: &UndoCx<Remote>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     let names = (cx.run(), cx.effect_key_in(KeyForm::Short));
     cx.env().delete("/ticket").json(&names).send_optional(cx).await.map(drop)
 }
@@ -86,7 +86,7 @@ async fn visit(cx: &mut Saga, case: Case) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "support")]
 async fn season(cx: &mut Saga, case: Case, is_first: bool) -> Result<(), PlainFailure> {
     if is_first {
-        return again(cx, season(case, false)).await;
+        return continue_as_new(cx, season(case, false)).await;
     }
     child(cx, visit(case)).await?;
     Ok(())

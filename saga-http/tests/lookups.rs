@@ -6,7 +6,7 @@ use crate::replaying::{Service, URL, log_of, play, router};
 use saga_core::http::{HttpContext, HttpFailure, Remote, StatusCode};
 use saga_core::simulate::{Explore, explore};
 use saga_core::time::seconds;
-use saga_core::{KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
+use saga_core::{KeyForm, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, step};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -224,7 +224,7 @@ async fn hold(cx: &StepCx<Remote>, _work: Work) -> Result<(), HttpFailure> {
     cx.env().post("/hold").send(cx).await.map(drop)
 }
 
-async fn release(cx: &UndoCx<Remote>, work: Work, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Remote>, work: Work, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     perform(cx, cx.env(), work).await
 }
 
@@ -344,7 +344,7 @@ async fn visit(cx: &mut Saga, work: Work) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "support")]
 async fn season(cx: &mut Saga, work: Work, is_first: bool) -> Result<(), PlainFailure> {
     if is_first {
-        return again(cx, season(work, false)).await;
+        return continue_as_new(cx, season(work, false)).await;
     }
     child(cx, visit(work)).await?;
     Ok(())

@@ -22,7 +22,7 @@ async fn a_proxys_404_proves_nothing() {
         ("", "Site not found.\n"),
         ("", "default backend - 404"),
         ("", "response 404 (backend NotFound), service rules for the path non-existent"),
-        ("", "<html><head><title>404 Not Found</title></head></html>"),
+        ("", "<html><head><title>404 Not CheckResult</title></head></html>"),
         ("content-type: text/html\r\n", "<h1>No such app</h1>"),
         ("server: istio-envoy\r\n", ""),
         ("x-cf-routererror: unknown_route\r\n", ""),

@@ -7,7 +7,7 @@ use saga_core::operator::{OperatorClient, Principal, Report, Reported, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::time::minutes;
-use saga_core::{Engine, Made, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Engine, StepOutput, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -72,7 +72,7 @@ async fn hold(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     Ok(())
 }
 
-async fn release(cx: &UndoCx<Remote>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Remote>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     for seat in [1, 2] {
         cx.env().delete(format!("/{seat}")).item(seat).send_optional(cx).await?;
     }

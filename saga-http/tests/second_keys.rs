@@ -5,7 +5,7 @@ use crate::replaying::Fault::{Late, Rejected};
 use crate::replaying::{Service, URL, log_of, play, play_with, router};
 use saga_core::http::{HttpFailure, Preset, Remote, RemoteBuilder, StatusCode, item_key};
 use saga_core::simulate::explore;
-use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
+use saga_core::{CheckResult, KeyForm, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, step};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Mutex;
@@ -47,7 +47,7 @@ async fn hold(cx: &StepCx<Remote>, _place: Place) -> Result<(), HttpFailure> {
     cx.env().post("/hold").send(cx).await.map(drop)
 }
 
-async fn release(cx: &UndoCx<Remote>, place: Place, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Remote>, place: Place, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     let request = cx.env().post("/release");
     let request = match place {
         Place::Header => request.header("idempotency-key", cx.undo_key()),
@@ -101,7 +101,7 @@ fn the_simulator_plays_the_second_key() {
 #[saga(version = 1, owner = "support")]
 async fn season(cx: &mut Saga, place: Place, is_first: bool) -> Result<(), PlainFailure> {
     if is_first {
-        return again(cx, season(place, false)).await;
+        return continue_as_new(cx, season(place, false)).await;
     }
     child(cx, visit(place)).await?;
     Ok(())
@@ -125,9 +125,9 @@ async fn checked_hold(cx: &StepCx<Remote>, _place: Place) -> Result<(), HttpFail
     cx.env().post("/hold").send(cx).await.map(drop)
 }
 
-async fn find(cx: &StepCx<Remote>, _place: Place) -> Result<Found<()>, HttpFailure> {
+async fn find(cx: &StepCx<Remote>, _place: Place) -> Result<CheckResult<()>, HttpFailure> {
     let holds: u32 = cx.env().get("/hold").send(cx).await?.json()?;
-    Ok(if holds == 0 { Found::NotApplied } else { Found::Applied(()) })
+    Ok(if holds == 0 { CheckResult::NotApplied } else { CheckResult::Applied(()) })
 }
 
 #[saga(version = 1, owner = "support")]

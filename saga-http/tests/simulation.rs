@@ -6,7 +6,7 @@ use axum::routing::post;
 use saga_core::decide::State;
 use saga_core::http::{HttpFailure, Remote, SendStep, StatusCode, item_key, segment};
 use saga_core::simulate::{Explore, explore};
-use saga_core::{Found, KeyForm, Made, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CheckResult, KeyForm, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
 use std::sync::Mutex;
 
 #[test]
@@ -92,12 +92,12 @@ async fn authorize(cx: &StepCx<Cards>) -> Result<(), HttpFailure> {
     cx.env().bank.post("/holds").send(cx).await.map(drop)
 }
 
-async fn find(cx: &StepCx<Cards>) -> Result<Found<()>, HttpFailure> {
+async fn find(cx: &StepCx<Cards>) -> Result<CheckResult<()>, HttpFailure> {
     let found = cx.env().bank.get(format!("/holds/{}", segment(cx.effect_key()))).send_optional(cx).await?;
-    Ok(found.map_or(Found::NotApplied, |_| Found::Applied(())))
+    Ok(found.map_or(CheckResult::NotApplied, |_| CheckResult::Applied(())))
 }
 
-async fn void(cx: &UndoCx<Cards>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn void(cx: &UndoCx<Cards>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     match cx.env().bank.delete(format!("/holds/{}", segment(cx.effect_key()))).send_optional(cx).await {
         Err(failure) if failure.status().is_some_and(|status| Some(status) == cx.env().swallowed) => Ok(()),
         result => result.map(drop),
@@ -156,7 +156,7 @@ async fn hold_seats(cx: &StepCx<(Remote, KeyForm)>) -> Result<(), HttpFailure> {
     Ok(())
 }
 
-async fn free_seats(cx: &UndoCx<(Remote, KeyForm)>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn free_seats(cx: &UndoCx<(Remote, KeyForm)>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     for seat in SEATS {
         let key = item_key(cx.effect_key_in(cx.env().1), seat);
         cx.env().0.delete(format!("/holds/{}", segment(key))).item(seat).send(cx).await?;

@@ -3,7 +3,7 @@
 use crate::replaying::Fault::{Late, Lost, Rejected};
 use crate::replaying::{log_of, play};
 use saga_core::http::{HttpFailure, Remote, StatusCode};
-use saga_core::{Found, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{CheckResult, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 
 const WARNING: &str = "a request that outlasts the step's timeout";
 
@@ -12,9 +12,9 @@ async fn send(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post("/pay").header("x-dedup", cx.attempt().to_string()).send(cx).await.map(drop)
 }
 
-async fn find(cx: &StepCx<Remote>) -> Result<Found<()>, HttpFailure> {
+async fn find(cx: &StepCx<Remote>) -> Result<CheckResult<()>, HttpFailure> {
     let payments: u32 = cx.env().get("/pay").send(cx).await?.json()?;
-    Ok(if payments == 0 { Found::NotApplied } else { Found::Applied(()) })
+    Ok(if payments == 0 { CheckResult::NotApplied } else { CheckResult::Applied(()) })
 }
 
 #[step(irreversible, verifiable(check = find), not_idempotent, timeout = "2s", allow(missing_settle))]
@@ -55,7 +55,7 @@ async fn hold(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post("/hold").send(cx).await.map(drop)
 }
 
-async fn release(cx: &UndoCx<Remote>, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Remote>, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     cx.env().post("/release").send_optional(cx).await.map(drop)
 }
 

@@ -4,7 +4,7 @@ use crate::provider::{Provider, router};
 use saga_core::http::{Class, HttpContext, HttpFailure, Method, Remote, SendStep, StatusCode, segment};
 use saga_core::simulate::{Explore, World, explore};
 use saga_core::time::seconds;
-use saga_core::{Found, Made, Saga, SagaType, Start, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CheckResult, StepOutput, Saga, SagaType, Start, StepCx, StepError, UndoCx, saga, step};
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{LazyLock, Mutex};
@@ -214,17 +214,17 @@ async fn create(cx: &StepCx<Api>) -> Reply {
     })
 }
 
-async fn find(cx: &StepCx<Api>) -> Result<Found<Value>, HttpFailure> {
+async fn find(cx: &StepCx<Api>) -> Result<CheckResult<Value>, HttpFailure> {
     let api = cx.env();
     Ok(match (api.find(cx, cx.effect_key()).await, api.mistake) {
-        (_, Mistake::KeyIsNotSent) => Found::CannotTell,
-        (Ok(_), Mistake::CheckNeverFinds) | (Err(_), Mistake::CheckSwallowsErrors) => Found::NotApplied,
-        (Ok(_), Mistake::CheckAlwaysFinds) => Found::Applied(Value::Null),
-        (found, _) => found?.map_or(Found::NotApplied, Found::Applied),
+        (_, Mistake::KeyIsNotSent) => CheckResult::CannotTell,
+        (Ok(_), Mistake::CheckNeverFinds) | (Err(_), Mistake::CheckSwallowsErrors) => CheckResult::NotApplied,
+        (Ok(_), Mistake::CheckAlwaysFinds) => CheckResult::Applied(Value::Null),
+        (found, _) => found?.map_or(CheckResult::NotApplied, CheckResult::Applied),
     })
 }
 
-async fn remove(cx: &UndoCx<Api>, _made: Made<'_, Value>) -> Result<(), HttpFailure> {
+async fn remove(cx: &UndoCx<Api>, _made: StepOutput<'_, Value>) -> Result<(), HttpFailure> {
     let api = cx.env();
     let reference = match api.mistake {
         Mistake::UndoDoesNothing => return Ok(()),

@@ -4,7 +4,7 @@ use crate::replaying::Fault::{self, Killed, Lost, Rejected};
 use crate::replaying::{URL, log_of, play, router};
 use saga_core::http::{HttpFailure, Remote, Request, StatusCode};
 use saga_core::simulate::explore;
-use saga_core::{Found, KeyForm, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, step};
+use saga_core::{CheckResult, KeyForm, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, step};
 use serde::{Deserialize, Serialize};
 
 const WARNING: &str = "may use another form of the key";
@@ -28,7 +28,7 @@ async fn hold(cx: &StepCx<Remote>, client: Client, logs_key: bool) -> Result<(),
     post(cx.env(), client, "/hold", &cx.key_in(KeyForm::Uuid)).send(cx).await.map(drop)
 }
 
-async fn release(cx: &UndoCx<Remote>, client: Client, _logs_key: bool, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Remote>, client: Client, _logs_key: bool, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     post(cx.env(), client, &format!("/release?{}", cx.effect_key_in(KeyForm::Uuid)), cx.undo_key())
         .send(cx)
         .await
@@ -119,9 +119,9 @@ async fn transfer(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
 }
 
 /// The service knows the transfer only by its short key.
-async fn find(cx: &StepCx<Remote>) -> Result<Found<()>, HttpFailure> {
+async fn find(cx: &StepCx<Remote>) -> Result<CheckResult<()>, HttpFailure> {
     let is_short = KeyForm::of(&cx.key_in(KeyForm::Short)) == Some(KeyForm::Short);
-    Ok(if is_short { Found::Applied(()) } else { Found::NotApplied })
+    Ok(if is_short { CheckResult::Applied(()) } else { CheckResult::NotApplied })
 }
 
 #[saga(version = 1, owner = "support")]
@@ -143,7 +143,7 @@ async fn reserve(cx: &StepCx<Remote>, is_item: bool) -> Result<(), HttpFailure> 
     if is_item { request.item(1) } else { request }.send(cx).await.map(drop)
 }
 
-async fn void(cx: &UndoCx<Remote>, _is_item: bool, _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn void(cx: &UndoCx<Remote>, _is_item: bool, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     cx.env().post("/release").json(&cx.effect_key_in(KeyForm::Short)).send_optional(cx).await.map(drop)
 }
 
@@ -165,7 +165,7 @@ async fn a_wrong_form_that_is_not_replaced_opens_a_review() {
 #[saga(version = 1, owner = "support")]
 async fn season(cx: &mut Saga, is_first: bool) -> Result<(), PlainFailure> {
     if is_first {
-        return again(cx, season(false)).await;
+        return continue_as_new(cx, season(false)).await;
     }
     child(cx, reservation(false)).await?;
     Ok(())

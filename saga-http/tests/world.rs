@@ -1,7 +1,7 @@
 //! The same faults reach a step that calls a fake through the `World`.
 
 use saga_core::simulate::{Counterexample, Fault, Summary, World, explore};
-use saga_core::{Found, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{CheckResult, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Mistake {
@@ -37,7 +37,7 @@ async fn enqueue(cx: &StepCx<Queue>) -> Result<(), PlainFailure> {
     })
 }
 
-async fn dequeue(cx: &UndoCx<Queue>, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn dequeue(cx: &UndoCx<Queue>, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     let key = cx.effect_key().to_owned();
     match cx.env().0.send(move |world| world.revert(&key)).await {
         Err(fault) if cx.env().1 != Mistake::UndoSwallowsErrors => Err(classify(fault)),
@@ -76,11 +76,11 @@ async fn publish(cx: &StepCx<Queue>) -> Result<(), PlainFailure> {
     world.send(move |world| world.apply(&key)).await.map(drop).map_err(classify)
 }
 
-async fn find(cx: &StepCx<Queue>) -> Result<Found<()>, PlainFailure> {
+async fn find(cx: &StepCx<Queue>) -> Result<CheckResult<()>, PlainFailure> {
     let key = cx.effect_key().to_owned();
     match (cx.env().0.query(move |world| world.holds(&key)).await, cx.env().1) {
-        (Err(_), Mistake::CheckSwallowsErrors) | (Ok(_), Mistake::CheckNeverFinds) => Ok(Found::NotApplied),
-        (found, _) => Ok(if found.map_err(classify)? { Found::Applied(()) } else { Found::NotApplied }),
+        (Err(_), Mistake::CheckSwallowsErrors) | (Ok(_), Mistake::CheckNeverFinds) => Ok(CheckResult::NotApplied),
+        (found, _) => Ok(if found.map_err(classify)? { CheckResult::Applied(()) } else { CheckResult::NotApplied }),
     }
 }
 

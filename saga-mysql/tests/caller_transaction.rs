@@ -5,7 +5,7 @@ use saga_cluster::MySqlServer;
 use saga_core::decide::State;
 use saga_core::store::{Refused, StoreError};
 use saga_core::time::days;
-use saga_core::{CancelAnswer, ClientError, Engine, Handle, RunOutcome, Uncommitted};
+use saga_core::{CancelResult, ClientError, Engine, Handle, RunOutcome, Uncommitted};
 use saga_faults::shop::{Paid, order, worker};
 use saga_faults::{FakeRemote, wait_until};
 use saga_mysql::{MySqlOptions, MySqlStore};
@@ -112,7 +112,7 @@ async fn a_request_sees_what_was_committed_after_the_snapshot() {
 
     let run = shop.engine.find::<order>("waiting").inside(&shop.store, &mut tx).await.unwrap().unwrap();
     for _ in 0..2 {
-        assert_eq!(run.cancel(&mut tx, "anna", "no\0more").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel(&mut tx, "anna", "no\0more").await.unwrap(), CancelResult::Accepted);
     }
     tx.commit().await.unwrap();
     assert!(matches!(waiting.outcome().await.unwrap(), RunOutcome::Cancelled { .. }));
@@ -255,7 +255,7 @@ async fn a_start_sees_a_cancel_in_its_own_transaction() {
     for key in ["committed", "new"] {
         let run = shop.place(&mut tx, key).await.unwrap();
         assert!(!run.was_cancelled(), "{key}");
-        assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelResult::Accepted);
         assert!(shop.place(&mut tx, key).await.unwrap().was_cancelled(), "{key}");
         let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).inside(&shop.store, &mut tx).await;
         assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");

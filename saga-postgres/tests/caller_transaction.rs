@@ -5,7 +5,7 @@ use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::store::Refused;
 use saga_core::time::days;
-use saga_core::{CancelAnswer, ClientError, Engine, Handle, RunOutcome, Uncommitted};
+use saga_core::{CancelResult, ClientError, Engine, Handle, RunOutcome, Uncommitted};
 use saga_faults::shop::{Paid, order, worker};
 use saga_faults::{Act, FakeRemote, wait_until};
 use saga_postgres::PgStore;
@@ -43,7 +43,7 @@ impl Shop {
         query_number(&self.cluster.url(), &format!("SELECT count(*) FROM {table}")).await
     }
 
-    async fn cancel(&self, key: &str) -> CancelAnswer {
+    async fn cancel(&self, key: &str) -> CancelResult {
         let mut tx = self.pool.begin().await.unwrap();
         let run = self.engine.find::<order>(key).inside(&self.store, &mut tx).await.unwrap().unwrap();
         let answer = run.cancel(&mut tx, "anna", "no\0more").await.unwrap();
@@ -93,7 +93,7 @@ async fn open_transaction_blocks_no_run_and_fails_if_outdated() {
     let run = shop.waiting("a").await;
     let mut cancelling = shop.pool.begin().await.unwrap();
     let answer = shop.place(&mut cancelling, "a").await.cancel(&mut cancelling, "anna", "").await.unwrap();
-    assert_eq!(answer, CancelAnswer::Accepted);
+    assert_eq!(answer, CancelResult::Accepted);
     let mut starting = shop.pool.begin().await.unwrap();
     shop.place(&mut starting, "b").await;
 
@@ -149,13 +149,13 @@ async fn cancel_has_the_same_results_as_outside_a_transaction() {
     shop.remote.always("ship", Act::Hold);
     shop.waiting("sent").await.send(Paid::Cash).await.unwrap();
     wait_until!(shop.remote.count("ship") == 1);
-    assert_eq!(shop.cancel("sent").await, CancelAnswer::PastPivot);
+    assert_eq!(shop.cancel("sent").await, CancelResult::PastPivot);
     for (key, state, again) in [
-        ("undone", State::Cancelled, CancelAnswer::AlreadyEnded(State::Cancelled)),
-        ("stuck", State::Review, CancelAnswer::AlreadyUnwinding),
+        ("undone", State::Cancelled, CancelResult::AlreadyEnded(State::Cancelled)),
+        ("stuck", State::Review, CancelResult::AlreadyUnwinding),
     ] {
         let run = shop.waiting(key).await;
-        assert_eq!(shop.cancel(key).await, CancelAnswer::Accepted);
+        assert_eq!(shop.cancel(key).await, CancelResult::Accepted);
         wait_until!(run.status().await.unwrap().state == state);
         assert_eq!((shop.cancel(key).await, run.cancel("anna", "").await.unwrap()), (again, again));
         shop.remote.always("unbook", Act::Refuse);
@@ -182,7 +182,7 @@ async fn a_start_sees_a_cancel_in_its_own_transaction() {
     for key in ["committed", "new"] {
         let run = shop.place(&mut tx, key).await;
         assert!(!run.was_cancelled(), "{key}");
-        assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelResult::Accepted);
         assert!(shop.place(&mut tx, key).await.was_cancelled(), "{key}");
         let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).inside(&shop.store, &mut tx).await;
         assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");

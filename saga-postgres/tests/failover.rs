@@ -4,7 +4,7 @@ use crate::common::{self, query_number};
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::store::Store;
 use saga_core::{
-    CancelAnswer, Engine, Environment, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step,
+    CancelResult, Engine, Environment, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step,
 };
 use saga_faults::{wait_for, wait_until};
 use saga_postgres::sqlx::{self, Connection, Executor, PgConnection};
@@ -221,7 +221,7 @@ async fn run_waiting_for_a_transaction_can_be_cancelled() {
     });
     let run = engine.start(reservation()).await.unwrap();
     wait_until!(proxy.cuts() >= 4);
-    assert_eq!(run.cancel("anna", "enough").await.unwrap(), CancelAnswer::Accepted);
+    assert_eq!(run.cancel("anna", "enough").await.unwrap(), CancelResult::Accepted);
     let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("the run did not end");
     assert!(matches!(outcome.unwrap(), RunOutcome::Cancelled(_)));
     cutting.abort();

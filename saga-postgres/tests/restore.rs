@@ -4,7 +4,7 @@ use crate::common;
 use saga_cluster::{Cluster, Replicated};
 use saga_core::decide::State;
 use saga_core::time::days;
-use saga_core::{Engine, Failure, Found, Handle, Saga, Signal, StepCx, StepError, saga, signal, step};
+use saga_core::{Engine, Failure, CheckResult, Handle, Saga, Signal, StepCx, StepError, saga, signal, step};
 use saga_faults::wait_until;
 use saga_postgres::PgStore;
 use serde::{Deserialize, Serialize};
@@ -31,9 +31,9 @@ pub async fn charge(cx: &StepCx<Requests>) -> Result<(), No> {
 pub async fn refund(_cx: &StepCx<Requests>, _output: Option<&()>) -> Result<(), No> {
     Ok(())
 }
-pub async fn find_charge(cx: &StepCx<Requests>) -> Result<Found<()>, No> {
+pub async fn find_charge(cx: &StepCx<Requests>) -> Result<CheckResult<()>, No> {
     record(cx, "look");
-    Ok(Found::Applied(()))
+    Ok(CheckResult::Applied(()))
 }
 
 #[step(irreversible, idempotent(key))]

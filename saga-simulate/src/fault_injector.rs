@@ -16,7 +16,7 @@ use super::reduction;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult};
-use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, Found};
+use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, CheckResult};
 use saga_model::contract::{Class, DEFAULT_MEMORY, Idempotency, StepContract};
 use saga_model::decide::{Outcome, RetryDefaults};
 use saga_model::journal::Phase;
@@ -151,9 +151,9 @@ impl FaultInjector {
             Choice::Transient => failure(Class::Transient, "try again"),
             Choice::Refused => failure(Class::Refused, "refused"),
             Choice::RequestLost => failure(Class::Unknown, "the request was lost"),
-            Choice::Pending => Ok(Outcome::Found(Found::Pending).into()),
-            Choice::Lags => Ok(Outcome::Found(Found::NotApplied).into()),
-            Choice::CannotTell => Ok(Outcome::Found(Found::CannotTell).into()),
+            Choice::Pending => Ok(Outcome::Found(CheckResult::Pending).into()),
+            Choice::Lags => Ok(Outcome::Found(CheckResult::NotApplied).into()),
+            Choice::CannotTell => Ok(Outcome::Found(CheckResult::CannotTell).into()),
             Choice::DieBefore => context.chooser.die(worker).await,
             Choice::DieAfter => {
                 let _ = self.deliver(phase, cx, input, false).await;
@@ -358,8 +358,8 @@ impl FaultInjector {
             }
             let outcome = match phase {
                 Phase::Forward => Outcome::Done(output()?),
-                Phase::Check if world.has_effect(&key) => Outcome::Found(Found::Applied(output()?)),
-                Phase::Check => Outcome::Found(Found::NotApplied),
+                Phase::Check if world.has_effect(&key) => Outcome::Found(CheckResult::Applied(output()?)),
+                Phase::Check => Outcome::Found(CheckResult::NotApplied),
                 Phase::Undo => {
                     world.revert_any_form(&key);
                     Outcome::Undone

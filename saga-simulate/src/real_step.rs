@@ -8,7 +8,7 @@ use super::network::real_io::{self, BlockingThreads};
 use super::network::{fake, handling};
 use super::world::World;
 use saga_engine::authoring::step_table::{AnyStep, AttemptInput, AttemptResult, UNRECORDABLE};
-use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, Found};
+use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, CheckResult};
 use saga_engine::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, Idempotency, Reversibility, StepContract};
@@ -158,7 +158,7 @@ impl RealAttempt<'_> {
                 )
             }
             // A lag that the contract allows is not a bug.
-            (Outcome::Found(Found::NotApplied), Phase::Check) if existed && !self.may_lag => {
+            (Outcome::Found(CheckResult::NotApplied), Phase::Check) if existed && !self.may_lag => {
                 let form = match (world.has_alias(&key), self.outside.traffic.has_mocks()) {
                     (true, _) => OTHER_FORM,
                     (false, true) => SAME_KEY,
@@ -169,7 +169,7 @@ impl RealAttempt<'_> {
                      it is){form}; if the check can lag, declare the maximum lag with `settle = \"..\"`"
                 )
             }
-            (Outcome::Found(Found::Applied(_)), Phase::Check)
+            (Outcome::Found(CheckResult::Applied(_)), Phase::Check)
                 if !existed && !world.has_effect(&key) && !contract.is_read_only() =>
             {
                 format!(

@@ -124,7 +124,7 @@ impl SagaSet {
         Ok(client.clone().untyped_start((self.make_start)(), options(key, delay)).await?.run)
     }
 
-    /// Returns the state that the explored run has published with `show_state`. Fails if awaiting its handle fails.
+    /// Returns the state that the explored run has published with `publish_state`. Fails if awaiting its handle fails.
     pub(crate) async fn read(&self, client: &Client) -> Result<Option<serde_json::Value>, ClientError> {
         let Some(handle) = client.untyped_find(self.definition(), "", KEY).await? else { return Ok(None) };
         if let Ok(ended) = tokio::time::timeout(Duration::ZERO, handle.completion_or_review()).await
@@ -132,7 +132,7 @@ impl SagaSet {
         {
             (self.read_outcome)(completion)?;
         }
-        Ok(handle.shown_state().await?.map(|state| state.read()).transpose()?)
+        Ok(handle.published_state().await?.map(|state| state.read()).transpose()?)
     }
 
     /// Adopts the run with this evidence. Returns whether the engine accepted the adoption.

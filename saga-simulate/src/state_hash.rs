@@ -5,7 +5,7 @@
 
 use super::context::Context;
 use super::record::{Call, Killed};
-use saga_engine::authoring::{FailureReport, Found, StepErrorRecord};
+use saga_engine::authoring::{FailureReport, CheckResult, StepErrorRecord};
 use saga_model::decide::Outcome;
 use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::journal::{
@@ -309,7 +309,7 @@ impl StateHasher<'_> {
             Outcome::Done(output) => self.payload(output),
             Outcome::Found(found) => {
                 self.add(discriminant(found));
-                if let Found::Applied(output) = found {
+                if let CheckResult::Applied(output) = found {
                     self.payload(output);
                 }
             }

@@ -4,7 +4,7 @@ use rusqlite::{Connection, TransactionBehavior};
 use saga_core::blobs::{Blobs, MemoryBlobs};
 use saga_core::decide::State;
 use saga_core::store::Refused;
-use saga_core::{CancelAnswer, Client, ClientError, RunOutcome};
+use saga_core::{CancelResult, Client, ClientError, RunOutcome};
 use saga_faults::shop::{Line, Paid, order, worker};
 use saga_faults::{Act, FakeRemote, wait_until};
 use saga_sqlite::{SqliteOptions, SqliteStore};
@@ -59,7 +59,7 @@ async fn a_cancel_has_the_same_results_inside_a_transaction() {
     remote.always("unbook", Act::Refuse);
     let engine = worker(store.clone(), &remote).await.unwrap();
     let run = engine.start(order(1, vec![])).tenant("t").key("a").await.unwrap();
-    for (state, answer) in [(State::Waiting, CancelAnswer::Accepted), (State::Review, CancelAnswer::AlreadyUnwinding)] {
+    for (state, answer) in [(State::Waiting, CancelResult::Accepted), (State::Review, CancelResult::AlreadyUnwinding)] {
         wait_until!(run.status().await.unwrap().state == state);
         let tx = connection.transaction_with_behavior(TransactionBehavior::Immediate).unwrap();
         assert!(engine.find::<order>("a").inside(&store, &tx).unwrap().is_none());

@@ -5,7 +5,7 @@ use saga_core::shards::ShardTable;
 use saga_core::store::audit::ActorKind;
 use saga_core::store::conformance::{Fresh, MinimalStore, suite};
 use saga_core::store::{MemoryStore, OperatorStore};
-use saga_core::{Engine, KeyForm, Made, Saga, StepCx, StepError, UndoCx, again, saga, step};
+use saga_core::{Engine, KeyForm, StepOutput, Saga, StepCx, StepError, UndoCx, continue_as_new, saga, step};
 use saga_faults::{Act, FakeRemote, RemoteError, person, wait_for, wait_until};
 use saga_sqlite::SqliteOptions;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ pub async fn pay_out(cx: &StepCx<FakeRemote>, form: usize) -> Result<u64, Remote
     cx.env().act("pay_out", &cx.key_in(FORMS[form]), 1).await
 }
 
-pub async fn refund(cx: &UndoCx<FakeRemote>, form: usize, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn refund(cx: &UndoCx<FakeRemote>, form: usize, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().note(cx.effect_key_in(FORMS[form]));
     cx.env().act("refund", &cx.undo_key_in(FORMS[form]), -1).await.map(drop)
 }
@@ -27,7 +27,7 @@ pub async fn book(cx: &StepCx<FakeRemote>, form: usize) -> Result<u64, RemoteErr
     cx.env().act("book", &cx.key_in(FORMS[form]), 1).await
 }
 
-pub async fn nothing(_cx: &UndoCx<FakeRemote>, _form: usize, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn nothing(_cx: &UndoCx<FakeRemote>, _form: usize, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     Ok(())
 }
 
@@ -36,7 +36,7 @@ pub async fn nothing(_cx: &UndoCx<FakeRemote>, _form: usize, _made: Made<'_, u64
 pub async fn two_turns(cx: &mut Saga, form: usize, turn: u32) -> Result<(), StepError<RemoteError>> {
     pay_out(cx, form).await?;
     if turn == 1 {
-        return again(cx, two_turns(form, 2)).await;
+        return continue_as_new(cx, two_turns(form, 2)).await;
     }
     book(cx, form).await?;
     Ok(())

@@ -6,7 +6,7 @@
 use crate::common::{TestStore, accepted, child_process, child_store_path, definition, new_run};
 use saga_core::store::{Claim, Claimed, ManualClock, NewRun, Store, TenantLimits, WorkerId, Write};
 use saga_core::{
-    CancelAnswer, Client, Engine, Found, Handle, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step,
+    CancelResult, Client, Engine, CheckResult, Handle, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step,
 };
 use saga_faults::kills::{WorkerProcess, ended};
 use saga_faults::wait_until;
@@ -41,8 +41,8 @@ pub async fn unrepeatable(_cx: &StepCx, sent: &str) -> Result<(), PlainFailure> 
     request(sent).await
 }
 
-pub async fn find(_cx: &StepCx, _sent: &str) -> Result<Found<()>, PlainFailure> {
-    Ok(Found::NotApplied)
+pub async fn find(_cx: &StepCx, _sent: &str) -> Result<CheckResult<()>, PlainFailure> {
+    Ok(CheckResult::NotApplied)
 }
 
 #[saga(version = 1, owner = "support")]
@@ -178,7 +178,7 @@ async fn a_request_that_a_check_or_an_undo_could_overtake_waits_for_the_lease() 
     let checked = in_flight(&db, "checked", false).await;
     let cancelled = in_flight(&db, "cancelled", true).await;
     drop(killed);
-    assert_eq!(cancelled.cancel("anna", "a mistake").await.unwrap(), CancelAnswer::Accepted);
+    assert_eq!(cancelled.cancel("anna", "a mistake").await.unwrap(), CancelResult::Accepted);
     let lease_end = db.store.run(checked.run()).await.unwrap().unwrap().due;
     let restarted = engine(&db.path).await;
     assert_eq!(ended(&repeated).await, RunOutcome::Completed(()));

@@ -4,7 +4,7 @@ use crate::attempt::{Failed, Request, Success, TestRun};
 use crate::fail;
 use saga_engine::authoring::step_table::bind_step;
 use saga_engine::authoring::test_hooks::{self, TestAttempt};
-use saga_engine::authoring::{AttemptCx, Call, Done, FindsEnvironment, Found, Made, Provides, Step, StepCx, UndoCx};
+use saga_engine::authoring::{AttemptCx, Call, Done, FindsEnvironment, CheckResult, StepOutput, Provides, Step, StepCx, UndoCx};
 use saga_engine::key_of;
 use saga_model::contract::DEFAULT_TIMEOUT;
 use saga_model::exchange::{Exchange, Saga};
@@ -242,36 +242,37 @@ impl<S: Step> TestCall<S> {
     /// # Panics
     /// Panics like [`TestCall::run`], if the step has no check, or if the check fails with another error type than the
     /// step's. Call such a check directly, with [`TestCall::step_cx`].
-    pub async fn check(&self) -> Result<Found<S::Output>, S::Error> {
+    pub async fn check(&self) -> Result<CheckResult<S::Output>, S::Error> {
         if S::CONTRACT.verification.is_none() {
             fail(format_args!("`{}` has no check: it does not declare `verifiable`", S::CONTRACT.name));
         }
         let Success::Found(found) = self.send(Phase::Check, None).await? else { unexpected::<S>() };
         Ok(match found {
-            Found::Applied(output) => Found::Applied(deserialize::<S>(&output)),
-            Found::NotApplied => Found::NotApplied,
-            Found::Pending => Found::Pending,
-            Found::CannotTell => Found::CannotTell,
+            CheckResult::Applied(output) => CheckResult::Applied(deserialize::<S>(&output)),
+            CheckResult::NotApplied => CheckResult::NotApplied,
+            CheckResult::Pending => CheckResult::Pending,
+            CheckResult::CannotTell => CheckResult::CannotTell,
         })
     }
 
-    /// Runs the step's undo. Pass `Made::Known(&output)`, or `Made::Unknown` as after a lost reply.
+    /// Runs the step's undo. Pass `StepOutput::Known(&output)`, or `StepOutput::Unknown` as after a lost reply.
     ///
     /// # Errors
     /// Returns the undo's error.
     ///
     /// # Panics
-    /// Panics like [`TestCall::run`], if the step has no undo, if the undo needs an output and gets `Made::Unknown`, or
-    /// if it fails with another error type than the step's. Call such an undo directly, with [`TestCall::undo_cx`].
-    pub async fn undo(&self, made: Made<'_, S::Output>) -> Result<(), S::Error> {
+    /// Panics like [`TestCall::run`], if the step has no undo, if the undo needs an output and gets
+    /// `StepOutput::Unknown`, or if it fails with another error type than the step's. Call such an undo directly, with
+    /// [`TestCall::undo_cx`].
+    pub async fn undo(&self, made: StepOutput<'_, S::Output>) -> Result<(), S::Error> {
         let name = S::CONTRACT.name;
         let made = match made {
             _ if !S::CONTRACT.is_compensable() => {
                 fail(format_args!("`{name}` has no undo: it does not declare `compensable`"))
             }
-            Made::Known(output) => Some(serialize::<S>(output)),
-            Made::Unknown if S::CONTRACT.undo_is_safe_when_absent() => None,
-            Made::Unknown => fail(format_args!("`{name}` declares `needs = output`: pass `Made::Known(&output)`")),
+            StepOutput::Known(output) => Some(serialize::<S>(output)),
+            StepOutput::Unknown if S::CONTRACT.undo_is_safe_when_absent() => None,
+            StepOutput::Unknown => fail(format_args!("`{name}` declares `needs = output`: pass `StepOutput::Known(&output)`")),
         };
         self.send(Phase::Undo, made.as_ref()).await.map(drop)
     }

@@ -8,7 +8,7 @@ use saga_core::operator::{Operator, OperatorClient, Principal, Report, Reported,
 use saga_core::store::audit::{ActorKind, AuditFilter};
 use saga_core::store::{Page, ReviewFilter};
 use saga_core::{
-    CancelAnswer, Engine, Failure, Handle, Made, RunOutcome, Saga, Settings, StepCx, StepError, Timestamp, UndoCx,
+    CancelResult, Engine, Failure, Handle, StepOutput, RunOutcome, Saga, Settings, StepCx, StepError, Timestamp, UndoCx,
     saga, step,
 };
 use saga_faults::{person, wait_for, wait_until};
@@ -38,7 +38,7 @@ pub async fn charge(cx: &StepCx<Gate>, is_answered: bool) -> Result<String, Lost
     if is_answered { Ok("ch_1".to_owned()) } else { Err(Lost) }
 }
 
-pub async fn refund(cx: &UndoCx<Gate>, _is_answered: bool, _made: Made<'_, String>) -> Result<(), Lost> {
+pub async fn refund(cx: &UndoCx<Gate>, _is_answered: bool, _made: StepOutput<'_, String>) -> Result<(), Lost> {
     drop(cx.env().read().await);
     Ok(())
 }
@@ -286,7 +286,7 @@ async fn whole_second_timestamps_neither_hide_nor_invent_late_charges() {
     );
 
     let confirmed = shop.started(true, false, State::Waiting).await;
-    assert_eq!(confirmed.cancel("anna", "not wanted").await.unwrap(), CancelAnswer::Accepted);
+    assert_eq!(confirmed.cancel("anna", "not wanted").await.unwrap(), CancelResult::Accepted);
     let second = undo_second(&confirmed).await;
     assert_eq!([contradicts_at(&confirmed, second).await, contradicts_at(&confirmed, second + 1).await], [false, true]);
 }

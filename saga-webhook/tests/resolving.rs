@@ -7,7 +7,7 @@ use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Operator, OperatorClient, Report, Role};
 use saga_core::store::audit::ActorKind;
 use saga_core::store::{Page, ReviewRow};
-use saga_core::{CancelAnswer, Engine, Failure, RunId, Saga, Settings, Signal, StepCx, StepError, saga, signal, step};
+use saga_core::{CancelResult, Engine, Failure, RunId, Saga, Settings, Signal, StepCx, StepError, saga, signal, step};
 use saga_faults::{person, wait_for, wait_until};
 use saga_webhook::{Format, Webhook};
 use serde::{Deserialize, Serialize};
@@ -148,7 +148,7 @@ async fn an_incident_is_resolved_however_its_review_ends() {
     decide(&store, decided, Decision::MarkNotApplied).await;
     report_applied(&store, reported).await;
     answered.send(Approved).await.unwrap();
-    assert_eq!(cancelled.cancel("anna", "withdrawn").await.unwrap(), CancelAnswer::Accepted);
+    assert_eq!(cancelled.cancel("anna", "withdrawn").await.unwrap(), CancelResult::Accepted);
     wait_until!(ending.iter().all(|run| pager.open_alerts(*run) == 0));
 
     // A discrepancy of an ended run is opened and settled without a worker.

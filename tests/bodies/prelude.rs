@@ -1,7 +1,7 @@
 //! The steps that generated bodies call: one of each class, all acting on the simulated world.
 
 pub use saga_core::simulate::World;
-pub use saga_core::{Done, Failure, Found, Saga, StepCx, StepError, saga, step};
+pub use saga_core::{Done, Failure, CheckResult, Saga, StepCx, StepError, saga, step};
 pub use serde::{Deserialize, Serialize};
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
@@ -22,8 +22,8 @@ fn apply(cx: &StepCx<World>) -> Result<u64, Refused> {
     Ok(1)
 }
 
-fn find(cx: &StepCx<World>) -> Result<Found<u64>, Refused> {
-    Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(1) } else { Found::NotApplied })
+fn find(cx: &StepCx<World>) -> Result<CheckResult<u64>, Refused> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(1) } else { CheckResult::NotApplied })
 }
 
 #[step(compensable(undo = release), idempotent(key), retry(max_attempts = 2))]
@@ -71,7 +71,7 @@ pub async fn thank(cx: &StepCx<World>) -> Result<u64, Refused> {
     apply(cx)
 }
 
-pub async fn find_thanks(cx: &StepCx<World>) -> Result<Found<u64>, Refused> {
+pub async fn find_thanks(cx: &StepCx<World>) -> Result<CheckResult<u64>, Refused> {
     find(cx)
 }
 

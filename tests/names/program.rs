@@ -3,7 +3,7 @@
 
 use super::sagas::time::days;
 use super::sagas::{
-    Done, Environment, Failure, Found, Saga, Signal, StepCx, StepError, child, join, saga, signal, sleep, step,
+    Done, Environment, Failure, CheckResult, Saga, Signal, StepCx, StepError, child, join, saga, signal, sleep, step,
 };
 use serde::{Deserialize, Serialize};
 
@@ -53,8 +53,8 @@ pub async fn release(_: &StepCx<Airline>, _flight: u32, _passenger: &str, _made:
 }
 
 /// Checks whether `reserve` took effect.
-pub async fn find(_: &StepCx<Airline>, _flight: u32, _passenger: &str) -> Result<Found<String>, AirlineError> {
-    Ok(Found::NotApplied)
+pub async fn find(_: &StepCx<Airline>, _flight: u32, _passenger: &str) -> Result<CheckResult<String>, AirlineError> {
+    Ok(CheckResult::NotApplied)
 }
 
 /// Confirms a reserved seat. This is the pivot.

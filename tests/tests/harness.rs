@@ -5,7 +5,7 @@ use crate::fixtures::{FakeRemote, RemoteError, settings, virtual_store};
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, ReviewView, Role};
 use saga_core::store::audit::{ActorKind, AuditFilter};
 use saga_core::store::{MemoryStore, OperatorStore, Page, ReviewFilter};
-use saga_core::{Engine, EngineBuilder, Made, RunId, Signal, StepCx, StepError, UndoCx, step};
+use saga_core::{Engine, EngineBuilder, StepOutput, RunId, Signal, StepCx, StepError, UndoCx, step};
 use saga_faults::{person, wait_for};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -37,7 +37,7 @@ pub async fn charge(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteEr
     cx.env().act("charge", cx.key(), 1).await
 }
 
-pub async fn refund(cx: &UndoCx<FakeRemote>, _cents: u64, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn refund(cx: &UndoCx<FakeRemote>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("refund", cx.undo_key(), -1).await.map(drop)
 }
 

@@ -1,6 +1,6 @@
 //! Books two trips. The second payment is declined, so its seat is released.
 use std::{error::Error, sync::Arc};
-use typed_sagas::prelude::*;
+use typed_sagas::{StepOutput, prelude::*};
 
 #[step(compensable(undo = release_seat), provisional, idempotent(key))]
 async fn reserve_seat(cx: &StepCx, city: &str) -> Result<u32, PlainFailure> {
@@ -9,7 +9,7 @@ async fn reserve_seat(cx: &StepCx, city: &str) -> Result<u32, PlainFailure> {
 }
 
 /// An undo receives the step's inputs, and its output unless the reply was lost.
-async fn release_seat(_cx: &UndoCx, city: &str, _seat: Made<'_, u32>) -> Result<(), PlainFailure> {
+async fn release_seat(_cx: &UndoCx, city: &str, _seat: StepOutput<'_, u32>) -> Result<(), PlainFailure> {
     println!("release the seat to {city}");
     Ok(())
 }
@@ -20,7 +20,7 @@ async fn charge(cx: &StepCx, booking: &str, euros: u32) -> Result<u32, PlainFail
     if euros > 500 { Err(PlainFailure::refused("the card's limit is 500 euros")) } else { Ok(euros) }
 }
 
-async fn refund(_cx: &UndoCx, booking: &str, euros: u32, _charged: Made<'_, u32>) -> Result<(), PlainFailure> {
+async fn refund(_cx: &UndoCx, booking: &str, euros: u32, _charged: StepOutput<'_, u32>) -> Result<(), PlainFailure> {
     println!("refund {euros} euros for {booking}");
     Ok(())
 }

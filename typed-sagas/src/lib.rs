@@ -6,14 +6,14 @@
 #![doc = include_str!("../examples/trip.rs")]
 //! ```
 //!
-//! The [`prelude`] has everything that a typical program needs.
+//! The [`prelude`] has most of what a typical program needs.
 //!
 //! # Write a saga
 //!
 //! | task | items |
 //! | --- | --- |
 //! | declare steps and sagas | [`macro@step`], [`macro@saga`], [`macro@part`], [`Saga`] |
-//! | implement a step, its undo and its check | [`StepCx`], [`UndoCx`], [`Made`], [`Found`], [`derive@Environment`] |
+//! | implement a step, its undo and its check | [`StepCx`], [`UndoCx`], [`StepOutput`], [`CheckResult`], [`derive@Environment`] |
 //! | require that an earlier step has completed | [`Done`] |
 //! | call an HTTP service | the `http` module |
 //! | classify and handle errors | [`derive@Failure`], [`PlainFailure`], [`Classify`], [`StepError`] |
@@ -21,8 +21,8 @@
 //! | wait | [`derive@Signal`], [`signal()`], [`SignalWait`], [`sleep()`], [`sleep_until()`], [`time`] |
 //! | get the time or an ID | [`now()`], [`Timestamp`], [`new_uuid()`] |
 //! | run branches concurrently | [`join!`], [`all!`], [`first!`] |
-//! | start other runs, or the next turn | [`child()`], [`start_detached()`], [`again()`] |
-//! | talk to callers | [`show_state()`], [`request()`], [`answer_request()`] |
+//! | start other runs, or the next turn | [`child()`], [`start_detached()`], [`continue_as_new()`] |
+//! | talk to callers | [`publish_state()`], [`request()`], [`answer_request()`] |
 //! | limit the load on a remote service | [`Limit`] |
 //!
 //! # Run it
@@ -100,7 +100,7 @@ pub mod review;
 pub use macros::{Environment, Failure, Signal, main, part, saga, step};
 #[doc(inline)]
 pub use saga_core::__private::documented::{
-    Failure, Signal, again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep,
+    Failure, Signal, continue_as_new, answer_request, child, new_uuid, now, request, publish_state, signal, since, sleep,
     sleep_until, start_detached, undo,
 };
 #[doc(inline)]
@@ -111,7 +111,7 @@ pub use saga_core::decide::State as RunState;
 pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 #[doc(inline)]
 pub use saga_core::{
-    BuildError, Classify, Client, ClientError, Done, Engine, EngineBuilder, Found, Handle, Label, Limit, Made,
+    BuildError, Classify, Client, ClientError, Done, Engine, EngineBuilder, CheckResult, Handle, Label, Limit, StepOutput,
     NameClash, OutcomeOrReview, PayloadCodec, PlainFailure, RunId, RunOutcome, RunProgress, Saga, Settings, SignalWait,
     Start, StartRun, Status, StepCx, StepError, Timestamp, UndoCx, all, blobs, contract, first, inside, join, operator,
     outbox, participant, replay, shards, store, time, trace, undo_on_error,
@@ -157,7 +157,7 @@ pub use saga_webhook as webhook;
 // supported, and `cargo xtask compat` checks them.
 #[doc(hidden)]
 pub use saga_core::{
-    Amount, Answers, AskedOf, Awaits, BodyFuture, Call, CallNumber, CancelAnswer, CodecError, DecodeError, EncodeError,
+    Amount, Answers, AskedOf, Awaits, BodyFuture, Call, CallNumber, CancelResult, CodecError, DecodeError, EncodeError,
     EngineStart, FailureReport, Fence, Journaled, KeyForm, LARGEST_PAYLOAD, Labelled, Matching, Notice, Notifier,
     NotifyError, Ordered, Payload, PayloadError, Provides, Replay, ReplayError, Reply, Request, Resolution, RunsOn,
     SagaType, Sending, SentTo, Shows, Step, StepErrorRecord, StepView, Unanswered, Uncommitted, UndoReason, decide,
@@ -176,6 +176,10 @@ pub use saga_postgres::{PgOptions, PgTransaction};
 #[doc(hidden)]
 pub use saga_sqlite::{SqliteOptions, SqliteTransaction};
 
+// Former names.
+#[doc(hidden)]
+pub use saga_core::{CancelAnswer, Found, Made, again, show_state};
+
 #[doc(hidden)]
 #[allow(deprecated, reason = "released names")]
 pub use saga_core::{NotAStep, Site, SiteOn, StartHere, StepTable, fallback};
@@ -188,7 +192,7 @@ pub use markers::*;
 
 mod markers {
     pub use saga_core::{
-        again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep, sleep_until,
+        continue_as_new, answer_request, child, new_uuid, now, request, publish_state, signal, since, sleep, sleep_until,
         start_detached, undo,
     };
 }

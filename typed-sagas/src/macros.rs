@@ -16,8 +16,8 @@
 ///
 /// ## `compensable(undo = f)`
 /// `f` undoes the effect. It takes an [`UndoCx`](crate::UndoCx), the step's inputs, and the step's output as a
-/// [`Made`](crate::Made). The output is `Unknown` if the reply was lost, in which case the effect may or may not exist.
-/// `f` may leave out the inputs, or both the inputs and the output.
+/// [`StepOutput`](crate::StepOutput). The output is `Unknown` if the reply was lost, in which case the effect may or
+/// may not exist. `f` may leave out the inputs, or both the inputs and the output.
 /// A nested `retry(..)` sets the undo's retry policy.
 /// ```
 /// # use typed_sagas::{UndoCx, PlainFailure, StepCx, step};
@@ -57,19 +57,20 @@
 /// ```
 ///
 /// ## `verifiable(check = g)`
-/// `g` looks up the effect and returns [`Found`](crate::Found). On its own, `verifiable` means that the effect may stay
-/// when the run is undone. It can also be combined with `compensable` or `irreversible`. `settle = "10s"` means that
-/// "not found" is inconclusive for 10 seconds after a lost reply; use `"0s"` if lookups are immediately consistent. The
-/// default is the step's timeout. A nested `retry(..)` sets the retry policy of the lookups.
+/// `g` looks up the effect and returns [`CheckResult`](crate::CheckResult). On its own, `verifiable` means that the
+/// effect may stay when the run is undone. It can also be combined with `compensable` or `irreversible`.
+/// `settle = "10s"` means that "not found" is inconclusive for 10 seconds after a lost reply; use `"0s"` if lookups are
+/// immediately consistent. The default is the step's timeout. A nested `retry(..)` sets the retry policy of the
+/// lookups.
 /// ```
-/// # use typed_sagas::{Found, PlainFailure, StepCx, step};
+/// # use typed_sagas::{CheckResult, PlainFailure, StepCx, step};
 /// #[step(verifiable(check = find, settle = "10s", retry(max_attempts = 5)), idempotent)]
 /// async fn save_draft(_cx: &StepCx, text: &str) -> Result<usize, PlainFailure> {
 ///     Ok(text.len())
 /// }
 ///
-/// async fn find(_cx: &StepCx) -> Result<Found<usize>, PlainFailure> {
-///     Ok(Found::NotApplied)
+/// async fn find(_cx: &StepCx) -> Result<CheckResult<usize>, PlainFailure> {
+///     Ok(CheckResult::NotApplied)
 /// }
 /// ```
 ///
@@ -140,7 +141,7 @@
 /// `MySqlTransaction`.
 #[cfg_attr(feature = "sqlite", doc = "```")]
 #[cfg_attr(not(feature = "sqlite"), doc = "```ignore")]
-/// # use typed_sagas::{Made, PlainFailure, SqliteStore, SqliteTransaction, StepCx, UndoCx, step};
+/// # use typed_sagas::{StepOutput, PlainFailure, SqliteStore, SqliteTransaction, StepCx, UndoCx, step};
 /// #[step(compensable(undo = give_back), transactional)]
 /// async fn take_stock(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, item: &str) -> Result<(), PlainFailure> {
 ///     tx.execute("UPDATE stock SET left = left - 1 WHERE item = ?1", [item])
@@ -152,7 +153,7 @@
 ///     _cx: &UndoCx<SqliteStore>,
 ///     tx: &mut SqliteTransaction,
 ///     item: &str,
-///     _made: Made<'_, ()>,
+///     _made: StepOutput<'_, ()>,
 /// ) -> Result<(), PlainFailure> {
 ///     tx.execute("UPDATE stock SET left = left + 1 WHERE item = ?1", [item])
 ///         .map_err(|error| PlainFailure::transient(error.to_string()))?;
@@ -267,9 +268,9 @@ pub use saga_macros::typed_step as step;
 /// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps,
 /// [`signal`](crate::signal()), [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()),
 /// [`child`](crate::child()), [`undo`](crate::undo()), [`sleep_until`](crate::sleep_until()),
-/// [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`request`](crate::request()),
+/// [`start_detached`](crate::start_detached()), [`continue_as_new`](crate::continue_as_new()), [`request`](crate::request()),
 /// [`answer_request`](crate::answer_request()), [`join!`](crate::join), [`all!`](crate::all), [`first!`](crate::first),
-/// [`show_state`](crate::show_state()), [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and
+/// [`publish_state`](crate::publish_state()), [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and
 /// [parts](macro@part), and nothing else. If the body returns `Err`, the engine undoes the completed steps in reverse
 /// order. Calling the function from ordinary code returns a [`Start`](crate::Start) for
 /// [`Client::start`](crate::Client::start). An `.await` may be an argument of `vec!`, `format!` and `matches!`. For
@@ -289,11 +290,11 @@ pub use saga_macros::typed_step as step;
 /// | `allow(half_done, ..)` | turns off the named warnings for this saga. Each warning shows its name |
 /// | `crate = path` | the path of the library, if this crate does not depend on it directly |
 /// ```
-/// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, saga, step};
+/// # use typed_sagas::{Done, StepOutput, PlainFailure, Saga, StepCx, StepError, UndoCx, saga, step};
 /// # mod inner { pub extern crate typed_sagas as library; }
 /// # #[step(compensable(undo = release), idempotent)]
 /// # async fn reserve(_cx: &StepCx, _city: &str) -> Result<u32, PlainFailure> { Ok(17) }
-/// # async fn release(_cx: &UndoCx, _city: &str, _seat: Made<'_, u32>) -> Result<(), PlainFailure> { Ok(()) }
+/// # async fn release(_cx: &UndoCx, _city: &str, _seat: StepOutput<'_, u32>) -> Result<(), PlainFailure> { Ok(()) }
 /// # #[step(irreversible, idempotent)]
 /// # async fn confirm(_cx: &StepCx, seat: Done<reserve>) -> Result<u32, PlainFailure> { Ok(*seat) }
 /// #[saga(version = 1, owner = "travel", deadline = "7d", crate = inner::library)]
@@ -315,10 +316,10 @@ pub use saga_macros::typed_saga as saga;
 /// [`undo_on_error!`](crate::undo_on_error) before you retry it or try an alternative.
 ///
 /// ```
-/// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, part, saga, step};
+/// # use typed_sagas::{Done, StepOutput, PlainFailure, Saga, StepCx, StepError, UndoCx, part, saga, step};
 /// # #[step(compensable(undo = release), idempotent)]
 /// # async fn reserve(_cx: &StepCx, _city: &str) -> Result<u32, PlainFailure> { Ok(17) }
-/// # async fn release(_cx: &UndoCx, _city: &str, _seat: Made<'_, u32>) -> Result<(), PlainFailure> { Ok(()) }
+/// # async fn release(_cx: &UndoCx, _city: &str, _seat: StepOutput<'_, u32>) -> Result<(), PlainFailure> { Ok(()) }
 /// #[part]
 /// async fn there_and_back(cx: &mut Saga, city: &str) -> Result<[Done<reserve>; 2], StepError<PlainFailure>> {
 ///     Ok([reserve(cx, city).await?, reserve(cx, "home").await?])

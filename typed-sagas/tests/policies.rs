@@ -5,7 +5,7 @@ use std::error::Error;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use typed_sagas::blobs::{Blobs, MemoryBlobs};
-use typed_sagas::prelude::*;
+use typed_sagas::{CheckResult, StepOutput, prelude::*};
 use typed_sagas::store::VirtualClock;
 use typed_sagas::{BuildError, CodecError, EngineBuilder, PayloadCodec, Settings, UndoReason, contract};
 
@@ -49,7 +49,7 @@ async fn reserve(cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
     cx.env().call("reserve")
 }
 
-async fn release(cx: &UndoCx<Remote>, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn release(cx: &UndoCx<Remote>, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().call("release")
 }
 
@@ -73,8 +73,8 @@ async fn post(_cx: &StepCx<Remote>) -> Result<(), PlainFailure> {
     Err(PlainFailure::unknown("no reply"))
 }
 
-async fn find(cx: &StepCx<Remote>) -> Result<Found<()>, PlainFailure> {
-    cx.env().call("find").map(Found::Applied)
+async fn find(cx: &StepCx<Remote>) -> Result<CheckResult<()>, PlainFailure> {
+    cx.env().call("find").map(CheckResult::Applied)
 }
 
 #[part]

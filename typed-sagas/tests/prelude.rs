@@ -1,7 +1,7 @@
 //! The prelude is enough to write and run a saga, and the `review` module is enough to decide its review.
 
 use std::{error::Error, sync::Arc};
-use typed_sagas::prelude::*;
+use typed_sagas::{StepOutput, prelude::*};
 
 #[derive(Debug, PartialEq, thiserror::Error, serde::Serialize, serde::Deserialize, Failure)]
 #[error("the seat is locked")]
@@ -16,7 +16,7 @@ async fn reserve(_cx: &StepCx) -> Result<u32, Locked> {
     Ok(17)
 }
 
-async fn release(_cx: &UndoCx, _seat: Made<'_, u32>) -> Result<(), Locked> {
+async fn release(_cx: &UndoCx, _seat: StepOutput<'_, u32>) -> Result<(), Locked> {
     Err(Locked)
 }
 

@@ -5,7 +5,7 @@ use super::memory::resident;
 use crate::Result;
 use crate::harness::database::Database;
 use crate::harness::report::{Spread, Threshold};
-use saga_core::{Engine, PlainFailure, Saga, StepCx, again, saga, step};
+use saga_core::{Engine, PlainFailure, Saga, StepCx, continue_as_new, saga, step};
 use std::time::Instant;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
@@ -23,7 +23,7 @@ async fn charge(cx: &StepCx<UnboundedSender<Instant>>, turn: u32) -> Result<(), 
 #[saga(version = 1, owner = "bench")]
 async fn subscription(cx: &mut Saga, turn: u32) -> Result<(), PlainFailure> {
     charge(cx, turn).await?;
-    if turn == TURNS { Ok(()) } else { again(cx, subscription(turn + 1)).await }
+    if turn == TURNS { Ok(()) } else { continue_as_new(cx, subscription(turn + 1)).await }
 }
 
 pub(super) async fn measure(database: &Database) -> Result<Figures> {

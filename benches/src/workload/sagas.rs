@@ -7,7 +7,7 @@ use crate::Result;
 use crate::harness::closed_loop::{self, Measurement};
 use saga_core::store::Store;
 use saga_core::{
-    Done, Engine, Failure, Found, RunOutcome, RunsOn, Saga, Settings, Signal, Start, StepCx, StepError, saga, signal,
+    Done, Engine, Failure, CheckResult, RunOutcome, RunsOn, Saga, Settings, Signal, Start, StepCx, StepError, saga, signal,
     sleep, step,
 };
 use serde::{Deserialize, Serialize};
@@ -40,8 +40,8 @@ pub async fn record(cx: &StepCx, _slot: Done<reserve>) -> Result<String, Never> 
     std::hint::black_box(cx.key());
     Ok(payload())
 }
-pub async fn find(_cx: &StepCx, _slot: Done<reserve>) -> Result<Found<String>, Never> {
-    Ok(Found::NotApplied)
+pub async fn find(_cx: &StepCx, _slot: Done<reserve>) -> Result<CheckResult<String>, Never> {
+    Ok(CheckResult::NotApplied)
 }
 
 #[step(irreversible, idempotent(key), retriable)]

@@ -4,7 +4,7 @@ use book_snippets::{Act, Gateway, GatewayError, operator, settings, wait_for_sta
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, Made, Saga, StepCx, StepError, UndoCx,
+    Engine, StepOutput, Saga, StepCx, StepError, UndoCx,
     decide::State,
     journal::Decision,
     operator::{Answer, Role},
@@ -27,7 +27,7 @@ pub async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayErro
 }
 // ANCHOR_END: step
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, Made, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx, all, join, saga, signal, step,
+    Engine, StepOutput, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx, all, join, saga, signal, step,
     store::MemoryStore, time::days,
 };
 
@@ -14,7 +14,7 @@ pub async fn book_flight(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("flight", cx.key()).await
 }
 
-pub async fn cancel_flight(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn cancel_flight(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("cancel flight", cx.effect_key()).await
 }
 
@@ -23,7 +23,7 @@ pub async fn book_night(cx: &StepCx<Gateway>, _night: u32) -> Result<u64, Gatewa
     cx.env().apply("night", cx.key()).await
 }
 
-pub async fn cancel_night(cx: &UndoCx<Gateway>, _night: u32, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn cancel_night(cx: &UndoCx<Gateway>, _night: u32, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("cancel night", cx.effect_key()).await
 }
 

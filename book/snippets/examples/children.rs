@@ -4,14 +4,14 @@ use book_snippets::{Act, Gateway, GatewayError, settings};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::{Engine, Made, RunOutcome, Saga, StepCx, StepError, UndoCx, child, saga, step, store::MemoryStore};
+use typed_sagas::{Engine, StepOutput, RunOutcome, Saga, StepCx, StepError, UndoCx, child, saga, step, store::MemoryStore};
 
 #[step(compensable(undo = refund), idempotent(key))]
 pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 
@@ -20,7 +20,7 @@ pub async fn book_flight(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("flight", cx.key()).await
 }
 
-pub async fn cancel_flight(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn cancel_flight(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("cancel flight", cx.effect_key()).await
 }
 

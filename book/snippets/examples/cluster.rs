@@ -13,14 +13,14 @@ use typed_sagas::store::{Page, RunFilter};
 use typed_sagas::{Client, Engine, PgOptions, Settings};
 // ANCHOR_END: imports
 
-use typed_sagas::{Made, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{StepOutput, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
 
 #[step(compensable(undo = refund), idempotent(key))]
 pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 

@@ -8,7 +8,7 @@ use std::error::Error;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 use typed_sagas::{
-    console::{Console, People, Served, fresh_token},
+    console::{Console, Users, ConsoleServer, fresh_token},
     operator::{OperatorClient, Principal, Role},
     store::audit::{Actor, ActorKind},
     store::{MemoryStore, OperatorStore},
@@ -40,7 +40,7 @@ fn your_user(request: &Request) -> Option<&'static str> {
 // ANCHOR: serve
 /// Serves the console standalone. `people` is the content of the token file.
 async fn serve(store: Arc<dyn OperatorStore>, people: &str, listener: TcpListener) -> Result<(), Box<dyn Error>> {
-    let served = Served::new(OperatorClient::new(store), People::read(people)?);
+    let served = ConsoleServer::new(OperatorClient::new(store), Users::read(people)?);
     served.serve(listener, async { drop(tokio::signal::ctrl_c().await) }).await?;
     Ok(())
 }

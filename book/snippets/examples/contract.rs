@@ -3,7 +3,7 @@
 use book_snippets::{Gateway, GatewayError};
 use std::error::Error;
 use typed_sagas::{
-    Environment, Found, Made, Step, StepCx, UndoCx,
+    Environment, CheckResult, StepOutput, Step, StepCx, UndoCx,
     contract::{DEFAULT_TIMEOUT, OnUnknown, Retry, Reversibility},
     step,
     time::{millis, minutes, seconds},
@@ -16,12 +16,12 @@ pub async fn reserve(cx: &StepCx<Gateway>, title: &str, copies: u32) -> Result<u
     cx.env().post("reserve", cx.key(), &format!("{copies} copies of {title}")).await
 }
 
-/// Takes the inputs of the step, then its output. `_made` is `Made::Unknown` if the reply was lost.
+/// Takes the inputs of the step, then its output. `_made` is `StepOutput::Unknown` if the reply was lost.
 pub async fn release(
     cx: &UndoCx<Gateway>,
     _title: &str,
     _copies: u32,
-    _made: Made<'_, u64>,
+    _made: StepOutput<'_, u64>,
 ) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
@@ -39,9 +39,9 @@ pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, payment: &u64) -> Result<
     Ok(())
 }
 
-pub async fn find_payment(cx: &StepCx<Gateway>, _cents: u64) -> Result<Found<u64>, GatewayError> {
+pub async fn find_payment(cx: &StepCx<Gateway>, _cents: u64) -> Result<CheckResult<u64>, GatewayError> {
     let payment = cx.env().find("find_payment", cx.effect_key()).await?;
-    Ok(payment.map_or(Found::NotApplied, Found::Applied))
+    Ok(payment.map_or(CheckResult::NotApplied, CheckResult::Applied))
 }
 // ANCHOR_END: needs_output
 
@@ -51,9 +51,9 @@ pub async fn save_draft(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("save_draft", cx.key()).await
 }
 
-pub async fn find_draft(cx: &StepCx<Gateway>) -> Result<Found<u64>, GatewayError> {
+pub async fn find_draft(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
     let draft = cx.env().query("find_draft").await?;
-    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(draft) } else { Found::NotApplied })
+    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(draft) } else { CheckResult::NotApplied })
 }
 
 /// An email can be neither undone nor looked up. It is not idempotent, so it is sent at most once.
@@ -78,9 +78,9 @@ pub async fn notify(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 }
 // ANCHOR_END: after
 
-pub async fn find_notice(cx: &StepCx<Gateway>) -> Result<Found<u64>, GatewayError> {
+pub async fn find_notice(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
     let notice = cx.env().query("find_notice").await?;
-    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(notice) } else { Found::NotApplied })
+    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(notice) } else { CheckResult::NotApplied })
 }
 
 // ANCHOR: environment

@@ -2,7 +2,7 @@
 
 use book_snippets::{Act, Gateway, GatewayError, run_scripted};
 use std::error::Error;
-use typed_sagas::{Done, Made, Saga, StepCx, StepError, UndoCx, decide::State, saga, step};
+use typed_sagas::{Done, StepOutput, Saga, StepCx, StepError, UndoCx, decide::State, saga, step};
 
 // ANCHOR: once
 #[step(compensable(undo = refund), idempotent(key), once(payment = invoice))]
@@ -16,11 +16,11 @@ pub async fn debit(cx: &StepCx<Gateway>, invoice: &str) -> Result<u64, GatewayEr
 }
 // ANCHOR_END: once
 
-pub async fn refund(cx: &UndoCx<Gateway>, _invoice: &str, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _invoice: &str, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
 

@@ -2,7 +2,7 @@
 
 use book_snippets::{Gateway, GatewayError};
 use typed_sagas::{
-    Done, Made, Saga, StepCx, StepError, Timestamp, UndoCx, UndoReason, saga, sleep_until, start_detached, step,
+    Done, StepOutput, Saga, StepCx, StepError, Timestamp, UndoCx, UndoReason, saga, sleep_until, start_detached, step,
 };
 
 // ANCHOR: sagas
@@ -60,7 +60,7 @@ pub async fn reserve_seat(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await
 }
 
-pub async fn release_seat(cx: &UndoCx<Gateway>, _seat: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn release_seat(cx: &UndoCx<Gateway>, _seat: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
 

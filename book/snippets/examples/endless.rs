@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Made, Saga, Signal, StepCx, StepError, UndoCx, again, saga, signal, step};
+use typed_sagas::{StepOutput, Saga, Signal, StepCx, StepError, UndoCx, continue_as_new, saga, signal, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Quit;
@@ -15,7 +15,7 @@ pub async fn subscription(cx: &mut Saga, customer: String, day: u32) -> Result<u
     charge(cx, &customer).await?;
     match signal::<Quit>(cx).within(days(1)).await {
         Some(Quit) => Ok(day),
-        None => again(cx, subscription(customer, day + 1)).await,
+        None => continue_as_new(cx, subscription(customer, day + 1)).await,
     }
 }
 
@@ -24,7 +24,7 @@ pub async fn charge(cx: &StepCx<Gateway>, _customer: &str) -> Result<u64, Gatewa
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _customer: &str, _charged: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _customer: &str, _charged: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 // ANCHOR_END: saga

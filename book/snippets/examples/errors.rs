@@ -3,13 +3,13 @@
 use book_snippets::{Act, Gateway, GatewayError, run_scripted};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
-use typed_sagas::{Failure, Made, Saga, StepCx, StepError, UndoCx, contract::Class, decide::State, saga, step, undo};
+use typed_sagas::{Failure, StepOutput, Saga, StepCx, StepError, UndoCx, contract::Class, decide::State, saga, step, undo};
 
 #[step(compensable(undo = cancel_first), idempotent(key), retry(max_attempts = 2, initial_interval = "1ms"))]
 pub async fn first_choice(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("first_choice", cx.key()).await
 }
-pub async fn cancel_first(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn cancel_first(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("cancel_first", cx.effect_key()).await
 }
 

@@ -3,14 +3,14 @@
 use book_snippets::{Gateway, GatewayError, run_scripted};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
-use typed_sagas::{Done, Found, Made, Saga, StepCx, StepError, UndoCx, decide::State, saga, step};
+use typed_sagas::{Done, CheckResult, StepOutput, Saga, StepCx, StepError, UndoCx, decide::State, saga, step};
 
 #[step(compensable(undo = release), idempotent(key))]
 pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
 
@@ -25,7 +25,7 @@ pub async fn label(cx: &StepCx<Gateway>, slot: &Done<reserve>) -> Result<u64, Ga
 pub async fn remove_label(
     cx: &UndoCx<Gateway>,
     _slot: &Done<reserve>,
-    _made: Made<'_, u64>,
+    _made: StepOutput<'_, u64>,
 ) -> Result<(), GatewayError> {
     cx.env().revert("remove_label", cx.effect_key()).await
 }
@@ -38,9 +38,9 @@ pub async fn hand_over(cx: &StepCx<Gateway>, slot: Done<reserve>) -> Result<u64,
 }
 // ANCHOR_END: consumes
 
-pub async fn find_handover(cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<Found<u64>, GatewayError> {
+pub async fn find_handover(cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<CheckResult<u64>, GatewayError> {
     let number = cx.env().query("find").await?;
-    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(number) } else { Found::NotApplied })
+    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(number) } else { CheckResult::NotApplied })
 }
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize)]

@@ -4,15 +4,15 @@ use book_snippets::Act::{Apply, Busy, Hang, LoseReply, LoseRequest, Refuse};
 use book_snippets::{Act, Gateway, GatewayError, run_scripted};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
-use typed_sagas::{Found, Made, Saga, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{CheckResult, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 #[error(transparent)]
 pub struct Refusal(#[from] StepError<GatewayError>);
 
-async fn found(cx: &StepCx<Gateway>) -> Result<Found<u64>, GatewayError> {
+async fn found(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
     let number = cx.env().query("find").await?;
-    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(number) } else { Found::NotApplied })
+    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(number) } else { CheckResult::NotApplied })
 }
 
 // ANCHOR: steps
@@ -41,10 +41,10 @@ pub async fn notify(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 }
 // ANCHOR_END: steps
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("undo", cx.effect_key()).await
 }
-pub async fn find(cx: &StepCx<Gateway>) -> Result<Found<u64>, GatewayError> {
+pub async fn find(cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, GatewayError> {
     found(cx).await
 }
 

@@ -5,7 +5,7 @@ use sqlx::PgPool;
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::sqlite::rusqlite::{Connection, TransactionBehavior};
-use typed_sagas::{CancelAnswer, Client, Engine, Handle, PgStore, RunOutcome, SqliteOptions, SqliteStore};
+use typed_sagas::{CancelResult, Client, Engine, Handle, PgStore, RunOutcome, SqliteOptions, SqliteStore};
 
 type AppResult<T> = Result<T, Box<dyn Error>>;
 
@@ -23,7 +23,7 @@ async fn submit(client: &Client, store: &PgStore, pool: &PgPool, title: &str) ->
 async fn withdraw(client: &Client, store: &PgStore, pool: &PgPool, title: &str) -> AppResult<()> {
     let mut tx = pool.begin().await?;
     let run = client.find::<approval>(title).inside(store, &mut tx).await?.ok_or("no such submission")?;
-    if run.cancel(&mut tx, "the author", "withdrawn").await? == CancelAnswer::Accepted {
+    if run.cancel(&mut tx, "the author", "withdrawn").await? == CancelResult::Accepted {
         sqlx::query("DELETE FROM submissions WHERE title = $1").bind(title).execute(&mut *tx).await?;
     }
     Ok(tx.commit().await?)

@@ -3,7 +3,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::{days, seconds};
-use typed_sagas::{Done, Made, Saga, Signal, StepCx, StepError, UndoCx, contract::Retry, part, saga, signal, step};
+use typed_sagas::{Done, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, contract::Retry, part, saga, signal, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Confirmed;
@@ -54,7 +54,7 @@ pub async fn capture(cx: &StepCx<Gateway>, _held: Done<hold>) -> Result<u64, Gat
 }
 // ANCHOR_END: policy
 
-pub async fn void(cx: &UndoCx<Gateway>, _cents: u64, _held: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn void(cx: &UndoCx<Gateway>, _cents: u64, _held: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("void", cx.effect_key()).await
 }
 

@@ -3,7 +3,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Made, Saga, Signal, StepCx, StepError, UndoCx, all, first, saga, signal, sleep, step};
+use typed_sagas::{StepOutput, Saga, Signal, StepCx, StepError, UndoCx, all, first, saga, signal, sleep, step};
 
 // ANCHOR: saga
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -54,7 +54,7 @@ pub async fn charge_card(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, Gatew
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 

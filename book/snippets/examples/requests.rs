@@ -3,7 +3,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Made, Saga, Signal, StepCx, StepError, UndoCx, answer_request, request, saga, show_state, step};
+use typed_sagas::{StepOutput, Saga, Signal, StepCx, StepError, UndoCx, answer_request, request, saga, publish_state, step};
 
 // ANCHOR: saga
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
@@ -22,19 +22,19 @@ pub struct Extend {
 #[saga(version = 1, owner = "reception")]
 pub async fn rental(cx: &mut Saga, mut nights: u32) -> Result<u32, StepError<GatewayError>> {
     book(cx, nights).await?;
-    show_state::<Progress>(cx, Progress::Rented { nights }).await;
+    publish_state::<Progress>(cx, Progress::Rented { nights }).await;
     while let Some((extend, reply)) = request::<Extend>(cx).within(days(2)).await {
         let answer = match book(cx, extend.nights).await {
             Ok(_) => {
                 nights += extend.nights;
-                show_state::<Progress>(cx, Progress::Rented { nights }).await;
+                publish_state::<Progress>(cx, Progress::Rented { nights }).await;
                 Ok(nights)
             }
             Err(error) => Err(error.to_string()),
         };
         answer_request(cx, reply, answer).await;
     }
-    show_state::<Progress>(cx, Progress::Over).await;
+    publish_state::<Progress>(cx, Progress::Over).await;
     Ok(nights)
 }
 // ANCHOR_END: saga
@@ -44,7 +44,7 @@ pub async fn book(cx: &StepCx<Gateway>, _nights: u32) -> Result<u64, GatewayErro
     cx.env().apply("book", cx.key()).await
 }
 
-pub async fn cancel(cx: &UndoCx<Gateway>, _nights: u32, _booked: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn cancel(cx: &UndoCx<Gateway>, _nights: u32, _booked: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("cancel", cx.effect_key()).await
 }
 
@@ -65,13 +65,13 @@ mod tests {
         let run = client.start(rental(2)).await?;
         assert_eq!(run.ask_once("form 17", Extend { nights: 3 }).await?, Ok(5));
         assert_eq!(run.ask_once("form 17", Extend { nights: 3 }).await?, Ok(5)); // no second booking
-        assert_eq!(run.shown_state().await?, Some(Progress::Rented { nights: 5 }));
+        assert_eq!(run.published_state().await?, Some(Progress::Rented { nights: 5 }));
 
         gateway.script("book", &[Act::Refuse]);
         assert_eq!(run.ask(Extend { nights: 30 }).await?, Err("the gateway refused".to_owned()));
         // ANCHOR_END: run
         assert_eq!(run.outcome().await?, RunOutcome::Completed(5));
-        assert_eq!(run.shown_state().await?, Some(Progress::Over));
+        assert_eq!(run.published_state().await?, Some(Progress::Over));
         Ok(())
     }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, Made, Notice, Notifier, NotifyError, OutcomeOrReview, RunOutcome, Saga, StepCx, StepError, UndoCx,
+    Engine, StepOutput, Notice, Notifier, NotifyError, OutcomeOrReview, RunOutcome, Saga, StepCx, StepError, UndoCx,
     journal::{Action, Decision, Reason},
     saga, step,
     store::{MemoryStore, Page},
@@ -16,7 +16,7 @@ pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
 

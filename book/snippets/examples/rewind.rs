@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, Made, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx,
+    Engine, StepOutput, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx,
     decide::{Plan, State},
     operator::Role,
     saga, signal, step,
@@ -18,7 +18,7 @@ pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
 
@@ -32,7 +32,7 @@ pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayErr
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    CancelAnswer, Engine, Handle, Made, RunOutcome, Saga, SagaType, StepCx, StepError, UndoCx,
+    CancelResult, Engine, Handle, StepOutput, RunOutcome, Saga, SagaType, StepCx, StepError, UndoCx,
     decide::State,
     saga, sleep, step,
     store::MemoryStore,
@@ -17,7 +17,7 @@ pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await
 }
 
-pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
 
@@ -68,24 +68,24 @@ async fn cancelled(engine: &Engine<Gateway>, gateway: &Gateway) -> Result<(), Bo
     // ANCHOR: cancel
     let run = engine.start(slow()).await?;
     wait_for_state(&run, State::Waiting).await?;
-    assert_eq!(run.cancel("anna", "no longer needed").await?, CancelAnswer::Accepted);
+    assert_eq!(run.cancel("anna", "no longer needed").await?, CancelResult::Accepted);
     let outcome = run.outcome().await?;
     assert_eq!(outcome, RunOutcome::Cancelled("cancelled by anna: no longer needed".to_owned()));
-    assert_eq!(run.cancel("anna", "again").await?, CancelAnswer::AlreadyEnded(State::Cancelled));
+    assert_eq!(run.cancel("anna", "again").await?, CancelResult::AlreadyEnded(State::Cancelled));
     assert!(gateway.effects().is_empty());
 
     let run = engine.start(published()).await?;
     wait_for_state(&run, State::Waiting).await?;
-    assert_eq!(run.cancel("anna", "too late").await?, CancelAnswer::PastPivot);
+    assert_eq!(run.cancel("anna", "too late").await?, CancelResult::PastPivot);
     assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
     // ANCHOR_END: cancel
 
     gateway.script("release", &[Act::Hang]);
     let run = engine.start(slow()).await?;
     wait_for_state(&run, State::Waiting).await?;
-    assert_eq!(run.cancel("anna", "no longer needed").await?, CancelAnswer::Accepted);
+    assert_eq!(run.cancel("anna", "no longer needed").await?, CancelResult::Accepted);
     wait_for_state(&run, State::Unwinding).await?;
-    assert_eq!(run.cancel("ben", "me too").await?, CancelAnswer::AlreadyUnwinding);
+    assert_eq!(run.cancel("ben", "me too").await?, CancelResult::AlreadyUnwinding);
     Ok(())
 }
 

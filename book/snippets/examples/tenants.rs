@@ -4,7 +4,7 @@ use book_snippets::{Gateway, GatewayError};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, Made, RunOutcome, Saga, Settings, StepCx, StepError, UndoCx, saga, step,
+    Engine, StepOutput, RunOutcome, Saga, Settings, StepCx, StepError, UndoCx, saga, step,
     store::{MemoryStore, TenantLimits},
 };
 
@@ -14,7 +14,7 @@ pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayErr
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 

@@ -4,7 +4,7 @@ use super::first_saga::payments::{Payment, Payments};
 use super::first_saga::provider;
 use serde_json::json;
 use typed_sagas::http::{HttpFailure, segment};
-use typed_sagas::prelude::*;
+use typed_sagas::{StepOutput, prelude::*};
 use typed_sagas::simulate::explore;
 
 #[step(compensable(undo = void), idempotent(key))]
@@ -14,7 +14,7 @@ async fn authorize(cx: &StepCx<Payments>) -> Result<Payment, HttpFailure> {
 }
 
 // ANCHOR: faulty
-async fn void(cx: &UndoCx<Payments>, _payment: Made<'_, Payment>) -> Result<(), HttpFailure> {
+async fn void(cx: &UndoCx<Payments>, _payment: StepOutput<'_, Payment>) -> Result<(), HttpFailure> {
     let _ = cx.env().0.delete(format!("/holds/{}", segment(cx.effect_key()))).send(cx).await;
     Ok(()) // bug: the request may have failed
 }

@@ -1,7 +1,7 @@
 //! `undo_on_error!`: a trip by air fails partway, and the saga books a train instead.
 
 use book_snippets::{Gateway, GatewayError};
-use typed_sagas::{Made, Saga, StepCx, StepError, UndoCx, part, saga, step, undo_on_error};
+use typed_sagas::{StepOutput, Saga, StepCx, StepError, UndoCx, part, saga, step, undo_on_error};
 
 // ANCHOR: saga
 #[part]
@@ -25,7 +25,7 @@ pub async fn book(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, GatewayError
     cx.env().apply("book", cx.key()).await
 }
 
-pub async fn cancel(cx: &UndoCx<Gateway>, _item: &str, _booked: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn cancel(cx: &UndoCx<Gateway>, _item: &str, _booked: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("cancel", cx.effect_key()).await
 }
 

@@ -9,7 +9,7 @@ pub use harness::{RunReport, run_scripted, settings, wait_for_state};
 pub use operators::operator;
 
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Done, Found, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step, time::days};
+use typed_sagas::{Done, CheckResult, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step, time::days};
 
 /// An article that an author wants published.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,7 +38,7 @@ pub async fn reserve_slot(cx: &StepCx<Gateway>, submission: &Submission) -> Resu
 pub async fn release_slot(
     cx: &UndoCx<Gateway>,
     _submission: &Submission,
-    _slot: Made<'_, Slot>,
+    _slot: StepOutput<'_, Slot>,
 ) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
@@ -61,10 +61,10 @@ pub async fn find_publication(
     cx: &StepCx<Gateway>,
     _slot: Done<reserve_slot>,
     _submission: &Submission,
-) -> Result<Found<Publication>, GatewayError> {
+) -> Result<CheckResult<Publication>, GatewayError> {
     Ok(match cx.env().find("find", cx.effect_key()).await? {
-        Some(id) => Found::Applied(Publication(id)),
-        None => Found::NotApplied,
+        Some(id) => CheckResult::Applied(Publication(id)),
+        None => CheckResult::NotApplied,
     })
 }
 

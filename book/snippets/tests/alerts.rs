@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use typed_sagas::outbox::{Message, Publish, PublishError, Relay, RelaySettings};
-use typed_sagas::prelude::*;
+use typed_sagas::{StepOutput, prelude::*};
 
 const MINUTES: usize = 10;
 
@@ -28,7 +28,7 @@ async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayError> {
     cx.env().post("charge", cx.key(), &cents.to_string()).await
 }
 
-async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charge: Made<'_, u64>) -> Result<(), GatewayError> {
+async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charge: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 

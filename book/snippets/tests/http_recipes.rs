@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 use typed_sagas::http::{Class, HttpContext, HttpFailure, Remote, RemoteBuilder, Request, Response, item_key};
-use typed_sagas::prelude::*;
+use typed_sagas::{StepOutput, prelude::*};
 use typed_sagas::testing::TestCx;
 
 // ANCHOR: settings
@@ -31,7 +31,7 @@ async fn hold(cx: &StepCx<Remote>, seats: &[u32]) -> Result<(), HttpFailure> {
     Ok(())
 }
 
-async fn release(cx: &UndoCx<Remote>, seats: &[u32], _made: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(cx: &UndoCx<Remote>, seats: &[u32], _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     for seat in seats {
         let key = item_key(cx.effect_key(), seat);
         cx.env().post("/releases").json(&key).item(seat).send_optional(cx).await?;
@@ -47,7 +47,7 @@ async fn only_a_finished_release_or_a_missing_hold_completes_the_undo() {
         let answer = async move || (StatusCode::from_u16(status).unwrap(), Json(json!({ "code": code })));
         let remote = venue("https://venue.example").service(Router::new().fallback(answer)).build().unwrap();
         let call = TestCx::new(remote).call(|cx| hold(cx, &[1, 2]));
-        assert_eq!(call.undo(Made::Unknown).await.is_ok(), is_undone, "{status} {code}");
+        assert_eq!(call.undo(StepOutput::Unknown).await.is_ok(), is_undone, "{status} {code}");
     }
 }
 
@@ -63,7 +63,7 @@ async fn each_seat_is_held_and_released_under_its_own_key() {
     let call = TestCx::new(venue("https://venue.example").service(mock).build().unwrap()).call(|cx| hold(cx, &[1, 2]));
     call.run().await.unwrap();
     assert_eq!(holds.lock().await.len(), 2);
-    call.undo(Made::Unknown).await.unwrap();
+    call.undo(StepOutput::Unknown).await.unwrap();
     assert!(holds.lock().await.is_empty());
 }
 

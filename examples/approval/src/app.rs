@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use typed_sagas::{
-    CancelAnswer, Client, Engine, Handle, RunId, Settings, SqliteStore, journal,
+    CancelResult, Client, Engine, Handle, RunId, Settings, SqliteStore, journal,
     store::{Page, Store},
 };
 
@@ -90,10 +90,10 @@ impl App {
     /// Fails if there is no such run.
     pub async fn cancel(&self, key: &str, by: &str, reason: &str) -> AppResult<String> {
         Ok(match self.find(key).await?.cancel(by, reason).await? {
-            CancelAnswer::Accepted => "accepted: the completed steps will be undone".to_owned(),
-            CancelAnswer::AlreadyUnwinding => "not needed: it is already being undone".to_owned(),
-            CancelAnswer::PastPivot => "too late: it may already be published".to_owned(),
-            CancelAnswer::AlreadyEnded(state) => format!("too late: it is already {state}"),
+            CancelResult::Accepted => "accepted: the completed steps will be undone".to_owned(),
+            CancelResult::AlreadyUnwinding => "not needed: it is already being undone".to_owned(),
+            CancelResult::PastPivot => "too late: it may already be published".to_owned(),
+            CancelResult::AlreadyEnded(state) => format!("too late: it is already {state}"),
         })
     }
 

@@ -5,7 +5,7 @@ use crate::gateway::{Gateway, GatewayError};
 use crate::model::{Publication, Slot, Submission};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-use typed_sagas::{Done, Found, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+use typed_sagas::{Done, CheckResult, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 
 /// Should this submission be published?
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Signal)]
@@ -54,7 +54,7 @@ pub async fn reserve_slot(cx: &StepCx<Gateway>, submission: &Submission) -> Resu
 pub async fn release_slot(
     cx: &UndoCx<Gateway>,
     submission: &Submission,
-    _made: Made<'_, Slot>,
+    _made: StepOutput<'_, Slot>,
 ) -> Result<(), GatewayError> {
     cx.env().release(cx.undo_key(), cx.effect_key(), submission).await
 }
@@ -85,11 +85,11 @@ pub async fn find_publication(
     cx: &StepCx<Gateway>,
     _slot: Done<reserve_slot>,
     _submission: &Submission,
-) -> Result<Found<Publication>, GatewayError> {
+) -> Result<CheckResult<Publication>, GatewayError> {
     Ok(match cx.env().find_publication(cx.effect_key()).await? {
-        Lookup::Applied { publication } => Found::Applied(publication),
-        Lookup::Pending => Found::Pending,
-        Lookup::NotFound => Found::NotApplied,
+        Lookup::Applied { publication } => CheckResult::Applied(publication),
+        Lookup::Pending => CheckResult::Pending,
+        Lookup::NotFound => CheckResult::NotApplied,
     })
 }
 

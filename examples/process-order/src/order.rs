@@ -5,7 +5,7 @@
 use super::db::{DbStore, DbTransaction, query};
 use super::payments::{Charge, PaymentError, Payments};
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Environment, Failure, Made, Saga, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{Environment, Failure, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
 
 /// The environment of the steps.
 #[derive(Debug, Clone, Environment)]
@@ -82,7 +82,7 @@ pub async fn restock(
     tx: &mut DbTransaction,
     article: &str,
     count: i32,
-    _made: Made<'_, ()>,
+    _made: StepOutput<'_, ()>,
 ) -> Result<(), LocalError> {
     let restock = query("UPDATE shop.stock SET amount = amount + $1 WHERE article = $2").bind(count).bind(article);
     restock.execute(&mut **tx).await?;
@@ -106,7 +106,7 @@ pub async fn strike(
     cx: &UndoCx<DbStore>,
     tx: &mut DbTransaction,
     _order: &Order,
-    _made: Made<'_, ()>,
+    _made: StepOutput<'_, ()>,
 ) -> Result<(), LocalError> {
     query("DELETE FROM shop.orders WHERE run = $1").bind(cx.run().0).execute(&mut **tx).await?;
     Ok(())
@@ -125,7 +125,7 @@ pub async fn charge(cx: &StepCx<Payments>, order: &Order) -> Result<Charge, Paym
 }
 
 /// Refunds the charge. This is safe even if the charge's outcome is unknown.
-pub async fn refund(cx: &UndoCx<Payments>, _order: &Order, _made: Made<'_, Charge>) -> Result<(), PaymentError> {
+pub async fn refund(cx: &UndoCx<Payments>, _order: &Order, _made: StepOutput<'_, Charge>) -> Result<(), PaymentError> {
     cx.env().refund(cx.effect_key()).await
 }
 

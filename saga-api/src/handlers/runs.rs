@@ -72,7 +72,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<RunDetails, Prob
     };
     Ok(RunDetails {
         labels: page.labels().map(str::to_owned).collect(),
-        published_state: page.shown_state().map(|state| Payload::of(state.to_owned())),
+        published_state: page.published_state().map(|state| Payload::of(state.to_owned())),
         open_reviews: page.questions.iter().filter(|view| !view.offers.is_empty()).map(|view| view.review).collect(),
         discarded_signals: page
             .moments

@@ -6,7 +6,7 @@ use crate::escape::escape_controls;
 use crate::exit::Exit;
 use crate::files;
 use crate::screen::{Format, Screen};
-use saga_console::{LoginConfigError, Oidc, People, PeopleFile, Person, ProxyLogin, Served, fresh_token};
+use saga_console::{LoginConfigError, Oidc, Users, PeopleFile, Person, ProxyLogin, ConsoleServer, fresh_token};
 use saga_core::operator::{Access, Role};
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -32,13 +32,13 @@ pub(super) async fn serve(arguments: &Arguments, command: &Console, screen: Scre
     let own_token = (!is_shared).then(|| person(arguments, None, true)).transpose()?;
     let client = client(arguments).await?;
     let mut served = match (file, &own_token) {
-        (Some(file), _) => Served::from_file(client, file),
+        (Some(file), _) => ConsoleServer::from_file(client, file),
         (None, Some((_, person))) => {
             let people =
-                People::new(vec![person.clone()]).and_then(|people| people.with_access(&person.id, access.clone()));
-            Served::new(client, people.map_err(|error| Exit::Usage(error.to_string()))?)
+                Users::new(vec![person.clone()]).and_then(|people| people.with_access(&person.id, access.clone()));
+            ConsoleServer::new(client, people.map_err(|error| Exit::Usage(error.to_string()))?)
         }
-        (None, None) => Served::new(client, People::default()),
+        (None, None) => ConsoleServer::new(client, Users::default()),
     };
     if let Some(oidc) = oidc {
         served = served.with_oidc(oidc);

@@ -216,12 +216,12 @@ fn describe_run(details: &RunDetails, in_children: &Amounts, payloads: bool, now
     fact("input", page.inputs.as_deref().unwrap_or_default());
     page.labels().for_each(|label| fact("label", label));
     fact("trace", trace_id.as_deref().unwrap_or_default());
-    fact("shows", page.shown_state().unwrap_or_default());
+    fact("shows", page.published_state().unwrap_or_default());
     fact("result", page.result.as_deref().unwrap_or_default());
     for step in &page.steps {
         text.push_str(&describe_step(status.run, step, step_facts.get(&step.view.call)));
     }
-    if !payloads && (page.inputs.is_some() || page.shown_state().is_some()) {
+    if !payloads && (page.inputs.is_some() || page.published_state().is_some()) {
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
     }
     for view in &page.questions {

@@ -5,7 +5,7 @@ use crate::company::ADMIN;
 use saga_cluster::Cluster;
 use saga_core::store::{Page, RunFilter};
 use saga_core::time::seconds;
-use saga_core::{PlainFailure, Saga, Signal, again, saga, signal};
+use saga_core::{PlainFailure, Saga, Signal, continue_as_new, saga, signal};
 use saga_faults::{wait_for, wait_until};
 use saga_postgres::PgStore;
 use saga_postgres::sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
@@ -19,7 +19,7 @@ pub struct Renew;
 #[saga(version = 1, owner = "billing")]
 pub async fn membership(cx: &mut Saga) -> Result<(), PlainFailure> {
     signal::<Renew>(cx).forever().await;
-    again(cx, membership()).await
+    continue_as_new(cx, membership()).await
 }
 
 #[tokio::test(flavor = "multi_thread")]

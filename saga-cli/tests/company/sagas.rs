@@ -1,6 +1,6 @@
 //! The sagas of the company.
 
-use saga_core::{Saga, Signal, StepCx, StepError, UndoCx, again, answer_request, child, request, saga, signal, step};
+use saga_core::{Saga, Signal, StepCx, StepError, UndoCx, continue_as_new, answer_request, child, request, saga, signal, step};
 use saga_faults::{FakeRemote, RemoteError};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde::{Deserialize, Serialize};
@@ -139,5 +139,5 @@ pub async fn account(cx: &mut Saga, balance: u64) -> Result<(), Failed> {
     let (add, reply) = request::<Add>(cx).forever().await;
     let balance = balance + u64::from(add.cents);
     answer_request(cx, reply, balance).await;
-    again(cx, account(balance)).await
+    continue_as_new(cx, account(balance)).await
 }

@@ -179,7 +179,7 @@ fn evidence(
                     dt { "Request" } dd.value { (view.last.message) }
                     @if let Some(until) = run_page.status.until.filter(|_| view.decided.is_none()) { dt { "The run waits until" } dd { (display::time(until)) } }
                     @if let Some(inputs) = &run_page.inputs { dt { "Input of the run" } dd { (components::value(context, inputs)) } }
-                    @if let Some(state) = run_page.shown_state() { dt { "Published state" } dd { (components::value(context, state)) } }
+                    @if let Some(state) = run_page.published_state() { dt { "Published state" } dd { (components::value(context, state)) } }
                 }
                 Reason::Discrepancy => { dt { "Difference" } dd { (failure(&view.last)) } dt { "Run state" } dd { (display::run_state(&run_page.status)) } }
                 _ => { dt { "Last result" } dd { (failure(&view.last)) } }

@@ -127,7 +127,7 @@ fn overview(context: &RequestContext, details: &RunDetails, in_children: &Amount
             @if let Some(inputs) = &page.inputs { dt { "Input" } dd { (components::value(context, inputs)) } }
             @for label in page.labels() { dt { "Label" } dd { code.break { (label) } } }
             @if let Some(trace) = trace_id { dt { "Trace" } dd { code.break { (trace) } } }
-            @if let Some(state) = page.shown_state() { dt { "Published state" } dd { (components::value(context, state)) } }
+            @if let Some(state) = page.published_state() { dt { "Published state" } dd { (components::value(context, state)) } }
             @if let Some(result) = &page.result { dt { "Result" } dd { (components::value(context, result)) } }
         }
     }

@@ -2,7 +2,7 @@
 
 use super::cookies;
 use super::pages::{self, Denied, Methods};
-use super::people::People;
+use super::people::Users;
 use super::people_file::PeopleFile;
 use super::proxy::{Proxy, client_address};
 use super::proxy_login::ProxyLogin;
@@ -90,7 +90,7 @@ impl Login {
         (denied.map_or(StatusCode::OK, |denied| denied.status), page).into_response()
     }
 
-    fn people(&self) -> Result<Arc<People>, Denied> {
+    fn people(&self) -> Result<Arc<Users>, Denied> {
         self.people.current().ok_or_else(|| {
             Denied::unavailable(
                 "The console's list of people is missing or invalid, so no token is valid. Nothing was done. \

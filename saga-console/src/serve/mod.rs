@@ -17,7 +17,7 @@ mod sessions;
 pub use mapping::LoginConfigError;
 #[cfg(feature = "oidc")]
 pub use oidc::Oidc;
-pub use people::{NotPeople, People, Person, fresh_token};
+pub use people::{ParseUsersError, Users, Person, fresh_token};
 pub use people_file::{PeopleFile, PeopleFileError};
 pub use proxy::{NotAProxy, Proxy, client_address};
 pub use proxy_login::ProxyLogin;
@@ -44,7 +44,8 @@ use tokio::net::TcpListener;
 /// The web console as a standalone server. Users log in with a token, with OpenID Connect, or through a proxy.
 ///
 /// Every login is audited. Refused logins are only logged, with `tracing`.
-pub struct Served {
+#[doc(alias = "Served")]
+pub struct ConsoleServer {
     client: OperatorClient,
     people: PeopleFile,
     proxies: Vec<Proxy>,
@@ -53,21 +54,21 @@ pub struct Served {
     oidc: Option<Oidc>,
 }
 
-impl fmt::Debug for Served {
+impl fmt::Debug for ConsoleServer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Served").finish_non_exhaustive()
+        f.debug_struct("ConsoleServer").finish_non_exhaustive()
     }
 }
 
-impl Served {
-    /// Creates a server at which `people` can log in. For single sign-on alone, pass [`People::default`].
-    pub fn new(client: OperatorClient, people: People) -> Served {
-        Served::from_file(client, PeopleFile::fixed(people))
+impl ConsoleServer {
+    /// Creates a server at which `people` can log in. For single sign-on alone, pass [`Users::default`].
+    pub fn new(client: OperatorClient, people: Users) -> ConsoleServer {
+        ConsoleServer::from_file(client, PeopleFile::fixed(people))
     }
 
     /// Creates a server at which the people in a file can log in. Changes to the file also apply to open sessions.
-    pub fn from_file(client: OperatorClient, people: PeopleFile) -> Served {
-        Served {
+    pub fn from_file(client: OperatorClient, people: PeopleFile) -> ConsoleServer {
+        ConsoleServer {
             client,
             people,
             proxies: Vec::new(),
@@ -80,30 +81,31 @@ impl Served {
     /// Lets users log in with an OpenID Connect provider.
     #[cfg(feature = "oidc")]
     #[must_use]
-    pub fn with_oidc(self, oidc: Oidc) -> Served {
-        Served { oidc: Some(oidc), ..self }
+    pub fn with_oidc(self, oidc: Oidc) -> ConsoleServer {
+        ConsoleServer { oidc: Some(oidc), ..self }
     }
 
-    /// Accepts the identity headers of a proxy. That proxy is also trusted as by [`Served::behind`].
+    /// Accepts the identity headers of a proxy. That proxy is also trusted as by [`ConsoleServer::behind`].
     ///
-    /// The check needs the TCP peer's address. If you serve [`Served::router`] yourself, use
+    /// The check needs the TCP peer's address. If you serve [`ConsoleServer::router`] yourself, use
     /// [`Router::into_make_service_with_connect_info`], or all headers are refused.
     #[must_use]
-    pub fn with_proxy_login(self, proxy_login: ProxyLogin) -> Served {
-        Served { proxy_login: Some(proxy_login), ..self }
+    pub fn with_proxy_login(self, proxy_login: ProxyLogin) -> ConsoleServer {
+        ConsoleServer { proxy_login: Some(proxy_login), ..self }
     }
 
     /// Sets the trusted reverse proxies that terminate TLS for the console. The client address is then taken from their
     /// `X-Forwarded-For` header, and the session cookie is marked `Secure`.
     #[must_use]
-    pub fn behind(self, proxies: impl IntoIterator<Item = Proxy>) -> Served {
-        Served { proxies: proxies.into_iter().collect(), ..self }
+    pub fn behind(self, proxies: impl IntoIterator<Item = Proxy>) -> ConsoleServer {
+        ConsoleServer { proxies: proxies.into_iter().collect(), ..self }
     }
 
     /// Serves the console until `stop` completes, which also ends all sessions.
     ///
     /// This server has no TLS. If other machines can reach the listener, put a TLS proxy in front of it and pass that
-    /// to [`Served::behind`]. The session cookie is `Secure` on such a listener, so nobody can log in without TLS.
+    /// to [`ConsoleServer::behind`]. The session cookie is `Secure` on such a listener, so nobody can log in without
+    /// TLS.
     ///
     /// # Errors
     /// Returns an error if the listener's local address cannot be read.
@@ -118,7 +120,7 @@ impl Served {
     ///
     /// The router can be mounted under any path, with [`Router::nest_service`].
     pub fn router(self, is_open: bool) -> Router {
-        let Served { client, people, mut proxies, proxy_login, .. } = self;
+        let ConsoleServer { client, people, mut proxies, proxy_login, .. } = self;
         proxies.extend(proxy_login.iter().flat_map(|login| &login.proxies));
         #[cfg(feature = "oidc")]
         // The URL is absolute, because the attempt's cookie must be set on the host that the provider returns to.

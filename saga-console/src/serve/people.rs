@@ -28,7 +28,8 @@ pub struct Person {
 
 /// The people who may log in.
 #[derive(Debug, Clone, Default)]
-pub struct People(Vec<Entry>);
+#[doc(alias = "People")]
+pub struct Users(Vec<Entry>);
 
 /// A person, with the settings that the released [`Person`] has no fields for.
 #[derive(Debug, Clone)]
@@ -85,7 +86,8 @@ impl Entry {
 /// The error for an invalid list of people.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
-pub enum NotPeople {
+#[doc(alias = "NotPeople")]
+pub enum ParseUsersError {
     /// The text is not a JSON array of people.
     #[error("the list of people cannot be read: {0}")]
     Unreadable(#[from] serde_json::Error),
@@ -108,7 +110,7 @@ impl fmt::Debug for Person {
     }
 }
 
-impl People {
+impl Users {
     /// Validates a list of people, who get access to all tenants and owners.
     ///
     /// IDs are compared exactly here. Avoid IDs that differ only in case, Unicode normalization or invisible
@@ -117,20 +119,20 @@ impl People {
     ///
     /// # Errors
     /// Returns an error if a token is not a digest, or if two people have the same ID or token.
-    pub fn new(people: Vec<Person>) -> Result<People, NotPeople> {
+    pub fn new(people: Vec<Person>) -> Result<Users, ParseUsersError> {
         let entries = people.into_iter().map(|person| Entry { person, access: Access::all(), is_program: false });
-        People::validate(entries.collect())
+        Users::validate(entries.collect())
     }
 
-    fn validate(entries: Vec<Entry>) -> Result<People, NotPeople> {
+    fn validate(entries: Vec<Entry>) -> Result<Users, ParseUsersError> {
         let (mut ids, mut tokens) = (BTreeSet::new(), BTreeSet::new());
         for Entry { person, .. } in &entries {
             if person.token.len() != 64 || !person.token.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
             {
-                return Err(NotPeople::NoDigest(person.id.clone()));
+                return Err(ParseUsersError::NoDigest(person.id.clone()));
             }
             if !ids.insert(&person.id) || !tokens.insert(&person.token) {
-                return Err(NotPeople::Twice(person.id.clone()));
+                return Err(ParseUsersError::Twice(person.id.clone()));
             }
         }
         for (one, other) in same_persons(ids) {
@@ -138,30 +140,30 @@ impl People {
                 "the IDs {one:?} and {other:?} count as one person, so neither can approve the other's proposals"
             );
         }
-        Ok(People(entries))
+        Ok(Users(entries))
     }
 
     /// Parses a JSON array of [`Person`] objects, or a single object as printed by `saga token`. A leading byte order
     /// mark is ignored.
     ///
-    /// An object may also have the arrays `tenants` and `owners` (see [`People::with_access`]), and `"program": true`
-    /// (see [`People::with_program`]).
+    /// An object may also have the arrays `tenants` and `owners` (see [`Users::with_access`]), and `"program": true`
+    /// (see [`Users::with_program`]).
     ///
     /// # Errors
-    /// Returns an error if the JSON has another shape, or if [`People::new`] rejects the list.
-    pub fn read(json: &str) -> Result<People, NotPeople> {
+    /// Returns an error if the JSON has another shape, or if [`Users::new`] rejects the list.
+    pub fn read(json: &str) -> Result<Users, ParseUsersError> {
         let json = json.trim_start_matches('\u{feff}').trim_start();
         let is_single = json.starts_with('{');
         let entries: Vec<EntryJson> =
             if is_single { vec![serde_json::from_str(json)?] } else { serde_json::from_str(json)? };
-        People::validate(entries.into_iter().map(Entry::from).collect())
+        Users::validate(entries.into_iter().map(Entry::from).collect())
     }
 
     /// Limits the person with this ID to tenants or owners.
     ///
     /// # Errors
     /// Returns an error if nobody has this ID.
-    pub fn with_access(mut self, id: &str, access: Access) -> Result<People, NotPeople> {
+    pub fn with_access(mut self, id: &str, access: Access) -> Result<Users, ParseUsersError> {
         self.entry_mut(id)?.access = access;
         Ok(self)
     }
@@ -170,13 +172,13 @@ impl People {
     ///
     /// # Errors
     /// Returns an error if nobody has this ID.
-    pub fn with_program(mut self, id: &str) -> Result<People, NotPeople> {
+    pub fn with_program(mut self, id: &str) -> Result<Users, ParseUsersError> {
         self.entry_mut(id)?.is_program = true;
         Ok(self)
     }
 
-    fn entry_mut(&mut self, id: &str) -> Result<&mut Entry, NotPeople> {
-        self.0.iter_mut().find(|entry| entry.person.id == id).ok_or_else(|| NotPeople::Unknown(id.to_owned()))
+    fn entry_mut(&mut self, id: &str) -> Result<&mut Entry, ParseUsersError> {
+        self.0.iter_mut().find(|entry| entry.person.id == id).ok_or_else(|| ParseUsersError::Unknown(id.to_owned()))
     }
 
     pub(super) fn len(&self) -> usize {
@@ -235,12 +237,12 @@ mod tests {
     fn plain_tokens_and_duplicate_ids_are_rejected() {
         let (token, digest) = fresh_token();
         let anna = |token: &str| format!(r#"{{"token":"{token}","id":"anna","name":"Anna","role":"operator"}}"#);
-        let people = People::read(&format!("\u{feff}[{}]", anna(&digest))).unwrap();
+        let people = Users::read(&format!("\u{feff}[{}]", anna(&digest))).unwrap();
         assert!(people.with_token(&token).is_some_and(|entry| entry.person.id == "anna" && !entry.person.payloads));
         assert!(people.with_token(&digest).is_none(), "a digest must not work as a token");
-        assert!(matches!(People::read(&format!("[{}]", anna("secret"))), Err(NotPeople::NoDigest(_))));
+        assert!(matches!(Users::read(&format!("[{}]", anna("secret"))), Err(ParseUsersError::NoDigest(_))));
         let twice = format!("[{},{}]", anna(&digest), anna(&fresh_token().1));
-        assert!(matches!(People::read(&twice), Err(NotPeople::Twice(_))));
-        assert!(matches!(People::read("{}"), Err(NotPeople::Unreadable(_))));
+        assert!(matches!(Users::read(&twice), Err(ParseUsersError::Twice(_))));
+        assert!(matches!(Users::read("{}"), Err(ParseUsersError::Unreadable(_))));
     }
 }

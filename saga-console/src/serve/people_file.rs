@@ -1,6 +1,6 @@
 //! A list of people that follows its file.
 
-use super::people::People;
+use super::people::Users;
 use saga_core::operator::Identity;
 use saga_operator::text::decode_file;
 use std::fmt;
@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The maximum file size in bytes.
 const MAX_BYTES: u64 = 16 << 20;
 
-/// A file of people, in the format of [`People::read`]. Changes to the file take effect with the next request.
+/// A file of people, in the format of [`Users::read`]. Changes to the file take effect with the next request.
 ///
 /// While the file is missing or invalid, **no token is valid**: the last good version might still list a person whom
 /// the broken edit was meant to remove. Each change of the file is logged once, a broken one as an error.
@@ -23,7 +23,7 @@ pub struct PeopleFile(Source);
 
 #[derive(Clone)]
 enum Source {
-    Fixed(Arc<People>),
+    Fixed(Arc<Users>),
     File(Arc<(PathBuf, Mutex<Version>)>),
 }
 
@@ -31,7 +31,7 @@ enum Source {
 struct Version {
     /// The bytes, or the reason why they cannot be read.
     contents: Result<Vec<u8>, String>,
-    people: Option<Arc<People>>,
+    people: Option<Arc<Users>>,
 }
 
 /// The error for a file of people that is unreadable or invalid.
@@ -53,7 +53,7 @@ impl PeopleFile {
     /// Reads a file in UTF-8 or UTF-16. A pipe is read only once.
     ///
     /// # Errors
-    /// Returns an error if the file cannot be read, or if [`People::read`] rejects it.
+    /// Returns an error if the file cannot be read, or if [`Users::read`] rejects it.
     pub fn open(path: impl Into<PathBuf>) -> Result<PeopleFile, PeopleFileError> {
         let path = path.into();
         let contents = read(&path);
@@ -71,7 +71,7 @@ impl PeopleFile {
         Some(self.current()?.with_token(token)?.identity(origin))
     }
 
-    pub(super) fn fixed(people: People) -> PeopleFile {
+    pub(super) fn fixed(people: Users) -> PeopleFile {
         PeopleFile(Source::Fixed(Arc::new(people)))
     }
 
@@ -81,7 +81,7 @@ impl PeopleFile {
     }
 
     /// Returns the people who are in the file now, or `None` if it is missing or invalid.
-    pub(super) fn current(&self) -> Option<Arc<People>> {
+    pub(super) fn current(&self) -> Option<Arc<Users>> {
         let (path, version) = match &self.0 {
             Source::Fixed(people) => return Some(people.clone()),
             Source::File(file) => &**file,
@@ -113,6 +113,6 @@ fn read(path: &Path) -> Result<Vec<u8>, String> {
     Ok(bytes)
 }
 
-fn parse(contents: &Result<Vec<u8>, String>) -> Result<People, String> {
-    People::read(&decode_file(contents.as_ref()?)?).map_err(|error| error.to_string())
+fn parse(contents: &Result<Vec<u8>, String>) -> Result<Users, String> {
+    Users::read(&decode_file(contents.as_ref()?)?).map_err(|error| error.to_string())
 }

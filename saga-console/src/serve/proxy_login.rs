@@ -15,7 +15,7 @@ use tokio::time::Instant;
 const AUDIT_PERIOD: Duration = Duration::from_secs(12 * 3_600);
 
 /// Login by the headers of an authenticating proxy, such as oauth2-proxy. Pass it to
-/// [`Served::with_proxy_login`](crate::Served::with_proxy_login).
+/// [`ConsoleServer::with_proxy_login`](crate::ConsoleServer::with_proxy_login).
 ///
 /// The proxy must overwrite or remove **every** header in the mapping. Otherwise users can choose their own.
 ///

@@ -5,7 +5,7 @@ use saga_core::operator::{Operator, OperatorClient, Role};
 use saga_core::store::{Clock, SystemClock};
 use saga_core::time::{days, millis};
 use saga_core::{
-    Engine, RunId, Saga, Settings, Signal, StepCx, StepError, Timestamp, UndoCx, again, all, child, first, join, now,
+    Engine, RunId, Saga, Settings, Signal, StepCx, StepError, Timestamp, UndoCx, continue_as_new, all, child, first, join, now,
     part, saga, signal, since, step, undo, undo_on_error,
 };
 use saga_faults::wait_until;
@@ -204,7 +204,7 @@ pub async fn endless(cx: &mut Saga, turn: u32) -> Result<(), Failed> {
     if turn > 1 {
         return Ok(());
     }
-    again(cx, endless(turn + 1)).await
+    continue_as_new(cx, endless(turn + 1)).await
 }
 
 #[saga(version = 1, owner = "tests", allow(dropped_answer))]

@@ -11,7 +11,7 @@ use saga_core::store::audit::{Actor, ActorKind, AuditFilter, Recorded};
 use saga_core::store::{OperatorStore, Page, ReviewFilter};
 use saga_core::time::days;
 use saga_core::{
-    Done, Engine, Failure, Found, RunId, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, sleep, step,
+    Done, Engine, Failure, CheckResult, RunId, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, sleep, step,
 };
 use saga_faults::wait_for;
 pub use saga_faults::{Act, FakeRemote, RemoteError};
@@ -59,7 +59,7 @@ pub async fn charge_card(cx: &StepCx<FakeRemote>, card: &str, cents: u64) -> Res
 pub async fn refund(cx: &UndoCx<FakeRemote>, _card: &str, _cents: u64, _made: Option<&u64>) -> Result<(), BankError> {
     bank(cx.env().act("refund", cx.undo_key(), -1).await, cx.undo_key()).map(drop)
 }
-pub async fn find_charge(cx: &StepCx<FakeRemote>, _card: &str, _cents: u64) -> Result<Found<u64>, BankError> {
+pub async fn find_charge(cx: &StepCx<FakeRemote>, _card: &str, _cents: u64) -> Result<CheckResult<u64>, BankError> {
     cx.env().look("charge_card", cx.key()).await.map_err(|error| BankError::Refused(error.to_string()))
 }
 

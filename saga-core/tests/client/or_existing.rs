@@ -3,7 +3,7 @@
 use crate::{Go, Reversed, let_workers_run};
 use saga_core::store::{MemoryStore, Refused};
 use saga_core::time::days;
-use saga_core::{Client, ClientError, Engine, Handle, PlainFailure, RunOutcome, Saga, SagaType, again, saga, signal};
+use saga_core::{Client, ClientError, Engine, Handle, PlainFailure, RunOutcome, Saga, SagaType, continue_as_new, saga, signal};
 use std::sync::Arc;
 
 #[saga(version = 1, owner = "shop")]
@@ -24,7 +24,7 @@ mod v2 {
 #[saga(version = 1, owner = "shop")]
 pub async fn counter(cx: &mut Saga, count: u64) -> Result<(), PlainFailure> {
     signal::<Go>(cx).forever().await;
-    again(cx, counter(count + 1)).await
+    continue_as_new(cx, counter(count + 1)).await
 }
 
 async fn engine(has_codec: bool) -> Engine<()> {

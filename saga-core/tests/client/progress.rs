@@ -5,7 +5,7 @@ use saga_core::blobs::{Blobs, MemoryBlobs};
 use saga_core::decide::State;
 use saga_core::store::MemoryStore;
 use saga_core::{
-    Client, ClientError, Engine, PlainFailure, RunProgress, Saga, Signal, StepCx, again, all, child, saga, show_state,
+    Client, ClientError, Engine, PlainFailure, RunProgress, Saga, Signal, StepCx, continue_as_new, all, child, saga, publish_state,
     signal, step,
 };
 use serde::{Deserialize, Serialize};
@@ -39,7 +39,7 @@ pub async fn customs(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "shop")]
 pub async fn shipment(cx: &mut Saga, parcel: String) -> Result<(), PlainFailure> {
     let _ = weigh(cx, "secret street").await?;
-    show_state::<Stage>(cx, Stage::Packing(parcel.clone())).await;
+    publish_state::<Stage>(cx, Stage::Packing(parcel.clone())).await;
     if parcel == "abroad" {
         child(cx, customs()).await?;
     }
@@ -57,8 +57,8 @@ pub async fn order(cx: &mut Saga, parcels: Vec<String>) -> Result<(), PlainFailu
 #[saga(version = 1, owner = "shop")]
 pub async fn rounds(cx: &mut Saga, round: u32) -> Result<(), PlainFailure> {
     if round == 0 {
-        show_state::<u32>(cx, 7).await;
-        return again(cx, rounds(1)).await;
+        publish_state::<u32>(cx, 7).await;
+        return continue_as_new(cx, rounds(1)).await;
     }
     send(cx).await?;
     Ok(())
@@ -69,7 +69,7 @@ async fn parcel_stages(client: &Client, key: &str) -> Result<Vec<Option<Stage>>,
     let Some(run) = client.find::<order>(key).await? else { return Ok(Vec::new()) };
     let progress = run.progress().await?;
     let parcels = progress.children.iter().filter(|child| child.is::<shipment>());
-    parcels.map(|parcel| parcel.shown_state::<shipment, Stage>()).collect()
+    parcels.map(|parcel| parcel.published_state::<shipment, Stage>()).collect()
     // ANCHOR_END: progress
 }
 
@@ -91,14 +91,14 @@ async fn tree_shows_descendants_without_step_payloads() {
     let (home, abroad) = (&progress.children[0], &progress.children[1]);
     assert_eq!((home.steps[0].state, &home.awaited_signals[..]), ("applied", &["Go".to_owned()][..]));
     assert_eq!([&progress, home, abroad, &abroad.children[0]].map(|run| run.in_review), [false, false, false, true]);
-    assert!(matches!(progress.shown_state::<shipment, _>(), Err(ClientError::OtherSaga { .. })));
+    assert!(matches!(progress.published_state::<shipment, _>(), Err(ClientError::OtherSaga { .. })));
     let json = serde_json::to_value(&progress).unwrap();
-    assert_eq!(json["children"][0]["shown_state"], serde_json::json!({ "Packing": "home" }));
+    assert_eq!(json["children"][0]["published_state"], serde_json::json!({ "Packing": "home" }));
     assert!(!format!("{json} {progress:?}").contains("secret"));
 
     let without_codec = Client::new(engine.store().clone()).run::<order>(run.run()).await.unwrap();
     let progress = without_codec.progress().await.unwrap();
-    assert!(matches!(progress.children[0].shown_state::<shipment, _>(), Err(ClientError::Payload(_))));
+    assert!(matches!(progress.children[0].published_state::<shipment, _>(), Err(ClientError::Payload(_))));
 }
 
 #[tokio::test(start_paused = true)]
@@ -109,7 +109,7 @@ async fn large_tree_counts_what_it_omits() {
     let progress = run.progress().await.unwrap();
     assert_eq!((progress.children.len(), progress.omitted_children), (RunProgress::MAX_RUNS - 1, 6));
     assert_eq!((progress.steps.len(), progress.omitted_steps), (RunProgress::MAX_STEPS, 105));
-    assert_eq!(progress.children[198].shown_state::<shipment, _>().unwrap(), Some(Stage::Packing("198".to_owned())));
+    assert_eq!(progress.children[198].published_state::<shipment, _>().unwrap(), Some(Stage::Packing("198".to_owned())));
 }
 
 #[tokio::test(start_paused = true)]
@@ -121,5 +121,5 @@ async fn endless_saga_shows_its_current_turn_and_review() {
     assert_ne!(progress.status.run, run.run());
     assert_eq!((progress.status.state, progress.in_review), (State::Review, true));
     assert_eq!(progress.steps[0].last.as_ref().unwrap().message, "the carrier hung up");
-    assert_eq!(progress.shown_state::<rounds, _>().unwrap(), Some(7));
+    assert_eq!(progress.published_state::<rounds, _>().unwrap(), Some(7));
 }

@@ -4,7 +4,7 @@ use crate::Go;
 use crate::custom_store::{CustomStore, UnusualStore};
 use saga_core::store::{Capability, MemoryStore, Store};
 use saga_core::{
-    BuildError, Engine, EngineBuilder, Limit, PlainFailure, Saga, StepCx, again, child, saga, signal, start_detached,
+    BuildError, Engine, EngineBuilder, Limit, PlainFailure, Saga, StepCx, continue_as_new, child, saga, signal, start_detached,
     step,
 };
 use std::sync::Arc;
@@ -37,7 +37,7 @@ pub async fn deposit(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
 #[saga(version = 3, owner = "shop")]
 pub async fn subscription(cx: &mut Saga) -> Result<(), PlainFailure> {
     signal::<Go>(cx).forever().await;
-    again(cx, subscription()).await
+    continue_as_new(cx, subscription()).await
 }
 
 #[saga(version = 1, owner = "shop")]

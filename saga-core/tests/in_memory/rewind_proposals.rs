@@ -6,7 +6,7 @@ use saga_core::operator::{Answer, Operator, OperatorAction, RewindPreview};
 use saga_core::shards::{ShardTable, Shards};
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{MemoryStore, OperatorStore, ReviewFilter};
-use saga_core::{CallNumber, Engine, Made, PlainFailure, RunId, Saga, StepCx, UndoCx, saga, signal, step};
+use saga_core::{CallNumber, Engine, StepOutput, PlainFailure, RunId, Saga, StepCx, UndoCx, saga, signal, step};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ pub async fn charge(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-pub async fn refund(_cx: &UndoCx, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+pub async fn refund(_cx: &UndoCx, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     Ok(())
 }
 

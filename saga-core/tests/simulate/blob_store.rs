@@ -2,7 +2,7 @@
 
 use saga_core::blobs::{Blob, BlobError};
 use saga_core::simulate::{World, explore};
-use saga_core::{PlainFailure, Saga, StepCx, StepError, again, child, saga, step};
+use saga_core::{PlainFailure, Saga, StepCx, StepError, continue_as_new, child, saga, step};
 
 #[step(read_only, idempotent, retry(max_attempts = 2))]
 pub async fn load(cx: &StepCx) -> Result<(), BlobError> {
@@ -58,7 +58,7 @@ pub async fn trip(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "me", allow(busy_loop))]
 pub async fn payroll(cx: &mut Saga, month: u32) -> Result<(), PlainFailure> {
     pay(cx).await?;
-    again(cx, payroll(month + 1)).await
+    continue_as_new(cx, payroll(month + 1)).await
 }
 
 #[test]

@@ -3,7 +3,7 @@
 
 use super::RemoteError;
 use saga_core::simulate::{Explore, World, explore};
-use saga_core::{Failure, Found, RunsOn, Saga, SagaType, Signal, StepCx, StepError, saga, signal, step};
+use saga_core::{Failure, CheckResult, RunsOn, Saga, SagaType, Signal, StepCx, StepError, saga, signal, step};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ macro_rules! broken {
                 $undo
             }
             #[allow(dead_code, reason = "only some step classes use it")]
-            pub async fn find($fx: &StepCx<World>) -> Result<Found<u64>, RemoteError> {
+            pub async fn find($fx: &StepCx<World>) -> Result<CheckResult<u64>, RemoteError> {
                 $find
             }
             #[saga(version = 1, owner = "support")]
@@ -53,8 +53,8 @@ fn revert(cx: &StepCx<World>) -> Result<(), RemoteError> {
     Ok(())
 }
 
-fn look_up(cx: &StepCx<World>) -> Result<Found<u64>, RemoteError> {
-    Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(1) } else { Found::NotApplied })
+fn look_up(cx: &StepCx<World>) -> Result<CheckResult<u64>, RemoteError> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(1) } else { CheckResult::NotApplied })
 }
 
 broken!(correct, [compensable(undo = undo), idempotent(key)], |cx| apply(cx), |cx, made| revert(cx), |cx| look_up(cx));
@@ -172,14 +172,14 @@ broken!(
     [compensable(undo = undo), verifiable(check = find, settle = "10s"), not_idempotent],
     |cx| apply(cx),
     |cx, made| revert(cx),
-    |_cx| Ok(Found::NotApplied)
+    |_cx| Ok(CheckResult::NotApplied)
 );
 broken!(
     false_positive_check,
     [compensable(undo = undo), verifiable(check = find, settle = "10s"), not_idempotent],
     |cx| apply(cx),
     |cx, made| revert(cx),
-    |_cx| Ok(Found::Applied(1))
+    |_cx| Ok(CheckResult::Applied(1))
 );
 
 broken!(panics, [compensable(undo = undo), idempotent(key)], |_cx| panic!("boom"), |cx, made| revert(cx), |cx| {

@@ -4,7 +4,7 @@ use super::{approval, reserve};
 use saga_core::contract::Retry;
 use saga_core::simulate::{End, Explore, World, explore};
 use saga_core::time::seconds;
-use saga_core::{Found, Limit, PlainFailure, Provides, Registrar, Saga, StepCx, child, saga, step};
+use saga_core::{CheckResult, Limit, PlainFailure, Provides, Registrar, Saga, StepCx, child, saga, step};
 
 #[step(irreversible, verifiable(check = find), idempotent(key), timeout = "1m")]
 async fn pay(cx: &StepCx<World>) -> Result<(), PlainFailure> {
@@ -12,8 +12,8 @@ async fn pay(cx: &StepCx<World>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-async fn find(cx: &StepCx<World>) -> Result<Found<()>, PlainFailure> {
-    Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(()) } else { Found::NotApplied })
+async fn find(cx: &StepCx<World>) -> Result<CheckResult<()>, PlainFailure> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(()) } else { CheckResult::NotApplied })
 }
 
 #[saga(name = "bank.payment", version = 1, owner = "bank")]

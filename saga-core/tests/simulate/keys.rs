@@ -2,7 +2,7 @@
 
 use super::RemoteError;
 use saga_core::simulate::{Explore, World, explore};
-use saga_core::{Found, KeyForm, Made, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CheckResult, KeyForm, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
 
 /// The simulated world, and the key forms used by the step, its check and its undo, in that order.
 pub struct Provider(World, [KeyForm; 3]);
@@ -13,11 +13,11 @@ pub async fn pay(cx: &StepCx<Provider>) -> Result<u64, RemoteError> {
     Ok(1)
 }
 
-pub async fn find(cx: &StepCx<Provider>) -> Result<Found<u64>, RemoteError> {
-    Ok(if cx.env().0.holds(&cx.effect_key_in(cx.env().1[1])) { Found::Applied(1) } else { Found::NotApplied })
+pub async fn find(cx: &StepCx<Provider>) -> Result<CheckResult<u64>, RemoteError> {
+    Ok(if cx.env().0.holds(&cx.effect_key_in(cx.env().1[1])) { CheckResult::Applied(1) } else { CheckResult::NotApplied })
 }
 
-pub async fn refund(cx: &UndoCx<Provider>, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn refund(cx: &UndoCx<Provider>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().0.apply(&cx.undo_key_in(cx.env().1[2]));
     cx.env().0.revert(&cx.effect_key_in(cx.env().1[2]));
     Ok(())

@@ -20,7 +20,7 @@ mod starts;
 mod unproven;
 
 use saga_core::simulate::{World, explore};
-use saga_core::{Done, Failure, Found, Saga, Signal, StepCx, StepError, saga, signal, step};
+use saga_core::{Done, Failure, CheckResult, Saga, Signal, StepCx, StepError, saga, signal, step};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -59,8 +59,8 @@ pub async fn publish(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, Re
     Ok(2)
 }
 
-pub async fn find(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, RemoteError> {
-    Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(2) } else { Found::NotApplied })
+pub async fn find(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<CheckResult<u64>, RemoteError> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(2) } else { CheckResult::NotApplied })
 }
 
 #[saga(version = 1, owner = "support", deadline = "7d")]

@@ -1,7 +1,7 @@
 //! A parent and its child have different steps of one name.
 
 use saga_core::simulate::{World, explore};
-use saga_core::{Made, PlainFailure, Saga, StepCx, UndoCx, child, saga, step};
+use saga_core::{StepOutput, PlainFailure, Saga, StepCx, UndoCx, child, saga, step};
 
 #[step(compensable(undo = release), idempotent(key))]
 pub async fn reserve(cx: &StepCx<World>) -> Result<(), PlainFailure> {
@@ -9,20 +9,20 @@ pub async fn reserve(cx: &StepCx<World>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-pub async fn release(cx: &UndoCx<World>, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+pub async fn release(cx: &UndoCx<World>, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().revert(cx.effect_key());
     Ok(())
 }
 
 pub mod wallet {
-    use saga_core::{Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+    use saga_core::{StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 
     #[step(compensable(undo = release), idempotent)]
     pub async fn reserve(_cx: &StepCx) -> Result<u64, PlainFailure> {
         Ok(500)
     }
 
-    pub async fn release(_cx: &UndoCx, _made: Made<'_, u64>) -> Result<(), PlainFailure> {
+    pub async fn release(_cx: &UndoCx, _made: StepOutput<'_, u64>) -> Result<(), PlainFailure> {
         Ok(())
     }
 

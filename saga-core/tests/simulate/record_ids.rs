@@ -2,7 +2,7 @@
 
 use saga_core::simulate::{Explore, World, explore};
 use saga_core::{
-    Classify, Found, Made, PlainFailure, Saga, SagaType, Start, StepCx, UndoCx, child, join, new_uuid, saga, step, undo,
+    Classify, CheckResult, StepOutput, PlainFailure, Saga, SagaType, Start, StepCx, UndoCx, child, join, new_uuid, saga, step, undo,
 };
 
 type Reply<T = ()> = Result<T, PlainFailure>;
@@ -44,7 +44,7 @@ async fn create(cx: &StepCx<Disks>, id: &str) -> Reply {
     cx.env().put(id).await
 }
 
-async fn delete(cx: &UndoCx<Disks>, id: &str, _made: Made<'_, ()>) -> Reply {
+async fn delete(cx: &UndoCx<Disks>, id: &str, _made: StepOutput<'_, ()>) -> Reply {
     cx.env().delete(id).await
 }
 
@@ -53,10 +53,10 @@ async fn insert(cx: &StepCx<Disks>, id: &str) -> Reply {
     cx.env().put(id).await
 }
 
-async fn find(cx: &StepCx<Disks>, id: &str) -> Reply<Found<()>> {
+async fn find(cx: &StepCx<Disks>, id: &str) -> Reply<CheckResult<()>> {
     let id = id.to_owned();
     let exists = cx.env().0.query(move |world| world.holds(&id)).await.or_unknown()?;
-    Ok(if exists { Found::Applied(()) } else { Found::NotApplied })
+    Ok(if exists { CheckResult::Applied(()) } else { CheckResult::NotApplied })
 }
 
 #[step(no_undo, idempotent)]
@@ -74,7 +74,7 @@ async fn discard(cx: &StepCx<Disks>, id: &str) -> Reply {
     cx.env().delete(id).await
 }
 
-async fn put_back(cx: &UndoCx<Disks>, id: &str, _made: Made<'_, ()>) -> Reply {
+async fn put_back(cx: &UndoCx<Disks>, id: &str, _made: StepOutput<'_, ()>) -> Reply {
     cx.env().put(id).await
 }
 

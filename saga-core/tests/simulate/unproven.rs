@@ -3,7 +3,7 @@
 use saga_core::decide::State;
 use saga_core::simulate::{Counterexample, End, Summary, World, explore};
 use saga_core::time::{minutes, seconds};
-use saga_core::{Classify, Found, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, first, saga, sleep, step};
+use saga_core::{Classify, CheckResult, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, first, saga, sleep, step};
 use std::collections::BTreeSet;
 
 pub type Replayed = Result<Summary, Box<Counterexample>>;
@@ -31,11 +31,11 @@ pub async fn authorize(cx: &StepCx<World>) -> Result<(), PlainFailure> {
     sent.map(drop).map_err(|fault| PlainFailure::unknown(fault.to_string()))
 }
 
-pub async fn find(cx: &StepCx<World>) -> Result<Found<()>, PlainFailure> {
-    Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(()) } else { Found::NotApplied })
+pub async fn find(cx: &StepCx<World>) -> Result<CheckResult<()>, PlainFailure> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(()) } else { CheckResult::NotApplied })
 }
 
-pub async fn void(cx: &UndoCx<World>, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+pub async fn void(cx: &UndoCx<World>, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().revert(cx.effect_key());
     Ok(())
 }
@@ -49,7 +49,7 @@ pub async fn checkout(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "shop", keeps(checkout))]
 pub async fn renewals(cx: &mut Saga) -> Result<(), PlainFailure> {
     child(cx, checkout()).await?;
-    again(cx, renewals()).await
+    continue_as_new(cx, renewals()).await
 }
 
 fn replay_checkout(schedule: &str) -> Replayed {

@@ -30,13 +30,13 @@ pub(crate) use by_number_of_inputs;
 /// and the adapter that turns its future into an `OperationFuture`.
 macro_rules! offer {
     ($name:ident ($($input:ident: $Input:ident),*)
-     for $act:pat => $cx:ident $($made:ident: $Made:ty)?, answers<$($generic:ident: $bound:path),*> $Answer:ty, $prepare:expr) => {
+     for $act:pat => $cx:ident $($made:ident: $Recorded:ty)?, answers<$($generic:ident: $bound:path),*> $Answer:ty, $prepare:expr) => {
         #[doc(hidden)]
         #[track_caller]
         #[allow(clippy::too_many_arguments, missing_docs, reason = "as many as the user's function has")]
         pub fn $name<$($Input: Input<'a>,)* Function $(, $generic: $bound)*>(
             self,
-            function: impl FnOnce(&'a StepCx<S::Env> $(, $Input::Given)* $(, $Made)?) -> Function
+            function: impl FnOnce(&'a StepCx<S::Env> $(, $Input::Given)* $(, $Recorded)?) -> Function
             $(, $input: $Input)*
         ) -> Self
         where
@@ -62,12 +62,12 @@ pub(crate) use offer;
 
 /// Like `offer!`, for an undo. The undo's signature selects the types of its context and of the step's output.
 macro_rules! undo {
-    ($name:ident ($($input:ident: $Input:ident),*) for $act:pat => $cx:ident, $Made:ty = $made:expr $(, $Form:ident: $bound:path)?) => {
+    ($name:ident ($($input:ident: $Input:ident),*) for $act:pat => $cx:ident, $Recorded:ty = $made:expr $(, $Form:ident: $bound:path)?) => {
         #[doc(hidden)]
         #[allow(clippy::too_many_arguments, missing_docs, reason = "as many as the user's function has")]
         pub fn $name<$($Input: Input<'a>,)* Cx: UndoContext<'a, S::Env>, $($Form: $bound,)? Function, Error: Failure>(
             self,
-            function: impl FnOnce(Cx $(, $Input::Given)*, $Made) -> Function
+            function: impl FnOnce(Cx $(, $Input::Given)*, $Recorded) -> Function
             $(, $input: $Input)*
         ) -> Self
         where
@@ -96,7 +96,7 @@ macro_rules! check {
             $(, $input: $Input)*
         ) -> Self
         where
-            Function: Future<Output = Result<Found<S::Output>, Error>> + Send + 'a,
+            Function: Future<Output = Result<CheckResult<S::Output>, Error>> + Send + 'a,
         {
             match self.act {
                 Operation::Check(cx) => {

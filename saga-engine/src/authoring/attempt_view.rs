@@ -4,7 +4,7 @@ use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{FailureReport, Found, cut};
+use saga_model::exchange::{FailureReport, CheckResult, cut};
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget};
 use saga_store::StoreError;
 use std::collections::BTreeMap;
@@ -106,14 +106,14 @@ impl Requests {
                 _ => (false, None),
             };
             let unread = log.unread_errors.drain(..).flatten().next().filter(|_| !has_failed);
-            let claims_absence = matches!(outcome, Outcome::Undone | Outcome::Found(Found::NotApplied));
+            let claims_absence = matches!(outcome, Outcome::Undone | Outcome::Found(CheckResult::NotApplied));
             let unproven = log.foreign_not_found.take().filter(|_| claims_absence);
             if let Some(report) = log.misuse.take().or(unread).or(unproven) {
                 *outcome = Outcome::Failed(report, value);
                 return;
             }
-            if log.is_unfinished && matches!(outcome, Outcome::Found(Found::Applied(_))) {
-                *outcome = Outcome::Found(Found::Pending);
+            if log.is_unfinished && matches!(outcome, Outcome::Found(CheckResult::Applied(_))) {
+                *outcome = Outcome::Found(CheckResult::Pending);
             }
         }
         if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome

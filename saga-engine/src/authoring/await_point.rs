@@ -75,12 +75,13 @@ waits! {
     undo "w-!UD" => NodeKind::UNDO;
     /// The type behind [`crate::authoring::since()`].
     since "w--SV" => NodeKind::Value(saga_model::definition::SINCE);
-    /// The type behind [`crate::authoring::show_state()`].
-    show_state "w--SS" => NodeKind::Value(saga_model::definition::SHOWS);
+    /// The type behind [`crate::authoring::publish_state()`].
+    publish_state "w--SS" => NodeKind::Value(saga_model::definition::SHOWS);
     /// The type behind [`crate::authoring::answer_request()`].
     answer_request "w--AR" => NodeKind::Value(saga_model::definition::ANSWERS);
-    /// The type behind [`crate::authoring::again()`]. `#[saga]` refers to it only when `again` is misused.
-    again "" => NodeKind::NotJournaled("again");
+    /// The type behind [`crate::authoring::continue_as_new()`]. `#[saga]` refers to it only when `continue_as_new` is
+    /// misused.
+    continue_as_new "" => NodeKind::NotJournaled("again");
     /// The type of an awaited expression that is neither a step nor a wait.
     NotAStep "" => NodeKind::NotJournaled("");
 }

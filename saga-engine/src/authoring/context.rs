@@ -37,27 +37,28 @@ pub struct UndoCx<E = ()> {
 
 /// The output of a step, as its undo receives it.
 #[derive(Debug)]
-pub enum Made<'a, T> {
+#[doc(alias = "Made")]
+pub enum StepOutput<'a, T> {
     /// The step returned this output.
     Known(&'a T),
     /// The reply was lost, but the effect may exist. Identify it by [`UndoCx::effect_key`].
     Unknown,
 }
 
-impl<T> Clone for Made<'_, T> {
+impl<T> Clone for StepOutput<'_, T> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<T> Copy for Made<'_, T> {}
+impl<T> Copy for StepOutput<'_, T> {}
 
 /// A type that an undo may take as its context.
 #[diagnostic::on_unimplemented(
     message = "an undo cannot take `{Self}` as its context",
     label = "this undo has the wrong context type",
     note = "an undo is a plain `async fn`, not a step: write `async fn undo(cx: &UndoCx<{E}>, ..)`, with the step's \
-         parameters, and then `made: Made<'_, Output>`; an undo and its step share one environment, so if either \
+         parameters, and then `made: StepOutput<'_, Output>`; an undo and its step share one environment, so if either \
          needs more, let both take the engine's whole environment"
 )]
 pub trait UndoContext<'a, E> {
@@ -82,7 +83,7 @@ impl<'a, E> UndoContext<'a, E> for &'a UndoCx<E> {
     message = "a check cannot take `{Self}` as its context",
     label = "this check is not a plain function with the context of its step",
     note = "a check is a plain `async fn`, not a step: write `async fn find(cx: &StepCx<{E}>, ..) -> \
-         Result<Found<Output>, Error>`, with the step's parameters; a check and its step share one environment, so if \
+         Result<CheckResult<Output>, Error>`, with the step's parameters; a check and its step share one environment, so if \
          either needs more, let both take the engine's whole environment"
 )]
 pub trait CheckContext<'a, E> {
@@ -106,7 +107,7 @@ impl<'a, E> CheckContext<'a, E> for &'a UndoCx<E> {
 #[diagnostic::on_unimplemented(
     message = "an undo cannot receive its step's output as `{Self}`",
     label = "the last parameter of this undo does not match the step's output",
-    note = "the reply may have been lost, so write `made: Made<'_, {T}>`, or `made: Option<&{T}>`; with `needs = output` it is `made: &{T}`",
+    note = "the reply may have been lost, so write `made: StepOutput<'_, {T}>`, or `made: Option<&{T}>`; with `needs = output` it is `made: &{T}`",
     note = "an undo that takes the step's inputs also takes its output, as the last parameter"
 )]
 pub trait UndoOutput<'a, T> {
@@ -120,9 +121,9 @@ impl<'a, T> UndoOutput<'a, T> for Option<&'a T> {
     }
 }
 
-impl<'a, T> UndoOutput<'a, T> for Made<'a, T> {
+impl<'a, T> UndoOutput<'a, T> for StepOutput<'a, T> {
     fn of(made: Option<&'a T>) -> Self {
-        made.map_or(Made::Unknown, Made::Known)
+        made.map_or(StepOutput::Unknown, StepOutput::Known)
     }
 }
 

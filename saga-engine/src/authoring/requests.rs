@@ -32,10 +32,10 @@ pub trait AskedOf<S>: Request {}
 impl<S: Answers<M>, M: Request> AskedOf<S> for M {}
 
 /// A saga that shows a state. Implemented by `#[saga]` where the body calls
-/// [`show_state`](crate::authoring::show_state()).
+/// [`publish_state`](crate::authoring::publish_state()).
 #[diagnostic::on_unimplemented(
     message = "the saga `{Self}` never shows a state",
-    label = "its body has no `show_state::<YourState>(cx, ..)`"
+    label = "its body has no `publish_state::<YourState>(cx, ..)`"
 )]
 pub trait Shows<State>: SagaType {}
 
@@ -47,15 +47,16 @@ pub struct Reply<M> {
     of: PhantomData<fn() -> M>,
 }
 
-/// Publishes the run's state, replacing the previous one: `show_state::<Progress>(cx, Progress::Paid).await`.
+/// Publishes the run's state, replacing the previous one: `publish_state::<Progress>(cx, Progress::Paid).await`.
 ///
 /// The state is stored with the run's next commit, before the next step or wait.
-/// [`Handle::shown_state`](crate::Handle::shown_state) reads it from the store and needs no worker. A saga can show
-/// only one type.
-pub fn show_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_, ()> {
+/// [`Handle::published_state`](crate::Handle::published_state) reads it from the store and needs no worker. A saga can
+/// show only one type.
+#[doc(alias("show_state", "query", "set_event", "custom_status"))]
+pub fn publish_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_, ()> {
     match Payload::round_tripped(&state) {
         Ok(state) => ask(saga, RequestKind::Show { state }, nothing),
-        Err(source) => cannot_ask(saga, "show_state", EncodeError::Whole(source)),
+        Err(source) => cannot_ask(saga, "publish_state", EncodeError::Whole(source)),
     }
 }
 

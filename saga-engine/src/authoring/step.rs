@@ -8,7 +8,7 @@ use super::inputs::{Input, InputReader};
 use saga_model::contract::{Class, StepContract, StepName};
 use saga_model::decide::Outcome;
 use saga_model::definition::outline::Chain;
-use saga_model::exchange::{DecodeError, Failure, FailureReport, Found, catch_panic};
+use saga_model::exchange::{DecodeError, Failure, FailureReport, CheckResult, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_store::{Append, Refused, StoreFuture, Written};
@@ -125,14 +125,14 @@ pub(crate) fn adapt_step<'a, S: Step>(
 }
 
 pub(crate) fn adapt_check<'a, S: Step, E: Failure>(
-    attempt: impl Future<Output = Result<Found<S::Output>, E>> + Send + 'a,
+    attempt: impl Future<Output = Result<CheckResult<S::Output>, E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         Ok(AttemptResult::from(match attempt.await {
-            Ok(Found::Applied(output)) => serialize_output(&output, |output| Outcome::Found(Found::Applied(output))),
-            Ok(Found::NotApplied) => Outcome::Found(Found::NotApplied),
-            Ok(Found::Pending) => Outcome::Found(Found::Pending),
-            Ok(Found::CannotTell) => Outcome::Found(Found::CannotTell),
+            Ok(CheckResult::Applied(output)) => serialize_output(&output, |output| Outcome::Found(CheckResult::Applied(output))),
+            Ok(CheckResult::NotApplied) => Outcome::Found(CheckResult::NotApplied),
+            Ok(CheckResult::Pending) => Outcome::Found(CheckResult::Pending),
+            Ok(CheckResult::CannotTell) => Outcome::Found(CheckResult::CannotTell),
             Err(error) => return Ok(AttemptResult::from(failed(&error, None)).with_error(error)),
         }))
     }))
@@ -244,7 +244,7 @@ impl<'a, S: Step> Attempt<'a, S> {
     }
     by_number_of_inputs! {
         undo! undo0 undo1 undo2 undo3 undo4 undo5 undo6 undo7 undo8 undo9 undo10 undo11 undo12
-        for Operation::Undo(cx, made) => cx, Made = Made::of(made), Made: UndoOutput<'a, S::Output>
+        for Operation::Undo(cx, made) => cx, StepOutput = StepOutput::of(made), StepOutput: UndoOutput<'a, S::Output>
     }
     by_number_of_inputs! {
         undo! undo_made0 undo_made1 undo_made2 undo_made3 undo_made4 undo_made5 undo_made6 undo_made7 undo_made8 undo_made9 undo_made10

@@ -230,17 +230,18 @@ pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), Step
     }
 }
 
-/// Ends this turn of an endless saga and starts the next: `again(cx, subscription(plan, month + 1)).await`.
+/// Ends this turn of an endless saga and starts the next: `continue_as_new(cx, subscription(plan, month + 1)).await`.
 ///
 /// - The call never returns.
 /// - Each turn is a separate run with an empty journal and a new deadline. The commit that ends this turn passes the
 ///   key and the unread signals to the next turn.
 /// - A later turn cannot undo this turn. The compiler therefore rejects the call while an effect could still be undone,
 ///   unless the saga lists that effect's step in `keeps(..)`.
-pub fn again<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_, Result<S::Output, S::Error>> {
+#[doc(alias = "again")]
+pub fn continue_as_new<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_, Result<S::Output, S::Error>> {
     match readable_inputs(saga, next) {
         Ok(inputs) => ask(saga, RequestKind::Again { inputs }, |call, _| Err(BodyFault::Mismatch { call })),
-        Err(source) => cannot_ask(saga, "again", source),
+        Err(source) => cannot_ask(saga, "continue_as_new", source),
     }
 }
 

@@ -5,7 +5,7 @@ use super::deduplication::Message;
 use super::error::ClientError;
 use super::status::Status;
 use super::step_view::StepView;
-use super::untyped_handle::{CancelAnswer, Origin, UntypedHandle};
+use super::untyped_handle::{CancelResult, Origin, UntypedHandle};
 use crate::authoring::{SagaType, SentTo, Signal};
 use crate::runtime::body::NO_ERROR;
 use crate::runtime::completion::Completion;
@@ -188,11 +188,11 @@ impl<S: SagaType> Handle<S> {
 
     /// Cancels the run, which then stops and undoes its effects.
     ///
-    /// After [`CancelAnswer::Accepted`], the run can no longer complete.
+    /// After [`CancelResult::Accepted`], the run can no longer complete.
     ///
     /// # Errors
     /// Fails if `by` or `reason` is too long.
-    pub async fn cancel(&self, by: &str, reason: &str) -> Result<CancelAnswer, ClientError> {
+    pub async fn cancel(&self, by: &str, reason: &str) -> Result<CancelResult, ClientError> {
         self.untyped.cancel(by, reason).await
     }
 

@@ -27,7 +27,7 @@ const EARLIER_TURNS: usize = 8;
 /// The progress of a run and its children, returned by [`Handle::progress`].
 ///
 /// It contains no inputs, outputs or signals. Its only payload is the state that the body published, which is
-/// serialized as JSON under `shown_state`. It does contain error messages and the names of owners, so select fields
+/// serialized as JSON under `published_state`. It does contain error messages and the names of owners, so select fields
 /// before you send it to a customer.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
@@ -50,7 +50,7 @@ pub struct RunProgress {
     /// Whether the journal cannot be read. If so, the steps, signals, children and shown state are missing.
     pub unreadable: bool,
     #[serde(serialize_with = "as_json")]
-    shown_state: Option<Payload>,
+    published_state: Option<Payload>,
 }
 
 /// Serializes a payload as the value that it holds, or as `null` if it could not be decoded.
@@ -70,16 +70,23 @@ impl RunProgress {
         self.status.saga == S::DEFINITION.name
     }
 
-    /// Returns the state that this run of the saga `S` published last: `progress.shown_state::<order, Stage>()`.
+    /// Returns the state that this run of the saga `S` published last: `progress.published_state::<order, Stage>()`.
     ///
     /// # Errors
     /// Fails if the run belongs to another saga, or the state cannot be decoded or deserialized.
-    pub fn shown_state<S: Shows<Shown>, Shown: Journaled>(&self) -> Result<Option<Shown>, ClientError> {
+    #[doc(alias = "shown_state")]
+    pub fn published_state<S: Shows<Shown>, Shown: Journaled>(&self) -> Result<Option<Shown>, ClientError> {
         if !self.is::<S>() {
             let (run, found) = (self.status.run, self.status.saga.clone());
             return Err(ClientError::OtherSaga { run, found, expected: S::DEFINITION.name });
         }
-        Ok(self.shown_state.as_ref().map(|state| state.read()).transpose()?)
+        Ok(self.published_state.as_ref().map(|state| state.read()).transpose()?)
+    }
+
+    /// The former name of [`Self::published_state`].
+    #[doc(hidden)]
+    pub fn shown_state<S: Shows<Shown>, Shown: Journaled>(&self) -> Result<Option<Shown>, ClientError> {
+        self.published_state::<S, Shown>()
     }
 }
 
@@ -148,8 +155,8 @@ impl Client {
         let omitted_steps = run.map_or(0, |run| run.steps().count()).saturating_sub(RunProgress::MAX_STEPS);
         let steps = run.into_iter().flat_map(Run::steps).skip(omitted_steps);
         let steps = steps.map(|(call, step)| step_view::without_payloads(call, step)).collect();
-        let shown_state = match run {
-            Some(run) => self.shown_state_of(run).await?,
+        let published_state = match run {
+            Some(run) => self.published_state_of(run).await?,
             None => None,
         };
         Ok(RunProgress {
@@ -161,7 +168,7 @@ impl Client {
             children: Vec::new(),
             omitted_children: 0,
             unreadable: run.is_none(),
-            shown_state,
+            published_state,
         })
     }
 
@@ -174,8 +181,8 @@ impl Client {
 
     /// Returns the shown state of a run that was loaded without its blobs. A state that cannot be decoded is returned
     /// as it is, so that only reading that state fails.
-    async fn shown_state_of(&self, run: &Run) -> Result<Option<Payload>, ClientError> {
-        let state = run.shown_state();
+    async fn published_state_of(&self, run: &Run) -> Result<Option<Payload>, ClientError> {
+        let state = run.published_state();
         // Turns of earlier releases neither name the first turn nor inherit the state.
         let mut turn = match state {
             Some(state) if state.plain().is_err() => Some(run.id),
@@ -185,7 +192,7 @@ impl Client {
         for _ in 0..EARLIER_TURNS {
             let Some(id) = turn else { break };
             match self.inspect(id).await {
-                Ok(loaded) if loaded.shown_state().is_some() => return Ok(loaded.shown_state().cloned()),
+                Ok(loaded) if loaded.published_state().is_some() => return Ok(loaded.published_state().cloned()),
                 Ok(loaded) => turn = loaded.previous_turn,
                 Err(ClientError::Store(error)) => return Err(error.into()),
                 Err(_) => break,

@@ -1,4 +1,4 @@
-//! Reads the state that a run published with `show_state`, and its answers to requests, from the journal.
+//! Reads the state that a run published with `publish_state`, and its answers to requests, from the journal.
 
 use super::Client;
 use super::error::{ClientError, ClientFuture};
@@ -18,18 +18,28 @@ use tokio::time::{Instant, timeout_at};
 type Reading<'a, T> = std::pin::Pin<Box<dyn Future<Output = Result<T, ClientError>> + Send + 'a>>;
 
 impl<S: SagaType> Handle<S> {
-    /// Returns the state that the body last published with [`show_state`](crate::authoring::show_state()).
+    /// Returns the state that the body last published with [`publish_state`](crate::authoring::publish_state()).
     ///
     /// It reads the journal, so it needs no worker and works after the run has ended. If the current turn of an endless
     /// saga has published nothing yet, it returns the state of the previous turn.
     ///
     /// # Errors
     /// Fails if the state cannot be deserialized as `State`.
+    #[doc(alias = "shown_state")]
+    pub fn published_state<State: Journaled + 'static>(&self) -> Reading<'_, Option<State>>
+    where
+        S: Shows<State>,
+    {
+        Box::pin(async move { Ok(self.untyped.published_state().await?.map(|state| state.read()).transpose()?) })
+    }
+
+    /// The former name of [`Self::published_state`].
+    #[doc(hidden)]
     pub fn shown_state<State: Journaled + 'static>(&self) -> Reading<'_, Option<State>>
     where
         S: Shows<State>,
     {
-        Box::pin(async move { Ok(self.untyped.shown_state().await?.map(|state| state.read()).transpose()?) })
+        self.published_state()
     }
 
     /// Sends a request and waits for its answer. The request is stored like a signal, so it remains if you stop
@@ -58,17 +68,17 @@ impl<S: SagaType> Handle<S> {
 
 impl UntypedHandle {
     /// Reads the state that the run, or an earlier turn, published last.
-    pub fn shown_state(&self) -> ClientFuture<'_, Option<Payload>> {
+    pub fn published_state(&self) -> ClientFuture<'_, Option<Payload>> {
         Box::pin(async move {
             let mut turn = self.client.inspect(self.row().await?.run).await?;
             // Search earlier turns, because earlier releases did not copy the state to the next turn.
-            while let (None, Some(previous)) = (turn.shown_state(), turn.previous_turn) {
+            while let (None, Some(previous)) = (turn.published_state(), turn.previous_turn) {
                 turn = match self.client.inspect(previous).await {
                     Err(ClientError::Refused(Refused::NoSuchRun(_))) => break,
                     previous => previous?,
                 };
             }
-            Ok(turn.shown_state().cloned())
+            Ok(turn.published_state().cloned())
         })
     }
 

@@ -57,7 +57,8 @@ pub(crate) struct Ignored {
 /// The result of a request to cancel a run.
 #[must_use = "a run past its pivot is not cancelled: check the result"]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CancelAnswer {
+#[doc(alias = "CancelAnswer")]
+pub enum CancelResult {
     /// The run will stop and undo its effects. It can no longer complete.
     Accepted,
     /// The run was already undoing its effects.
@@ -69,13 +70,13 @@ pub enum CancelAnswer {
     AlreadyEnded(State),
 }
 
-impl CancelAnswer {
-    pub(crate) fn of(posted: Result<(), ClientError>) -> Result<CancelAnswer, ClientError> {
+impl CancelResult {
+    pub(crate) fn of(posted: Result<(), ClientError>) -> Result<CancelResult, ClientError> {
         match posted {
-            Ok(()) => Ok(CancelAnswer::Accepted),
-            Err(ClientError::Refused(Refused::AlreadyUnwinding(_))) => Ok(CancelAnswer::AlreadyUnwinding),
-            Err(ClientError::Refused(Refused::PastPivot(_))) => Ok(CancelAnswer::PastPivot),
-            Err(ClientError::Refused(Refused::AlreadyEnded { state, .. })) => Ok(CancelAnswer::AlreadyEnded(state)),
+            Ok(()) => Ok(CancelResult::Accepted),
+            Err(ClientError::Refused(Refused::AlreadyUnwinding(_))) => Ok(CancelResult::AlreadyUnwinding),
+            Err(ClientError::Refused(Refused::PastPivot(_))) => Ok(CancelResult::PastPivot),
+            Err(ClientError::Refused(Refused::AlreadyEnded { state, .. })) => Ok(CancelResult::AlreadyEnded(state)),
             Err(error) => Err(error),
         }
     }
@@ -270,18 +271,18 @@ impl UntypedHandle {
         })
     }
 
-    pub(crate) fn cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, CancelAnswer> {
+    pub(crate) fn cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, CancelResult> {
         Box::pin(async move {
             // The summary of a run in review does not show whether it is unwinding, but the journal does. Unwinding is
             // permanent, so this read cannot go stale.
             let row = self.row().await?;
             if let Some(item) = self.client.cancel_for_paused_unwind(&row, by, reason).await? {
-                return CancelAnswer::of(self.client.post(item).await.map(drop));
+                return CancelResult::of(self.client.post(item).await.map(drop));
             }
             if row.state == State::Review && self.client.inspect(row.run).await?.cause.is_some() {
-                return Ok(CancelAnswer::AlreadyUnwinding);
+                return Ok(CancelResult::AlreadyUnwinding);
             }
-            CancelAnswer::of(self.post(self.client.cancel_item(row.run, by, reason)?).await.map(drop))
+            CancelResult::of(self.post(self.client.cancel_item(row.run, by, reason)?).await.map(drop))
         })
     }
 

@@ -472,7 +472,7 @@ impl RunDriver {
             terminal::print_review(owner, self.id(), &format!("{}, {:?}", reason.name(), last.message));
         }
         if self.run.length == JOURNAL_NOTICE {
-            warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: an endless saga must call `again`");
+            warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: an endless saga must call `continue_as_new`");
         }
         if self.run.length == JOURNAL_WARNING {
             metrics::counter!("saga_journals_nearly_full_total", "saga" => self.run.saga.clone()).increment(1);

@@ -17,7 +17,7 @@ use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::{AttemptStart, Outcome, outcome};
-use saga_model::exchange::{FailureReport, Found};
+use saga_model::exchange::{FailureReport, CheckResult};
 use saga_model::journal::{Entry, Phase, Reason};
 use saga_model::run::Timestamp;
 use saga_store::{LeaseAction, Refused};
@@ -333,7 +333,7 @@ fn encode_outcome(encoding: &Encoding, mut result: AttemptResult) -> AttemptResu
     // A blob upload must not delay an open transaction.
     let encoding = if result.commit.is_some() { &encoding.without_blobs() } else { encoding };
     let encoded = match &mut result.outcome {
-        Outcome::Done(output) | Outcome::Found(Found::Applied(output)) => encoding.encode("the output", output),
+        Outcome::Done(output) | Outcome::Found(CheckResult::Applied(output)) => encoding.encode("the output", output),
         Outcome::Failed(_, error) | Outcome::Deferred(_, error, _) => {
             if error.as_mut().is_some_and(|error| encoding.encode("the error", error).is_err()) {
                 *error = None;

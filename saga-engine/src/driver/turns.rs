@@ -41,7 +41,7 @@ impl RunDriver {
         if let Some(first) = run.first_turn() {
             turn.add(Entry::first_turn(first), &shared.encoding)?;
         }
-        if let Some(state) = run.shown_state() {
+        if let Some(state) = run.published_state() {
             turn.add(Entry::StateCarriedOver { state: state.clone() }, &shared.encoding)?;
         }
         let turn = turn.with_labels(saga.labels, &shared.encoding)?;

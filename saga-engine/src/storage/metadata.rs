@@ -22,7 +22,7 @@ pub(crate) fn missing(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
 pub(crate) fn from_inputs(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
     let mut entries =
         labels.filter(|_| run.labels.is_empty()).map_or_else(Vec::new, |labels| label_entries(run, labels));
-    entries.extend(foreign_blobs(run, std::iter::once(&run.inputs).chain(run.shown_state())));
+    entries.extend(foreign_blobs(run, std::iter::once(&run.inputs).chain(run.published_state())));
     entries
 }
 

@@ -4,7 +4,7 @@ use saga_core::contract::Retry;
 use saga_core::journal::{Decision, Reason};
 use saga_core::store::{MemoryStore, Page};
 use saga_core::time::{days, hours, minutes, seconds};
-use saga_core::{Engine, Found, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Engine, CheckResult, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -65,7 +65,7 @@ async fn debit(cx: &StepCx<Arc<Bank>>) -> Result<(), PlainFailure> {
     cx.env().apply("debit", cx.key())
 }
 
-async fn credit(cx: &UndoCx<Arc<Bank>>, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn credit(cx: &UndoCx<Arc<Bank>>, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().apply("credit", cx.undo_key())
 }
 
@@ -74,7 +74,7 @@ async fn hold(cx: &StepCx<Arc<Bank>>) -> Result<(), PlainFailure> {
     cx.env().apply("hold", cx.key())
 }
 
-async fn release(cx: &UndoCx<Arc<Bank>>, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn release(cx: &UndoCx<Arc<Bank>>, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     if cx.env().remembers(cx.effect_key())? { cx.env().apply("release", cx.undo_key()) } else { Ok(()) }
 }
 
@@ -83,7 +83,7 @@ async fn book(cx: &StepCx<Arc<Bank>>) -> Result<(), PlainFailure> {
     cx.env().apply("book", "seat")
 }
 
-async fn unbook(cx: &UndoCx<Arc<Bank>>, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn unbook(cx: &UndoCx<Arc<Bank>>, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().apply("unbook", "no seat")
 }
 
@@ -92,8 +92,8 @@ async fn wire(cx: &StepCx<Arc<Bank>>) -> Result<(), PlainFailure> {
     cx.env().apply("wire", cx.key())
 }
 
-async fn find_wire(cx: &StepCx<Arc<Bank>>) -> Result<Found<()>, PlainFailure> {
-    Ok(if cx.env().remembers(cx.effect_key())? { Found::Applied(()) } else { Found::CannotTell })
+async fn find_wire(cx: &StepCx<Arc<Bank>>) -> Result<CheckResult<()>, PlainFailure> {
+    Ok(if cx.env().remembers(cx.effect_key())? { CheckResult::Applied(()) } else { CheckResult::CannotTell })
 }
 
 #[saga(version = 1, owner = "support")]

@@ -68,7 +68,8 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     // Use the span of the saga's name, so that a body that is not `Send` is reported there.
     let span = Span::call_site().located_at(name.span());
     let (begun, begin) = (spanned(krate, span), inputs::numbered("begin", &saga.inputs, span));
-    // An endless saga calls its own name in `again(..)` to get a `Start`, so the nested function must not shadow it.
+    // An endless saga calls its own name in `continue_as_new(..)` to get a `Start`, so the nested function must not
+    // shadow it.
     let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
     let function = item.named(&inner);
     let function = if sound { super::conversions::explicit(saga, function) } else { function };

@@ -123,8 +123,8 @@ fn needs_output(settings: &Settings) -> bool {
     settings.get_inside("compensable", "needs").is_some()
 }
 
-/// Returns whether an undo in the same file takes `Made<'_, T>` or an `Option`. Such an undo is passed that type even
-/// if the step declares `needs = output`.
+/// Returns whether an undo in the same file takes `StepOutput<'_, T>` or an `Option`. Such an undo is passed that type
+/// even if the step declares `needs = output`.
 fn takes_made(undo: &Path) -> bool {
     let function = undo.get_ident().and_then(|name| source::around(name)?.function(name, "Cx"));
     let is_optional = |ty: &Type| {

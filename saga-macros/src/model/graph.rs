@@ -12,7 +12,7 @@ pub(crate) struct Graph {
     pub(crate) nodes: Vec<GraphNode>,
     /// The distinct awaited paths, without generic arguments.
     pub(crate) paths: Vec<Path>,
-    /// The type argument of `show_state`, if the body calls it.
+    /// The type argument of `publish_state`, if the body calls it.
     pub(crate) state: Option<AngleBracketedGenericArguments>,
     /// The calls of parts and branching macros, innermost first.
     pub(crate) compounds: Vec<Compound>,
@@ -120,7 +120,7 @@ pub(crate) enum Kind {
     Return(Returned),
 }
 
-/// The argument that `again` passes for a parameter.
+/// The argument that `continue_as_new` passes for a parameter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NextInput {
     Same,
@@ -307,7 +307,7 @@ impl Graph {
         self.nodes.len() == other.nodes.len() && self.nodes.iter().zip(&other.nodes).all(is_same)
     }
 
-    /// Returns whether the body calls `again`.
+    /// Returns whether the body calls `continue_as_new`.
     pub(crate) fn is_endless(&self) -> bool {
         self.nodes.iter().any(|node| matches!(node.kind, Kind::Again { .. }))
     }

@@ -54,7 +54,7 @@ fn with_undo(step: &str, undo: &str) -> String {
 }
 
 fn with_check(step: &str, check: &str) -> String {
-    let check = format!("async fn look(cx: &StepCx<Bank>, id: u64) -> Result<Found<()>, No> {{ {check} }}");
+    let check = format!("async fn look(cx: &StepCx<Bank>, id: u64) -> Result<CheckResult<()>, No> {{ {check} }}");
     expansion("irreversible, not_idempotent, verifiable(check = look)", step, &check)
 }
 

@@ -3,7 +3,7 @@
 use super::blob_store;
 use super::failures::last_failure;
 use crate::contract::{Class, Retry, StepContract};
-use crate::exchange::{FailureReport, Found, KEY_REUSED};
+use crate::exchange::{FailureReport, CheckResult, KEY_REUSED};
 use crate::journal::{By, Entry, Look, Phase, Run, StepState};
 use crate::key::{Conflict, UsedForms};
 use crate::payload::Payload;
@@ -23,7 +23,7 @@ pub enum Outcome {
     /// The step returned this output.
     Done(Payload),
     /// The check returned this answer.
-    Found(Found<Payload>),
+    Found(CheckResult<Payload>),
     /// The undo succeeded.
     Undone,
     /// The attempt failed. The payload is the step's own error, if it returned one.
@@ -111,13 +111,13 @@ pub fn outcome(
     };
     vec![match outcome {
         Outcome::Done(output) => Entry::StepDone { call, output, by: By::Reply },
-        Outcome::Found(Found::Applied(output)) => Entry::StepDone { call, output, by: By::Check },
-        Outcome::Found(Found::NotApplied) => not_found(run, step, contract, call, started, jitter),
-        Outcome::Found(Found::Pending) => {
+        Outcome::Found(CheckResult::Applied(output)) => Entry::StepDone { call, output, by: By::Check },
+        Outcome::Found(CheckResult::NotApplied) => not_found(run, step, contract, call, started, jitter),
+        Outcome::Found(CheckResult::Pending) => {
             let again_in = next_check_delay(step, contract, jitter);
             Entry::Looked { call, found: Look::Pending, again_in }
         }
-        Outcome::Found(Found::CannotTell) => Entry::Looked { call, found: Look::CannotTell, again_in: None },
+        Outcome::Found(CheckResult::CannotTell) => Entry::Looked { call, found: Look::CannotTell, again_in: None },
         Outcome::Undone => Entry::Undone { call, by: By::Reply },
         Outcome::Interrupted => Entry::AttemptInterrupted { call, phase },
         Outcome::Deferred(report, error, wait) => {

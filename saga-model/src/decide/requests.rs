@@ -226,7 +226,7 @@ fn describe_request(request: &Request) -> String {
         RequestKind::Again { .. } => "the next turn".to_owned(),
         RequestKind::Detach { saga, .. } => format!("the start of `{saga}`"),
         RequestKind::Withdraw { .. } | RequestKind::Withdrawn => "the end of a race".to_owned(),
-        RequestKind::Show { .. } => "`show_state`".to_owned(),
+        RequestKind::Show { .. } => "`publish_state`".to_owned(),
         RequestKind::Reply { to, .. } => format!("the answer to the request of call {to}"),
         RequestKind::Now => "`now`".to_owned(),
         RequestKind::Uuid => "`new_uuid`".to_owned(),

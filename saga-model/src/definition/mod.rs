@@ -105,7 +105,7 @@ pub enum NodeKind {
     /// The body returns.
     Return(Returned),
     /// An awaited future that is neither a step nor a wait, which is always an error. The string selects the message:
-    /// `saga`, `part` or `again` if one of those is misused, and empty for any other future.
+    /// `saga`, `part` or `continue_as_new` if one of those is misused, and empty for any other future.
     NotJournaled(&'static str),
 }
 
@@ -233,7 +233,7 @@ impl Definition {
         node < count
     }
 
-    /// Returns whether the body can call `again`.
+    /// Returns whether the body can call `continue_as_new`.
     pub const fn is_endless(&self) -> bool {
         self.has_mark(markers::AGAIN)
     }

@@ -20,7 +20,7 @@
 //! | `^` | the start |
 //! | `sN:` | step number `N` |
 //! | `uN:M:` | the undo with number `N`, of step number `M` |
-//! | `w`, `b`, `a`, `r` | a wait, a branch, `again`, a race |
+//! | `w`, `b`, `a`, `r` | a wait, a branch, `continue_as_new`, a race |
 //! | `k`, `z` | the start and the end of `undo_on_error!` |
 //! | `f`, `n`, `j` | a fork, the end of a branch, a join |
 //! | `o`, `e`, `x` | a return of `Ok`, of `Err`, or of either |

@@ -161,7 +161,9 @@ pub fn cut(text: &str) -> String {
 
 /// The result of a step's check: whether the effect exists.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Found<T> {
+#[serde(rename = "Found")]
+#[doc(alias = "Found")]
+pub enum CheckResult<T> {
     /// The effect exists, and this is its output.
     Applied(T),
     /// The effect does not exist. The engine trusts this only after the settle time that the step declares, because a

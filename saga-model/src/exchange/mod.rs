@@ -9,7 +9,7 @@ mod inputs;
 mod part_stubs;
 
 pub use failure::{
-    BLOB_STORE_FAILED, Failure, FailureReport, Found, KEY_MISMATCH, KEY_REUSED, StepError, StepErrorRecord, Unanswered,
+    BLOB_STORE_FAILED, Failure, FailureReport, CheckResult, KEY_MISMATCH, KEY_REUSED, StepError, StepErrorRecord, Unanswered,
     catch_panic, cut, display_safely,
 };
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};

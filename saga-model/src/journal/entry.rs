@@ -350,7 +350,7 @@ pub enum Entry {
     },
     /// The body published a state, replacing the previous one. Since journal format 2.
     StateShown {
-        /// The number of the `show_state` call.
+        /// The number of the `publish_state` call.
         call: CallNumber,
         /// The serialized state.
         state: Payload,

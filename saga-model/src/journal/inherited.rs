@@ -28,8 +28,15 @@ impl Run {
     }
 
     /// Returns the state that this run published last, or else that of the previous turn.
-    pub fn shown_state(&self) -> Option<&Payload> {
+    #[doc(alias = "shown_state")]
+    pub fn published_state(&self) -> Option<&Payload> {
         self.shown.as_deref().or_else(|| self.rare.as_ref()?.carried_state.as_ref())
+    }
+
+    /// The former name of [`Self::published_state`].
+    #[doc(hidden)]
+    pub fn shown_state(&self) -> Option<&Payload> {
+        self.published_state()
     }
 
     /// Returns whether the journal records that the run uses blobs of `owner`.

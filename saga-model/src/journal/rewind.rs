@@ -93,7 +93,7 @@ impl Run {
         self.is_next(call)?;
         self.withdraw(call, &(to.0..call.0).map(CallNumber).collect::<Vec<CallNumber>>())?;
         self.rare().withdrawn.push(to.0..call.0 + 1);
-        self.restore_shown_state(to);
+        self.restore_published_state(to);
         Ok(())
     }
 }

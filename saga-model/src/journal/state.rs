@@ -213,7 +213,7 @@ pub enum ValueKind<'a> {
     Withdrawal,
     /// A placeholder for a call whose branch lost before the call started.
     NeverBegan,
-    /// A call of `show_state`.
+    /// A call of `publish_state`.
     ShowState,
     /// The answer to the request that this wait received.
     Answer(CallNumber),

@@ -17,7 +17,7 @@ impl Run {
     }
 
     /// Restores the state that was shown when the step `to` started.
-    pub(super) fn restore_shown_state(&mut self, to: CallNumber) {
+    pub(super) fn restore_published_state(&mut self, to: CallNumber) {
         let replaced = &mut self.rare().replaced_states;
         let first = replaced.partition_point(|(call, _)| *call < to);
         if let Some((_, state)) = replaced.split_off(first).into_iter().next() {

@@ -56,10 +56,17 @@ impl RunPage {
         self.moments.iter().filter(|entry| entry.kind == "labelled").map(|entry| entry.words.as_str())
     }
 
-    /// Returns the latest state that the saga published with `show_state`, as JSON text, masked and truncated as
+    /// Returns the latest state that the saga published with `publish_state`, as JSON text, masked and truncated as
     /// needed.
-    pub fn shown_state(&self) -> Option<&str> {
+    #[doc(alias = "shown_state")]
+    pub fn published_state(&self) -> Option<&str> {
         self.moments.iter().rfind(|entry| sets_state(entry))?.payload.as_deref()
+    }
+
+    /// The former name of [`Self::published_state`].
+    #[doc(hidden)]
+    pub fn shown_state(&self) -> Option<&str> {
+        self.published_state()
     }
 }
 
@@ -135,7 +142,7 @@ impl Operator {
         // A rewind entry has no payload, so show the state that it restored.
         if let Some(last) = moments.iter_mut().rfind(|entry| sets_state(entry)).filter(|last| last.kind == "went_back")
         {
-            last.payload = folded.as_ref().and_then(Run::shown_state).map(value);
+            last.payload = folded.as_ref().and_then(Run::published_state).map(value);
         }
         let page = RunPage {
             status,

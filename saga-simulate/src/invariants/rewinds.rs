@@ -1,4 +1,4 @@
-//! A rewind repeats only the effects in its preview, and resets the state that `show_state` published. A branch that
+//! A rewind repeats only the effects in its preview, and resets the state that `publish_state` published. A branch that
 //! loses a race leaves no detached run.
 
 use super::commit::Commit;
@@ -51,7 +51,7 @@ pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
             Entry::StateShown { call, state } if !run.is_rewound(call) => Some(state),
             _ => None,
         });
-        // A turn that has not called `show_state` inherits the previous turn's state.
+        // A turn that has not called `publish_state` inherits the previous turn's state.
         let is_inherited = shown.is_none() && run.turn > 1;
         if !is_inherited && run.shown.as_deref().map(|state| state.bytes()) != shown.as_ref().map(|state| state.bytes())
         {

@@ -7,7 +7,7 @@ use super::link::{Link, Sent};
 use crate::choice::Choice;
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
-use saga_model::exchange::Found;
+use saga_model::exchange::CheckResult;
 use saga_model::journal::Phase;
 
 /// Returns a description of the mistake, if there is one. A wrong class counts even if the engine has corrected it.
@@ -27,10 +27,10 @@ pub(crate) fn check(link: &Link, outcome: &Outcome, returned_class: Option<Class
             let failed = unresolved(&sent).find(|failed| failed.has_effect || remains);
             failed.map(|failed| swallowed(failed, "Ok", "the effect may be left behind"))
         }
-        (Phase::Check, Outcome::Found(Found::NotApplied)) => {
+        (Phase::Check, Outcome::Found(CheckResult::NotApplied)) => {
             unresolved(&sent).next().map(|failed| swallowed(failed, "NotApplied", "it may miss an existing effect"))
         }
-        (Phase::Check, Outcome::Found(Found::Applied(_))) if sent.iter().all(hides_status) => {
+        (Phase::Check, Outcome::Found(CheckResult::Applied(_))) if sent.iter().all(hides_status) => {
             sent.last().map(|failed| swallowed(failed, "Applied", "it may report an effect that does not exist"))
         }
         (Phase::Forward | Phase::Undo, Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) => {

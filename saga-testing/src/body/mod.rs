@@ -16,7 +16,7 @@ use driver::{Driver, Stub};
 use inputs::{NOT_A_CALL, Reply, Respond, step_reply};
 use real_steps::RealSteps;
 use saga_engine::authoring::{
-    Answers, Awaits, Found, Part, Request, RunsOn, SagaType, Signal, Start, Step, definition_of_part, test_hooks,
+    Answers, Awaits, CheckResult, Part, Request, RunsOn, SagaType, Signal, Start, Step, definition_of_part, test_hooks,
 };
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::definition_of;
@@ -119,21 +119,22 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
         )
     }
 
-    /// Replaces the check of a step: `.check(charge, |_| Found::NotApplied)`. Only an unknown outcome leads to a check.
+    /// Replaces the check of a step: `.check(charge, |_| CheckResult::NotApplied)`. Only an unknown outcome leads to a
+    /// check.
     pub fn check<F: Callable<Signature>, Signature>(
         self,
         _step: F,
-        mut check: impl FnMut(F::Inputs) -> Found<F::Output> + 'a,
+        mut check: impl FnMut(F::Inputs) -> CheckResult<F::Output> + 'a,
     ) -> Self {
         let respond = Respond::Call(Box::new(move |inputs| {
             Ok(Reply::Step(Outcome::Found(match check(F::read(inputs)?) {
-                Found::Applied(output) => match F::reply(Ok(output))? {
-                    Reply::Step(Outcome::Done(output)) => Found::Applied(output),
+                CheckResult::Applied(output) => match F::reply(Ok(output))? {
+                    Reply::Step(Outcome::Done(output)) => CheckResult::Applied(output),
                     _ => return Err("only a step has a check".to_owned()),
                 },
-                Found::NotApplied => Found::NotApplied,
-                Found::Pending => Found::Pending,
-                Found::CannotTell => Found::CannotTell,
+                CheckResult::NotApplied => CheckResult::NotApplied,
+                CheckResult::Pending => CheckResult::Pending,
+                CheckResult::CannotTell => CheckResult::CannotTell,
             })))
         }));
         self.add_stub(F::target(), Phase::Check, respond)
@@ -299,7 +300,7 @@ fn describe_end<T>(outcome: &BodyOutcome<T, impl fmt::Display>) -> String {
         BodyOutcome::Refused(error) => format!("the body failed: {error}"),
         BodyOutcome::Cancelled => "the run was cancelled".to_owned(),
         BodyOutcome::DeadlineExceeded => "the saga's deadline passed".to_owned(),
-        BodyOutcome::Again => "the last turn called `again`: to run more turns, use `.turns(..)`".to_owned(),
+        BodyOutcome::Again => "the last turn called `continue_as_new`: to run more turns, use `.turns(..)`".to_owned(),
         BodyOutcome::InReview(reason) => format!("a review opened: {reason}"),
     }
 }

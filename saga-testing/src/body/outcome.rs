@@ -21,7 +21,7 @@ pub enum BodyOutcome<T, E> {
     Cancelled,
     /// The saga's deadline passed, and its effects were undone.
     DeadlineExceeded,
-    /// The last turn that [`BodyTest::turns`](crate::BodyTest::turns) allows called `again`.
+    /// The last turn that [`BodyTest::turns`](crate::BodyTest::turns) allows called `continue_as_new`.
     Again,
     /// The run waits for a person's decision. Contains the message of the failure that opened the review.
     InReview(String),
@@ -82,7 +82,7 @@ impl<S: SagaType> BodyRun<S> {
         inputs.unwrap_or_else(|error| fail(format_args!("the inputs of `{}` cannot be deserialized: {error}", F::NAME)))
     }
 
-    /// Returns the states that the body published with `show_state`, in order.
+    /// Returns the states that the body published with `publish_state`, in order.
     pub fn shown<State: Journaled>(&self) -> Vec<State>
     where
         S: Shows<State>,

@@ -13,7 +13,7 @@ use super::report::{Experiment, Verdict};
 use super::trial::{Abort, Reply, Trial, has_settle};
 use crate::duration_text;
 use saga_model::contract::{Idempotency, OnUnknown, StepContract};
-use saga_model::exchange::Found;
+use saga_model::exchange::CheckResult;
 use saga_model::payload::Payload;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -59,7 +59,7 @@ const NEEDS_OUTPUT: &str = "declare `compensable(undo = .., needs = output)` wit
 const USE_EFFECT_KEY: &str = "look the effect up by `cx.effect_key()`, in the form in which the step sends it";
 const FRESH_INPUTS: &str = "if the inputs identify the effect, generate new inputs for each call of the test";
 const UNDONE_ONCE: &str = "both undos succeeded, and only the first changed the count";
-const NO_RECORD: &str = "return `Found::NotApplied` instead of an error if the service has no record";
+const NO_RECORD: &str = "return `CheckResult::NotApplied` instead of an error if the service has no record";
 
 /// Returns why the declaration does not depend on the experiment, or `None` if it does.
 fn exemption(experiment: Experiment, contract: &StepContract) -> Option<&'static str> {
@@ -221,35 +221,35 @@ impl Lab<'_> {
         let trial = self.trial().await?;
         let output = trial.send().await?;
         let (settle, mut missed, mut found_after) = (trial.settle(), false, Duration::ZERO);
-        let is_final = |found: &Found<Payload>, elapsed: Duration| {
+        let is_final = |found: &CheckResult<Payload>, elapsed: Duration| {
             // The engine trusts "not applied" from a check that starts after `settle`.
-            missed |= *found == Found::NotApplied && (elapsed >= settle || !has_settle(trial.contract()));
+            missed |= *found == CheckResult::NotApplied && (elapsed >= settle || !has_settle(trial.contract()));
             found_after = elapsed;
-            matches!(found, Found::Applied(_) | Found::CannotTell)
+            matches!(found, CheckResult::Applied(_) | CheckResult::CannotTell)
         };
         let found = trial.check_until(is_final).await?;
         let after = duration_text(found_after);
-        if matches!(found, Ok(Found::Applied(_))) {
+        if matches!(found, Ok(CheckResult::Applied(_))) {
             (self.check_works, self.lag) = (true, self.lag.max(found_after));
         }
         match found {
-            Ok(Found::Applied(_)) if missed => violated(
+            Ok(CheckResult::Applied(_)) if missed => violated(
                 format!("the check returned `NotApplied` after `settle`, but found the effect after {after}"),
                 format!(
                     "declare `verifiable(check = .., settle = \"{}\")` or longer",
                     duration_text(Duration::from_secs(found_after.as_secs() * 2 + 2))
                 ),
             ),
-            Ok(Found::Applied(found)) if !trial.request.is_same_output(&found, &output) => violated(
+            Ok(CheckResult::Applied(found)) if !trial.request.is_same_output(&found, &output) => violated(
                 format!("the step returned {}, but the check returned {}", trial.show(&output), trial.show(&found)),
                 "return the step's output from the check, because the body and the undo get it after a lost reply",
             ),
-            Ok(Found::Applied(_)) => holds("the check returned the step's output"),
+            Ok(CheckResult::Applied(_)) => holds("the check returned the step's output"),
             Ok(_) if missed => violated(
                 format!("the check returned `NotApplied`, and had not found the effect after {after}"),
                 format!("{USE_EFFECT_KEY}; if the lookup lags, raise `settle` in `verifiable(..)`"),
             ),
-            Ok(Found::CannotTell) => unobserved(
+            Ok(CheckResult::CannotTell) => unobserved(
                 "the check returned `CannotTell` for an effect that exists",
                 format!("{USE_EFFECT_KEY}; if that is impossible, replace `verifiable` with `unknown = review`"),
             ),
@@ -264,16 +264,16 @@ impl Lab<'_> {
             self.bystander().await?;
         }
         let trial = self.trial().await?;
-        match trial.check_until(|found, _| *found != Found::Pending).await.map_err(if_up(NO_RECORD))? {
-            Ok(Found::NotApplied) => holds("the check returned `NotApplied`"),
-            Ok(Found::CannotTell) => holds("the check returned `CannotTell`"),
-            Ok(Found::Applied(output)) => self.confuses_calls(
+        match trial.check_until(|found, _| *found != CheckResult::Pending).await.map_err(if_up(NO_RECORD))? {
+            Ok(CheckResult::NotApplied) => holds("the check returned `NotApplied`"),
+            Ok(CheckResult::CannotTell) => holds("the check returned `CannotTell`"),
+            Ok(CheckResult::Applied(output)) => self.confuses_calls(
                 format!("the check returned {} for a key that was never sent", trial.show(&output)),
                 USE_EFFECT_KEY,
             ),
-            Ok(Found::Pending) => violated(
+            Ok(CheckResult::Pending) => violated(
                 "the check kept returning `Pending` for a key that was never sent",
-                "return `Found::NotApplied` if the service has no record, and cover its lag with `settle`",
+                "return `CheckResult::NotApplied` if the service has no record, and cover its lag with `settle`",
             ),
             Err(refusal) => violated(format!("the check was refused: {refusal}"), NO_RECORD),
         }
@@ -338,7 +338,7 @@ impl Lab<'_> {
         };
         let found = if needs_output || !is_counted { self.find(&trial).await? } else { None };
         let by_key =
-            "if the output is `Made::Unknown`, undo by `cx.effect_key()`, in the form in which the step sends it";
+            "if the output is `StepOutput::Unknown`, undo by `cx.effect_key()`, in the form in which the step sends it";
         let (made, advice) = match &found {
             None if needs_output => {
                 return unobserved("the check did not find the output that the undo needs", "correct the check first");
@@ -391,7 +391,7 @@ impl Lab<'_> {
         match before {
             Some(_) if own == Some(0) && other == before => holds("the undo succeeded, and the count did not change"),
             Some(_) => self.confuses_calls("the undo changed the count, although its step was never sent", &advice),
-            None if was_found && bystander.check().await? == Ok(Found::NotApplied) => {
+            None if was_found && bystander.check().await? == Ok(CheckResult::NotApplied) => {
                 self.confuses_calls("the undo removed the effect of another call", &advice)
             }
             None => self.needs_count("the undo succeeded, which does not show that it changed nothing"),
@@ -461,10 +461,10 @@ impl Lab<'_> {
         }
         let found = if self.check_works { trial.check().await?.ok() } else { None };
         match found {
-            Some(Found::Applied(_)) if self.check_sees_undo => {
+            Some(CheckResult::Applied(_)) if self.check_sees_undo => {
                 violated("the check finds the effect of the late request, and nothing would undo it", fix)
             }
-            Some(Found::NotApplied) => holds("the check finds no effect of the late request"),
+            Some(CheckResult::NotApplied) => holds("the check finds no effect of the late request"),
             _ if is_refused => holds("the service refused the late request"),
             _ => self.needs_count("the reply to the late request does not show whether it took effect"),
         }

@@ -14,7 +14,7 @@ pub enum Experiment {
     CheckSeesNothing,
     /// The undo is sent twice. It must succeed both times, and undo the effect once.
     UndoTwice,
-    /// The step's reply is discarded. The undo gets `Made::Unknown`, or the check's output if it needs one.
+    /// The step's reply is discarded. The undo gets `StepOutput::Unknown`, or the check's output if it needs one.
     UndoAfterLostReply,
     /// The undo is sent without the step. It must succeed, and leave another effect alone.
     UndoOfNothing,

@@ -2,7 +2,7 @@
 
 use crate::attempt::{Effect, FIRST_DELAY, MAX_DELAY, PANICKED, Request, Success, TIMED_OUT, TestRun};
 use saga_model::contract::{Class, StepContract, Verification};
-use saga_model::exchange::Found;
+use saga_model::exchange::CheckResult;
 use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use std::cell::Cell;
@@ -160,7 +160,7 @@ impl<'a> Trial<'a> {
         Ok(self.call(&self.request.repeated(), Phase::Undo, made).await?.map(drop))
     }
 
-    pub(super) async fn check(&self) -> Result<Refusable<Found<Payload>>, Abort> {
+    pub(super) async fn check(&self) -> Result<Refusable<CheckResult<Payload>>, Abort> {
         match self.call(&self.request, Phase::Check, None).await? {
             Ok(Success::Found(found)) => Ok(Ok(found)),
             Ok(_) => Err(Abort::failed("the check returned no answer")),
@@ -171,8 +171,8 @@ impl<'a> Trial<'a> {
     /// Polls the check until `is_expected` accepts its answer, or `settle` and the wait have passed.
     pub(super) async fn check_until(
         &self,
-        mut is_expected: impl FnMut(&Found<Payload>, Duration) -> bool,
-    ) -> Result<Refusable<Found<Payload>>, Abort> {
+        mut is_expected: impl FnMut(&CheckResult<Payload>, Duration) -> bool,
+    ) -> Result<Refusable<CheckResult<Payload>>, Abort> {
         let mut poller = Poller::new(self.settle(), self.wait);
         loop {
             let elapsed = poller.started.elapsed();
@@ -301,7 +301,7 @@ async fn undo(run: &TestRun, request: &Request, mut output: Option<Payload>) -> 
         && let Some(verification) = contract.verification
     {
         sleep(verification.settle).await;
-        if let Ok(Success::Found(Found::Applied(found))) = request.send(run, Phase::Check, None).await {
+        if let Ok(Success::Found(CheckResult::Applied(found))) = request.send(run, Phase::Check, None).await {
             output = Some(found);
         }
     }

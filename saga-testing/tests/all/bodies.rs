@@ -4,8 +4,8 @@ use crate::gateway::{GatewayError, add_fee, authorize, capture, charge};
 use saga_core::testing::{BodyOutcome, body};
 use saga_core::time::{days, hours, minutes, seconds};
 use saga_core::{
-    Found, Made, PlainFailure, Saga, Signal, StepCx, Timestamp, UndoCx, again, all, answer_request, child, first,
-    new_uuid, now, part, request, saga, show_state, signal, sleep, start_detached, step,
+    CheckResult, StepOutput, PlainFailure, Saga, Signal, StepCx, Timestamp, UndoCx, continue_as_new, all, answer_request, child, first,
+    new_uuid, now, part, request, saga, publish_state, signal, sleep, start_detached, step,
 };
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ async fn reserve(_cx: &StepCx, _title: &str, _copies: u32) -> Result<u64, Gatewa
     unreachable!()
 }
 
-async fn release(_: &UndoCx, _: &str, _: u32, _: Made<'_, u64>) -> Result<(), GatewayError> {
+async fn release(_: &UndoCx, _: &str, _: u32, _: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     unreachable!()
 }
 
@@ -66,7 +66,7 @@ fn a_transient_error_is_retried() {
 
 #[test]
 fn an_unknown_outcome_is_checked() {
-    let run = reserved().stub(charge, |_| Err(GatewayError::Lost)).check(charge, |_| Found::NotApplied).run();
+    let run = reserved().stub(charge, |_| Err(GatewayError::Lost)).check(charge, |_| CheckResult::NotApplied).run();
     assert_eq!(run.calls()[1..4], ["charge(900)", "check charge(900)", "undo charge(900)"]);
     assert_eq!(run.undone(), ["reserve"]);
 }
@@ -320,10 +320,10 @@ struct Add(u32);
 
 #[saga(version = 1, owner = "shop")]
 async fn counter(cx: &mut Saga, total: u32) -> Result<(Timestamp, bool), PlainFailure> {
-    show_state::<u32>(cx, total).await;
+    publish_state::<u32>(cx, total).await;
     if let Some((Add(more), reply)) = request::<Add>(cx).within(days(1)).await {
         answer_request(cx, reply, total + more).await;
-        return again(cx, counter(total + more)).await;
+        return continue_as_new(cx, counter(total + more)).await;
     }
     let (one, another) = (new_uuid(cx).await, new_uuid(cx).await);
     Ok((now(cx).await, one != another))

@@ -5,7 +5,7 @@ use saga_core::contract::Retry;
 use saga_core::testing::{BodyOutcome, body};
 use saga_core::time::{hours, minutes, seconds};
 use saga_core::{
-    Done, Found, Limit, PlainFailure, Saga, Signal, StepCx, all, child, join, part, saga, signal, since,
+    Done, CheckResult, Limit, PlainFailure, Saga, Signal, StepCx, all, child, join, part, saga, signal, since,
     start_detached, step, undo, undo_on_error,
 };
 use serde::{Deserialize, Serialize};
@@ -79,7 +79,7 @@ async fn payment(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[test]
 fn a_check_waits_for_settle_before_the_step_is_sent_again() {
     let mut results = vec![Ok(1), Err(GatewayError::Lost)];
-    let test = body(payment()).stub(authorize, |_| results.pop().unwrap()).check(authorize, |_| Found::NotApplied);
+    let test = body(payment()).stub(authorize, |_| results.pop().unwrap()).check(authorize, |_| CheckResult::NotApplied);
     let run = test.stub(capture, |_| Ok(())).run();
     assert!(run.elapsed() >= seconds(3) && run.outcome == BodyOutcome::Completed(()), "{run:?}");
 }
@@ -108,7 +108,7 @@ fn a_stub_for_a_detached_run_is_explained() {
 #[should_panic(expected = "`capture` has no check: it does not declare `verifiable`")]
 fn a_stub_for_a_missing_check_is_explained() {
     let test = body(payment()).stub(authorize, |_| Ok(1)).stub(capture, |_| Err(GatewayError::Lost));
-    drop(test.check(capture, |_| Found::NotApplied).run());
+    drop(test.check(capture, |_| CheckResult::NotApplied).run());
 }
 
 #[test]

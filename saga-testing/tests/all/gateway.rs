@@ -1,6 +1,6 @@
 //! A fake payment service with optional flaws, and the steps that call it.
 
-use saga_core::{Done, Failure, Found, Made, StepCx, UndoCx, step, time::seconds};
+use saga_core::{Done, Failure, CheckResult, StepOutput, StepCx, UndoCx, step, time::seconds};
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -97,7 +97,7 @@ impl Gateway {
         Ok(state.charges.len() - 1)
     }
 
-    fn find(&self, key: &str) -> Found<usize> {
+    fn find(&self, key: &str) -> CheckResult<usize> {
         let lag = if self.has(Flaw::LookupLags) { seconds(2) } else { Duration::ZERO };
         let found = self.state().charges.iter().position(|charge| {
             (charge.key == key || self.has(Flaw::LookupFindsAnyCharge))
@@ -105,7 +105,7 @@ impl Gateway {
                 && charge.at.elapsed() >= lag
                 && !self.has(Flaw::LookupFindsNothing)
         });
-        found.map_or(Found::NotApplied, |id| Found::Applied(id + usize::from(self.has(Flaw::LookupReturnsAnotherId))))
+        found.map_or(CheckResult::NotApplied, |id| CheckResult::Applied(id + usize::from(self.has(Flaw::LookupReturnsAnotherId))))
     }
 
     fn refund(&self, key: &str, id: Option<usize>) -> Result<(), GatewayError> {
@@ -134,11 +134,11 @@ pub async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<usize, GatewayEr
     cx.env().charge(cx.key(), cents)
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, made: Made<'_, usize>) -> Result<(), GatewayError> {
-    cx.env().refund(cx.effect_key(), if let Made::Known(id) = made { Some(*id) } else { None })
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, made: StepOutput<'_, usize>) -> Result<(), GatewayError> {
+    cx.env().refund(cx.effect_key(), if let StepOutput::Known(id) = made { Some(*id) } else { None })
 }
 
-pub async fn find_charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<Found<usize>, GatewayError> {
+pub async fn find_charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<CheckResult<usize>, GatewayError> {
     Ok(cx.env().find(cx.effect_key()))
 }
 
@@ -168,6 +168,6 @@ pub async fn add_fee(cx: &StepCx<Gateway>, _payment: &Done<authorize>) -> Result
     cx.env().charge(cx.key(), 1).map(drop)
 }
 
-pub async fn remove_fee(cx: &UndoCx<Gateway>, _: &Done<authorize>, _: Made<'_, ()>) -> Result<(), GatewayError> {
+pub async fn remove_fee(cx: &UndoCx<Gateway>, _: &Done<authorize>, _: StepOutput<'_, ()>) -> Result<(), GatewayError> {
     cx.env().refund(cx.effect_key(), None)
 }

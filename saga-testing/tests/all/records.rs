@@ -5,7 +5,7 @@ use saga_core::testing::Experiment::*;
 use saga_core::testing::Verdict::*;
 use saga_core::testing::{ContractReport, contract, contract_with};
 use saga_core::time::seconds;
-use saga_core::{Found, KeyForm, Made, PlainFailure, StepCx, UndoCx, step};
+use saga_core::{CheckResult, KeyForm, StepOutput, PlainFailure, StepCx, UndoCx, step};
 use std::error::Error;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -89,7 +89,7 @@ async fn create(cx: &StepCx<Records>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-async fn retire(cx: &UndoCx<Records>, _: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn retire(cx: &UndoCx<Records>, _: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().retire(cx.effect_key());
     Ok(())
 }
@@ -130,8 +130,8 @@ async fn put(cx: &StepCx<Records>, name: String) -> Result<bool, PlainFailure> {
     Ok(is_new)
 }
 
-async fn get(cx: &StepCx<Records>, name: String) -> Result<Found<bool>, PlainFailure> {
-    Ok(if cx.env().visible(&name) { Found::Applied(true) } else { Found::NotApplied })
+async fn get(cx: &StepCx<Records>, name: String) -> Result<CheckResult<bool>, PlainFailure> {
+    Ok(if cx.env().visible(&name) { CheckResult::Applied(true) } else { CheckResult::NotApplied })
 }
 
 fn fresh_names() -> impl FnMut() -> String {
@@ -158,13 +158,13 @@ async fn upsert(cx: &StepCx<Records>, name: String) -> Result<(), PlainFailure> 
     Ok(())
 }
 
-async fn delete(cx: &UndoCx<Records>, name: String, _: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn delete(cx: &UndoCx<Records>, name: String, _: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().remove(&name);
     Ok(())
 }
 
-async fn exists(cx: &StepCx<Records>, name: String) -> Result<Found<()>, PlainFailure> {
-    Ok(if cx.env().visible(&name) { Found::Applied(()) } else { Found::NotApplied })
+async fn exists(cx: &StepCx<Records>, name: String) -> Result<CheckResult<()>, PlainFailure> {
+    Ok(if cx.env().visible(&name) { CheckResult::Applied(()) } else { CheckResult::NotApplied })
 }
 
 #[tokio::test(start_paused = true)]
@@ -184,7 +184,7 @@ async fn search_then_create(cx: &StepCx<Records>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-async fn search(cx: &StepCx<Records>) -> Result<Found<()>, PlainFailure> {
+async fn search(cx: &StepCx<Records>) -> Result<CheckResult<()>, PlainFailure> {
     exists(cx, cx.effect_key().to_owned()).await
 }
 
@@ -213,8 +213,8 @@ async fn insert(cx: &StepCx<Records>, _undo: Mistake) -> Result<(), PlainFailure
     Ok(())
 }
 
-async fn undo_with(cx: &UndoCx<Records>, mistake: Mistake, made: Made<'_, ()>) -> Result<(), PlainFailure> {
-    let (records, key, is_known) = (cx.env(), cx.effect_key(), matches!(made, Made::Known(())));
+async fn undo_with(cx: &UndoCx<Records>, mistake: Mistake, made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
+    let (records, key, is_known) = (cx.env(), cx.effect_key(), matches!(made, StepOutput::Known(())));
     let is_repeated = is_known && records.stored(key) == 0;
     match mistake {
         Mistake::SearchesFirst if !is_known && records.was_used(key) && !records.visible(key) => {}
@@ -315,7 +315,7 @@ async fn slow(cx: &StepCx<Records>) -> Result<(), PlainFailure> {
     request.await.map_err(|error| PlainFailure::unknown(error.to_string()))
 }
 
-async fn remove(cx: &UndoCx<Records>, _: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn remove(cx: &UndoCx<Records>, _: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().remove(cx.effect_key());
     Ok(())
 }

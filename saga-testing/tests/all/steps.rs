@@ -5,7 +5,7 @@ use saga_core::blobs::{Blob, BlobError};
 use saga_core::http::step_headers;
 use saga_core::testing::TestCx;
 use saga_core::time::seconds;
-use saga_core::{Environment, Found, KeyForm, Made, PlainFailure, StepCx, UndoCx, step};
+use saga_core::{Environment, CheckResult, KeyForm, StepOutput, PlainFailure, StepCx, UndoCx, step};
 
 #[tokio::test]
 async fn a_step_its_check_and_its_undo_share_a_key() {
@@ -15,9 +15,9 @@ async fn a_step_its_check_and_its_undo_share_a_key() {
 
     let call = test.call(|cx| charge(cx, 500));
     let payment = call.run().await.unwrap();
-    assert_eq!(call.check().await, Ok(Found::Applied(*payment)));
-    assert_eq!(call.undo(Made::Unknown).await, Ok(())); // as after a lost reply
-    assert_eq!(find_charge(&call.step_cx(), 500).await, Ok(Found::NotApplied)); // a direct call
+    assert_eq!(call.check().await, Ok(CheckResult::Applied(*payment)));
+    assert_eq!(call.undo(StepOutput::Unknown).await, Ok(())); // as after a lost reply
+    assert_eq!(find_charge(&call.step_cx(), 500).await, Ok(CheckResult::NotApplied)); // a direct call
     // ANCHOR_END: step
     assert_eq!(test.env().state().charges[0].key, call.key());
     assert_eq!(call.step_cx().key_in(KeyForm::Short), call.undo_cx().effect_key_in(KeyForm::Short));
@@ -29,8 +29,8 @@ async fn a_step_its_check_and_its_undo_share_a_key() {
 #[tokio::test]
 async fn an_undo_returns_its_own_error() {
     let test = TestCx::new(Gateway::with(&[Flaw::RefusesUnknownRefund]));
-    assert_eq!(test.call(|cx| charge(cx, 5)).undo(Made::Unknown).await, Err(GatewayError::NotFound));
-    assert_eq!(refund(&test.undo_cx(), 5, Made::Known(&9)).await, Err(GatewayError::NotFound));
+    assert_eq!(test.call(|cx| charge(cx, 5)).undo(StepOutput::Unknown).await, Err(GatewayError::NotFound));
+    assert_eq!(refund(&test.undo_cx(), 5, StepOutput::Known(&9)).await, Err(GatewayError::NotFound));
 }
 
 #[tokio::test]
@@ -74,13 +74,13 @@ async fn the_context_reports_what_the_test_sets() {
 async fn an_undo_with_another_error_type_gets_a_hint() {
     let test = TestCx::new(());
     test.cancel();
-    drop(test.call(inspect).undo(Made::Unknown).await);
+    drop(test.call(inspect).undo(StepOutput::Unknown).await);
 }
 
 #[tokio::test]
 #[should_panic(expected = "`authorize` declares `needs = output`")]
 async fn an_undo_that_needs_the_output_rejects_unknown() {
-    drop(TestCx::new(Gateway::default()).call(|cx| authorize(cx, 5)).undo(Made::Unknown).await);
+    drop(TestCx::new(Gateway::default()).call(|cx| authorize(cx, 5)).undo(StepOutput::Unknown).await);
 }
 
 #[step(read_only, idempotent, timeout = "2s")]

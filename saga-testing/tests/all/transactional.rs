@@ -3,7 +3,7 @@
 use crate::gateway::{Gateway, charge};
 use saga_core::simulate::explore;
 use saga_core::testing::{BodyOutcome, TestCx, body, without_store};
-use saga_core::{Client, Environment, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Client, Environment, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use saga_sqlite::{SqliteOptions, SqliteStore, SqliteTransaction};
 use std::sync::Arc;
 
@@ -45,7 +45,7 @@ async fn a_transaction_commits_only_if_the_step_succeeds() {
     let call = test.call(|cx| deduct(cx, 2));
     let made = call.run().await.unwrap();
     assert_eq!(units(), 3);
-    call.undo(Made::Known(&made)).await.unwrap();
+    call.undo(StepOutput::Known(&made)).await.unwrap();
     assert_eq!(units(), 5);
 
     let runs = Client::new(Arc::new(store)).runs(Default::default(), saga_core::store::Page::first(10)).await.unwrap();

@@ -6,7 +6,7 @@ use crate::ledger_client::{LedgerClient, LedgerError};
 use crate::steps::{archive, charge, deliver, mark, post, print, publish, read, reserve, ticket};
 use saga_core::time::{millis, seconds};
 use saga_core::{
-    CancelAnswer, Client, ClientError, EngineBuilder, RunId, Saga, Signal, StepError, child, join, saga, signal, sleep,
+    CancelResult, Client, ClientError, EngineBuilder, RunId, Saga, Signal, StepError, child, join, saga, signal, sleep,
 };
 use serde::{Deserialize, Serialize};
 
@@ -167,7 +167,7 @@ macro_rules! classes {
         ///
         /// # Errors
         /// Returns an error if the class is unknown or the client fails.
-        pub async fn cancel(client: &Client, class: &str, run: RunId) -> Result<CancelAnswer, ClientError> {
+        pub async fn cancel(client: &Client, class: &str, run: RunId) -> Result<CancelResult, ClientError> {
             match class {
                 $(stringify!($saga) => client.run::<$saga>(run).await?.cancel("tester", "no worker is running").await,)*
                 other => Err(ClientError::Journal(format!("unknown class {other}"))),

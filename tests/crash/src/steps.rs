@@ -3,7 +3,7 @@
 
 use crate::ledger::{Remote, UndoTarget};
 use crate::ledger_client::{LedgerClient, LedgerError};
-use saga_core::{Done, Found, StepCx, step};
+use saga_core::{Done, CheckResult, StepCx, step};
 
 #[step(compensable(undo = unreserve, retry(max_attempts = 8, initial_interval = "20ms")), idempotent(key), timeout = "20s")]
 pub async fn reserve(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
@@ -34,7 +34,7 @@ pub async fn charge(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, Ledge
 pub async fn refund(cx: &StepCx<LedgerClient>, _item: &str, _output: Option<&u64>) -> Result<(), LedgerError> {
     cx.env().undo(cx, "charge", cx.effect_key(), UndoTarget::ByKey).await
 }
-pub async fn find_charge(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
+pub async fn find_charge(cx: &StepCx<LedgerClient>, _item: &str) -> Result<CheckResult<u64>, LedgerError> {
     cx.env().look_up(cx, "charge").await
 }
 
@@ -59,7 +59,7 @@ pub async fn ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, Ledge
 pub async fn cancel_ticket(cx: &StepCx<LedgerClient>, _item: &str, number: &u64) -> Result<(), LedgerError> {
     cx.env().undo(cx, "ticket", cx.effect_key(), UndoTarget::ByNumber(*number)).await
 }
-pub async fn find_ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
+pub async fn find_ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<CheckResult<u64>, LedgerError> {
     cx.env().look_up(cx, "ticket").await
 }
 
@@ -72,7 +72,7 @@ pub async fn find_ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found
 pub async fn archive(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "archive", cx.key(), Remote::AppliesDuplicates).await
 }
-pub async fn find_archived(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
+pub async fn find_archived(cx: &StepCx<LedgerClient>, _item: &str) -> Result<CheckResult<u64>, LedgerError> {
     cx.env().look_up(cx, "archive").await
 }
 
@@ -95,7 +95,7 @@ pub async fn publish(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<
 pub async fn print(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<u64, LedgerError> {
     cx.env().send(cx, "print", cx.key(), Remote::AppliesDuplicates).await
 }
-pub async fn find_printed(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<Found<u64>, LedgerError> {
+pub async fn find_printed(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<CheckResult<u64>, LedgerError> {
     cx.env().look_up(cx, "print").await
 }
 
@@ -108,6 +108,6 @@ pub async fn find_printed(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Re
 pub async fn deliver(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "deliver", cx.key(), Remote::AppliesDuplicates).await
 }
-pub async fn find_delivered(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
+pub async fn find_delivered(cx: &StepCx<LedgerClient>, _item: &str) -> Result<CheckResult<u64>, LedgerError> {
     cx.env().look_up(cx, "deliver").await
 }

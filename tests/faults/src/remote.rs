@@ -2,7 +2,7 @@
 //!
 //! By convention an undo is named after its step: `unreserve` undoes the effect of `reserve` in the same call.
 
-use saga_core::{Failure, Found};
+use saga_core::{Failure, CheckResult};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -237,7 +237,7 @@ impl FakeRemote {
     ///
     /// # Errors
     /// Returns [`RemoteError::Busy`] on [`Look::Busy`].
-    pub async fn look(&self, step: &'static str, key: &str) -> Result<Found<u64>, RemoteError> {
+    pub async fn look(&self, step: &'static str, key: &str) -> Result<CheckResult<u64>, RemoteError> {
         let mut state = self.state();
         let lag = state.shows_after.get(step).copied().unwrap_or_default();
         let looks = state.looks.entry(step).or_default();
@@ -245,10 +245,10 @@ impl FakeRemote {
         let is_visible =
             state.ledger.iter().any(|entry| entry.key == key && !entry.undone && entry.at.elapsed() >= lag);
         match look.unwrap_or(Look::Truth) {
-            Look::Truth if is_visible => Ok(Found::Applied(OUTPUT)),
-            Look::Truth | Look::NotApplied => Ok(Found::NotApplied),
-            Look::Pending => Ok(Found::Pending),
-            Look::CannotTell => Ok(Found::CannotTell),
+            Look::Truth if is_visible => Ok(CheckResult::Applied(OUTPUT)),
+            Look::Truth | Look::NotApplied => Ok(CheckResult::NotApplied),
+            Look::Pending => Ok(CheckResult::Pending),
+            Look::CannotTell => Ok(CheckResult::CannotTell),
             Look::Busy => Err(RemoteError::Busy),
         }
     }

@@ -183,7 +183,7 @@ impl Writer<'_> {
         }
         if is_endless {
             body.line("if turn < 3 {");
-            body.line(&format!("    return again(cx, {name}(account, turn + 1)).await;"));
+            body.line(&format!("    return continue_as_new(cx, {name}(account, turn + 1)).await;"));
             body.line("}");
         }
         let fails = !context.past_pivot && self.random.one_in(if role == Role::Root { 4 } else { 16 });
@@ -248,7 +248,7 @@ impl Writer<'_> {
             0..3 => self.wait(body, context),
             3 if body.may_respond(context) => self.request(body, context),
             4 if body.may_respond(context) && !context.in_part => {
-                body.line(&format!("show_state::<u64>(cx, {}).await;", self.statements));
+                body.line(&format!("publish_state::<u64>(cx, {}).await;", self.statements));
             }
             5 | 6 if !context.past_pivot => self.undo(body, context),
             7 | 8 if may_nest => self.join(body, context),

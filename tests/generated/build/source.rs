@@ -118,7 +118,7 @@ impl Family<'_> {
         let (all, charge) = (self.with_parts(function, version), &self.pool[CHARGE].name);
         let conditional = format!("{charge} if {}", self.pool[DELIVER].name);
         let mut keeps = Vec::from_iter((attribute == "saga" && calls(&all, charge)).then_some(&conditional));
-        if calls(&code, "again") {
+        if calls(&code, "continue_as_new") {
             let steps = self.pool.iter().filter(|step| step.class == Class::Compensable).map(|step| &step.name);
             let children = self.functions.iter().map(|other| &other.name).filter(|name| name.starts_with("child"));
             keeps.extend(steps.chain(children).filter(|name| calls(&all, name) && *name != charge));

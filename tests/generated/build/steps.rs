@@ -188,7 +188,7 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
     }
     if is_verifiable {
         source += &format!(
-            "pub async fn find_{name}(cx: &StepCx<World>, {inputs}) -> Result<Found<u64>, Declined> {{ find(cx) }}\n"
+            "pub async fn find_{name}(cx: &StepCx<World>, {inputs}) -> Result<CheckResult<u64>, Declined> {{ find(cx) }}\n"
         );
     }
     let is_lasting = matches!(class, Class::Kept | Class::Irreversible) || class == Class::NoUndo && is_reviewed;

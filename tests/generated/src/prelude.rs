@@ -108,6 +108,6 @@ pub fn revert(cx: &UndoCx<World>) -> Result<(), Declined> {
     Ok(())
 }
 
-pub fn find(cx: &StepCx<World>) -> Result<Found<u64>, Declined> {
-    Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(1) } else { Found::NotApplied })
+pub fn find(cx: &StepCx<World>) -> Result<CheckResult<u64>, Declined> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(1) } else { CheckResult::NotApplied })
 }

@@ -23,9 +23,9 @@ const CONSTRUCTS: &[&str] = &[
     "once(payment", "once(item", "provisional", "requires(",
     // Bodies.
     "undo(cx, done", "sleep(cx", "sleep_until(cx", ".forever()", "signal::<Go>", "signal::<Verdict>",
-    "signal::<Countersign>", ".matching(", "request::<", "show_state::<", "join!(", "all!(", "at most", "fail fast",
+    "signal::<Countersign>", ".matching(", "request::<", "publish_state::<", "join!(", "all!(", "at most", "fail fast",
     "first!(cx, {", "first!(cx, _item", "for _ in", ".is_err() {", "#[part]", "child(cx", "start_detached(cx",
-    "again(cx", "if since(cx", "if !since(cx", "asked::Consent", "undo_on_error!(", "all!(cx, _parcel",
+    "continue_as_new(cx", "if since(cx", "if !since(cx", "asked::Consent", "undo_on_error!(", "all!(cx, _parcel",
     "new_uuid(cx",
     // Sagas.
     "after_undo = ", "exclusive(account)", "exclusive(turn)", "deadline = ", "labels(", "keeps(", ".deploy_from(",

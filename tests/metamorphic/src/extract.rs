@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn unknown_types_and_calls_that_need_a_saga_stay() {
-        assert!(extracted("again(cx, order(id)).await").is_empty());
+        assert!(extracted("continue_as_new(cx, order(id)).await").is_empty());
         assert!(extracted("ensure!(*look(cx).await?); Ok(())").is_empty());
         let programs = extracted("let x = unknown(); ship(cx, x).await?; Ok(())");
         assert!(programs.iter().all(|program| program.contains("{ extracted(cx)")), "{programs:#?}");

@@ -4,7 +4,7 @@
 #![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
 use saga_core::simulate::World;
-use saga_core::{Done, Failure, Found, Saga, Signal, StepCx, StepError, child, join, saga, signal, step};
+use saga_core::{Done, Failure, CheckResult, Saga, Signal, StepCx, StepError, child, join, saga, signal, step};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -38,8 +38,8 @@ fn revert(cx: &StepCx<World>) -> Result<(), ServiceError> {
     Ok(())
 }
 
-fn look_up(cx: &StepCx<World>) -> Result<Found<u64>, ServiceError> {
-    Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(1) } else { Found::NotApplied })
+fn look_up(cx: &StepCx<World>) -> Result<CheckResult<u64>, ServiceError> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(1) } else { CheckResult::NotApplied })
 }
 
 macro_rules! step_with_undo {
@@ -75,7 +75,7 @@ pub async fn take_back(cx: &StepCx<World>, _output: Option<&u64>) -> Result<(), 
     revert(cx)
 }
 
-pub async fn find_sent(cx: &StepCx<World>) -> Result<Found<u64>, ServiceError> {
+pub async fn find_sent(cx: &StepCx<World>) -> Result<CheckResult<u64>, ServiceError> {
     look_up(cx)
 }
 
@@ -86,7 +86,7 @@ pub async fn take_over(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, 
     apply(cx)
 }
 
-pub async fn find_moved(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, ServiceError> {
+pub async fn find_moved(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<CheckResult<u64>, ServiceError> {
     look_up(cx)
 }
 
@@ -113,7 +113,7 @@ pub async fn publish(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, Se
     apply(cx)
 }
 
-pub async fn find_published(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, ServiceError> {
+pub async fn find_published(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<CheckResult<u64>, ServiceError> {
     look_up(cx)
 }
 

@@ -1,7 +1,7 @@
 //! `allow(name)` turns off a warning on each kind of item.
 
 use saga_tests::prelude::*;
-use typed_sagas::{again, part};
+use typed_sagas::{continue_as_new, part};
 
 #[step(no_undo, idempotent, amount(value = cents, currency = "EUR"), allow(money_may_stay))]
 pub async fn tip(_cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
@@ -26,7 +26,7 @@ pub async fn as_many_as_possible(cx: &mut Saga, ids: Vec<u64>) -> Result<bool, R
 #[saga(version = 1, owner = "me", allow(busy_loop, dropped_answer))]
 pub async fn allows_two_warnings(cx: &mut Saga) -> Result<(), Refusal> {
     look(cx).await?;
-    again(cx, allows_two_warnings()).await
+    continue_as_new(cx, allows_two_warnings()).await
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]

@@ -1,7 +1,7 @@
 //! The complete approval example.
 
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Done, Failure, Found, Saga, Signal, StepCx, StepError, saga, signal, step, time::days};
+use typed_sagas::{Done, Failure, CheckResult, Saga, Signal, StepCx, StepError, saga, signal, step, time::days};
 
 pub struct Gateway;
 impl Gateway {
@@ -72,8 +72,8 @@ pub async fn find_publication(
     _cx: &StepCx<Gateway>,
     _slot: Done<reserve_slot>,
     _submission: &Submission,
-) -> Result<Found<Publication>, GatewayError> {
-    Ok(Found::NotApplied)
+) -> Result<CheckResult<Publication>, GatewayError> {
+    Ok(CheckResult::NotApplied)
 }
 
 #[saga(version = 1, owner = "editors", deadline = "7d")]

@@ -1,7 +1,7 @@
-//! A turn may change a list of evidence, as long as it settles every item before `again`.
+//! A turn may change a list of evidence, as long as it settles every item before `continue_as_new`.
 
 use saga_tests::prelude::*;
-use typed_sagas::{again, undo};
+use typed_sagas::{continue_as_new, undo};
 
 trait Shuffle {
     fn shuffle(&mut self);
@@ -21,7 +21,7 @@ pub async fn shuffled(cx: &mut Saga, day: u64) -> Result<(), Refusal> {
         undo(cx, slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, shuffled(day + 2)).await
+    continue_as_new(cx, shuffled(day + 2)).await
 }
 
 #[saga(version = 1, owner = "me")]
@@ -34,7 +34,7 @@ pub async fn taken_in_a_closure(cx: &mut Saga, day: u64) -> Result<(), Refusal> 
         undo(cx, slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, taken_in_a_closure(day + 2)).await
+    continue_as_new(cx, taken_in_a_closure(day + 2)).await
 }
 
 #[saga(version = 1, owner = "me")]
@@ -48,7 +48,7 @@ pub async fn taken_in_the_last_turn(cx: &mut Saga, day: u64) -> Result<Option<u6
         undo(cx, slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, taken_in_the_last_turn(day + 2)).await
+    continue_as_new(cx, taken_in_the_last_turn(day + 2)).await
 }
 
 #[saga(version = 1, owner = "me")]
@@ -59,5 +59,5 @@ pub async fn shuffled_in_a_tuple(cx: &mut Saga, day: u64) -> Result<(), Refusal>
         undo(cx, slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, shuffled_in_a_tuple(day + 2)).await
+    continue_as_new(cx, shuffled_in_a_tuple(day + 2)).await
 }

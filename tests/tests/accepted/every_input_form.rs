@@ -49,8 +49,8 @@ pub async fn find(
     _type: Option<String>,
     _slot: &Done<reserve>,
     _total: u64,
-) -> Result<Found<u64>, Refused> {
-    Ok(Found::Pending)
+) -> Result<CheckResult<u64>, Refused> {
+    Ok(CheckResult::Pending)
 }
 
 #[saga(version = 1, owner = "me")]

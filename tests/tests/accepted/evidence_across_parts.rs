@@ -1,7 +1,7 @@
 //! The checks track evidence into and out of parts, out of a race, and from one list into another.
 
 use saga_tests::prelude::*;
-use typed_sagas::{PlainFailure, again, child, first, part, undo};
+use typed_sagas::{PlainFailure, continue_as_new, child, first, part, undo};
 
 #[step(compensable(undo = unpack), idempotent)]
 pub async fn pack(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
@@ -48,7 +48,7 @@ pub async fn undone_before_the_next_turn(cx: &mut Saga, ids: Vec<u64>) -> Result
         undo(cx, slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, undone_before_the_next_turn(ids)).await
+    continue_as_new(cx, undone_before_the_next_turn(ids)).await
 }
 
 #[step(no_undo, idempotent)]
@@ -65,7 +65,7 @@ pub async fn batch(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "me")]
 pub async fn a_child_without_an_undo_needs_no_keeps(cx: &mut Saga, page: u64) -> Result<(), PlainFailure> {
     child(cx, batch()).await?;
-    again(cx, a_child_without_an_undo_needs_no_keeps(page + 1)).await
+    continue_as_new(cx, a_child_without_an_undo_needs_no_keeps(page + 1)).await
 }
 
 #[part]
@@ -85,7 +85,7 @@ pub async fn waits_for_a_free_slot(cx: &mut Saga, ids: Vec<u64>) -> Result<u64, 
         Some(slot) => Ok(slot.into_inner()),
         None => {
             sleep(cx, days(1)).await;
-            again(cx, waits_for_a_free_slot(ids)).await
+            continue_as_new(cx, waits_for_a_free_slot(ids)).await
         }
     }
 }

@@ -1,7 +1,7 @@
-//! The checks of `requires` and `again` follow evidence through the fields of a struct, also out of a part.
+//! The checks of `requires` and `continue_as_new` follow evidence through the fields of a struct, also out of a part.
 
 use saga_tests::prelude::*;
-use typed_sagas::{again, part, undo};
+use typed_sagas::{continue_as_new, part, undo};
 
 #[step(compensable(undo = release), idempotent)]
 pub async fn insure(_cx: &StepCx<Gateway>, id: u64) -> Result<u64, Refused> {
@@ -32,7 +32,7 @@ pub async fn settles_the_fields_of_a_part(cx: &mut Saga, day: u64) -> Result<(),
     hand_over(cx, slot).await?;
     undo(cx, policy).await?;
     sleep(cx, days(1)).await;
-    again(cx, settles_the_fields_of_a_part(day + 1)).await
+    continue_as_new(cx, settles_the_fields_of_a_part(day + 1)).await
 }
 
 #[saga(version = 1, owner = "me", parts(book), allow(effect_left_behind))]
@@ -43,7 +43,7 @@ pub async fn settles_a_list_of_structs(cx: &mut Saga, day: u64) -> Result<(), Re
         undo(cx, booking.slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, settles_a_list_of_structs(day + 2)).await
+    continue_as_new(cx, settles_a_list_of_structs(day + 2)).await
 }
 
 #[saga(version = 1, owner = "me", allow(effect_left_behind))]
@@ -52,5 +52,5 @@ pub async fn settles_its_own_struct(cx: &mut Saga, day: u64) -> Result<(), Refus
     undo(cx, booking.policy).await?;
     undo(cx, booking.slot).await?;
     sleep(cx, days(1)).await;
-    again(cx, settles_its_own_struct(day + 1)).await
+    continue_as_new(cx, settles_its_own_struct(day + 1)).await
 }

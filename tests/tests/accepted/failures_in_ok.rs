@@ -2,7 +2,7 @@
 //! `Ok(false)` or `Ok(Status::Cancelled)`.
 
 use saga_tests::prelude::*;
-use typed_sagas::{again, first, part, start_detached, undo, undo_on_error};
+use typed_sagas::{continue_as_new, first, part, start_detached, undo, undo_on_error};
 
 #[derive(Serialize, Deserialize)]
 pub enum Status {
@@ -149,7 +149,7 @@ pub async fn the_deadline_ends_the_wait(cx: &mut Saga) -> Result<(), Refusal> {
 #[saga(version = 1, owner = "me")]
 pub async fn daily(cx: &mut Saga) -> Result<(), Refusal> {
     sleep(cx, days(1)).await;
-    again(cx, daily()).await
+    continue_as_new(cx, daily()).await
 }
 
 #[saga(version = 1, owner = "me")]
@@ -158,7 +158,7 @@ pub async fn started_in_the_first_turn(cx: &mut Saga, year: u32) -> Result<(), R
         start_detached(cx, daily()).await;
     }
     sleep(cx, days(365)).await;
-    again(cx, started_in_the_first_turn(year + 1)).await
+    continue_as_new(cx, started_in_the_first_turn(year + 1)).await
 }
 
 #[saga(version = 1, owner = "me")]

@@ -2,7 +2,7 @@
 
 use saga_tests::prelude::*;
 use typed_sagas::definition::LONGEST_BODY;
-use typed_sagas::{SagaType, again, since};
+use typed_sagas::{SagaType, continue_as_new, since};
 
 macro_rules! sagas {
     ($($number:literal)*) => {
@@ -13,7 +13,7 @@ macro_rules! sagas {
                 let _ = look(cx).await;
             )*
             sleep(cx, days(1)).await;
-            again(cx, endless(turn + 1)).await
+            continue_as_new(cx, endless(turn + 1)).await
         }
 
         #[saga(version = 1, owner = "me")]

@@ -1,7 +1,7 @@
 //! Correct programs that resemble a mistake.
 
 use saga_tests::prelude::*;
-use typed_sagas::{again, first, undo};
+use typed_sagas::{continue_as_new, first, undo};
 
 #[derive(Serialize, Deserialize, Signal)]
 pub enum Feedback {
@@ -103,7 +103,7 @@ pub async fn let_else_on_an_empty_list(cx: &mut Saga, ids: Vec<u64>) -> Result<(
 /// Each turn has a different input and the saga can complete, so no wait is needed between turns.
 #[saga(version = 1, owner = "me")]
 pub async fn pages(cx: &mut Saga, page: u64) -> Result<u64, Refusal> {
-    if *look(cx).await? { again(cx, pages(page + 1)).await } else { Ok(page) }
+    if *look(cx).await? { continue_as_new(cx, pages(page + 1)).await } else { Ok(page) }
 }
 
 /// Both branches return `()`, so there is no value to drop.
@@ -167,7 +167,7 @@ pub async fn retries_only_the_rest(cx: &mut Saga, is_published: bool) -> Result<
     }
     if look(cx).await.is_err() {
         sleep(cx, days(1)).await;
-        return again(cx, retries_only_the_rest(true)).await;
+        return continue_as_new(cx, retries_only_the_rest(true)).await;
     }
     Ok(())
 }

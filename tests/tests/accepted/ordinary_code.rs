@@ -2,13 +2,13 @@
 
 use saga_tests::prelude::*;
 use steps_elsewhere::PostError;
-use typed_sagas::{RunsOn, SagaType, again};
+use typed_sagas::{RunsOn, SagaType, continue_as_new};
 
 #[saga(version = 1, owner = "me", keeps(steps_elsewhere::send_parcel))]
 pub async fn weekly_delivery(cx: &mut Saga) -> Result<(), StepError<PostError>> {
     steps_elsewhere::send_parcel(cx, "you").await?;
     sleep(cx, days(7)).await;
-    again(cx, weekly_delivery()).await
+    continue_as_new(cx, weekly_delivery()).await
 }
 
 #[saga(version = 1, owner = "me")]

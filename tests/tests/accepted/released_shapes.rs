@@ -1,7 +1,7 @@
 //! Correct programs of release 0.1.2 that are close to a refused one. They still compile, with the same fingerprints.
 
 use saga_tests::prelude::*;
-use typed_sagas::{SagaType, again, undo, undo_on_error};
+use typed_sagas::{SagaType, continue_as_new, undo, undo_on_error};
 
 struct Pair {
     out: Done<reserve>,
@@ -75,7 +75,7 @@ pub async fn best_item_handed_on(cx: &mut Saga, day: u64) -> Result<(), Refusal>
     }
     hand_over(cx, best).await?;
     sleep(cx, days(1)).await;
-    again(cx, best_item_handed_on(day + 2)).await
+    continue_as_new(cx, best_item_handed_on(day + 2)).await
 }
 
 #[saga(version = 1, owner = "me")]
@@ -85,7 +85,7 @@ pub async fn option_taken(cx: &mut Saga, day: u64) -> Result<(), Refusal> {
     if let Some(slot) = held.take() {
         undo(cx, slot).await?;
     }
-    again(cx, option_taken(day + 1)).await
+    continue_as_new(cx, option_taken(day + 1)).await
 }
 
 #[saga(version = 1, owner = "me")]

@@ -30,8 +30,8 @@ pub async fn give_back(_cx: &StepCx, _name: &str, _made: &String) -> Result<(), 
     Ok(())
 }
 
-pub async fn find(_cx: &StepCx, _name: &str) -> Result<Found<String>, Nope> {
-    Ok(Found::CannotTell)
+pub async fn find(_cx: &StepCx, _name: &str) -> Result<CheckResult<String>, Nope> {
+    Ok(CheckResult::CannotTell)
 }
 
 #[saga(version = 3, owner = "me", deadline = "1h", crate = crate::accepted::renamed_crate::inner::sagas)]

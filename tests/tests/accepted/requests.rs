@@ -2,7 +2,7 @@
 //! into `join!`.
 
 use saga_tests::prelude::*;
-use typed_sagas::{Reply, answer_request, first, join, part, request, show_state};
+use typed_sagas::{Reply, answer_request, first, join, part, request, publish_state};
 
 #[derive(Serialize, Deserialize, Signal)]
 #[signal(answer = bool)]
@@ -24,7 +24,7 @@ pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
             {
                 let (_, reply) = request::<IsFree>(cx).forever().await;
                 answer_request(cx, reply, false).await;
-                show_state::<u64>(cx, id).await;
+                publish_state::<u64>(cx, id).await;
                 Ok(*reserve(cx, id).await?)
             },
             { Ok::<u64, Refusal>(*reserve(cx, id).await?) },

@@ -2,7 +2,7 @@
 
 use saga_tests::prelude::*;
 use typed_sagas::KeyForm::Long as IMPORTED;
-use typed_sagas::{KeyForm, Made, UndoCx};
+use typed_sagas::{KeyForm, StepOutput, UndoCx};
 
 // ANCHOR: short
 const FORM: KeyForm = KeyForm::Short;
@@ -12,7 +12,7 @@ pub async fn pay(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
     send_payment(&cx.key_in(FORM), cents).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), Refused> {
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), Refused> {
     send_refund(&cx.undo_key_in(FORM), &cx.effect_key_in(FORM)).await
 }
 // ANCHOR_END: short
@@ -23,7 +23,7 @@ pub async fn lend(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
     send_payment(&cx.key_in(IMPORTED), cents).await
 }
 
-pub async fn give_back(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), Refused> {
+pub async fn give_back(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), Refused> {
     send_refund(cx.undo_key(), cx.effect_key()).await
 }
 

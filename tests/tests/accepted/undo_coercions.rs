@@ -17,6 +17,6 @@ pub async fn file(_cx: &StepCx, name: &Box<String>) -> Result<u64, Refused> {
     Ok(name.len() as u64)
 }
 
-pub async fn find(_cx: &StepCx, name: &String) -> Result<Found<u64>, Refused> {
-    Ok(Found::Applied(name.len() as u64))
+pub async fn find(_cx: &StepCx, name: &String) -> Result<CheckResult<u64>, Refused> {
+    Ok(CheckResult::Applied(name.len() as u64))
 }

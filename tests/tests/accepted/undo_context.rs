@@ -1,7 +1,8 @@
-//! Undos that take an `UndoCx`, which has no ambiguous `key()`, and a `Made`, which states whether the output is known.
+//! Undos that take an `UndoCx`, which has no ambiguous `key()`, and a `StepOutput`, which states whether the output is
+//! known.
 
 use saga_tests::prelude::*;
-use typed_sagas::{Made, UndoCx};
+use typed_sagas::{StepOutput, UndoCx};
 
 #[step(compensable(undo = withdraw), idempotent)]
 pub async fn deposit(_cx: &StepCx<Gateway>, name: &String, items: &[u8]) -> Result<Vec<u8>, Refused> {
@@ -12,11 +13,11 @@ pub async fn withdraw(
     cx: &UndoCx<Gateway>,
     _name: &str,
     _items: &[u8],
-    made: Made<'_, Vec<u8>>,
+    made: StepOutput<'_, Vec<u8>>,
 ) -> Result<(), Refused> {
     match made {
-        Made::Known(made) => assert!(!made.is_empty()),
-        Made::Unknown => assert!(!cx.effect_key().is_empty()),
+        StepOutput::Known(made) => assert!(!made.is_empty()),
+        StepOutput::Unknown => assert!(!cx.effect_key().is_empty()),
     }
     Ok(())
 }
@@ -31,14 +32,14 @@ pub async fn recall(cx: &UndoCx, _name: &str, made: &usize) -> Result<(), Refuse
     Ok(())
 }
 
-/// With `needs = output` the output is always known, but the undo may still take it as `Made`.
+/// With `needs = output` the output is always known, but the undo may still take it as `StepOutput`.
 #[step(compensable(undo = give_back, needs = output), unknown = review, idempotent)]
 pub async fn lend(_cx: &StepCx) -> Result<usize, Refused> {
     Ok(1)
 }
 
-pub async fn give_back(_cx: &UndoCx, made: Made<'_, usize>) -> Result<(), Refused> {
-    assert!(matches!(made, Made::Known(1)));
+pub async fn give_back(_cx: &UndoCx, made: StepOutput<'_, usize>) -> Result<(), Refused> {
+    assert!(matches!(made, StepOutput::Known(1)));
     Ok(())
 }
 

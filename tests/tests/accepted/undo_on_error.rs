@@ -1,7 +1,7 @@
 //! The remedies for a part or for branches that fail half-way. None causes a warning.
 
 use saga_tests::prelude::*;
-use typed_sagas::{again, first, part, undo, undo_on_error};
+use typed_sagas::{continue_as_new, first, part, undo, undo_on_error};
 
 #[part]
 async fn reserve_pair(cx: &mut Saga) -> Result<(), Refusal> {
@@ -35,7 +35,7 @@ pub async fn join_in_the_next_turn(cx: &mut Saga) -> Result<(), Refusal> {
         undo_on_error!(cx, { join!(cx, { Ok(*reserve(cx, 1).await?) }, { Ok(*reserve(cx, 2).await?) }).await }).await;
     if pair.is_err() {
         sleep(cx, days(1)).await;
-        return again(cx, join_in_the_next_turn()).await;
+        return continue_as_new(cx, join_in_the_next_turn()).await;
     }
     Ok(())
 }
@@ -117,7 +117,7 @@ pub async fn items_undone_by_hand(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Re
         undo(cx, slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, items_undone_by_hand(ids)).await
+    continue_as_new(cx, items_undone_by_hand(ids)).await
 }
 
 #[saga(version = 1, owner = "me")]
@@ -130,7 +130,7 @@ pub async fn branches_undone_by_hand(cx: &mut Saga) -> Result<(), Refusal> {
         undo(cx, slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, branches_undone_by_hand()).await
+    continue_as_new(cx, branches_undone_by_hand()).await
 }
 
 #[saga(version = 1, owner = "me")]
@@ -138,5 +138,5 @@ pub async fn winner_undone_by_hand(cx: &mut Saga) -> Result<(), Refusal> {
     let slot = first!(cx, { Ok(reserve(cx, 1).await?) }, { Ok(reserve(cx, 2).await?) }).await?;
     undo(cx, slot).await?;
     sleep(cx, days(1)).await;
-    again(cx, winner_undone_by_hand()).await
+    continue_as_new(cx, winner_undone_by_hand()).await
 }

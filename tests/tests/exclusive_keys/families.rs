@@ -5,7 +5,7 @@ use crate::harness::{Failed, Go, Harness, assert_done, let_workers_run, outcome,
 use saga_core::store::Store;
 use saga_core::time::seconds;
 use saga_core::{
-    Engine, Made, PlainFailure, RunOutcome, Saga, Settings, StepCx, UndoCx, all, child, first, join, saga, signal,
+    Engine, StepOutput, PlainFailure, RunOutcome, Saga, Settings, StepCx, UndoCx, all, child, first, join, saga, signal,
     sleep, step,
 };
 
@@ -18,7 +18,7 @@ pub async fn book(cx: &StepCx<FakeRemote>, name: &str) -> Result<(), PlainFailur
     Ok(())
 }
 
-pub async fn unbook(cx: &UndoCx<FakeRemote>, name: &str, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+pub async fn unbook(cx: &UndoCx<FakeRemote>, name: &str, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     cx.env().note(format!("-{name}("));
     tokio::time::sleep(seconds(1)).await;
     cx.env().note(")");

@@ -6,7 +6,7 @@ use saga_core::journal::{Decision, Reason};
 use saga_core::store::Store;
 use saga_core::time::{millis, seconds};
 use saga_core::{
-    CancelAnswer, Client, PlainFailure, RunOutcome, Saga, StepCx, again, saga, signal, sleep, start_detached, step,
+    CancelResult, Client, PlainFailure, RunOutcome, Saga, StepCx, continue_as_new, saga, signal, sleep, start_detached, step,
 };
 
 #[step(no_undo, idempotent)]
@@ -43,7 +43,7 @@ pub async fn poller(cx: &mut Saga, accounts: Vec<u32>) -> Result<(), PlainFailur
     if accounts.len() == 1 {
         return Ok(());
     }
-    again(cx, poller(accounts[1..].to_vec())).await
+    continue_as_new(cx, poller(accounts[1..].to_vec())).await
 }
 
 mod before {
@@ -236,7 +236,7 @@ async fn a_run_with_effects_blocked_by_an_endless_saga_opens_a_review() {
     decide(Reason::ForwardExhausted, Decision::Compensate).await;
     let_workers_run().await;
     assert_eq!(harness.remote.sent(), ["charge"]);
-    assert_eq!(endless.cancel("anna", "it blocks a refund").await.unwrap(), CancelAnswer::Accepted);
+    assert_eq!(endless.cancel("anna", "it blocks a refund").await.unwrap(), CancelResult::Accepted);
     decide(Reason::UndoFailed, Decision::Retry).await;
     assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
     assert_eq!(harness.remote.sent(), ["charge", "refund"]);

@@ -4,7 +4,7 @@ use super::steps::{charge, hold};
 use super::unseen::deliver;
 use crate::harness::{Failed, Harness, outcome};
 use saga_core::time::{days, hours};
-use saga_core::{Done, RunOutcome, Saga, again, part, saga, sleep, undo};
+use saga_core::{Done, RunOutcome, Saga, continue_as_new, part, saga, sleep, undo};
 use std::collections::BTreeMap;
 
 struct Held(Done<hold>);
@@ -51,7 +51,7 @@ pub async fn tuple_struct(cx: &mut Saga) -> Result<(), Failed> {
     let held = Held(hold(cx).await?);
     undo(cx, held.0).await?;
     sleep(cx, days(1)).await;
-    again(cx, tuple_struct()).await
+    continue_as_new(cx, tuple_struct()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -61,7 +61,7 @@ pub async fn variant(cx: &mut Saga) -> Result<(), Failed> {
         undo(cx, held).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, variant()).await
+    continue_as_new(cx, variant()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -72,7 +72,7 @@ pub async fn list_in_a_field(cx: &mut Saga) -> Result<(), Failed> {
         undo(cx, held).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, list_in_a_field()).await
+    continue_as_new(cx, list_in_a_field()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -83,7 +83,7 @@ pub async fn own_push(cx: &mut Saga) -> Result<(), Failed> {
         undo(cx, held).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, own_push()).await
+    continue_as_new(cx, own_push()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -91,7 +91,7 @@ pub async fn own_method(cx: &mut Saga) -> Result<(), Failed> {
     let order = Order { held: hold(cx).await? };
     undo(cx, order.take()).await?;
     sleep(cx, days(1)).await;
-    again(cx, own_method()).await
+    continue_as_new(cx, own_method()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -104,7 +104,7 @@ pub async fn assigned_field(cx: &mut Saga) -> Result<(), Failed> {
         undo(cx, held).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, assigned_field()).await
+    continue_as_new(cx, assigned_field()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -116,7 +116,7 @@ pub async fn list_macro(cx: &mut Saga) -> Result<(), Failed> {
         undo(cx, held).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, list_macro()).await
+    continue_as_new(cx, list_macro()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -127,7 +127,7 @@ pub async fn map(cx: &mut Saga) -> Result<(), Failed> {
         undo(cx, held).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, map()).await
+    continue_as_new(cx, map()).await
 }
 
 #[saga(version = 1, owner = "shop", parts(place, cancel))]
@@ -135,7 +135,7 @@ pub async fn through_parts(cx: &mut Saga) -> Result<(), Failed> {
     let order = place(cx).await?;
     cancel(cx, order).await?;
     sleep(cx, days(1)).await;
-    again(cx, through_parts()).await
+    continue_as_new(cx, through_parts()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -148,7 +148,7 @@ pub async fn half_of_a_cart(cx: &mut Saga) -> Result<(), Failed> {
         undo(cx, held).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, half_of_a_cart()).await
+    continue_as_new(cx, half_of_a_cart()).await
 }
 
 #[tokio::test(start_paused = true)]

@@ -2,7 +2,7 @@
 
 use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, charge, let_workers_run, outcome, ship};
-use saga_core::{CancelAnswer, Done, RunOutcome, Saga, StepCx, UndoCx, saga, signal, step};
+use saga_core::{CancelResult, Done, RunOutcome, Saga, StepCx, UndoCx, saga, signal, step};
 
 #[step(compensable(undo = untrack), idempotent(key), retriable)]
 pub async fn track(cx: &StepCx<FakeRemote>, _parcel: Done<ship>) -> Result<u64, RemoteError> {
@@ -28,7 +28,7 @@ async fn a_run_cannot_be_cancelled_after_the_evidence_of_its_pivot_was_consumed(
     let engine = harness.worker().saga::<tracked_order>().start().await.unwrap();
     let run = engine.start(tracked_order()).await.unwrap();
     let_workers_run().await;
-    assert!(matches!(run.cancel("anna", "too slow").await.unwrap(), CancelAnswer::PastPivot));
+    assert!(matches!(run.cancel("anna", "too slow").await.unwrap(), CancelResult::PastPivot));
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
     assert_eq!(harness.remote.sent(), ["charge", "ship", "track"]);

@@ -4,7 +4,7 @@ use super::steps::{capture, charge, hold, mark_applied};
 use crate::fixtures::Act;
 use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship, to_refusal};
 use saga_core::journal::{Decision, Reason};
-use saga_core::{PlainFailure, RunOutcome, Saga, again, child, saga, signal, undo};
+use saga_core::{PlainFailure, RunOutcome, Saga, continue_as_new, child, saga, signal, undo};
 
 const LEFT_OVER: &str = "effect_left_over";
 
@@ -64,7 +64,7 @@ pub async fn subscription(cx: &mut Saga, months: Vec<u32>) -> Result<(), Failed>
     for _ in 0..*parcels {
         ship(cx).await.ok();
     }
-    again(cx, subscription(later.to_vec())).await
+    continue_as_new(cx, subscription(later.to_vec())).await
 }
 
 #[tokio::test(start_paused = true)]
@@ -129,7 +129,7 @@ async fn an_effect_that_an_operator_kept_in_a_child_is_undone_with_the_parent() 
     let (_, child) = engine.inspect(run.run()).await.unwrap().live_children().next().unwrap();
     harness.settle(&harness.violation(child, LEFT_OVER).await, mark_applied("7")).await;
     assert_eq!(harness.remote.standing("hold"), 1);
-    assert_eq!(run.cancel("anna", "not needed").await.unwrap(), typed_sagas::CancelAnswer::Accepted);
+    assert_eq!(run.cancel("anna", "not needed").await.unwrap(), typed_sagas::CancelResult::Accepted);
     assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
     assert_eq!(harness.remote.standing("hold"), 0);
 }

@@ -7,7 +7,7 @@ use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Answer, Role};
 use saga_core::store::{Page, RegisterStore, ReviewFilter, Store, StoreError, StoreFuture, Write};
 use saga_core::time::{minutes, seconds};
-use saga_core::{Engine, PlainFailure, RunOutcome, Saga, StepCx, again, all, child, first, saga, sleep, step, undo};
+use saga_core::{Engine, PlainFailure, RunOutcome, Saga, StepCx, continue_as_new, all, child, first, saga, sleep, step, undo};
 use saga_faults::intercept::{CommitFuture, FallbackCommits, InterceptedStore, Interceptor};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -113,7 +113,7 @@ async fn a_call_waits_for_a_holder_in_flight_but_not_forever() {
         harness.store.run(second.run()).await.unwrap().unwrap().why.unwrap(),
         "waits for another call with the same `payment`"
     );
-    assert_eq!(third.cancel("anna", "a duplicate").await.unwrap(), typed_sagas::CancelAnswer::Accepted);
+    assert_eq!(third.cancel("anna", "a duplicate").await.unwrap(), typed_sagas::CancelResult::Accepted);
     assert!(matches!(outcome!(third), RunOutcome::Cancelled { .. }));
     tokio::time::sleep(minutes(20)).await;
     harness.violation(second.run(), CONFLICT).await;
@@ -168,7 +168,7 @@ async fn neither_the_loser_of_a_race_nor_an_undone_call_conflicts() {
 pub async fn monthly(cx: &mut Saga, months: Vec<u32>) -> Result<(), PlainFailure> {
     let Some((month, later)) = months.split_first() else { return Ok(()) };
     child(cx, pay(*month)).await.map_err(to_refusal)?;
-    again(cx, monthly(later.to_vec())).await
+    continue_as_new(cx, monthly(later.to_vec())).await
 }
 
 #[tokio::test(start_paused = true)]

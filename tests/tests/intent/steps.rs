@@ -4,14 +4,14 @@ use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Harness, assert_done, let_workers_run};
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::ReviewView;
-use saga_core::{Done, Made, Payload, RunId, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Done, StepOutput, Payload, RunId, Saga, StepCx, UndoCx, saga, step};
 
 #[step(compensable(undo = void), idempotent(key), provisional)]
 pub async fn hold(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("hold", cx.key(), 1).await
 }
 
-pub async fn void(cx: &UndoCx<FakeRemote>, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn void(cx: &UndoCx<FakeRemote>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("void", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -26,7 +26,7 @@ pub async fn charge(cx: &StepCx<FakeRemote>, invoice: u32) -> Result<u64, Remote
     cx.env().act("charge", cx.key(), 1).await
 }
 
-pub async fn refund(cx: &UndoCx<FakeRemote>, _invoice: u32, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn refund(cx: &UndoCx<FakeRemote>, _invoice: u32, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("refund", cx.undo_key(), -1).await.map(drop)
 }
 

@@ -6,7 +6,7 @@ use saga_core::operator::Role;
 use saga_core::store::{Store, TenantLimits};
 use saga_core::time::{millis, seconds};
 use saga_core::{
-    Engine, EngineBuilder, Limit, Made, RunId, RunOutcome, Saga, StepCx, UndoCx, first, join, saga, signal, sleep, step,
+    Engine, EngineBuilder, Limit, StepOutput, RunId, RunOutcome, Saga, StepCx, UndoCx, first, join, saga, signal, sleep, step,
 };
 use saga_faults::wait_until;
 use tokio::time::Instant;
@@ -19,7 +19,7 @@ pub async fn enter(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("enter", cx.key(), 1).await
 }
 
-pub async fn leave(cx: &UndoCx<FakeRemote>, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn leave(cx: &UndoCx<FakeRemote>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("leave", cx.undo_key(), -1).await.map(drop)
 }
 

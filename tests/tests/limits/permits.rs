@@ -3,7 +3,7 @@
 use crate::fixtures::{Act, FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, assert_done, let_workers_run, outcome};
 use saga_core::time::{millis, seconds};
-use saga_core::{Client, Engine, Limit, Made, RunOutcome, Saga, StepCx, UndoCx, all, saga, signal, step};
+use saga_core::{Client, Engine, Limit, StepOutput, RunOutcome, Saga, StepCx, UndoCx, all, saga, signal, step};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -36,7 +36,7 @@ pub async fn debit(cx: &StepCx<Connection>) -> Result<u64, RemoteError> {
     cx.env().act("debit", cx.key(), 1).await
 }
 
-pub async fn credit(cx: &UndoCx<Connection>, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn credit(cx: &UndoCx<Connection>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("credit", cx.undo_key(), -1).await.map(drop)
 }
 

@@ -5,15 +5,15 @@ use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, let_workers_run, outcome};
 use saga_core::contract::StepContract;
 use saga_core::time::{days, hours, seconds};
-use saga_core::{Found, RunOutcome, Saga, SagaType, Signal, Step, StepCx, UndoCx, saga, signal, since, sleep, step};
+use saga_core::{CheckResult, RunOutcome, Saga, SagaType, Signal, Step, StepCx, UndoCx, saga, signal, since, sleep, step};
 use std::time::Duration;
 
 async fn void(_cx: &UndoCx<FakeRemote>) -> Result<(), RemoteError> {
     Ok(())
 }
 
-async fn find(_cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
-    Ok(Found::NotApplied)
+async fn find(_cx: &StepCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
+    Ok(CheckResult::NotApplied)
 }
 
 pub mod before {
@@ -67,7 +67,7 @@ const LARGE: u64 = 100;
 
 pub mod after {
     use super::*;
-    use saga_core::{again as continue_as_new, show_state as publish_state};
+    use saga_core::{continue_as_new, publish_state};
 
     #[step(
         compensable(undo = void, expires_after = WEEK),
@@ -134,7 +134,7 @@ fn the_definitions_are_equal() {
 async fn an_open_run_survives_the_renaming() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<before::order>().start().await.unwrap();
-    let run = engine.start(before::order(5)).await.unwrap().run();
+    let run = engine.start(before::order(5)).await.unwrap().id();
     let_workers_run().await;
     engine.stop(seconds(1)).await;
     let engine = harness.worker().saga::<after::order>().start().await.unwrap();

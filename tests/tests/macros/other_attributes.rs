@@ -1,7 +1,7 @@
 //! `deprecated` and `expect` cause no warning at the item that has them.
 #![deny(deprecated, unfulfilled_lint_expectations)]
 
-use saga_core::{PlainFailure, Saga, StepCx, again, part, saga, sleep, step, time::days};
+use saga_core::{PlainFailure, Saga, StepCx, continue_as_new, part, saga, sleep, step, time::days};
 
 #[deprecated]
 #[step(read_only, idempotent)]
@@ -26,7 +26,7 @@ pub async fn old_part(cx: &mut Saga, cents: u64) -> Result<u64, PlainFailure> {
 #[saga(version = 1, owner = "shop", labels(day: u64 = day))]
 pub async fn old_daily(cx: &mut Saga, day: u64) -> Result<(), PlainFailure> {
     sleep(cx, days(1)).await;
-    again(cx, old_daily(day + 1)).await
+    continue_as_new(cx, old_daily(day + 1)).await
 }
 
 #[saga(version = 1, owner = "shop")]

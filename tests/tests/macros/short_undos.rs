@@ -2,20 +2,20 @@
 
 use crate::fixtures::{Act, FakeRemote, RemoteError};
 use crate::harness::{Failed, Harness, outcome, ship};
-use saga_core::{Failure, Made, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{Failure, StepOutput, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde::{Deserialize, Serialize};
 
 mod elsewhere {
     use super::{FakeRemote, RemoteError};
-    use saga_core::{Found, Made, StepCx, UndoCx};
+    use saga_core::{CheckResult, StepOutput, StepCx, UndoCx};
 
     pub(super) async fn void(cx: &UndoCx<FakeRemote>) -> Result<(), RemoteError> {
         cx.env().act("void", cx.undo_key(), -1).await.map(drop)
     }
 
-    pub(super) async fn release(cx: &UndoCx<FakeRemote>, seat: Made<'_, u64>) -> Result<(), RemoteError> {
-        assert!(matches!(seat, Made::Known(7)));
+    pub(super) async fn release(cx: &UndoCx<FakeRemote>, seat: StepOutput<'_, u64>) -> Result<(), RemoteError> {
+        assert!(matches!(seat, StepOutput::Known(7)));
         cx.env().act("release", cx.undo_key(), -1).await.map(drop)
     }
 
@@ -24,8 +24,8 @@ mod elsewhere {
         cx.env().act("refund", cx.undo_key(), -1).await.map(drop)
     }
 
-    pub(super) async fn find(_cx: &StepCx<FakeRemote>) -> Result<Found<String>, RemoteError> {
-        Ok(Found::Applied("found".to_owned()))
+    pub(super) async fn find(_cx: &StepCx<FakeRemote>) -> Result<CheckResult<String>, RemoteError> {
+        Ok(CheckResult::Applied("found".to_owned()))
     }
 }
 
@@ -79,7 +79,7 @@ async fn clear(_cx: &UndoCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<
 async fn clear_known(
     cx: &UndoCx<SqliteStore>,
     tx: &mut SqliteTransaction,
-    _: Made<'_, usize>,
+    _: StepOutput<'_, usize>,
 ) -> Result<(), RemoteError> {
     clear(cx, tx).await
 }

@@ -8,7 +8,7 @@ use saga_core::{Done, Engine, Environment, Limit, RunOutcome, Saga, Step, StepCx
 
 pub mod payments {
     use super::{FakeRemote, RemoteError};
-    use saga_core::{Done, Found, StepCx, UndoCx, step};
+    use saga_core::{Done, CheckResult, StepCx, UndoCx, step};
 
     #[step(compensable(undo = void), idempotent(key, ttl = "1h"), amount(value = cents, currency = "EUR"), redact(output))]
     pub async fn authorize(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteError> {
@@ -24,8 +24,8 @@ pub mod payments {
         cx.env().act("capture", cx.key(), 1).await.map(|_| *hold)
     }
 
-    async fn find(_cx: &StepCx<FakeRemote>, hold: Done<authorize>) -> Result<Found<u64>, RemoteError> {
-        Ok(Found::Applied(*hold + 1))
+    async fn find(_cx: &StepCx<FakeRemote>, hold: Done<authorize>) -> Result<CheckResult<u64>, RemoteError> {
+        Ok(CheckResult::Applied(*hold + 1))
     }
 
     #[step(irreversible, idempotent(key), requires(capture), once(cents))]

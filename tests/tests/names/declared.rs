@@ -3,7 +3,7 @@
 use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship, to_refusal};
 use saga_core::time::{days, hours, seconds};
-use saga_core::{KeyForm, PlainFailure, RunOutcome, Saga, StepCx, again, child, saga, signal, sleep, step};
+use saga_core::{KeyForm, PlainFailure, RunOutcome, Saga, StepCx, continue_as_new, child, saga, signal, sleep, step};
 
 macro_rules! library {
     ($library:ident, $step:literal, $saga:literal) => {
@@ -83,7 +83,7 @@ pub async fn daily(cx: &mut Saga) -> Result<(), Failed> {
     }
     stock::release(cx, held).await?;
     sleep(cx, days(1)).await;
-    again(cx, daily()).await
+    continue_as_new(cx, daily()).await
 }
 
 #[tokio::test(start_paused = true)]

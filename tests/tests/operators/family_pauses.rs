@@ -9,7 +9,7 @@ use saga_core::journal::{Decision, Discrepancy};
 use saga_core::operator::{Report, Role};
 use saga_core::time::seconds;
 use saga_core::{Engine, Handle, PlainFailure, RunId, RunOutcome, Saga, SagaType, StepCx};
-use saga_core::{again, child, join, saga, signal, step};
+use saga_core::{continue_as_new, child, join, saga, signal, step};
 use saga_faults::wait_until;
 
 #[saga(version = 1, owner = "payments")]
@@ -260,7 +260,7 @@ pub async fn read_meter(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
 pub async fn metering(cx: &mut Saga, left: u32) -> Result<(), Failed> {
     let _ = read_meter(cx).await?;
     if left > 1 {
-        return again(cx, metering(left - 1)).await;
+        return continue_as_new(cx, metering(left - 1)).await;
     }
     Ok(())
 }

@@ -11,7 +11,7 @@ use saga_core::store::audit::ActorKind;
 use saga_core::store::{Page, ReviewFilter, RunFilter, Store};
 use saga_core::time::{millis, seconds};
 use saga_core::{
-    Engine, Limit, Made, RunId, Saga, Signal, StepCx, UndoCx, child, first, join, saga, signal, sleep, step,
+    Engine, Limit, StepOutput, RunId, Saga, Signal, StepCx, UndoCx, child, first, join, saga, signal, sleep, step,
 };
 use saga_faults::person;
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ pub async fn hold(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteErro
     cx.env().act("hold", cx.key(), 1).await
 }
 
-pub async fn release(cx: &UndoCx<FakeRemote>, _cents: u64, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn release(cx: &UndoCx<FakeRemote>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("release", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -136,7 +136,7 @@ impl Scenario {
             _ => {
                 // The provider truthfully reports the effect of the last request.
                 let Some(key) = self.harness.remote.keys("hold").pop() else { return };
-                if matches!(self.harness.remote.look("hold", &key).await, Ok(saga_core::Found::Applied(_))) {
+                if matches!(self.harness.remote.look("hold", &key).await, Ok(saga_core::CheckResult::Applied(_))) {
                     let at = anna.effect(&key).await.unwrap().unwrap().at;
                     self.operator(ActorKind::Key).report(Report::applied::<hold>(key, &7).at(at)).await.unwrap();
                 }

@@ -8,7 +8,7 @@ use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Answer, RewindPreview, Role};
 use saga_core::time::{hours, seconds};
 use saga_core::{
-    CallNumber, Done, Engine, Found, Made, PlainFailure, RunId, Saga, StepCx, UndoCx, child, first, saga, show_state,
+    CallNumber, Done, Engine, CheckResult, StepOutput, PlainFailure, RunId, Saga, StepCx, UndoCx, child, first, saga, publish_state,
     signal, sleep, start_detached, step, undo,
 };
 
@@ -17,7 +17,7 @@ pub async fn wrap(cx: &StepCx<FakeRemote>, _slot: Done<reserve>) -> Result<u64, 
     cx.env().act("wrap", cx.key(), 1).await
 }
 
-pub async fn unwrap(cx: &UndoCx<FakeRemote>, _slot: Done<reserve>, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn unwrap(cx: &UndoCx<FakeRemote>, _slot: Done<reserve>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("unwrap", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -26,7 +26,7 @@ pub async fn hand_out(cx: &StepCx<FakeRemote>, _parcel: Done<wrap>) -> Result<u6
     cx.env().act("hand_out", cx.key(), 1).await
 }
 
-pub async fn find_handed_out(cx: &StepCx<FakeRemote>, _parcel: Done<wrap>) -> Result<Found<u64>, RemoteError> {
+pub async fn find_handed_out(cx: &StepCx<FakeRemote>, _parcel: Done<wrap>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("hand_out", cx.effect_key()).await
 }
 
@@ -40,7 +40,7 @@ pub async fn wire(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("wire", cx.key(), 1).await
 }
 
-pub async fn find_wire(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
+pub async fn find_wire(cx: &StepCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
 }
 
@@ -53,11 +53,11 @@ pub enum Parcel {
 
 #[saga(version = 1, owner = "shop")]
 pub async fn parcel(cx: &mut Saga, fate: Parcel) -> Result<(), Failed> {
-    show_state::<u32>(cx, 1).await;
+    publish_state::<u32>(cx, 1).await;
     let slot = reserve(cx, "a box").await?;
-    show_state::<u32>(cx, 2).await;
+    publish_state::<u32>(cx, 2).await;
     let wrapped = wrap(cx, slot).await?;
-    show_state::<u32>(cx, 3).await;
+    publish_state::<u32>(cx, 3).await;
     match fate {
         Parcel::Unwrapped => undo(cx, wrapped).await?,
         Parcel::HandedOut => {
@@ -198,7 +198,7 @@ async fn a_step_in_flight_counts_as_applied() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_shown_state_follows_a_rewind() {
+async fn the_published_state_follows_a_rewind() {
     let harness = Harness::new();
     let engine = engine(&harness).await;
     let run = engine.start(parcel(Parcel::Unwrapped)).await.unwrap();

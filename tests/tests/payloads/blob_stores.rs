@@ -224,8 +224,8 @@ pub async fn mail(cx: &StepCx) -> Result<Blob, PlainFailure> {
     async { cx.write_blob()?.finish().await }.await.map_err(|error| PlainFailure::unknown(error.to_string()))
 }
 
-pub async fn find_mail(_cx: &StepCx) -> Result<saga_core::Found<Blob>, PlainFailure> {
-    Ok(saga_core::Found::CannotTell)
+pub async fn find_mail(_cx: &StepCx) -> Result<saga_core::CheckResult<Blob>, PlainFailure> {
+    Ok(saga_core::CheckResult::CannotTell)
 }
 
 pub async fn recall(_cx: &StepCx, _made: Option<&Blob>) -> Result<(), PlainFailure> {

@@ -6,7 +6,7 @@ use saga_core::store::{MemoryStore, Store, StoreError, StoreFuture};
 use saga_core::time::seconds;
 use saga_core::{
     Client, CodecError, Engine, PayloadCodec, PlainFailure, RunId, RunOutcome, Saga, Signal, StepCx, StepError,
-    Timestamp, again, child, saga, signal, step,
+    Timestamp, continue_as_new, child, saga, signal, step,
 };
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ pub async fn outer(cx: &mut Saga, text: String, is_last: bool) -> Result<String,
         return Ok(text);
     }
     let longer = child(cx, inner(text)).await?;
-    again(cx, outer(longer, true)).await
+    continue_as_new(cx, outer(longer, true)).await
 }
 
 struct Inverted;

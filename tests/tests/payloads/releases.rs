@@ -4,7 +4,7 @@ use crate::fixtures::{settings, virtual_store};
 use crate::harness::Go;
 use saga_core::store::MemoryStore;
 use saga_core::{
-    Done, Engine, EngineBuilder, Found, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, signal, step,
+    Done, Engine, EngineBuilder, CheckResult, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, signal, step,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashSet};
@@ -40,9 +40,9 @@ impl Service {
         self.0.lock().unwrap().keys[name].clone()
     }
 
-    fn find(&self, key: &str) -> Found<()> {
+    fn find(&self, key: &str) -> CheckResult<()> {
         let requests = self.0.lock().unwrap();
-        if requests.is_empty || requests.keys["announce"] != key { Found::NotApplied } else { Found::Applied(()) }
+        if requests.is_empty || requests.keys["announce"] != key { CheckResult::NotApplied } else { CheckResult::Applied(()) }
     }
 
     fn send(&self, name: &'static str, key: &str, body: &impl Serialize) -> Result<(), PlainFailure> {
@@ -98,7 +98,7 @@ macro_rules! release {
                 cx.env().send("announce", cx.key(), &cart)
             }
 
-            async fn find(cx: &StepCx<Service>, _cart: Cart) -> Result<Found<()>, PlainFailure> {
+            async fn find(cx: &StepCx<Service>, _cart: Cart) -> Result<CheckResult<()>, PlainFailure> {
                 Ok(cx.env().find(cx.key()))
             }
 
@@ -126,7 +126,7 @@ macro_rules! release {
             #[saga(version = 1, owner = "shop")]
             pub async fn standing_order(cx: &mut Saga, cart: Cart) -> Result<(), PlainFailure> {
                 signal::<Go>(cx).forever().await;
-                again(cx, standing_order(cart)).await
+                continue_as_new(cx, standing_order(cart)).await
             }
 
             pub fn worker(site: &Site) -> EngineBuilder<Service> {

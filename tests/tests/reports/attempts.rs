@@ -7,7 +7,7 @@ use saga_core::journal::{Decision, Discrepancy, Reason};
 use saga_core::operator::{Report, Reported, Role};
 use saga_core::store::Store;
 use saga_core::time::seconds;
-use saga_core::{Engine, Handle, Made, RunOutcome, Saga, StepCx, Timestamp, UndoCx, again, saga, signal, step};
+use saga_core::{Engine, Handle, StepOutput, RunOutcome, Saga, StepCx, Timestamp, UndoCx, continue_as_new, saga, signal, step};
 use saga_faults::wait_for;
 
 #[step(compensable(undo = credit), not_idempotent, unknown = review, retry(max_attempts = 3, initial_interval = "1m", max_interval = "1m", jitter = false))]
@@ -15,7 +15,7 @@ pub async fn debit(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("debit", cx.key(), 1).await
 }
 
-pub async fn credit(cx: &UndoCx<FakeRemote>, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn credit(cx: &UndoCx<FakeRemote>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("credit", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -32,7 +32,7 @@ pub async fn sale(cx: &mut Saga, turns: u32) -> Result<(), Failed> {
     if turns == 1 {
         return Ok(());
     }
-    again(cx, sale(turns - 1)).await
+    continue_as_new(cx, sale(turns - 1)).await
 }
 
 #[saga(version = 1, owner = "shop")]

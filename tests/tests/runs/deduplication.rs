@@ -8,7 +8,7 @@ use saga_core::store::{MemoryStore, Refused};
 use saga_core::time::{hours, seconds};
 use saga_core::{
     Client, ClientError, CodecError, Engine, PayloadCodec, PlainFailure, RunId, RunOutcome, Saga, Signal, StepCx,
-    again, answer_request, child, request, saga, signal, step,
+    continue_as_new, answer_request, child, request, saga, signal, step,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -50,7 +50,7 @@ pub async fn quoting(cx: &mut Saga) -> Result<(), PlainFailure> {
     signal::<Go>(cx).forever().await;
     answer_request(cx, reply, base + extra).await;
     signal::<Go>(cx).forever().await;
-    again(cx, quoting()).await
+    continue_as_new(cx, quoting()).await
 }
 
 async fn worker(store: &Arc<MemoryStore>) -> Engine<AtomicU32> {

@@ -2,7 +2,7 @@
 //! service.
 
 use crate::fixtures::{Act, Decision, FakeRemote, Refusal, RemoteError, approval, engine, settings, virtual_store};
-use saga_core::{CancelAnswer, Engine, RunOutcome, StepError};
+use saga_core::{CancelResult, Engine, RunOutcome, StepError};
 use saga_faults::wait_for;
 use std::time::Duration;
 
@@ -109,7 +109,7 @@ async fn an_undo_that_fails_opens_one_review_with_both_causes() {
     assert_eq!(review.owner, "editors");
     assert_eq!((review.last.message.as_str(), review.first.unwrap().message.as_str()), ("busy", "rejected"));
     assert_eq!(run.status().await.unwrap().state.name(), "review");
-    assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::AlreadyUnwinding);
+    assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::AlreadyUnwinding);
     engine.decide(run.run(), review.review, saga_core::journal::Decision::Retry, "anna", "").await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(Refusal::Rejected));
     assert!(remote.effects().is_empty());
@@ -121,23 +121,23 @@ async fn cancel_returns_each_of_its_four_answers() {
     let engine = engine(&remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     tokio::time::sleep(Duration::from_millis(100)).await;
-    assert_eq!(run.cancel("anna", "no longer needed").await.unwrap(), CancelAnswer::Accepted);
+    assert_eq!(run.cancel("anna", "no longer needed").await.unwrap(), CancelResult::Accepted);
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled("cancelled by anna: no longer needed".to_owned()));
-    assert!(matches!(run.cancel("anna", "").await.unwrap(), CancelAnswer::AlreadyEnded(_)));
+    assert!(matches!(run.cancel("anna", "").await.unwrap(), CancelResult::AlreadyEnded(_)));
     assert!(remote.effects().is_empty());
 
     remote.script("publish", &[Act::Hang]);
     let run = engine.start(approval("b".to_owned())).await.unwrap();
     run.send(Decision::Approve).await.unwrap();
     tokio::time::sleep(Duration::from_millis(150)).await;
-    assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::PastPivot);
+    assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::PastPivot);
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
 
     remote.script("unreserve", &[Act::Hang]);
     let run = engine.start(approval("c".to_owned())).await.unwrap();
     run.send(Decision::Reject).await.unwrap();
     tokio::time::sleep(Duration::from_millis(150)).await;
-    assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::AlreadyUnwinding);
+    assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::AlreadyUnwinding);
 }
 
 #[tokio::test(start_paused = true)]

@@ -6,7 +6,7 @@ use saga_core::operator::{Operator, OperatorClient, Role};
 use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery, Store};
 use saga_core::time::seconds;
 use saga_core::{
-    Engine, PlainFailure, RunOutcome, Saga, Signal, StepCx, StepError, again, child, saga, show_state, signal,
+    Engine, PlainFailure, RunOutcome, Saga, Signal, StepCx, StepError, continue_as_new, child, saga, publish_state, signal,
     start_detached, step,
 };
 use serde::{Deserialize, Serialize};
@@ -40,16 +40,16 @@ pub async fn linger(_cx: &StepCx) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "me", labels(turn: u32 = turn), allow(busy_loop))]
 pub async fn hasty(cx: &mut Saga, turn: u32) -> Result<u32, PlainFailure> {
     linger(cx).await?;
-    again(cx, hasty(turn + 1)).await
+    continue_as_new(cx, hasty(turn + 1)).await
 }
 
 #[saga(version = 1, owner = "me")]
 pub async fn member(cx: &mut Saga, turn: u32) -> Result<u32, PlainFailure> {
     if turn == 2 {
-        show_state::<String>(cx, "gold".to_owned()).await;
+        publish_state::<String>(cx, "gold".to_owned()).await;
     }
     signal::<Go>(cx).forever().await;
-    again(cx, member(turn + 1)).await
+    continue_as_new(cx, member(turn + 1)).await
 }
 
 #[saga(version = 1, owner = "me")]
@@ -69,10 +69,10 @@ async fn a_later_turn_shows_the_state_of_a_purged_turn() {
     for _ in 0..2 {
         run.send(Go).await.unwrap();
         assert_eq!(purge(&store).await, 1);
-        assert_eq!(run.shown_state().await.unwrap(), Some("gold".to_owned()));
+        assert_eq!(run.published_state().await.unwrap(), Some("gold".to_owned()));
     }
     let page = admin(&store).run(run.status().await.unwrap().run, false).await.unwrap();
-    assert_eq!(page.shown_state(), Some("\"gold\""));
+    assert_eq!(page.published_state(), Some("\"gold\""));
 }
 
 #[tokio::test(start_paused = true)]
@@ -116,7 +116,7 @@ pub async fn writer(cx: &mut Saga) -> Result<Blob, Failed> {
 #[saga(version = 1, owner = "me")]
 pub async fn reader(cx: &mut Saga, file: Blob, turns: u32) -> Result<usize, Failed> {
     if turns > 0 {
-        return again(cx, reader(file, turns - 1)).await;
+        return continue_as_new(cx, reader(file, turns - 1)).await;
     }
     signal::<Go>(cx).forever().await;
     Ok(read(cx, &file).await?.into_inner())

@@ -6,7 +6,7 @@ use crate::harness::{Failed, Go, Harness, assert_done, assert_refused, let_worke
 use saga_core::operator::Role;
 use saga_core::store::{Refused, StoreFuture};
 use saga_core::time::seconds;
-use saga_core::{CallNumber, Client, ClientError, RunOutcome, Saga, again, saga, signal};
+use saga_core::{CallNumber, Client, ClientError, RunOutcome, Saga, continue_as_new, saga, signal};
 use saga_faults::intercept::{InterceptedStore, Interceptor};
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ pub async fn season(cx: &mut Saga, turns: u32) -> Result<(), Failed> {
     if turns == 1 {
         return Ok(());
     }
-    again(cx, season(turns - 1)).await
+    continue_as_new(cx, season(turns - 1)).await
 }
 
 #[tokio::test(start_paused = true)]
@@ -132,7 +132,7 @@ mod once {
 #[saga(version = 2, owner = "shop", continues = once::pass)]
 pub async fn pass(cx: &mut Saga) -> Result<(), Failed> {
     signal::<Go>(cx).forever().await;
-    again(cx, pass()).await
+    continue_as_new(cx, pass()).await
 }
 
 #[tokio::test(start_paused = true)]

@@ -3,7 +3,7 @@
 use crate::fixtures::virtual_store;
 use saga_core::operator::{OperatorClient, Role};
 use saga_core::time::{minutes, seconds};
-use saga_core::{CodecError, Engine, PayloadCodec, PlainFailure, RunOutcome, Saga, again, now, saga, sleep};
+use saga_core::{CodecError, Engine, PayloadCodec, PlainFailure, RunOutcome, Saga, continue_as_new, now, saga, sleep};
 
 #[saga(version = 1, owner = "me")]
 pub async fn countdown(cx: &mut Saga, left: u32, values: u32) -> Result<u32, PlainFailure> {
@@ -11,7 +11,7 @@ pub async fn countdown(cx: &mut Saga, left: u32, values: u32) -> Result<u32, Pla
         now(cx).await;
     }
     sleep(cx, minutes(1)).await;
-    if left == 0 { Ok(7) } else { again(cx, countdown(left - 1, 0)).await }
+    if left == 0 { Ok(7) } else { continue_as_new(cx, countdown(left - 1, 0)).await }
 }
 
 struct Reversed;

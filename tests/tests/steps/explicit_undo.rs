@@ -3,7 +3,7 @@
 use saga_faults::wait_until;
 use std::sync::{Arc, Mutex};
 use typed_sagas::{
-    Done, Engine, Made, MemoryStore, PlainFailure, RunOutcome, Saga, StepCx, UndoCx, decide::State, join,
+    Done, Engine, StepOutput, MemoryStore, PlainFailure, RunOutcome, Saga, StepCx, UndoCx, decide::State, join,
     journal::Decision, saga, step, undo,
 };
 
@@ -28,7 +28,7 @@ pub async fn reserve(cx: &StepCx<Arc<EffectLog>>, slot: u32) -> Result<u32, Plai
 }
 
 /// The first attempt to release slot 13 is refused.
-pub async fn release(cx: &UndoCx<Arc<EffectLog>>, slot: u32, _made: Made<'_, u32>) -> Result<(), PlainFailure> {
+pub async fn release(cx: &UndoCx<Arc<EffectLog>>, slot: u32, _made: StepOutput<'_, u32>) -> Result<(), PlainFailure> {
     cx.env().record(format!("release {slot}"));
     if slot == 13 && cx.attempt() == 1 { Err(PlainFailure::refused("nobody is there")) } else { Ok(()) }
 }
@@ -57,7 +57,7 @@ pub async fn badge(cx: &StepCx<Arc<EffectLog>>, slot: Done<reserve>) -> Result<u
 pub async fn tear_up(
     cx: &UndoCx<Arc<EffectLog>>,
     slot: Done<reserve>,
-    _made: Made<'_, u32>,
+    _made: StepOutput<'_, u32>,
 ) -> Result<(), PlainFailure> {
     cx.env().record(format!("tear up {}", *slot));
     Ok(())

@@ -6,7 +6,7 @@ use saga_core::journal::Reason;
 use saga_core::operator::{Report, Role};
 use saga_core::time::{hours, seconds};
 use saga_core::{
-    Client, Made, PlainFailure, RunOutcome, Saga, Signal, StepCx, UndoCx, child, first, saga, signal, sleep, step,
+    Client, StepOutput, PlainFailure, RunOutcome, Saga, Signal, StepCx, UndoCx, child, first, saga, signal, sleep, step,
 };
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ pub async fn authorize(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("authorize", cx.key(), 1).await
 }
 
-pub async fn void(cx: &UndoCx<FakeRemote>, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+pub async fn void(cx: &UndoCx<FakeRemote>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("void", cx.undo_key(), -1).await.map(drop)
 }
 

@@ -2,7 +2,7 @@
 
 use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, charge, ship};
-use saga_core::{Done, Found, Made, Saga, StepCx, StepError, UndoCx, part, saga, signal, since, step, undo_on_error};
+use saga_core::{Done, CheckResult, StepOutput, Saga, StepCx, StepError, UndoCx, part, saga, signal, since, step, undo_on_error};
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]
@@ -19,7 +19,7 @@ macro_rules! declare_hold {
             Ok(serde_json::from_value(serde_json::json!({"id": id, "fee": $input / 100})).unwrap())
         }
 
-        async fn $undo(cx: &UndoCx<FakeRemote>, _: u64, _: Made<'_, $output>) -> Result<(), RemoteError> {
+        async fn $undo(cx: &UndoCx<FakeRemote>, _: u64, _: StepOutput<'_, $output>) -> Result<(), RemoteError> {
             cx.env().act("void", cx.effect_key(), -1).await.map(drop)
         }
     };
@@ -143,10 +143,10 @@ releases! {
     }
     mod adds_a_check {
         declare_hold!(hold(cents) -> Hold, void, verifiable(check = find));
-        async fn find(cx: &StepCx<FakeRemote>, _: u64) -> Result<Found<Hold>, RemoteError> {
+        async fn find(cx: &StepCx<FakeRemote>, _: u64) -> Result<CheckResult<Hold>, RemoteError> {
             Ok(match cx.env().look("hold", cx.key()).await? {
-                Found::Applied(id) => Found::Applied(Hold { id }),
-                _ => Found::CannotTell,
+                CheckResult::Applied(id) => CheckResult::Applied(Hold { id }),
+                _ => CheckResult::CannotTell,
             })
         }
         part_with!(secure, hold);

@@ -8,8 +8,8 @@ use saga_core::journal::Reason;
 use saga_core::store::{QuarantineRequest, Store};
 use saga_core::time::{days, hours, minutes, seconds};
 use saga_core::{
-    BuildError, Client, EngineBuilder, Found, Limit, Made, Notice, Notifier, NotifyError, PlainFailure, RunOutcome,
-    Saga, Signal, StepCx, StepPolicy, UndoCx, again, child, part, saga, signal, step,
+    BuildError, Client, EngineBuilder, CheckResult, Limit, StepOutput, Notice, Notifier, NotifyError, PlainFailure, RunOutcome,
+    Saga, Signal, StepCx, StepPolicy, UndoCx, continue_as_new, child, part, saga, signal, step,
 };
 use saga_faults::{Look, wait_for};
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,7 @@ async fn hold(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("hold", cx.key(), 1).await
 }
 
-async fn void(cx: &UndoCx<FakeRemote>, _made: Made<'_, u64>) -> Result<(), RemoteError> {
+async fn void(cx: &UndoCx<FakeRemote>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
     cx.env().act("void", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -31,7 +31,7 @@ async fn pay(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("pay", cx.key(), 1).await
 }
 
-async fn find(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
+async fn find(cx: &StepCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("pay", cx.effect_key()).await
 }
 
@@ -66,7 +66,7 @@ async fn plan(cx: &mut Saga, turn: u32) -> Result<(), Failed> {
         signal::<Renewed>(cx).forever().await;
     }
     pay(cx).await?;
-    again(cx, plan(turn + 1)).await
+    continue_as_new(cx, plan(turn + 1)).await
 }
 
 #[step(name = "hold", no_undo, idempotent)]

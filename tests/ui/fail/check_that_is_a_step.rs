@@ -6,8 +6,8 @@ pub async fn pay(_cx: &StepCx<Gateway>) -> Result<u64, Refused> {
 }
 
 #[step(read_only, idempotent)]
-pub async fn find_payment(_cx: &StepCx<Gateway>) -> Result<Found<u64>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find_payment(_cx: &StepCx<Gateway>) -> Result<CheckResult<u64>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 fn main() {}

@@ -7,8 +7,8 @@ pub async fn pay_out(_cx: &StepCx<Gateway>, iban: &str) -> Result<u64, Refused> 
     send("payouts", iban).await
 }
 
-pub async fn find(_cx: &StepCx<Gateway>, iban: &str) -> Result<Found<u64>, Refused> {
-    send("payouts", iban).await.map(Found::Applied)
+pub async fn find(_cx: &StepCx<Gateway>, iban: &str) -> Result<CheckResult<u64>, Refused> {
+    send("payouts", iban).await.map(CheckResult::Applied)
 }
 
 async fn send(_what: &str, _key: &str) -> Result<u64, Refused> {

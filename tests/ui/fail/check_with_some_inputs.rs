@@ -5,8 +5,8 @@ pub async fn pay(_cx: &StepCx<Gateway>, _card: u64, _cents: u64) -> Result<(), R
     Ok(())
 }
 
-pub async fn find(_cx: &StepCx<Gateway>, _cents: u64) -> Result<Found<()>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find(_cx: &StepCx<Gateway>, _cents: u64) -> Result<CheckResult<()>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 fn main() {}

@@ -1,5 +1,5 @@
 use saga_tests::prelude::*;
-use typed_sagas::{again, part};
+use typed_sagas::{continue_as_new, part};
 
 #[part]
 pub async fn book(cx: &mut Saga) -> Result<u64, Refusal> {
@@ -10,7 +10,7 @@ pub async fn book(cx: &mut Saga) -> Result<u64, Refusal> {
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
     book(cx).await?;
     sleep(cx, days(1)).await;
-    again(cx, order()).await
+    continue_as_new(cx, order()).await
 }
 
 fn main() {}

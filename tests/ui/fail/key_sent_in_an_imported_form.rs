@@ -2,14 +2,14 @@
 
 use saga_tests::prelude::*;
 use typed_sagas::KeyForm::Short as FORM;
-use typed_sagas::{Made, UndoCx};
+use typed_sagas::{StepOutput, UndoCx};
 
 #[step(compensable(undo = refund), idempotent(key))]
 pub async fn pay(cx: &StepCx<Gateway>) -> Result<u64, Refused> {
     send(&cx.key_in(FORM)).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), Refused> {
+pub async fn refund(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), Refused> {
     send(cx.effect_key()).await.map(drop)
 }
 

@@ -1,6 +1,6 @@
 use saga_tests::prelude::*;
 
-use typed_sagas::show_state as publish_state;
+use typed_sagas::publish_state;
 
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {

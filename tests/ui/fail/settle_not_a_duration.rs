@@ -5,8 +5,8 @@ pub async fn pay(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }
 
-pub async fn find(_cx: &StepCx<Gateway>) -> Result<Found<()>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find(_cx: &StepCx<Gateway>) -> Result<CheckResult<()>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 fn main() {}

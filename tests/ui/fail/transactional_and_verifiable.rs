@@ -7,8 +7,8 @@ pub async fn pay(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Resul
     Ok(())
 }
 
-pub async fn find(_cx: &StepCx<SqliteStore>) -> Result<Found<()>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find(_cx: &StepCx<SqliteStore>) -> Result<CheckResult<()>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 fn main() {}

@@ -10,8 +10,8 @@ pub async fn cancel(_cx: &StepCx, _id: u64, _made: &u64) -> Result<(), Refused> 
     Ok(())
 }
 
-pub async fn find_cancelled(_cx: &StepCx, _id: u64, _made: &u64) -> Result<Found<()>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find_cancelled(_cx: &StepCx, _id: u64, _made: &u64) -> Result<CheckResult<()>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 fn main() {}

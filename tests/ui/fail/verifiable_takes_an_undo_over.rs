@@ -6,8 +6,8 @@ use saga_tests::prelude::*;
 pub async fn confirm(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<(), Refused> {
     Ok(())
 }
-pub async fn find_confirmed(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<Found<()>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find_confirmed(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<CheckResult<()>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 fn main() {}

@@ -3,7 +3,7 @@
 pub use serde::{Deserialize, Serialize};
 pub use typed_sagas::time::{days, seconds};
 pub use typed_sagas::{
-    Done, Environment, Failure, Found, Saga, Signal, StepCx, StepError, all, child, join, new_uuid, now, saga, signal,
+    Done, Environment, Failure, CheckResult, Saga, Signal, StepCx, StepError, all, child, join, new_uuid, now, saga, signal,
     sleep, step,
 };
 
@@ -73,8 +73,8 @@ pub async fn hand_over(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<()
 }
 
 /// The check of `hand_over`.
-pub async fn find_handed_over(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<Found<()>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find_handed_over(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<CheckResult<()>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 /// Borrows the evidence of the reservation.
@@ -84,8 +84,8 @@ pub async fn label(_cx: &StepCx<Gateway>, _slot: &Done<reserve>) -> Result<(), R
 }
 
 /// The check of `label`.
-pub async fn find_label(_cx: &StepCx<Gateway>, _slot: &Done<reserve>) -> Result<Found<()>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find_label(_cx: &StepCx<Gateway>, _slot: &Done<reserve>) -> Result<CheckResult<()>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 /// A pivot that requires an earlier `reserve`.
@@ -101,8 +101,8 @@ pub async fn thank(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
 }
 
 /// The check of `thank`.
-pub async fn find_thanks(_cx: &StepCx<Gateway>) -> Result<Found<()>, Refused> {
-    Ok(Found::NotApplied)
+pub async fn find_thanks(_cx: &StepCx<Gateway>) -> Result<CheckResult<()>, Refused> {
+    Ok(CheckResult::NotApplied)
 }
 
 /// A read-only step.

@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Saga, Signal, StepCx, StepError, saga, show_state, signal, step};
+use typed_sagas::{Saga, Signal, StepCx, StepError, saga, publish_state, signal, step};
 
 /// The next action that the model has chosen.
 #[derive(Debug, Serialize, Deserialize)]
@@ -40,7 +40,7 @@ pub async fn agent(cx: &mut Saga, task: String) -> Result<Outcome, StepError<Gat
                 Err(error) => format!("the lookup failed: {error}"),
             },
             Action::Refund { cents } => {
-                show_state::<String>(cx, format!("round {round}: proposed a refund of {cents} cents")).await;
+                publish_state::<String>(cx, format!("round {round}: proposed a refund of {cents} cents")).await;
                 match signal::<Approval>(cx).matching(&round).within(days(1)).await {
                     Some(Approval { approved: true, .. }) => match refund(cx, cents).await {
                         Ok(_) => "refunded".to_owned(),

@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-use typed_sagas::{Found, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+use typed_sagas::{CheckResult, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Paid;
@@ -41,7 +41,7 @@ pub async fn open_access(cx: &StepCx<Gateway>, _customer: &str) -> Result<u64, G
     cx.env().apply("open access", cx.key()).await
 }
 
-pub async fn close_access(cx: &UndoCx<Gateway>, _customer: &str, _opened: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn close_access(cx: &UndoCx<Gateway>, _customer: &str, _opened: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("close access", cx.effect_key()).await
 }
 
@@ -51,9 +51,9 @@ pub async fn send_notice(cx: &StepCx<Gateway>, invoice: u64, notice: &str) -> Re
     cx.env().post("notice", cx.key(), &format!("{notice}, reference {invoice}")).await
 }
 
-pub async fn find_notice(cx: &StepCx<Gateway>, _invoice: u64, _notice: &str) -> Result<Found<u64>, GatewayError> {
+pub async fn find_notice(cx: &StepCx<Gateway>, _invoice: u64, _notice: &str) -> Result<CheckResult<u64>, GatewayError> {
     let notice = cx.env().query("find notice").await?;
-    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(notice) } else { Found::NotApplied })
+    Ok(if cx.env().has(cx.effect_key()) { CheckResult::Applied(notice) } else { CheckResult::NotApplied })
 }
 // ANCHOR_END: saga
 

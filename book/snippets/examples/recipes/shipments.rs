@@ -3,7 +3,7 @@
 // ANCHOR: saga
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Done, Made, Saga, StepCx, StepError, UndoCx, all, child, saga, step};
+use typed_sagas::{Done, StepOutput, Saga, StepCx, StepError, UndoCx, all, child, saga, step};
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Parcel {
@@ -39,7 +39,7 @@ pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayErr
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }
 
@@ -54,7 +54,7 @@ pub async fn buy_label(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, Gateway
     cx.env().apply("label", cx.key()).await
 }
 
-pub async fn void_label(cx: &UndoCx<Gateway>, _item: &str, _label: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn void_label(cx: &UndoCx<Gateway>, _item: &str, _label: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("void label", cx.effect_key()).await
 }
 

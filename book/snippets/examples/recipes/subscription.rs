@@ -4,8 +4,8 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Made, Reply, Saga, Signal, StepCx, UndoCx, part, saga, step};
-use typed_sagas::{again, answer_request, first, now, request, signal, sleep, sleep_until};
+use typed_sagas::{StepOutput, Reply, Saga, Signal, StepCx, UndoCx, part, saga, step};
+use typed_sagas::{continue_as_new, answer_request, first, now, request, signal, sleep, sleep_until};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Transfer;
@@ -57,7 +57,7 @@ pub async fn subscription(cx: &mut Saga, contract: u64, month: u32, mut cents: u
                 answer_request(cx, reply, is_accepted).await;
             }
             Next::Quit => return Ok(month),
-            Next::Renew => return again(cx, subscription(contract, month + 1, cents)).await,
+            Next::Renew => return continue_as_new(cx, subscription(contract, month + 1, cents)).await,
         }
     }
 }
@@ -87,7 +87,7 @@ pub async fn refund(
     _contract: u64,
     _month: u32,
     _cents: u64,
-    _charged: Made<'_, u64>,
+    _charged: StepOutput<'_, u64>,
 ) -> Result<(), GatewayError> {
     cx.env().revert("refund", cx.effect_key()).await
 }

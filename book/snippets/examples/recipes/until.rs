@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::{
-    Done, Made, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, now, saga, signal, sleep_until, step, time::days,
+    Done, StepOutput, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, now, saga, signal, sleep_until, step, time::days,
 };
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -30,7 +30,7 @@ pub async fn hold_price(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("hold price", cx.key()).await
 }
 
-pub async fn free_price(cx: &UndoCx<Gateway>, _held: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn free_price(cx: &UndoCx<Gateway>, _held: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("free price", cx.effect_key()).await
 }
 

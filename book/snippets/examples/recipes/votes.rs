@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, time::Duration};
-use typed_sagas::{Done, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+use typed_sagas::{Done, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Vote {
@@ -57,7 +57,7 @@ pub async fn ask(cx: &StepCx<Gateway>, _approver: &str) -> Result<u64, GatewayEr
 }
 
 /// Removes the purchase from the approver's list.
-pub async fn withdraw(cx: &UndoCx<Gateway>, _approver: &str, _asked: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn withdraw(cx: &UndoCx<Gateway>, _approver: &str, _asked: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("withdraw", cx.effect_key()).await
 }
 
@@ -66,7 +66,7 @@ pub async fn hold_budget(cx: &StepCx<Gateway>, _euros: u32) -> Result<u64, Gatew
     cx.env().apply("hold budget", cx.key()).await
 }
 
-pub async fn free_budget(cx: &UndoCx<Gateway>, _euros: u32, _held: Made<'_, u64>) -> Result<(), GatewayError> {
+pub async fn free_budget(cx: &UndoCx<Gateway>, _euros: u32, _held: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("free budget", cx.effect_key()).await
 }
 

@@ -6,7 +6,7 @@ use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::prelude::*;
+use typed_sagas::{StepOutput, prelude::*};
 use typed_sagas::store::backend::{Kernel, UNREADABLE_RETRY};
 use typed_sagas::store::conformance::requests::{definition, new_run};
 use typed_sagas::store::conformance::{self, Fresh};
@@ -29,7 +29,7 @@ async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await
 }
 
-async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("release", cx.effect_key()).await
 }
 

@@ -4,7 +4,7 @@
 mod launch;
 
 use launch::{Launched, launch};
-use saga_console::{People, Person, Served, fresh_token};
+use saga_console::{Users, Person, ConsoleServer, fresh_token};
 use saga_faults::wait_until;
 use serde_json::{Value, json};
 use std::collections::HashMap;
@@ -29,10 +29,10 @@ impl Browser {
             tokens.insert(id.to_owned(), token);
             Person { token: digest, id: id.to_owned(), name: id.to_owned(), role, payloads: true }
         };
-        let people = People::new(people.iter().map(person).collect()).unwrap();
+        let people = Users::new(people.iter().map(person).collect()).unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let console = format!("http://{}", listener.local_addr().unwrap());
-        tokio::spawn(Served::new(client, people).serve(listener, std::future::pending()));
+        tokio::spawn(ConsoleServer::new(client, people).serve(listener, std::future::pending()));
 
         let (driver, launched) = launch().await;
         Browser { driver, _launched: launched, console, tokens }

@@ -3,7 +3,7 @@
 use super::provider::Provider;
 use crate::services::ServiceError;
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+use typed_sagas::{StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 
 /// An amount that a customer owes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,7 +58,7 @@ pub async fn refund(
     cx: &UndoCx<Provider>,
     _invoice: &Invoice,
     _cents: u64,
-    _made: Made<'_, String>,
+    _made: StepOutput<'_, String>,
 ) -> Result<(), ServiceError> {
     cx.env().refund(cx.effect_key());
     Ok(())

@@ -45,7 +45,7 @@ const UNSTABLE_CLAIMS: &str = "email preferred_username name given_name family_n
 type Client =
     CoreClient<EndpointSet, EndpointNotSet, EndpointNotSet, EndpointNotSet, EndpointMaybeSet, EndpointMaybeSet>;
 
-/// Login with an OpenID Connect provider. Pass it to [`Served::with_oidc`](crate::Served::with_oidc).
+/// Login with an OpenID Connect provider. Pass it to [`ConsoleServer::with_oidc`](crate::ConsoleServer::with_oidc).
 ///
 /// Register `<console_url>/login/oidc/callback` as the redirect URI at the provider.
 ///

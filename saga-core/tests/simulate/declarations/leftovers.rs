@@ -7,7 +7,7 @@ pub async fn hold(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-pub async fn release(_cx: &UndoCx, _made: Made<'_, ()>) -> Result<(), PlainFailure> {
+pub async fn release(_cx: &UndoCx, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
@@ -72,7 +72,7 @@ pub async fn subscription(cx: &mut Saga, stock: u32) -> Result<(), PlainFailure>
     if stock > 0 {
         ship(cx).await?;
     }
-    again(cx, subscription(stock.saturating_sub(1))).await
+    continue_as_new(cx, subscription(stock.saturating_sub(1))).await
 }
 
 #[test]

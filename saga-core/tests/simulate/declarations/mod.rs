@@ -5,7 +5,7 @@ mod once;
 
 use saga_core::simulate::{Counterexample, Summary, explore};
 use saga_core::time::hours;
-use saga_core::{Done, Made, PlainFailure, Saga, StepCx, UndoCx, again, child, saga, sleep, step, undo};
+use saga_core::{Done, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, sleep, step, undo};
 
 #[track_caller]
 fn assert_opens(result: Result<Summary, Box<Counterexample>>, saga: &str, code: &str) -> Box<Counterexample> {

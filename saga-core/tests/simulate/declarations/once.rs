@@ -8,7 +8,7 @@ pub async fn charge(_cx: &StepCx, invoice: u32) -> Result<u32, PlainFailure> {
     Ok(invoice)
 }
 
-pub async fn refund(_cx: &UndoCx, _invoice: u32, _made: Made<'_, u32>) -> Result<(), PlainFailure> {
+pub async fn refund(_cx: &UndoCx, _invoice: u32, _made: StepOutput<'_, u32>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
@@ -81,7 +81,7 @@ fn a_run_completes_after_any_fault_in_a_write_to_its_register() {
 pub async fn monthly(cx: &mut Saga, invoice: u32, stride: u32) -> Result<(), PlainFailure> {
     sleep(cx, hours(1)).await;
     wire(cx, invoice).await?;
-    again(cx, monthly(invoice + stride, stride)).await
+    continue_as_new(cx, monthly(invoice + stride, stride)).await
 }
 
 #[saga(version = 1, owner = "billing")]
@@ -185,7 +185,7 @@ fn a_deploy_can_add_once_to_a_run_with_effects() {
 }
 
 pub mod renamed_key {
-    use saga_core::{PlainFailure, Saga, StepCx, again, saga, sleep, step};
+    use saga_core::{PlainFailure, Saga, StepCx, continue_as_new, saga, sleep, step};
 
     #[step(irreversible, idempotent, once(transfer = invoice))]
     pub async fn wire(_cx: &StepCx, invoice: u32) -> Result<u32, PlainFailure> {
@@ -196,7 +196,7 @@ pub mod renamed_key {
     pub async fn monthly(cx: &mut Saga, invoice: u32, stride: u32) -> Result<(), PlainFailure> {
         sleep(cx, saga_core::time::hours(1)).await;
         wire(cx, invoice).await?;
-        again(cx, monthly(invoice + stride, stride)).await
+        continue_as_new(cx, monthly(invoice + stride, stride)).await
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use saga_core::simulate::explore;
-use saga_core::{again, show_state};
+use saga_core::{continue_as_new, publish_state};
 
 #[saga(version = 1, owner = "shop")]
 pub async fn after_sale(cx: &mut Saga) -> Result<(), PlainFailure> {
@@ -22,10 +22,10 @@ fn archiving_keeps_the_children_of_an_open_parent() {
 #[saga(version = 1, owner = "shop")]
 pub async fn member(cx: &mut Saga, turn: u32) -> Result<(), PlainFailure> {
     if turn == 1 {
-        show_state::<String>(cx, "gold".to_owned()).await;
+        publish_state::<String>(cx, "gold".to_owned()).await;
     }
     signal::<Paid>(cx).forever().await;
-    again(cx, member(turn + 1)).await
+    continue_as_new(cx, member(turn + 1)).await
 }
 
 #[test]
@@ -36,7 +36,7 @@ fn archiving_keeps_the_state_that_an_open_turn_shows() {
 #[saga(version = 1, owner = "shop", labels(customer: String = customer))]
 pub async fn mailbox(cx: &mut Saga, customer: String) -> Result<(), PlainFailure> {
     signal::<Paid>(cx).forever().await;
-    again(cx, mailbox(customer)).await
+    continue_as_new(cx, mailbox(customer)).await
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::*;
 use saga_core::decide::State;
 use saga_core::simulate::explore;
 use saga_core::time::{hours, seconds};
-use saga_core::{Limit, again, all, first, join, sleep, start_detached};
+use saga_core::{Limit, continue_as_new, all, first, join, sleep, start_detached};
 
 #[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn deposit(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
@@ -32,7 +32,7 @@ fn a_key_has_one_holder_whatever_fails() {
 #[saga(version = 1, owner = "devices", exclusive(device))]
 pub async fn poller(cx: &mut Saga, device: u32) -> Result<(), PlainFailure> {
     sleep(cx, hours(1)).await;
-    again(cx, poller(device)).await
+    continue_as_new(cx, poller(device)).await
 }
 
 #[test]

@@ -69,8 +69,8 @@ pub async fn take_deposit(cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(cx.key().len() as u64)
 }
 
-pub async fn find_deposit(cx: &StepCx) -> Result<saga_core::Found<u64>, PlainFailure> {
-    Ok(saga_core::Found::Applied(cx.key().len() as u64))
+pub async fn find_deposit(cx: &StepCx) -> Result<saga_core::CheckResult<u64>, PlainFailure> {
+    Ok(saga_core::CheckResult::Applied(cx.key().len() as u64))
 }
 
 #[saga(version = 1, owner = "shop", deadline = "10d")]

@@ -15,7 +15,7 @@ mod signals;
 mod takeovers;
 
 use saga_core::simulate::Summary;
-use saga_core::{Made, PlainFailure, Saga, Signal, StepCx, UndoCx, child, saga, signal, step};
+use saga_core::{StepOutput, PlainFailure, Saga, Signal, StepCx, UndoCx, child, saga, signal, step};
 use serde::{Deserialize, Serialize};
 
 #[track_caller]
@@ -45,7 +45,7 @@ pub async fn reserve(_cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(2)
 }
 
-pub async fn undo_nothing(_cx: &UndoCx, _made: Made<'_, u64>) -> Result<(), PlainFailure> {
+pub async fn undo_nothing(_cx: &UndoCx, _made: StepOutput<'_, u64>) -> Result<(), PlainFailure> {
     Ok(())
 }
 

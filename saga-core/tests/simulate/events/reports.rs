@@ -1,7 +1,7 @@
 //! Provider reports and disputes.
 
 use super::*;
-use saga_core::again;
+use saga_core::continue_as_new;
 use saga_core::simulate::explore;
 
 #[test]
@@ -62,7 +62,7 @@ fn a_late_failure_report_does_not_refuse_a_payment_that_was_made() {
 #[saga(version = 1, owner = "shop", keeps(charge), allow(busy_loop))]
 pub async fn subscription(cx: &mut Saga, month: u32) -> Result<(), PlainFailure> {
     charge(cx).await?;
-    again(cx, subscription(month + 1)).await
+    continue_as_new(cx, subscription(month + 1)).await
 }
 
 #[test]

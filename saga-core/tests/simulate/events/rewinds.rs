@@ -2,7 +2,7 @@
 
 use super::*;
 use saga_core::simulate::explore;
-use saga_core::{Done, Found, answer_request, request, show_state, start_detached, undo};
+use saga_core::{Done, CheckResult, answer_request, request, publish_state, start_detached, undo};
 
 #[saga(version = 1, owner = "shop")]
 pub async fn booking(cx: &mut Saga) -> Result<(), PlainFailure> {
@@ -88,7 +88,7 @@ pub async fn pack(cx: &StepCx, _slot: Done<reserve>) -> Result<bool, PlainFailur
     Ok(cx.key().contains(":1:"))
 }
 
-pub async fn unpack(_cx: &UndoCx, _slot: Done<reserve>, _made: Made<'_, bool>) -> Result<(), PlainFailure> {
+pub async fn unpack(_cx: &UndoCx, _slot: Done<reserve>, _made: StepOutput<'_, bool>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
@@ -115,8 +115,8 @@ pub async fn post(_cx: &StepCx, _packed: Done<pack>) -> Result<(), PlainFailure>
     Ok(())
 }
 
-pub async fn find_post(_cx: &StepCx, _packed: Done<pack>) -> Result<Found<()>, PlainFailure> {
-    Ok(Found::CannotTell)
+pub async fn find_post(_cx: &StepCx, _packed: Done<pack>) -> Result<CheckResult<()>, PlainFailure> {
+    Ok(CheckResult::CannotTell)
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -169,12 +169,12 @@ fn a_signal_dropped_by_a_rewind_can_be_resent_with_its_id() {
 pub async fn tracked(cx: &mut Saga) -> Result<(), PlainFailure> {
     quote(cx).await?;
     saga_core::sleep(cx, saga_core::time::hours(1)).await;
-    show_state::<bool>(cx, true).await;
+    publish_state::<bool>(cx, true).await;
     signal::<Packed>(cx).forever().await;
     Ok(())
 }
 
 #[test]
-fn the_shown_state_follows_a_rewind() {
+fn the_published_state_follows_a_rewind() {
     assert_simulated(&explore(tracked).signal(Packed).everything().faults(0).prove(), &["rewind"]);
 }

@@ -3,7 +3,7 @@
 use super::competition::deposit;
 use super::*;
 use saga_core::simulate::{Counterexample, End, explore};
-use saga_core::{Limit, again, all};
+use saga_core::{Limit, continue_as_new, all};
 
 fn fail(_: &End) -> bool {
     false
@@ -27,7 +27,7 @@ fn last_position(trace: &str, label: &str) -> usize {
 #[saga(version = 1, owner = "shop", keeps(two_payments))]
 pub async fn grandparent(cx: &mut Saga) -> Result<(), PlainFailure> {
     child(cx, two_payments()).await?;
-    again(cx, grandparent()).await
+    continue_as_new(cx, grandparent()).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -101,7 +101,7 @@ pub async fn transfers(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "billing", keeps(transfers))]
 pub async fn monthly_transfers(cx: &mut Saga) -> Result<(), PlainFailure> {
     child(cx, transfers()).await?;
-    again(cx, monthly_transfers()).await
+    continue_as_new(cx, monthly_transfers()).await
 }
 
 #[test]
@@ -124,7 +124,7 @@ pub async fn packing(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[saga(version = 1, owner = "shop", keeps(packing))]
 pub async fn daily_packing(cx: &mut Saga) -> Result<(), PlainFailure> {
     child(cx, packing()).await?;
-    again(cx, daily_packing()).await
+    continue_as_new(cx, daily_packing()).await
 }
 
 #[test]

@@ -61,7 +61,7 @@ pub async fn waiting_child(cx: &mut Saga) -> Result<(), PlainFailure> {
 pub async fn waiting_turns(cx: &mut Saga) -> Result<(), PlainFailure> {
     child(cx, waiting_child()).await?;
     signal::<Packed>(cx).forever().await;
-    saga_core::again(cx, waiting_turns()).await
+    saga_core::continue_as_new(cx, waiting_turns()).await
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::*;
 use saga_core::journal::Run;
 use saga_core::simulate::{End, explore};
 use saga_core::time::days;
-use saga_core::{again, sleep};
+use saga_core::{continue_as_new, sleep};
 
 fn was_taken_over(run: &Run) -> bool {
     run.steps().any(|(call, _)| run.request_may_arrive_until(call).is_some())
@@ -41,7 +41,7 @@ fn a_child_is_taken_over_early() {
 pub async fn instalments(cx: &mut Saga) -> Result<(), PlainFailure> {
     charge(cx).await?;
     sleep(cx, days(30)).await;
-    again(cx, instalments()).await
+    continue_as_new(cx, instalments()).await
 }
 
 #[test]

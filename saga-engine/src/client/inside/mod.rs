@@ -12,7 +12,7 @@ use super::error::ClientError;
 use super::handle::{FindRun, Handle, RunOutcome};
 use super::repeated_start::StartRequest;
 use super::start::{StartRun, UntypedStart};
-use super::untyped_handle::{CancelAnswer, UntypedHandle};
+use super::untyped_handle::{CancelResult, UntypedHandle};
 use crate::authoring::{SagaType, SentTo, Signal, saga_reader};
 use crate::runtime::registry::definition_of;
 use crate::storage::new_run::PreparedRun;
@@ -137,12 +137,12 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         self.store.perform_inside(tx, Request(self.signal(&message, Some(once.to_owned()))))
     }
 
-    /// Like [`Handle::cancel`], but inside the transaction. [`CancelAnswer::Accepted`] applies only once you commit.
+    /// Like [`Handle::cancel`], but inside the transaction. [`CancelResult::Accepted`] applies only once you commit.
     /// It does not end the pause of an unwinding run.
-    pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelAnswer> {
+    pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelResult> {
         let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
         let operation =
-            post.map(|post| Operation::Post { item: self.item(post, None), then: Box::new(CancelAnswer::of) });
+            post.map(|post| Operation::Post { item: self.item(post, None), then: Box::new(CancelResult::of) });
         self.store.perform_inside(tx, Request(operation))
     }
 

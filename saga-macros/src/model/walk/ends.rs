@@ -1,4 +1,4 @@
-//! Walks the exits of a body or branch: `?`, `return`, `again` and the tail expression.
+//! Walks the exits of a body or branch: `?`, `return`, `continue_as_new` and the tail expression.
 
 use super::evidence::Holds;
 use super::{Walk, exit};
@@ -24,8 +24,8 @@ impl Walk<'_> {
         Outcome::unknown([ok, other].concat())
     }
 
-    /// Walks `again(cx, this_saga(..)).await`, which never returns.
-    pub(super) fn again(&mut self, at: &syn::ExprPath, start: Option<&Expr>, from: Frontier) -> Outcome {
+    /// Walks `continue_as_new(cx, this_saga(..)).await`, which never returns.
+    pub(super) fn continue_as_new(&mut self, at: &syn::ExprPath, start: Option<&Expr>, from: Frontier) -> Outcome {
         if !self.branch_ends.is_empty() {
             self.errors.at(at, messages::TURN_ENDS_IN_A_BRANCH);
         }
@@ -51,7 +51,7 @@ impl Walk<'_> {
         if let Expr::Await(wait) = value
             && let Some((step, call)) = called(wait)
             && step.segments.last().is_some_and(|last| last.arguments.is_none())
-            && !ends_in(step, &["child", "undo", "again"])
+            && !ends_in(step, &["child", "undo", "continue_as_new", "again"])
             && is_handle(call.args.first(), self.handle)
             && self.branch_ends.is_empty()
             && !self.context.is_part

@@ -148,7 +148,7 @@ impl Walk<'_> {
         if is(&["again", "continue_as_new"])
             && started_saga(call).is_some_and(|saga| saga.is_ident(&self.context.signature.ident))
         {
-            return self.again(function, call.args.get(1), from);
+            return self.continue_as_new(function, call.args.get(1), from);
         }
         if let Some(number) = call.args.get(1).and_then(as_int).filter(|_| is(&["since"])) {
             self.graph.since.extend(number.base10_parse().ok().map(|version| (version, number.span())));
@@ -233,7 +233,7 @@ impl Walk<'_> {
         Outcome { ok, err: end(On::Refused), other: Vec::new() }
     }
 
-    /// Records the type in `show_state`. A saga may use only one, so that readers know how to deserialize its state.
+    /// Records the type in `publish_state`. A saga may use only one, so that readers know how to deserialize its state.
     fn record_state_type(&mut self, at: &syn::ExprPath, state: Option<syn::AngleBracketedGenericArguments>) {
         match (state, &self.graph.state) {
             _ if self.context.is_part => self.errors.at(at, messages::STATE_IN_A_PART),

@@ -22,7 +22,7 @@ pub(super) fn handed_on(body: &Block, Context { handle, is_part, .. }: Context<'
     let (mut flows, mut passed, mut calls) = (flows(body, handle), Vec::new(), Vec::new());
     flows.extend(tail_expr(body).filter(|_| is_part).map(|value| (None, value.clone())));
     flows.retain(|(_, value)| !matches!(value, Expr::Reference(_) | Expr::Unary(_)) && !mentions(value, "into_inner"));
-    // A path that returns does not reach the `again` below it.
+    // A path that returns does not reach the `continue_as_new` below it.
     flows.extend(Nodes::in_block(body).exprs.into_iter().filter_map(returning).map(|path| (None, path)));
     while let Some(index) = flows
         .iter()

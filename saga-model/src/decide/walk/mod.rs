@@ -17,7 +17,7 @@ pub use world::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, world};
 
 use super::*;
 use crate::contract::Idempotency;
-use crate::exchange::Found;
+use crate::exchange::CheckResult;
 use crate::journal::{Action, Decision, End, Parent, StepStatus};
 use crate::run::RunId;
 use body::Body;
@@ -135,10 +135,10 @@ impl Walk {
                 }
             }
             Phase::Check => match choice {
-                0..=3 if self.effects.contains_key(&call) => Outcome::Found(Found::Applied(Payload::from_bytes(*b"1"))),
-                0..=3 => Outcome::Found(Found::NotApplied),
-                4 => Outcome::Found(Found::Pending),
-                5 => Outcome::Found(Found::CannotTell),
+                0..=3 if self.effects.contains_key(&call) => Outcome::Found(CheckResult::Applied(Payload::from_bytes(*b"1"))),
+                0..=3 => Outcome::Found(CheckResult::NotApplied),
+                4 => Outcome::Found(CheckResult::Pending),
+                5 => Outcome::Found(CheckResult::CannotTell),
                 6 => return self.crash(),
                 _ => fail(Class::Transient),
             },

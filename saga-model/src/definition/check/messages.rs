@@ -406,7 +406,7 @@ const fn not_journaled(kind: &NodeKind, source: &str) -> Text {
     let NodeKind::NotJournaled(reason) = kind else { return Text::of(&[]) };
     if same_text(reason, "again") {
         Text::of(&[
-            "`again` starts the next turn of the saga that calls it\nhelp: write `again(cx, this_saga(..))` in the saga's own body",
+            "`continue_as_new` starts the next turn of the saga that calls it\nhelp: write `continue_as_new(cx, this_saga(..))` in the saga's own body",
         ])
     } else if same_text(reason, "part") {
         Text::of(&[

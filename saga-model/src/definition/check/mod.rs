@@ -38,7 +38,7 @@ pub struct Checked {
     analysis: Analysis,
     /// The nodes with a violation.
     violating: NodeSet,
-    /// The `again` nodes at which an effect may still need an undo, which the next turn could not perform.
+    /// The `continue_as_new` nodes at which an effect may still need an undo, which the next turn could not perform.
     open_turns: NodeSet,
     keeps: &'static [Keep],
     /// The calls whose effects may remain only if `keeps` allows it.

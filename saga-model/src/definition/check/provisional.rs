@@ -58,7 +58,7 @@ impl Checked {
                 ("` has no undo, so its effect always remains", "declare `requires(..)` on it instead")
             }
             Some(_) if self.provisional.is_empty() && !self.has_conditions() => (
-                "` remains without `keeps`\nnote: this saga has no `provisional` step, and never calls `again`",
+                "` remains without `keeps`\nnote: this saga has no `provisional` step, and never calls `continue_as_new`",
                 "declare the step `provisional`, or remove `keeps`",
             ),
             Some(_) => return,

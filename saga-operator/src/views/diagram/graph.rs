@@ -13,7 +13,7 @@ pub(super) enum Role<'a> {
     Child(&'a str),
     Signal(&'a str),
     Sleep,
-    /// `now`, `new_uuid`, `show_state` or `answer_request`, by the text of its node.
+    /// `now`, `new_uuid`, `publish_state` or `answer_request`, by the text of its node.
     Value(&'a str),
     Detached(&'a str),
     /// The undo of the named step, or of a step that the definition does not name.

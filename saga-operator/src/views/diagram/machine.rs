@@ -96,7 +96,7 @@ pub(super) struct Machine<'a> {
     calls: &'a [Call<'a>],
     /// The calls that have a result, in the order of their results.
     results: Vec<(u64, usize)>,
-    /// Whether the turn ended with `again`.
+    /// Whether the turn ended with `continue_as_new`.
     began_again: bool,
     /// Whether to assume that a fork's first items all start before one of them has a result. This is nearly always
     /// true, and avoids trying every possible limit of an `all!`.

@@ -13,7 +13,7 @@ use crate::network::link::Link;
 use http::Method;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
-use saga_model::exchange::Found;
+use saga_model::exchange::CheckResult;
 use saga_model::journal::{Phase, Run};
 use saga_model::payload::Payload;
 use serde_json::Value;
@@ -74,7 +74,7 @@ pub(super) fn record_step(
 /// Believes a step or a check that finds the effect, if the mock's earlier response left open whether it exists.
 pub(super) fn resolve_uncertainty(link: &Link, traffic: &Traffic, outcome: &Outcome) {
     let (world, name) = (&link.context.world, link.effect_name());
-    let is_found = matches!(outcome, Outcome::Done(_) | Outcome::Found(Found::Applied(_)));
+    let is_found = matches!(outcome, Outcome::Done(_) | Outcome::Found(CheckResult::Applied(_)));
     let is_uncertain = traffic.with_history(&link.cx.effect_key, |history| history.is_uncertain());
     // A late request gets the stored response, even if the effect has been undone since.
     let is_replay =

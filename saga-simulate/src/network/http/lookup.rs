@@ -2,7 +2,7 @@
 
 use super::mocks::Traffic;
 use bytes::Bytes;
-use saga_engine::authoring::Found;
+use saga_engine::authoring::CheckResult;
 use saga_engine::authoring::step_table::AttemptFuture;
 use saga_engine::runtime::body::catch_async_panic;
 use saga_http::intercept::{self, Interceptor, Outgoing};
@@ -35,7 +35,7 @@ impl Interceptor for Lookup {
 pub(super) async fn sighting(check: AttemptFuture, traffic: Arc<Traffic>) -> Option<Vec<Bytes>> {
     let lookup = Arc::new(Lookup { traffic, responses: Mutex::default() });
     let ended = tokio::time::timeout(PATIENCE, intercept::scope(lookup.clone(), catch_async_panic(check))).await;
-    let is_found = matches!(ended.ok()?.ok()?.ok()?.outcome, Outcome::Found(Found::Applied(_)));
+    let is_found = matches!(ended.ok()?.ok()?.ok()?.outcome, Outcome::Found(CheckResult::Applied(_)));
     let responses = std::mem::take(&mut *lookup.responses.lock().unwrap_or_else(PoisonError::into_inner));
     (is_found && !responses.is_empty()).then_some(responses)
 }

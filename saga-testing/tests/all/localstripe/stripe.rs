@@ -1,7 +1,7 @@
 //! Steps for Stripe's API, declared both for Stripe's documented behaviour and for what localstripe does.
 
 use saga_core::http::{HttpFailure, Remote, segment};
-use saga_core::{Done, Found, KeyForm, Made, StepCx, UndoCx, step};
+use saga_core::{Done, CheckResult, KeyForm, StepOutput, StepCx, UndoCx, step};
 use serde::Deserialize;
 use std::collections::HashMap;
 
@@ -65,10 +65,10 @@ async fn refund(cx: &UndoCx<Remote>, _customer: &str, _cents: u64, charge: &Stri
     cx.env().post("/refunds").form(&[("charge", charge)]).send(cx).await.map(drop)
 }
 
-async fn find_charge(cx: &StepCx<Remote>, customer: &str, _cents: u64) -> Result<Found<String>, HttpFailure> {
+async fn find_charge(cx: &StepCx<Remote>, customer: &str, _cents: u64) -> Result<CheckResult<String>, HttpFailure> {
     let charges = list(cx, "/charges", &[("customer", customer)]).await?;
     let own = charges.into_iter().find(|charge| charge.metadata.get("key").is_some_and(|key| key == cx.effect_key()));
-    Ok(own.map_or(Found::NotApplied, |charge| Found::Applied(charge.id)))
+    Ok(own.map_or(CheckResult::NotApplied, |charge| CheckResult::Applied(charge.id)))
 }
 // ANCHOR_END: documented
 
@@ -124,11 +124,11 @@ pub async fn coupon_once(cx: &StepCx<Remote>, percent: u8) -> Result<(), HttpFai
     create_coupon(cx, percent).await
 }
 
-async fn delete_coupon(cx: &UndoCx<Remote>, _percent: u8, _: Made<'_, ()>) -> Result<(), HttpFailure> {
+async fn delete_coupon(cx: &UndoCx<Remote>, _percent: u8, _: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
     cx.env().delete(format!("/coupons/{}", cx.effect_key_in(COUPON_ID))).send_optional(cx).await.map(drop)
 }
 
-async fn find_coupon(cx: &StepCx<Remote>, _percent: u8) -> Result<Found<()>, HttpFailure> {
+async fn find_coupon(cx: &StepCx<Remote>, _percent: u8) -> Result<CheckResult<()>, HttpFailure> {
     let coupon = cx.env().get(format!("/coupons/{}", cx.effect_key_in(COUPON_ID))).send_optional(cx).await?;
-    Ok(coupon.map_or(Found::NotApplied, |_| Found::Applied(())))
+    Ok(coupon.map_or(CheckResult::NotApplied, |_| CheckResult::Applied(())))
 }

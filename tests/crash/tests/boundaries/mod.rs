@@ -5,7 +5,7 @@ mod tables;
 
 use crate::support::{Fixture, ReusedStore, check_waits, journal, settled, was_killed};
 use saga_cluster::{MySqlServer, shared};
-use saga_core::{CancelAnswer, Client, RunId};
+use saga_core::{CancelResult, Client, RunId};
 use saga_crash::ledger::Count;
 use saga_crash::sagas::{CLASSES, Go, Plan, cancel, child_of, start_run, waiting};
 use saga_faults::skip_unless;
@@ -55,8 +55,8 @@ fn cases(table: &Table, is_sample: bool) -> Vec<Case> {
 
 async fn act_while_down(case: &Case, client: &Client, run: RunId) -> Result<(), String> {
     let answer = match case.scenario {
-        Scenario::Cancel => Some((cancel(client, case.class, run).await.unwrap(), CancelAnswer::Accepted)),
-        Scenario::CancelTooLate => Some((cancel(client, case.class, run).await.unwrap(), CancelAnswer::PastPivot)),
+        Scenario::Cancel => Some((cancel(client, case.class, run).await.unwrap(), CancelResult::Accepted)),
+        Scenario::CancelTooLate => Some((cancel(client, case.class, run).await.unwrap(), CancelResult::PastPivot)),
         Scenario::SignalMeanwhile => {
             client.run::<waiting>(run).await.unwrap().send(Go).await.unwrap();
             None

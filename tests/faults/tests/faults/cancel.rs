@@ -7,7 +7,7 @@ use saga_core::decide::Command;
 use saga_core::store::{InboxKind, InboxPost, Store, Write};
 use saga_core::time::seconds;
 use saga_core::{
-    CancelAnswer, EngineBuilder, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx, all, join, saga, signal, step,
+    CancelResult, EngineBuilder, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx, all, join, saga, signal, step,
 };
 use saga_faults::intercept::{CommitFuture, Interceptor};
 use serde::{Deserialize, Serialize};
@@ -97,7 +97,7 @@ pub(crate) fn cancel_stops_forward_work_but_not_undos() {
             (row(&client, run.run()).await.step.as_deref() == Some("linger")).then_some(())
         })
         .await;
-        assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         assert_eq!(remote.sent(), ["book", "pay", "unpay", "unbook"]);
         assert!(remote.effects().is_empty());
@@ -143,7 +143,7 @@ pub(crate) fn cancel_refunds_each_payment_with_its_own_reference() {
             inspect(&client, run.run()).await.open_waits().next().map(drop).filter(|()| remote.count("collect") == 3)
         })
         .await;
-        assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         assert_eq!(remote.notes(), ["refund 1003", "refund 1002", "refund 1001"]);
         assert_eq!((remote.made("collect"), remote.standing("collect")), (3, 0));
@@ -177,7 +177,7 @@ pub(crate) fn cancel_refunds_payments_collected_in_parallel() {
             (collected == 3 && run.open_waits().count() == 2).then_some(())
         })
         .await;
-        assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         let mut notes = remote.notes();
         notes.sort_unstable();
@@ -258,7 +258,7 @@ async fn cancelled_before_a_retry(store: TestStore, remote: FakeRemote) {
     let client = store.client();
     let run = client.start(persistent(item())).await.unwrap();
     until_sent(&remote, "persist", 1).await;
-    assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
+    assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
     until_state(&client, run.run(), "unwinding").await;
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
     assert_eq!(remote.sent(), ["book", "persist", "unbook"]);

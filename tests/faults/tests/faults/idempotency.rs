@@ -9,7 +9,7 @@ use crate::steps::*;
 use saga_core::journal::{Action, Decision};
 use saga_core::store::{Page, Refused, RunFilter};
 use saga_core::{
-    CallNumber, ClientError, EngineBuilder, Found, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step,
+    CallNumber, ClientError, EngineBuilder, CheckResult, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, HashMap};
@@ -265,7 +265,7 @@ step_with_undo! {
     verifiable(check = find_wire),
     idempotent(key, ttl = "30m"), timeout = "20s"
 }
-pub async fn find_wire(cx: &UndoCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
+pub async fn find_wire(cx: &UndoCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
 }
 

@@ -3,7 +3,7 @@
 use crate::harness::{on_all_stores, until_sent};
 use crate::registry::{Fault, here};
 use crate::steps::*;
-use saga_core::{CancelAnswer, EngineBuilder, Found, RunOutcome, Saga, StepCx, StepError, saga, step};
+use saga_core::{CancelResult, EngineBuilder, CheckResult, RunOutcome, Saga, StepCx, StepError, saga, step};
 use std::time::Duration;
 
 pub(crate) const FAULTS: &[Fault] = &[
@@ -39,7 +39,7 @@ step_with_undo! {
     verifiable(check = find_wire, settle = "2s", retry(max_attempts = 20, initial_interval = "100ms", max_interval = "200ms")),
     idempotent(key), retry(max_attempts = 1), timeout = "20s"
 }
-pub async fn find_wire(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
+pub async fn find_wire(cx: &StepCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn late_effect_is_found_and_undone() {
         let _workers = store.workers(&remote, sagas).await;
         let run = store.client().start(wired(item())).await.unwrap();
         until_sent(&remote, "wire", 1).await;
-        assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         assert_eq!(remote.sent(), ["book", "wire", "unwire", "unbook"]);
         assert_eq!(remote.made("wire"), 1);

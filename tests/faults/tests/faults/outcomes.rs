@@ -4,7 +4,7 @@ use crate::harness::{count_entries, on_all_stores, row, until_ended, until_revie
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::journal::{Action, Reason};
-use saga_core::{EngineBuilder, Found, RunOutcome, Saga, StepCx, StepError, saga, step};
+use saga_core::{EngineBuilder, CheckResult, RunOutcome, Saga, StepCx, StepError, saga, step};
 use serde::ser::Error;
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt;
@@ -151,7 +151,7 @@ pub(crate) fn not_found_is_not_trusted_during_the_settle_window() {
 pub async fn print(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("print", cx.key(), 1).await
 }
-pub async fn find_print(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
+pub async fn find_print(cx: &StepCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("print", cx.effect_key()).await
 }
 

@@ -7,7 +7,7 @@ use saga_core::journal::Reason;
 use saga_core::store::{Page, RunFilter};
 use saga_core::time::seconds;
 use saga_core::{
-    CancelAnswer, ClientError, EngineBuilder, Failure, Found, LARGEST_PAYLOAD, RunOutcome, Saga, Signal, StepCx,
+    CancelResult, ClientError, EngineBuilder, Failure, CheckResult, LARGEST_PAYLOAD, RunOutcome, Saga, Signal, StepCx,
     StepError, saga, signal, step,
 };
 use serde::{Deserialize, Serialize};
@@ -234,7 +234,7 @@ pub async fn unshout(cx: &StepCx<FakeRemote>, _how: &str, _output: &u64) -> Resu
     cx.env().note("unshout");
     Err(HugeError::Refused(huge_message()))
 }
-pub async fn find_shout(cx: &StepCx<FakeRemote>, _how: &str) -> Result<Found<u64>, HugeError> {
+pub async fn find_shout(cx: &StepCx<FakeRemote>, _how: &str) -> Result<CheckResult<u64>, HugeError> {
     cx.env().note("find");
     Err(HugeError::Refused(huge_message()))
 }
@@ -323,7 +323,7 @@ pub(crate) fn oversized_input_is_rejected_and_oversized_output_is_undone() {
         let largest = client.start(emitting(1, "y".repeat(max))).await.unwrap();
         let _workers = store.workers(&remote, sagas).await;
         until_state(&client, largest.run(), "waiting").await;
-        assert_eq!(largest.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(largest.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
         assert_eq!(until_ended(&client, largest.run()).await, "cancelled");
 
         let max = LARGEST_PAYLOAD - overhead(r#""""#);

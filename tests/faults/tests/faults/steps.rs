@@ -1,7 +1,7 @@
 //! The steps and sagas that most tests share: one step of each class, whose behaviour is scripted on the
 //! [`FakeRemote`].
 
-use saga_core::{Found, Saga, StepCx, StepError, saga, step};
+use saga_core::{CheckResult, Saga, StepCx, StepError, saga, step};
 pub(crate) use saga_faults::{Act, FakeRemote, Look, RemoteError};
 
 pub(crate) type Failed = StepError<RemoteError>;
@@ -53,7 +53,7 @@ step_with_undo! {
     verifiable(check = find_charge, settle = "1500ms", retry(max_attempts = 4, initial_interval = "100ms", max_interval = "300ms")),
     not_idempotent, retry(max_attempts = 5, initial_interval = "20ms"), timeout = "300ms"
 }
-pub async fn find_charge(cx: &StepCx<FakeRemote>, _item: &str) -> Result<Found<u64>, RemoteError> {
+pub async fn find_charge(cx: &StepCx<FakeRemote>, _item: &str) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("charge", cx.effect_key()).await
 }
 

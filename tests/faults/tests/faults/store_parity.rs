@@ -6,7 +6,7 @@ use saga_cluster::shared;
 use saga_core::simulate::{Counterexample, Summary, explore};
 use saga_core::store::{Clock, ManualClock, MemoryStore, OperatorStore, StoreFuture};
 use saga_core::time::{hours, seconds};
-use saga_core::{Limit, Made, PlainFailure, Saga, Signal, StepCx, Timestamp, UndoCx, again, child, saga, signal, step};
+use saga_core::{Limit, StepOutput, PlainFailure, Saga, Signal, StepCx, Timestamp, UndoCx, continue_as_new, child, saga, signal, step};
 use saga_faults::skip_unless;
 use saga_mysql::MySqlOptions;
 use saga_postgres::PgOptions;
@@ -21,7 +21,7 @@ pub async fn charge(_cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(1)
 }
 
-pub async fn refund(_cx: &UndoCx, _made: Made<'_, u64>) -> Result<(), PlainFailure> {
+pub async fn refund(_cx: &UndoCx, _made: StepOutput<'_, u64>) -> Result<(), PlainFailure> {
     Ok(())
 }
 
@@ -47,7 +47,7 @@ pub async fn subscription(cx: &mut Saga, customer: u32) -> Result<(), PlainFailu
         return Err(PlainFailure::refused("not packed"));
     }
     ship(cx).await?;
-    again(cx, subscription(customer)).await
+    continue_as_new(cx, subscription(customer)).await
 }
 
 type OpenFuture = StoreFuture<'static, Arc<dyn OperatorStore>>;

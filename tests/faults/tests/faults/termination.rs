@@ -6,7 +6,7 @@ use crate::steps::*;
 use saga_core::decide::JOURNAL_LIMIT;
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::store::{Page, RunFilter, Store, Write};
-use saga_core::{CallNumber, CancelAnswer, Client, EngineBuilder, RunOutcome, Saga, new_uuid, saga};
+use saga_core::{CallNumber, CancelResult, Client, EngineBuilder, RunOutcome, Saga, new_uuid, saga};
 use saga_faults::intercept::{CommitFuture, Interceptor};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -99,8 +99,8 @@ pub(crate) fn no_run_completes_after_an_accepted_cancel() {
         for raced in racing {
             let (run, answer, outcome) = raced.await.unwrap();
             match (answer, outcome) {
-                (CancelAnswer::Accepted, RunOutcome::Cancelled(_)) if remote.left(run) == 0 => accepted += 1,
-                (CancelAnswer::AlreadyEnded(_), RunOutcome::Completed(7)) if remote.left(run) == 2 => late += 1,
+                (CancelResult::Accepted, RunOutcome::Cancelled(_)) if remote.left(run) == 0 => accepted += 1,
+                (CancelResult::AlreadyEnded(_), RunOutcome::Completed(7)) if remote.left(run) == 2 => late += 1,
                 (answer, outcome) => panic!("{answer:?}, and then {outcome:?}, {} left", remote.left(run)),
             }
         }
@@ -109,7 +109,7 @@ pub(crate) fn no_run_completes_after_an_accepted_cancel() {
 }
 
 /// Cancels a run while the commit that would complete it is in flight.
-struct CancelBeforeCompletion(Client, OnceLock<CancelAnswer>);
+struct CancelBeforeCompletion(Client, OnceLock<CancelResult>);
 
 impl Interceptor for CancelBeforeCompletion {
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
@@ -135,7 +135,7 @@ pub(crate) fn cancel_just_before_the_final_commit_wins() {
         let cancels = Arc::new(CancelBeforeCompletion(client.clone(), OnceLock::new()));
         let _workers = store.clone().intercepted_by(&cancels).workers(&remote, sagas).await;
         let outcome = client.start(racing(item())).await.unwrap().outcome().await.unwrap();
-        assert_eq!(cancels.1.get(), Some(&CancelAnswer::Accepted));
+        assert_eq!(cancels.1.get(), Some(&CancelResult::Accepted));
         assert!(matches!(outcome, RunOutcome::Cancelled(_)), "{outcome:?}");
         assert_eq!(remote.sent(), ["book", "pay", "unpay", "unbook"]);
     });

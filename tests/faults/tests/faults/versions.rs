@@ -5,7 +5,7 @@ use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::journal::Reason;
 use saga_core::time::seconds;
-use saga_core::{BuildError, CancelAnswer, EngineBuilder, RunOutcome, Saga, Signal, saga, signal};
+use saga_core::{BuildError, CancelResult, EngineBuilder, RunOutcome, Saga, Signal, saga, signal};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -137,7 +137,7 @@ pub(crate) fn renamed_step_needs_a_new_version_and_keeps_old_runs() {
             "{refused}"
         );
         let workers = store.workers(&remote, new).await;
-        assert_eq!(run.cancel("anna", "the trip is off").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel("anna", "the trip is off").await.unwrap(), CancelResult::Accepted);
         until_review(&client, run.run()).await;
         assert_eq!(remote.sent(), ["book", "pay"], "nothing is undone without the definition");
         stop_all(workers).await;

@@ -9,7 +9,7 @@ use saga_core::journal::{Action, Decision, RunPhase};
 use saga_core::store::RunRow;
 use saga_core::time::seconds;
 use saga_core::{
-    BuildError, CancelAnswer, Client, EngineBuilder, OutcomeOrReview, RunId, RunOutcome, Saga, Signal, StepCx,
+    BuildError, CancelResult, Client, EngineBuilder, OutcomeOrReview, RunId, RunOutcome, Saga, Signal, StepCx,
     StepError, UndoCx, all, child, saga, signal, step,
 };
 use serde::{Deserialize, Serialize};
@@ -192,7 +192,7 @@ fn cancelling_the_parent_undoes_a_running_child() {
         until_state(&client, child, "waiting").await;
         let waiting = until_state(&client, run.run(), "waiting").await;
         assert_eq!(waiting.why.unwrap(), format!("waits for its child (run {child}) to end"));
-        assert_eq!(run.cancel("anna", "no more").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(run.cancel("anna", "no more").await.unwrap(), CancelResult::Accepted);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled("cancelled by anna: no more".to_owned()));
         assert_eq!(row(&client, child).await.state.name(), "cancelled");
         assert_eq!((undos(&remote), remote.count("pay")), (vec!["unbook", "unship"], 0));
@@ -207,7 +207,7 @@ fn child_can_be_cancelled_only_until_it_completes() {
         let run = client.start(waiting_trip(item())).await.unwrap();
         let child = client.run::<waiting_payment>(child_of(&client, run.run(), 1).await.run).await.unwrap();
         until_state(&client, child.run(), "waiting").await;
-        assert_eq!(child.cancel("ben", "sold out").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(child.cancel("ben", "sold out").await.unwrap(), CancelResult::Accepted);
         let message = "cancelled by ben: sold out".to_owned();
         match run.outcome().await.unwrap() {
             RunOutcome::Refused(TripError::Child(StepError::Unanswered(failure))) => {
@@ -221,7 +221,7 @@ fn child_can_be_cancelled_only_until_it_completes() {
         let run = client.start(trip(item())).await.unwrap();
         until_sent(&remote, "ship", 2).await;
         let child = client.run::<payment>(child_of(&client, run.run(), 0).await.run).await.unwrap();
-        assert_eq!(child.cancel("ben", "sold out").await.unwrap(), CancelAnswer::PastPivot);
+        assert_eq!(child.cancel("ben", "sold out").await.unwrap(), CancelResult::PastPivot);
         remote.release("ship");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
     });
@@ -302,7 +302,7 @@ fn child_with_a_pivot_is_the_pivot_of_its_parent() {
         let client = store.client();
         let run = client.start(announcement(item())).await.unwrap();
         until_sent(&remote, "publish", 1).await;
-        assert_eq!(run.cancel("anna", "no").await.unwrap(), CancelAnswer::PastPivot);
+        assert_eq!(run.cancel("anna", "no").await.unwrap(), CancelResult::PastPivot);
         remote.release("publish");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         // A child that is refused before its pivot leaves no effect, and its parent unwinds as usual.

@@ -3,7 +3,7 @@
 use crate::harness::{TestStore, row, until, until_ended, until_sent, with_one_worker};
 use crate::steps::*;
 use saga_core::time::{millis, seconds};
-use saga_core::{EngineBuilder, Found, Saga, SagaType, Start, StepCx, StepError, child, join, saga, sleep, step};
+use saga_core::{EngineBuilder, CheckResult, Saga, SagaType, Start, StepCx, StepError, child, join, saga, sleep, step};
 
 /// Well within the timeout of each step here.
 const LATE: Act = Act::Late(millis(700));
@@ -26,7 +26,7 @@ pub async fn transfer(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("transfer", cx.key(), 1).await
 }
 
-pub async fn find(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
+pub async fn find(cx: &StepCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("any", cx.effect_key()).await
 }
 

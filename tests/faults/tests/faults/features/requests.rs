@@ -2,7 +2,7 @@
 
 use crate::harness::{on_all_stores, until_sent, with_one_worker};
 use crate::steps::{Act, Failed, book};
-use saga_core::{ClientError, Saga, Signal, again, answer_request, first, request, saga, show_state, signal};
+use saga_core::{ClientError, Saga, Signal, continue_as_new, answer_request, first, request, saga, publish_state, signal};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -16,9 +16,9 @@ pub struct Enough;
 #[saga(version = 1, owner = "me")]
 pub async fn counter(cx: &mut Saga, sum: u32) -> Result<(), Failed> {
     let (Add(more), reply) = request::<Add>(cx).forever().await;
-    show_state::<u32>(cx, sum + more).await;
+    publish_state::<u32>(cx, sum + more).await;
     answer_request(cx, reply, sum + more).await;
-    again(cx, counter(sum + more)).await
+    continue_as_new(cx, counter(sum + more)).await
 }
 
 #[test]
@@ -26,7 +26,7 @@ fn answers_and_state_survive_turns_and_need_no_worker() {
     on_all_stores(async |store, remote| {
         let workers = store.workers(&remote, |engine| engine.saga::<counter>()).await;
         let run = store.client().start(counter(0)).await.unwrap();
-        assert_eq!(run.shown_state().await.unwrap(), None);
+        assert_eq!(run.published_state().await.unwrap(), None);
         assert_eq!(run.ask_once("first", Add(100)).await.unwrap(), 100);
         let (one, two, three) = tokio::join!(run.ask(Add(1)), run.ask(Add(1)), run.ask_once("other", Add(1)));
         let mut answers = [one.unwrap(), two.unwrap(), three.unwrap()];
@@ -36,7 +36,7 @@ fn answers_and_state_survive_turns_and_need_no_worker() {
             worker.stop(Duration::from_secs(20)).await;
         }
         assert_eq!(run.ask_once("first", Add(100)).await.unwrap(), 100);
-        assert_eq!(run.shown_state().await.unwrap(), Some(103));
+        assert_eq!(run.published_state().await.unwrap(), Some(103));
     });
 }
 
@@ -74,7 +74,7 @@ fn caller_gets_an_error_when_no_answer_will_come() {
         assert!(matches!(lost, Err(ClientError::Unanswered { why, .. }) if why.contains("lost a race")), "{lost:?}");
         remote.release("book");
         run.send_once("unread", Add(1)).await.unwrap();
-        assert_eq!(run.cancel("anna", "").await.unwrap(), saga_core::CancelAnswer::Accepted);
+        assert_eq!(run.cancel("anna", "").await.unwrap(), saga_core::CancelResult::Accepted);
         let undone = run.ask_once("unread", Add(1)).await;
         assert!(matches!(undone, Err(ClientError::Unanswered { why, .. }) if why.contains("undone")), "{undone:?}");
     });

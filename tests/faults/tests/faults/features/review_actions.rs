@@ -10,7 +10,7 @@ use saga_core::operator::{OperatorClient, Principal, Report, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{MemoryStore, ReviewRow};
 use saga_core::time::{hours, minutes};
-use saga_core::{Client, Engine, Found, RunId, Saga, StepCx, all, join, saga, sleep, step};
+use saga_core::{Client, Engine, CheckResult, RunId, Saga, StepCx, all, join, saga, sleep, step};
 
 /// Waits for the run's review with this number, and decides it.
 async fn decide(client: &Client, run: RunId, number: u32, decision: Decision) -> ReviewRow {
@@ -142,7 +142,7 @@ pub async fn wire(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("wire", cx.key(), 1).await
 }
 
-pub async fn find(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
+pub async fn find(cx: &StepCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
 }
 

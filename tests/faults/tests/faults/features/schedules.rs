@@ -5,7 +5,7 @@ use crate::steps::{Failed, book};
 use saga_core::schedule::{Overlap, ScheduledTime};
 use saga_core::store::{Page, RunFilter};
 use saga_core::time::{days, hours};
-use saga_core::{CancelAnswer, RunOutcome, Saga, cron, now, saga};
+use saga_core::{CancelResult, RunOutcome, Saga, cron, now, saga};
 use saga_faults::{wait_for, wait_until};
 
 #[saga(version = 1, owner = "me", deadline = "2d")]
@@ -38,7 +38,7 @@ fn each_scheduled_time_runs_once_and_delayed_starts_wait() {
             "the deadline counts from the delayed start"
         );
         assert_eq!(at.status().await.unwrap().until, Some(START.plus(days(11))));
-        assert_eq!(at.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(at.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
         assert!(matches!(at.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         wait_until!(schedule.status().await.unwrap().backlog == 0 && remote.made("book") == 22);
         assert_eq!(client.store().list(RunFilter::default(), Page::first(99)).await.unwrap().len(), 23);

@@ -4,7 +4,7 @@ use crate::harness::{on_all_stores, with_one_worker};
 use crate::steps::{Failed, book};
 use saga_core::decide::State;
 use saga_core::store::{Page, RunFilter};
-use saga_core::{CancelAnswer, RunOutcome, Saga, Signal, again, saga, signal};
+use saga_core::{CancelResult, RunOutcome, Saga, Signal, continue_as_new, saga, signal};
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ pub struct Email(Option<u32>);
 pub async fn mailbox(cx: &mut Saga, read: Vec<u32>) -> Result<Vec<u32>, Failed> {
     book(cx, "turn").await?;
     let Email(Some(number)) = signal::<Email>(cx).forever().await else { return Ok(read) };
-    again(cx, mailbox([read, vec![number]].concat())).await
+    continue_as_new(cx, mailbox([read, vec![number]].concat())).await
 }
 
 mod second {
@@ -65,7 +65,7 @@ fn next_turn_uses_newest_version_and_is_cancelled_alone() {
         wait_until!(remote.made("book") == 2);
         let by_id = client.run::<second::mailbox>(first.run()).await.unwrap();
         assert_eq!(by_id.status().await.unwrap().version, 2);
-        assert_eq!(by_id.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
+        assert_eq!(by_id.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
         assert!(matches!(first.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         assert_eq!((remote.standing("book"), remote.left(first.run())), (1, 1));
     });

@@ -1,10 +1,10 @@
 use saga_tests::prelude::*;
-use typed_sagas::{again, part};
+use typed_sagas::{continue_as_new, part};
 
 #[part]
 pub async fn repeat(cx: &mut Saga) -> Result<(), Refusal> {
     sleep(cx, days(1)).await;
-    again(cx, order()).await
+    continue_as_new(cx, order()).await
 }
 
 #[saga(version = 1, owner = "me", parts(repeat))]

@@ -1,5 +1,5 @@
 use saga_tests::prelude::*;
-use typed_sagas::{again, undo};
+use typed_sagas::{continue_as_new, undo};
 
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga, day: u64) -> Result<(), Refusal> {
@@ -9,7 +9,7 @@ pub async fn order(cx: &mut Saga, day: u64) -> Result<(), Refusal> {
         undo(cx, slot).await?;
     }
     sleep(cx, days(1)).await;
-    again(cx, order(day + 2)).await
+    continue_as_new(cx, order(day + 2)).await
 }
 
 fn main() {}

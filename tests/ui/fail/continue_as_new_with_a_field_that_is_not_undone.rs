@@ -1,5 +1,5 @@
 use saga_tests::prelude::*;
-use typed_sagas::{again, part, undo};
+use typed_sagas::{continue_as_new, part, undo};
 
 struct Pair {
     out: Done<reserve>,
@@ -16,7 +16,7 @@ pub async fn order(cx: &mut Saga, day: u64) -> Result<(), Refusal> {
     let pair = both(cx, day).await?;
     undo(cx, pair.back).await?;
     sleep(cx, days(1)).await;
-    again(cx, order(day + 2)).await
+    continue_as_new(cx, order(day + 2)).await
 }
 
 fn main() {}

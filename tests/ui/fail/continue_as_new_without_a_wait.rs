@@ -1,13 +1,13 @@
 #![deny(deprecated)]
 use saga_tests::prelude::*;
-use typed_sagas::again;
+use typed_sagas::continue_as_new;
 
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     if *look(cx).await? {
         return Ok(());
     }
-    again(cx, order(id)).await
+    continue_as_new(cx, order(id)).await
 }
 
 fn main() {}
