@@ -71,12 +71,12 @@ async fn a_proposal_does_not_become_an_approval_or_the_reverse(company: &Company
 
 async fn a_cancel_undoes_only_what_it_listed(company: &Company, browser: &Browser) {
     let (handle, admin) = (company.engine.start(trip(500_000)).await.unwrap(), company.operator(ADMIN));
-    browser.open(&format!("/runs/{}", handle.run())).await;
+    browser.open(&format!("/runs/{}", handle.id())).await;
     browser.click("#cancel > summary").await;
     browser.wait_for_text("There is nothing to undo").await;
     fill(browser, "#cancel", "cancel").await;
     handle.send(Proceed { note: String::new() }).await.unwrap();
-    wait_until!(admin.effect_tree(handle.run()).await.unwrap().iter().any(|effect| effect.amount.is_some()));
+    wait_until!(admin.effect_tree(handle.id()).await.unwrap().iter().any(|effect| effect.amount.is_some()));
     browser.click("#cancel button").await;
     browser.wait_for_text("Nothing was done").await;
     assert_eq!(accepted(company, "cancel").await, 0);
@@ -90,7 +90,7 @@ async fn a_cancel_undoes_only_what_it_listed(company: &Company, browser: &Browse
 
 async fn a_redacted_result_is_entered_twice(company: &Company, browser: &Browser) {
     company.bank.script("issue_card", &[Act::LoseReply]);
-    let review = company.review(company.engine.start(card()).await.unwrap().run()).await;
+    let review = company.review(company.engine.start(card()).await.unwrap().id()).await;
     let applied = Decision::MarkApplied { output: Payload::from_bytes(b"4111222".as_slice()) };
     assert!(company.operator(ADMIN).decide(review.run, 1, applied, "r", None).await.unwrap().is_accepted());
     browser.open(&format!("/runs/{}/questions/1", review.run)).await;

@@ -106,7 +106,7 @@ async fn operators_see_each_others_notes_proposals_and_restarts() {
     let engine = Engine::builder(store.clone(), remote).saga::<payout>().start().await.unwrap();
     let run = engine.start(payout(500)).key("invoice-7").await.unwrap();
     wait_until!(!engine.store().reviews(true, Page::first(9)).await.unwrap().is_empty());
-    let (saga, id) = (Cli { store: path.to_str().unwrap().to_owned() }, run.run().to_string());
+    let (saga, id) = (Cli { store: path.to_str().unwrap().to_owned() }, run.id().to_string());
     tokio::task::spawn_blocking(move || {
         let succeed = |arguments: &[&str]| {
             let (code, printed, stderr) = saga.run(arguments);

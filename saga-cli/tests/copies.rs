@@ -51,7 +51,7 @@ async fn the_console_and_the_command_export_the_same_columns() {
 async fn exports_have_no_control_characters() {
     let company = Company::open().await;
     let text = "red\u{1b}[31m\u{9b}0m";
-    let run = company.engine.start(crate::company::sagas::order(text.to_owned(), 1)).await.unwrap().run();
+    let run = company.engine.start(crate::company::sagas::order(text.to_owned(), 1)).await.unwrap().id();
     company.review(run).await;
     assert!(company.operator(ADMIN).note(run, None, text).await.unwrap().is_accepted());
     let pages = [company.page(ADMIN, "GET /runs.csv").await, company.page(ADMIN, "GET /record.jsonl").await];

@@ -75,7 +75,7 @@ async fn claims_decide_who_gets_in_and_with_which_access() {
     browser.wait_for_text("Bert Olsen viewer").await;
     log_in_at_provider(&browser, "/", "u-3").await;
     browser.wait_for_text("Carla Ruiz admin").await;
-    let run = shop.engine.start(reminder("a".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(reminder("a".to_owned())).await.unwrap().id();
     let note =
         format!("return fetch('/runs/{run}/note', {{method: 'POST', body: 'why=hello'}}).then((reply) => reply.ok)");
     assert_eq!(browser.run(&note).await, true);

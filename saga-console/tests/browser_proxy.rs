@@ -85,7 +85,7 @@ async fn a_proxy_logs_people_in_and_out() {
     browser.assert_usable("the refusal").await;
 
     browser.console = proxy(address, "anna", "support,platform").await;
-    let run = shop.engine.start(reminder("a".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(reminder("a".to_owned())).await.unwrap().id();
     browser.open(&format!("/login?to=/runs/{run}")).await;
     browser.wait_for_text("anna operator").await;
     let note =
@@ -142,7 +142,7 @@ async fn untrusted_duplicate_and_malformed_headers_are_refused() {
 async fn only_the_configured_groups_read_payloads() {
     let shop = shop().await;
     let app = served(&shop).router(false);
-    let run = shop.engine.start(reminder("Okafor".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(reminder("Okafor".to_owned())).await.unwrap().id();
     for (groups, is_shown) in [("support,platform", false), ("staff,platform,privacy", true)] {
         let response = request(&app, &format!("/runs/{run}"), PROXY, &[ANNA, ("groups", groups.as_bytes())]).await;
         assert_eq!((response.status, response.text.contains("Okafor")), (StatusCode::OK, is_shown), "{groups}");

@@ -20,7 +20,7 @@ fn fill_form<'a>(page: &'a TestResponse, to: &str, entered: &[(&'a str, &'a str)
 async fn ended_run(shop: &TestShop) -> RunId {
     let run = shop.engine.start(payout(1.0, 7, "fish".to_owned())).key("first").await.unwrap();
     let _ = run.outcome().await.unwrap();
-    run.run()
+    run.id()
 }
 
 async fn run_count(shop: &TestShop) -> usize {
@@ -98,9 +98,9 @@ async fn a_duplicate_note_or_refusal_is_recorded_once() {
 async fn every_post_form_has_a_one_time_key() {
     let shop = shop().await;
     let review = shop.dinner_in_review("a").await;
-    let run = shop.engine.start(reminder("a".to_owned())).key("b").await.unwrap().run();
+    let run = shop.engine.start(reminder("a".to_owned())).key("b").await.unwrap().id();
     shop.remote.script("transfer", &[shop::Act::LoseReply]);
-    let paid = shop.engine.start(payout(1.0, 7, "fish".to_owned())).await.unwrap().run();
+    let paid = shop.engine.start(payout(1.0, 7, "fish".to_owned())).await.unwrap().id();
     let proposed = shop.open_review(paid).await;
     let form = [("action", "abandon"), ("why", "x"), ("confirm", "abandon")];
     post(&shop.app, "bert approver", &path(&proposed, "/decide"), &form).await.location();

@@ -8,7 +8,7 @@ use saga_faults::wait_until;
 #[tokio::test]
 async fn an_invalid_filter_shows_no_rows_and_offers_no_batch() {
     let shop = shop().await;
-    let run = shop.engine.start(reminder("a".to_owned())).key("reminded").await.unwrap().run();
+    let run = shop.engine.start(reminder("a".to_owned())).key("reminded").await.unwrap().id();
     let review = shop.dinner_in_review("asked").await;
     post(&shop.app, "anna operator", &format!("/runs/{run}/note"), &[("why", "noted")]).await.location();
     let mut shown = Vec::new();
@@ -53,7 +53,7 @@ async fn an_invalid_filter_shows_no_rows_and_offers_no_batch() {
 #[tokio::test]
 async fn a_mistyped_confirmation_keeps_the_previewed_runs() {
     let shop = shop().await;
-    let start = async |key: &str| shop.engine.start(reminder("a".to_owned())).key(key).await.unwrap().run();
+    let start = async |key: &str| shop.engine.start(reminder("a".to_owned())).key(key).await.unwrap().id();
     let seen = [start("a").await, start("b").await];
     let preview = get(&shop.app, "anna operator", "/batches/new?saga=reminder&do=cancel").await;
     let to = "/batches?saga=reminder&do=cancel";

@@ -13,7 +13,7 @@ async fn an_answer_is_validated_per_field_and_reaches_the_run() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(party("Lind".to_owned(), 500)).await.unwrap();
-    let review = shop.open_review(run.run()).await;
+    let review = shop.open_review(run.id()).await;
     let page = get(&shop.app, "anna operator", &path(&review, "")).await;
     for expected in [
         "Verdict: answer wanted",
@@ -70,10 +70,10 @@ async fn a_two_person_answer_needs_approval_and_cannot_be_bypassed() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(haggle()).await.unwrap();
-    let review = shop.open_review(run.run()).await;
+    let review = shop.open_review(run.id()).await;
     let form =
         |percent| [("action", "answer"), ("signal", "Discount"), ("value.percent", percent), ("why", "regulars")];
-    let bypass = post(&shop.app, "anna approver", &format!("/runs/{}/signal", run.run()), &form("10")).await;
+    let bypass = post(&shop.app, "anna approver", &format!("/runs/{}/signal", run.id()), &form("10")).await;
     assert!(bypass.text.contains("needs two people"), "{}", bypass.text);
     let wrong = post(&shop.app, "anna approver", &path(&review, "/answer"), &form("-1")).await;
     assert!(wrong.status == StatusCode::UNPROCESSABLE_ENTITY && wrong.text.contains("from 0 to 255"), "{}", wrong.text);
@@ -132,11 +132,11 @@ async fn a_discrepancy_can_be_marked_as_corrected() {
     run.send(Verdict::Declined("no".to_owned())).await.unwrap();
     let _ = run.outcome().await.unwrap();
     let anna = shop.operator("anna", Role::Operator);
-    let effect = anna.effect(&anna.run(run.run(), false).await.unwrap().steps[1].key).await.unwrap().unwrap();
+    let effect = anna.effect(&anna.run(run.id(), false).await.unwrap().steps[1].key).await.unwrap().unwrap();
     assert!(
         anna.dispute(&effect, Discrepancy::OnlyHere, "<i>not on the statement", "June").await.unwrap().is_accepted()
     );
-    let review = shop.open_review(run.run()).await;
+    let review = shop.open_review(run.id()).await;
     let page = get(&shop.app, "anna operator", &path(&review, "")).await;
     assert!(page.text.contains("Mark as corrected") && page.text.contains("&lt;i&gt;not on"), "{}", page.text);
     assert!(!page.text.contains("undone by hand"));
@@ -158,7 +158,7 @@ async fn a_value_that_the_worker_rejects_leaves_the_run_waiting() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(seat()).await.unwrap();
-    let review = shop.open_review(run.run()).await;
+    let review = shop.open_review(run.id()).await;
     let seen = review.length.to_string();
     let form = |table| [("signal", "Table"), ("value", table), ("seen", &*seen), ("why", "free")];
     let sent = post(&shop.app, "anna operator", &path(&review, "/answer"), &form("0")).await;
@@ -166,8 +166,8 @@ async fn a_value_that_the_worker_rejects_leaves_the_run_waiting() {
         get(&shop.app, "anna operator", sent.location()).await.text.contains("the review is still open"),
         seconds = 30
     );
-    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("0")).await.location();
-    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("4")).await.location();
+    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.id()), &form("0")).await.location();
+    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.id()), &form("4")).await.location();
     wait_until!(run.status().await.unwrap().state.is_terminal(), seconds = 30, "{:?}", run.status().await);
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(Some(Table(4))));
 }

@@ -18,7 +18,7 @@ async fn a_label_finds_its_run_and_is_escaped() {
     let run = engine.start(sale("<i>anna".to_owned())).key("this-sale").await.unwrap();
     let list = get(&shop.app, "vera viewer", "/runs?state=all&label=customer%3D%3Ci%3Eanna").await.text;
     assert!(list.contains("this-sale") && !list.contains("other-sale") && !list.contains("<i>"), "{list}");
-    let page = get(&shop.app, "adam admin", &format!("/runs/{}", run.run())).await.text;
+    let page = get(&shop.app, "adam admin", &format!("/runs/{}", run.id())).await.text;
     assert!(
         page.contains("customer = &lt;i&gt;anna") && page.contains("Published state") && !page.contains("<i>"),
         "{page}"

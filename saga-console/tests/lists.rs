@@ -13,7 +13,7 @@ async fn pages_show_amounts_and_remote_links() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let start = async |tenant: &str, customer: &str, cents| {
-        shop.open_review(engine.start(party(customer.to_owned(), cents)).tenant(tenant).await.unwrap().run()).await
+        shop.open_review(engine.start(party(customer.to_owned(), cents)).tenant(tenant).await.unwrap().id()).await
     };
     let held = start("north", "Lind", 1_250).await;
     start("south", "Sato", 100).await;
@@ -53,7 +53,7 @@ async fn pages_show_amounts_and_remote_links() {
 async fn a_link_with_an_unsafe_scheme_is_not_shown() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
-    let run = shop.open_review(engine.start(party("Lind".to_owned(), 1)).await.unwrap().run()).await.run;
+    let run = shop.open_review(engine.start(party("Lind".to_owned(), 1)).await.unwrap().id()).await.run;
     let page = async || get(&shop.app, "anna operator", &format!("/runs/{run}")).await.text;
     assert!(page().await.contains("Open in the remote service"));
     let definitions = shop.store.machines().await.unwrap().into_iter();
@@ -67,7 +67,7 @@ async fn the_approval_list_has_only_proposals_of_others() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     for (key, by) in [("of-anna", Some("anna approver")), ("of-bert", Some("bert approver")), ("of-nobody", None)] {
-        let review = shop.open_review(engine.start(haggle()).key(key).await.unwrap().run()).await;
+        let review = shop.open_review(engine.start(haggle()).key(key).await.unwrap().id()).await;
         if let Some(by) = by {
             post(&shop.app, by, &path(&review, "/answer"), &[("value.percent", "5"), ("why", "x")]).await.location();
         }
@@ -80,7 +80,7 @@ async fn the_approval_list_has_only_proposals_of_others() {
 async fn a_batch_has_exactly_the_selected_runs() {
     let shop = shop().await;
     let start = async |tenant: &str| {
-        shop.engine.start(reminder("a".to_owned())).tenant(tenant).key("same").await.unwrap().run()
+        shop.engine.start(reminder("a".to_owned())).tenant(tenant).key("same").await.unwrap().id()
     };
     let (north, south, west) = (start("north").await, start("south").await, start("west").await);
     let checkbox = format!("name=\"run\" value=\"{south}\"");

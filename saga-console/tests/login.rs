@@ -54,7 +54,7 @@ async fn login_returns_to_the_requested_page_and_logout_ends_the_session() {
         (StatusCode::OK, &"0".parse().unwrap()),
         "the page must refresh itself"
     );
-    let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().id();
     post(&app, &format!("/runs/{run}/note"), &session, "why=hello").await.location();
     assert_eq!(shop.audit_records().await[1].deed.actor.id, "anna");
     post(&app, "/logout", &session, "").await.location();
@@ -127,7 +127,7 @@ async fn audit_records_have_the_client_address_behind_a_proxy() {
     let served = ConsoleServer::new(shop.client.clone(), Users::new(vec![anna]).unwrap());
     let served = served.behind(["127.0.0.1".parse().unwrap()]);
     tokio::spawn(served.serve(listener, std::future::pending()));
-    let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().id();
     let send = async |path: &str, cookie: &str, form: &str| {
         use tokio::io::{AsyncReadExt, AsyncWriteExt};
         let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();

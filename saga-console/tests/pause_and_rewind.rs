@@ -10,8 +10,8 @@ async fn a_paused_run_consumes_its_signal_only_after_resuming() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(party("Lind".to_owned(), 500)).await.unwrap();
-    shop.open_review(run.run()).await;
-    let to = |suffix: &str| format!("/runs/{}{suffix}", run.run());
+    shop.open_review(run.id()).await;
+    let to = |suffix: &str| format!("/runs/{}{suffix}", run.id());
     let page = async || get(&shop.app, "anna operator", &to("")).await.text;
     assert!(post(&shop.app, "anna operator", &to("/pause"), &[]).await.text.contains("say why"));
     post(&shop.app, "anna operator", &to("/pause"), &[("why", "<script>call first")]).await.location();
@@ -31,7 +31,7 @@ async fn a_paused_run_consumes_its_signal_only_after_resuming() {
 async fn a_rewind_of_a_small_amount_follows_its_preview() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
-    let run = engine.start(party("Lind".to_owned(), 500)).await.unwrap().run();
+    let run = engine.start(party("Lind".to_owned(), 500)).await.unwrap().id();
     shop.open_review(run).await;
     let to = format!("/runs/{run}/back");
     let preview = get(&shop.app, "anna operator", &format!("{to}?to=0")).await;
@@ -66,7 +66,7 @@ async fn a_rewind_of_a_small_amount_follows_its_preview() {
 async fn a_rewind_of_a_large_amount_needs_approval() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
-    let run = engine.start(party("Lind".to_owned(), 250_000)).key("<i>june").await.unwrap().run();
+    let run = engine.start(party("Lind".to_owned(), 250_000)).key("<i>june").await.unwrap().id();
     shop.open_review(run).await;
     let (to, preview) = (format!("/runs/{run}/back"), format!("/runs/{run}/back?to=1"));
     let seen = get(&shop.app, "anna approver", &preview).await.hidden("seen");
@@ -102,7 +102,7 @@ async fn a_rewind_of_a_large_amount_needs_approval() {
 async fn a_rewind_form_is_refused_if_the_proposal_has_changed() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
-    let run = engine.start(party("Lind".to_owned(), 250_000)).await.unwrap().run();
+    let run = engine.start(party("Lind".to_owned(), 250_000)).await.unwrap().id();
     shop.open_review(run).await;
     let to = format!("/runs/{run}/back");
     let preview = async || get(&shop.app, "bert approver", &format!("{to}?to=1")).await;

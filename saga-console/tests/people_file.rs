@@ -69,7 +69,7 @@ async fn an_open_session_follows_the_file() {
     write(json!([anna]));
     let app = ConsoleServer::from_file(shop.client.clone(), PeopleFile::open(&path).unwrap()).router(false);
     let log_in = async || post(&app, "/login", "", &format!("token={token}")).await;
-    let run = shop.engine.start(crate::shop::reminder("a".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(crate::shop::reminder("a".to_owned())).await.unwrap().id();
     let note = async |session: &str| post(&app, &format!("/runs/{run}/note"), session, "why=hello").await.status;
     let session = cookie(&log_in().await);
     assert_eq!(note(&session).await, StatusCode::SEE_OTHER);

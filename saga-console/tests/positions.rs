@@ -40,17 +40,17 @@ async fn reaches(shapes: &Shapes, run: RunId, expected: &str) {
 async fn a_name_at_several_places_marks_only_the_place_that_ran() {
     let shapes = shapes().await;
     let run = shapes.engine.start(loan()).await.unwrap();
-    reaches(&shapes, run.run(), "Go:Waiting@ echo:- Amend:- echo:- Go:-").await;
+    reaches(&shapes, run.id(), "Go:Waiting@ echo:- Amend:- echo:- Go:-").await;
     run.send(Go).await.unwrap();
-    reaches(&shapes, run.run(), "Go:Passed echo:Passed Amend:Waiting@ echo:- Go:-").await;
+    reaches(&shapes, run.id(), "Go:Passed echo:Passed Amend:Waiting@ echo:- Go:-").await;
     run.send(Amend).await.unwrap();
-    reaches(&shapes, run.run(), "Go:Passed echo:Passed Amend:Passed echo:Passed Go:TimedOut completed:Reached").await;
+    reaches(&shapes, run.id(), "Go:Passed echo:Passed Amend:Passed echo:Passed Go:TimedOut completed:Reached").await;
 
     let run = shapes.engine.start(twice()).await.unwrap();
     run.send(Go).await.unwrap();
-    reaches(&shapes, run.run(), "echo:Passed Go:Passed echo:Passed Go:Waiting@").await;
+    reaches(&shapes, run.id(), "echo:Passed Go:Passed echo:Passed Go:Waiting@").await;
     for (count, expected) in [(0, "echo:- Go:Waiting@ echo:-"), (3, "echo:Passed*3 Go:Waiting@ echo:-")] {
-        reaches(&shapes, shapes.engine.start(looped(count)).await.unwrap().run(), expected).await;
+        reaches(&shapes, shapes.engine.start(looped(count)).await.unwrap().id(), expected).await;
     }
 }
 
@@ -58,14 +58,14 @@ async fn a_name_at_several_places_marks_only_the_place_that_ran() {
 async fn arms_that_begin_alike_are_claimed_only_once_they_differ() {
     let shapes = shapes().await;
     let run = shapes.engine.start(arms(false)).await.unwrap();
-    reaches(&shapes, run.run(), "echo:? Go:?@? price:- echo:? Go:?@? book:-").await;
+    reaches(&shapes, run.id(), "echo:? Go:?@? price:- echo:? Go:?@? book:-").await;
     run.send(Go).await.unwrap();
-    reaches(&shapes, run.run(), "echo:- Go:- price:- echo:Passed Go:Passed book:Passed completed:Reached").await;
+    reaches(&shapes, run.id(), "echo:- Go:- price:- echo:Passed Go:Passed book:Passed completed:Reached").await;
 
-    let run = shapes.engine.start(fallback()).await.unwrap().run();
+    let run = shapes.engine.start(fallback()).await.unwrap().id();
     reaches(&shapes, run, "price:Passed echo:Passed echo:- completed:Reached").await;
     shapes.remote.script("price", &[Act::Refuse]);
-    let run = shapes.engine.start(fallback()).await.unwrap().run();
+    let run = shapes.engine.start(fallback()).await.unwrap().id();
     reaches(&shapes, run, "price:Refused echo:- echo:Passed completed:Reached").await;
 }
 
@@ -73,31 +73,31 @@ async fn arms_that_begin_alike_are_claimed_only_once_they_differ() {
 async fn each_branch_has_its_own_position() {
     let shapes = shapes().await;
     let run = shapes.engine.start(joined()).await.unwrap();
-    reaches(&shapes, run.run(), "Go:Waiting@ echo:- Amend:Waiting@ echo:- price:-").await;
+    reaches(&shapes, run.id(), "Go:Waiting@ echo:- Amend:Waiting@ echo:- price:-").await;
     run.send(Amend).await.unwrap();
-    reaches(&shapes, run.run(), "Go:Waiting@ echo:- Amend:Passed echo:Passed price:-").await;
+    reaches(&shapes, run.id(), "Go:Waiting@ echo:- Amend:Passed echo:Passed price:-").await;
     run.send(Go).await.unwrap();
-    reaches(&shapes, run.run(), "Go:Passed echo:Passed Amend:Passed echo:Passed price:Passed completed:Reached").await;
+    reaches(&shapes, run.id(), "Go:Passed echo:Passed Amend:Passed echo:Passed price:Passed completed:Reached").await;
 
     let run = shapes.engine.start(race()).await.unwrap();
-    reaches(&shapes, run.run(), "book:Passed Go:Waiting@ echo:- Amend:Waiting@ echo:-").await;
+    reaches(&shapes, run.id(), "book:Passed Go:Waiting@ echo:- Amend:Waiting@ echo:-").await;
     run.send(Amend).await.unwrap();
-    reaches(&shapes, run.run(), "book:Undone Go:Stopped echo:- Amend:Passed echo:Passed completed:Reached").await;
+    reaches(&shapes, run.id(), "book:Undone Go:Stopped echo:- Amend:Passed echo:Passed completed:Reached").await;
 }
 
 #[tokio::test]
 async fn items_are_counted_whatever_their_number_and_limit() {
     let shapes = shapes().await;
-    let run = shapes.engine.start(each(0, 2)).await.unwrap().run();
+    let run = shapes.engine.start(each(0, 2)).await.unwrap().id();
     reaches(&shapes, run, "echo:- book:- Go:Waiting@ echo:-").await;
     for (count, most) in [(3, 1), (7, 3), (150, 8), (150, 1_000)] {
-        let run = shapes.engine.start(each(count, most)).await.unwrap().run();
+        let run = shapes.engine.start(each(count, most)).await.unwrap().id();
         shapes.until(run, "waits for the signal Go").await;
         let expected = format!("echo:Passed*{count} book:Passed*{count} Go:Waiting@ echo:-");
         assert_eq!(position(&shapes.admin, run).await, expected, "at most {most}");
     }
     shapes.remote.script("book", &[Act::Apply, Act::Refuse]);
-    let run = shapes.engine.start(each(2, 2)).await.unwrap().run();
+    let run = shapes.engine.start(each(2, 2)).await.unwrap().id();
     shapes.until(run, "): refused").await;
     assert!(position(&shapes.admin, run).await.ends_with("Go:- echo:- undone and refused:Reached"));
 }
@@ -106,10 +106,10 @@ async fn items_are_counted_whatever_their_number_and_limit() {
 async fn undone_steps_are_marked_and_a_cancelled_run_has_no_end() {
     let shapes = shapes().await;
     shapes.remote.script("price", &[Act::Refuse]);
-    let run = shapes.engine.start(second_thoughts()).await.unwrap().run();
+    let run = shapes.engine.start(second_thoughts()).await.unwrap().id();
     reaches(&shapes, run, "book:Undone book:Undone price:Refused Go:Waiting@ book:-").await;
 
-    let run = shapes.engine.start(trip()).await.unwrap().run();
+    let run = shapes.engine.start(trip()).await.unwrap().id();
     reaches(&shapes, run, "book:Passed payment:Passed book:Passed price:Passed Go:Waiting@ book:- Amend:-").await;
     let child = shapes.admin.run(run, false).await.unwrap().steps[1].view.child.unwrap();
     reaches(&shapes, child, "price:Passed book:Passed completed:Reached@").await;
@@ -124,7 +124,7 @@ async fn undone_steps_are_marked_and_a_cancelled_run_has_no_end() {
 async fn a_rewind_takes_the_position_back() {
     let shapes = shapes().await;
     let handle = shapes.engine.start(trip()).await.unwrap();
-    let run = handle.run();
+    let run = handle.id();
     handle.send(Go).await.unwrap();
     shapes.until(run, "Amend").await;
     shapes.remote.script("book", &[Act::Hold]);
@@ -154,7 +154,7 @@ async fn a_rewind_takes_the_position_back() {
 async fn each_turn_and_each_adopted_run_has_its_own_position() {
     let shapes = shapes().await;
     let run = shapes.engine.start(endless(1)).await.unwrap();
-    let first = run.run();
+    let first = run.id();
     run.send(Go).await.unwrap();
     reaches(&shapes, first, "echo:Passed Go:Passed completed:Reached").await;
     let next = shapes.admin.run_details(first, false).await.unwrap().related[0].1;
@@ -170,28 +170,28 @@ async fn a_run_of_an_earlier_version_skips_the_calls_of_a_later_one() {
     let shapes = shapes().await;
     let builder = || Engine::builder(shapes.store.clone(), shapes.remote.clone()).settings(settings());
     let old = builder().saga::<v1::patched>().start().await.unwrap();
-    let run = old.start(v1::patched()).await.unwrap().run();
+    let run = old.start(v1::patched()).await.unwrap().id();
     reaches(&shapes, run, "echo:Passed Go:Waiting@").await;
     assert!(old.stop(saga_core::time::millis(5_000)).await);
     let new = builder().saga::<patched>().start().await.unwrap();
     reaches(&shapes, run, "price:- echo:Passed Go:Waiting@").await;
-    reaches(&shapes, new.start(patched()).await.unwrap().run(), "price:Passed echo:Passed Go:Waiting@").await;
+    reaches(&shapes, new.start(patched()).await.unwrap().id(), "price:Passed echo:Passed Go:Waiting@").await;
 }
 
 #[tokio::test]
 async fn nested_branches_and_failing_fast_are_traced() {
     let shapes = shapes().await;
     let run = shapes.engine.start(nested()).await.unwrap();
-    reaches(&shapes, run.run(), "book:Passed*3 echo:Passed*3 Go:Waiting*2@ echo:- price:- Amend:Waiting@").await;
+    reaches(&shapes, run.id(), "book:Passed*3 echo:Passed*3 Go:Waiting*2@ echo:- price:- Amend:Waiting@").await;
     run.send(Go).await.unwrap();
-    reaches(&shapes, run.run(), "book:Passed*3 echo:Passed*3 Go:Passed*2 echo:Passed price:Passed Amend:Waiting@")
+    reaches(&shapes, run.id(), "book:Passed*3 echo:Passed*3 Go:Passed*2 echo:Passed price:Passed Amend:Waiting@")
         .await;
 
     shapes.remote.script("book", &[Act::Apply, Act::Apply, Act::Refuse]);
     let run = shapes.engine.start(nested()).await.unwrap();
     run.send(Amend).await.unwrap();
-    shapes.until(run.run(), "): refused").await;
-    let found = position(&shapes.admin, run.run()).await;
+    shapes.until(run.id(), "): refused").await;
+    let found = position(&shapes.admin, run.id()).await;
     assert!(found.ends_with("Go:- echo:- price:- Amend:Passed undone and refused:Reached"), "{found}");
 }
 

@@ -94,7 +94,7 @@ async fn only_parameters_that_cannot_reach_a_redacted_value_are_shown() {
     let wallet = Wallet { owner: "Lind".to_owned(), number: s() };
     let (customer, mode) = ("C-17".to_owned(), "slow".to_owned());
     let start = routes(customer, mode, s(), wallet, s(), s(), s(), vec![s()], s(), s(), s(), s());
-    let run = engine.start(start).await.unwrap().run();
+    let run = engine.start(start).await.unwrap().id();
     shapes.until(run, "waits for the signal Go").await;
 
     let details = shapes.admin.run_details(run, true).await.unwrap();
@@ -109,7 +109,7 @@ async fn only_parameters_that_cannot_reach_a_redacted_value_are_shown() {
         let all = serde_json::to_string(&shapes.admin.run_view(run, true).await.unwrap().details).unwrap();
         assert!(!all.contains(SECRET), "{all}");
     }
-    let alone = engine.start(verification(s(), "urgent".to_owned(), 1234)).await.unwrap().run();
+    let alone = engine.start(verification(s(), "urgent".to_owned(), 1234)).await.unwrap().id();
     let input = shapes.admin.run_details(alone, true).await.unwrap().page.inputs.unwrap();
     assert_eq!(input, r#"{"code":"[redacted]","remark":"urgent","pin":"[redacted]"}"#, "`pin` has a redacted name");
     let viewer = shapes.client.operator(principal("vera", Role::Viewer));
@@ -150,6 +150,6 @@ async fn an_edit_within_a_version_does_not_reveal_the_secrets_of_earlier_runs() 
     let run = old.start(before::pay("C-17".to_owned(), SECRET.to_owned(), String::new(), 17)).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), saga_core::RunOutcome::Completed(()));
     let _new = builder().saga::<after::pay>().start().await.unwrap();
-    let input = shapes.admin.run_details(run.run(), true).await.unwrap().page.inputs.unwrap();
+    let input = shapes.admin.run_details(run.id(), true).await.unwrap().page.inputs.unwrap();
     assert_eq!(input, r#"{"customer":"C-17","number":"[redacted]","token":"[redacted]","age":"[redacted]"}"#);
 }

@@ -10,7 +10,7 @@ use saga_faults::wait_until;
 /// Opens a review for a transfer with an unknown outcome. Deciding it takes two people.
 async fn transfer(shop: &TestShop) -> ReviewView {
     shop.remote.script("transfer", &[Act::LoseReply]);
-    let run = shop.engine.start(payout(1.1, 7, "fish market".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(payout(1.1, 7, "fish market".to_owned())).await.unwrap().id();
     shop.open_review(run).await
 }
 
@@ -113,7 +113,7 @@ async fn a_cancel_lists_what_it_undoes() {
     let shop = shop().await;
     let run = shop.engine.start(dinner(4, "4111".to_owned(), 18_000)).key("a").await.unwrap();
     wait_until!(run.status().await.unwrap().state == State::Waiting);
-    let page = get(&shop.app, "anna operator", &format!("/runs/{}", run.run())).await.text;
+    let page = get(&shop.app, "anna operator", &format!("/runs/{}", run.id())).await.text;
     let form = page.split_once("id=\"cancel\"").unwrap().1.split("</form>").next().unwrap();
     let (charge, table) = (form.find("<b>charge_card</b> is undone"), form.find("<b>reserve_table</b> is undone"));
     assert!(charge.is_some() && charge < table, "{form}");
@@ -147,7 +147,7 @@ async fn a_stale_form_does_not_reassign_a_review() {
 #[tokio::test]
 async fn a_long_note_is_stored_in_full_and_shown_collapsed() {
     let shop = shop().await;
-    let run = shop.engine.start(reminder("a".to_owned())).key("a").await.unwrap().run();
+    let run = shop.engine.start(reminder("a".to_owned())).key("a").await.unwrap().id();
     let (run, text) = (format!("/runs/{run}"), "wörter ".repeat(700));
     let page = get(&shop.app, "anna operator", &run).await.text;
     assert!(!page.contains("maxlength"), "a browser would truncate pasted text");
@@ -177,7 +177,7 @@ async fn json_fields_describe_the_expected_value() {
 async fn only_a_truncated_value_gets_a_link_to_its_full_text() {
     let shop = shop().await;
     for (length, query, has_link) in [(10, "", false), (5_000, "", true), (5_000, "?whole=yes", false)] {
-        let run = shop.engine.start(reminder("x".repeat(length))).await.unwrap().run();
+        let run = shop.engine.start(reminder("x".repeat(length))).await.unwrap().id();
         let page = get(&shop.app, "anna operator", &format!("/runs/{run}{query}")).await.text;
         assert_eq!(page.contains("Show long values in full"), has_link, "{length}{query}");
     }
@@ -186,7 +186,7 @@ async fn only_a_truncated_value_gets_a_link_to_its_full_text() {
 #[tokio::test]
 async fn a_restart_form_is_prefilled_only_with_a_readable_input() {
     let shop = shop().await;
-    let run = shop.engine.start(reminder("Quentin".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(reminder("Quentin".to_owned())).await.unwrap().id();
     let without_payloads = |request: &Parts| Some(Principal { payloads: false, ..shop::authenticate(request)? });
     let restricted = saga_console::Console::new(shop.client.clone(), without_payloads).router();
     for (app, is_readable) in [(&shop.app, true), (&restricted, false)] {

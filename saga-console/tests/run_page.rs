@@ -100,12 +100,12 @@ async fn visit_run(browser: &Browser, name: &str, run: RunId) {
 async fn the_run_page_shows_where_the_run_is_and_where_its_time_went() {
     let shapes = shapes().await;
     shapes.remote.script("book", &[Act::Busy, Act::Busy]);
-    let travel = shapes.engine.start(trip()).key("trip-1").await.unwrap().run();
+    let travel = shapes.engine.start(trip()).key("trip-1").await.unwrap().id();
     shapes.until(travel, "waits for the signal Go").await;
     let lent = shapes.engine.start(loan()).key("loan-2").await.unwrap();
     lent.send(Go).await.unwrap();
-    let (lent, long) = (lent.run(), shapes.engine.start(looped(200)).await.unwrap().run());
-    let raced = shapes.engine.start(race()).await.unwrap().run();
+    let (lent, long) = (lent.id(), shapes.engine.start(looped(200)).await.unwrap().id());
+    let raced = shapes.engine.start(race()).await.unwrap().id();
     shapes.until(lent, "Amend").await;
     shapes.until(long, "waits for the signal Go").await;
     let shapes = shapes.skip_three_days().await;
@@ -167,7 +167,7 @@ async fn values_appear_as_fields_and_a_blocked_schedule_names_its_run() {
         lines: [("tea", 2), ("jam", 1)].map(|(sku, count)| Line { sku: sku.to_owned(), count }).into(),
         note: None,
     };
-    let run = engine.start(kyc("C-17".to_owned(), terms, "4111-SECRET".to_owned())).await.unwrap().run();
+    let run = engine.start(kyc("C-17".to_owned(), terms, "4111-SECRET".to_owned())).await.unwrap().id();
     let review = wait_for!(shapes.admin.run(run, false).await.unwrap().questions.pop(), seconds = 10);
     let browser = open_console(&shapes).await;
     let expected = format!(

@@ -159,7 +159,7 @@ async fn an_undo_shows_its_plan_and_requires_confirmation() {
 async fn a_two_person_decision_waits_for_approval() {
     let shop = shop().await;
     shop.remote.script("transfer", &[Act::LoseReply]);
-    let run = shop.engine.start(payout(1.1, 7, "fish market".to_owned())).key("p").await.unwrap().run();
+    let run = shop.engine.start(payout(1.1, 7, "fish market".to_owned())).key("p").await.unwrap().id();
     let review = shop.open_review(run).await;
     let seen = review.length.to_string();
     let form = [
@@ -197,7 +197,7 @@ async fn user_input_is_escaped_on_every_page() {
     for (path, form) in [
         (path(&review, "/note"), [("why", evil)]),
         (path(&review, "/assign"), [("to", evil)]),
-        (format!("/runs/{}/note", run.run()), [("why", evil)]),
+        (format!("/runs/{}/note", run.id()), [("why", evil)]),
     ] {
         assert_eq!(post(&shop.app, "anna operator", &path, &form).await.status, StatusCode::SEE_OTHER);
     }
@@ -209,8 +209,8 @@ async fn user_input_is_escaped_on_every_page() {
         path(&review, ""),
         format!("/runs?state=all&text={query}"),
         format!("/batches/new?do=cancel&text={query}"),
-        format!("/runs/{}?journal=all", run.run()),
-        format!("/runs/{}/again", run.run()),
+        format!("/runs/{}?journal=all", run.id()),
+        format!("/runs/{}/again", run.id()),
         "/sagas/reminder/3".to_owned(),
         "/record".to_owned(),
     ] {
@@ -226,7 +226,7 @@ async fn a_restart_keeps_the_exact_digits_of_numbers() {
     let shop = shop().await;
     let first = shop.engine.start(payout(0.1, u64::MAX, "fish".to_owned())).key("a").await.unwrap();
     let _ = first.outcome().await.unwrap();
-    let form = get(&shop.app, "anna operator", &format!("/runs/{}/again", first.run())).await.text;
+    let form = get(&shop.app, "anna operator", &format!("/runs/{}/again", first.id())).await.text;
     assert!(
         form.contains("&quot;account&quot;:18446744073709551615") && form.contains("&quot;amount&quot;:0.1"),
         "{form}"
@@ -234,7 +234,7 @@ async fn a_restart_keeps_the_exact_digits_of_numbers() {
     let inputs = r#"{"amount":1.10,"account":18446744073709551615,"to":"fish"}"#;
     let form = [("inputs", inputs), ("why", "a cent was missing")];
     let fresh =
-        post(&shop.app, "anna operator", &format!("/runs/{}/again", first.run()), &form).await.location().to_owned();
+        post(&shop.app, "anna operator", &format!("/runs/{}/again", first.id()), &form).await.location().to_owned();
     let page = get(&shop.app, "anna operator", &fresh).await.text;
     assert!(page.contains("&quot;amount&quot;:1.10,&quot;account&quot;:18446744073709551615"), "{page}");
 }
@@ -302,7 +302,7 @@ fn a_batch_resumes_after_a_crash_with_its_previewed_runs() {
 #[tokio::test]
 async fn the_audit_export_is_a_valid_hash_chain() {
     let shop = shop().await;
-    let run = shop.engine.start(reminder("a".to_owned())).key("a").await.unwrap().run();
+    let run = shop.engine.start(reminder("a".to_owned())).key("a").await.unwrap().id();
     for why in ["one", "two", "three"] {
         post(&shop.app, "anna operator", &format!("/runs/{run}/note"), &[("why", why)]).await.location();
     }
@@ -332,7 +332,7 @@ async fn a_confirmed_purge_removes_only_old_runs() {
     assert_eq!(post(&shop.app, "ada admin", "/purge", &old).await.location(), "/health?removed=0");
     let to = post(&shop.app, "ada admin", "/purge", &form).await.location().to_owned();
     assert!(get(&shop.app, "ada admin", &to).await.text.contains("1 run was removed"));
-    assert_eq!(get(&shop.app, "ada admin", &format!("/runs/{}", run.run())).await.status, StatusCode::NOT_FOUND);
+    assert_eq!(get(&shop.app, "ada admin", &format!("/runs/{}", run.id())).await.status, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
@@ -351,8 +351,8 @@ async fn lists_hide_ended_runs_and_keep_filters_across_pages() {
     let second = get(&shop.app, "eve viewer", "/runs?saga=reminder&page=2").await.text;
     assert!(second.contains("r-00") && !second.contains("r-50") && !second.contains("page=3"));
     let open = get(&shop.app, "eve viewer", "/runs").await.text;
-    assert!(!open.contains(&done.run().to_string()) && open.contains("/runs?state=completed"));
-    assert!(get(&shop.app, "eve viewer", "/runs?state=completed").await.text.contains(&done.run().to_string()));
+    assert!(!open.contains(&done.id().to_string()) && open.contains("/runs?state=completed"));
+    assert!(get(&shop.app, "eve viewer", "/runs?state=completed").await.text.contains(&done.id().to_string()));
     assert_eq!(
         get(&shop.app, "eve viewer", "/runs/0190a0a0-0000-7000-8000-000000000000").await.status,
         StatusCode::NOT_FOUND

@@ -28,14 +28,14 @@ async fn an_operator_keeps_a_leftover_and_later_releases_its_claim() {
     let engine = Engine::builder(shop.store.clone(), remote.clone()).saga::<clean>().start().await.unwrap();
     let decide = async |unlocks: bool, fields: &[(&str, &str)]| {
         let run = engine.start(clean(unlocks)).await.unwrap();
-        shop.open_review(run.run()).await;
-        let url = format!("/runs/{}/questions/1", run.run());
+        shop.open_review(run.id()).await;
+        let url = format!("/runs/{}/questions/1", run.id());
         let page = get(&shop.app, "anna operator", &url).await;
         let seen = page.hidden("seen");
         let form = [fields, &[("seen", &seen), ("why", "checked")]].concat();
         post(&shop.app, "anna operator", &format!("{url}/decide"), &form).await.location();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
-        (run.run(), page)
+        (run.id(), page)
     };
 
     let (holder, page) = decide(false, &[("action", "mark_applied"), ("output", "null"), ("confirm", "applied")]).await;

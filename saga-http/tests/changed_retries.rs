@@ -126,7 +126,7 @@ impl Service {
     /// Starts a payout, and kills its worker after the first request.
     async fn interrupted_payout(&self) -> RunId {
         let old = self.deploy(Release::First).await;
-        let run = old.start(payout()).await.unwrap().run();
+        let run = old.start(payout()).await.unwrap().id();
         tokio::time::sleep(seconds(5)).await;
         run
     }
@@ -179,7 +179,7 @@ async fn a_retry_that_starts_with_the_next_item_needs_its_own_key() {
     for (fault, release) in [(502, Release::First), (200, Release::First), (200, Release::OwnList)] {
         let service = Service::new(fault);
         let engine = service.deploy(release).await;
-        let run = engine.start(booking()).await.unwrap().run();
+        let run = engine.start(booking()).await.unwrap().id();
         assert_eq!(service.resume(run, release, None).await, "key_reused 1", "{fault} {release:?}");
         drop(engine);
         assert_eq!(service.resume(run, release, Some(Decision::Retry)).await, "key_reused 1", "{fault} {release:?}");
@@ -192,7 +192,7 @@ async fn a_retry_that_starts_with_the_next_item_needs_its_own_key() {
 async fn an_item_fixes_a_write_that_follows_an_ignored_conflict() {
     let (service, [old, new]) = (Service::new(409), [false, true].map(|has_item| Release::Customer { has_item }));
     let engine = service.deploy(old).await;
-    let run = engine.start(payout()).await.unwrap().run();
+    let run = engine.start(payout()).await.unwrap().id();
     assert_eq!(service.resume(run, old, None).await, "key_reused 1");
     drop(engine);
     assert_eq!(service.resume(run, new, Some(Decision::Retry)).await, "ended 2");

@@ -38,7 +38,7 @@ async fn a_review_warns_until_no_request_can_arrive() {
         origin: "test".into(),
     });
     for (statuses, is_unanswered) in [([504, 200], true), ([200, 504], true), ([200, 400], false)] {
-        let run = engine.start(returned(statuses)).await.unwrap().run();
+        let run = engine.start(returned(statuses)).await.unwrap().id();
         tokio::time::sleep(minutes(9)).await;
         let view = anna.run(run, false).await.unwrap().questions.remove(0);
         let until = view.opened.plus(minutes(10)).to_string();

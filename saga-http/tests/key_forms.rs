@@ -138,7 +138,7 @@ async fn a_step_that_sends_two_forms_keeps_both() {
     for status in [504, HANG] {
         let service = Service::new(&[status]);
         let old = service.deploy(KeyForm::Uuid).await;
-        let run = old.start(tagged()).await.unwrap().run();
+        let run = old.start(tagged()).await.unwrap().id();
         let requests = service.redeploy(old, false, KeyForm::Short).await;
         assert_eq!(requests[0], requests[1]);
         assert_eq!(requests[2].0, format!("/refunds/{run}:0:tag"));
@@ -152,7 +152,7 @@ async fn reports_tell_a_renewed_key_from_the_refused_one() {
         let engine = service.deploy(form).await;
         let run = engine.start(payouts()).await.unwrap();
         tokio::time::sleep(seconds(1)).await;
-        engine.decide(run.run(), 1, Decision::MarkNotApplied, "anna", "the account is funded").await.unwrap();
+        engine.decide(run.id(), 1, Decision::MarkNotApplied, "anna", "the account is funded").await.unwrap();
         let _ = tokio::time::timeout(hours(1), run.outcome()).await.unwrap().unwrap();
         let [refused, renewed] = [1, 2].map(|index| service.requests.lock().unwrap()[index].1.clone());
         assert_eq!(KeyForm::of(&renewed), Some(form));
@@ -175,7 +175,7 @@ async fn an_undo_with_a_form_that_the_service_has_not_seen_opens_a_review() {
         let engine = Service::new(&[]).deploy(form).await;
         let run = engine.start(logged()).await.unwrap();
         let _ = run.outcome_or_review().await.unwrap();
-        let state = engine.inspect(run.run()).await.unwrap();
+        let state = engine.inspect(run.id()).await.unwrap();
         assert_eq!(state.open_review().and_then(|review| review.last.code.as_deref()), expected);
     }
 }

@@ -54,7 +54,7 @@ async fn a_report_does_not_settle_a_step_with_items() {
     let principal = Principal { actor, role: Role::Admin, payloads: true, origin: "test".into() };
     let bank = OperatorClient::new(store).operator(principal);
     let run = engine.start(payroll(vec![1, 2])).await.unwrap();
-    let key = format!("{}:0:pay", run.run());
+    let key = format!("{}:0:pay", run.id());
     for report in [Report::applied::<pay>(&key, &()), Report::not_applied::<pay>(&key)] {
         tokio::time::sleep(minutes(1)).await;
         let reported = bank.report(report).await.unwrap();

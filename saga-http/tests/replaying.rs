@@ -119,7 +119,7 @@ pub(crate) async fn play_with<S: RunsOn<Remote>>(remote: RemoteBuilder, start: S
     let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
     let worker = || Engine::builder(store.clone(), remote.clone()).saga::<S>().start();
     let mut engine = worker().await.unwrap();
-    let run = engine.start(start).await.unwrap().run();
+    let run = engine.start(start).await.unwrap().id();
     tokio::time::sleep(seconds(1)).await;
     if matches!(fault, Fault::Killed(_)) {
         engine = worker().await.unwrap();

@@ -22,7 +22,7 @@ pub struct MySqlOptions {
     pub(crate) clock: Option<Arc<dyn Clock>>,
     pub(crate) existing: bool,
     pub(crate) storage: Storage,
-    pub(crate) answer_within: Duration,
+    pub(crate) request_timeout: Duration,
 }
 
 #[derive(Clone)]
@@ -55,14 +55,14 @@ impl MySqlOptions {
     }
 
     fn new(source: Source) -> MySqlOptions {
-        let answer_within = Duration::from_secs(10);
+        let request_timeout = Duration::from_secs(10);
         MySqlOptions {
             source,
             database: None,
             clock: None,
             existing: false,
             storage: Storage::default(),
-            answer_within,
+            request_timeout,
         }
     }
 
@@ -110,9 +110,17 @@ impl MySqlOptions {
     /// After a timeout the store reconnects, because a failed machine or network does not close its connections. Keep
     /// the timeout shorter than a lease, so that a retry can still renew the lease.
     #[must_use]
-    pub fn answer_within(mut self, limit: Duration) -> MySqlOptions {
-        self.answer_within = limit;
+    #[doc(alias = "answer_within")]
+    pub fn request_timeout(mut self, limit: Duration) -> MySqlOptions {
+        self.request_timeout = limit;
         self
+    }
+
+    /// The former name of [`Self::request_timeout`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn answer_within(self, limit: Duration) -> MySqlOptions {
+        self.request_timeout(limit)
     }
 
     /// Replaces the server's clock, for tests.

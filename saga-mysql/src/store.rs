@@ -69,7 +69,7 @@ impl MySqlOptions {
         let database = self.database.or_else(|| pool.connect_options().get_database().map(str::to_owned));
         let unnamed = "the connection URL names no database: expected mysql://user:password@host:port/database";
         let database = database.ok_or_else(|| StoreError::NotAStore(unnamed.to_owned()))?;
-        let mut sessions = Sessions::new(pool, database, Limits { timeout: self.answer_within, packet: usize::MAX });
+        let mut sessions = Sessions::new(pool, database, Limits { timeout: self.request_timeout, packet: usize::MAX });
 
         let settings = sessions.run(Lane::Writes, work!(pipeline, [] Settings::read(pipeline).await)).await?;
         let problems = settings.problems(self.storage);

@@ -36,7 +36,7 @@ impl Shop {
     }
 
     async fn place(&self, tx: &mut MySqlConnection, key: &str) -> Result<Uncommitted<order, MySqlStore>, ClientError> {
-        self.engine.start(order(1, vec![])).key(key).inside(&self.store, tx).await
+        self.engine.start(order(1, vec![])).key(key).in_transaction(&self.store, tx).await
     }
 
     async fn waiting(&self, key: &str) -> Handle<order> {
@@ -65,7 +65,7 @@ async fn row_run_and_signal_commit_atomically() {
     }
     let other = run.send_once(&mut tx, "payment 1", Paid::Card { cents: 6 }).await;
     assert!(matches!(other, Err(ClientError::Refused(Refused::DeduplicationIdTaken { .. }))), "{other:?}");
-    let other = shop.engine.start(order(2, vec![])).key("a").inside(&shop.store, &mut tx).await;
+    let other = shop.engine.start(order(2, vec![])).key("a").in_transaction(&shop.store, &mut tx).await;
     assert!(matches!(other, Err(ClientError::Refused(Refused::KeyTaken { other: "input", .. }))), "{other:?}");
     assert_eq!(shop.counts().await, [0, 0, 0]);
 
@@ -105,12 +105,12 @@ async fn a_request_sees_what_was_committed_after_the_snapshot() {
     assert!(matches!(paid.outcome().await.unwrap(), RunOutcome::Completed(_)));
 
     let run = shop.place(&mut tx, "paid").await.unwrap();
-    assert_eq!((run.run(), run.is_new()), (paid.run(), false));
+    assert_eq!((run.id(), run.is_new()), (paid.id(), false));
     run.send_once(&mut tx, "payment", Paid::Cash).await.unwrap();
     let late = run.send(&mut tx, Paid::Cash).await;
     assert!(matches!(late, Err(ClientError::Refused(Refused::AlreadyEnded { .. }))), "{late:?}");
 
-    let run = shop.engine.find::<order>("waiting").inside(&shop.store, &mut tx).await.unwrap().unwrap();
+    let run = shop.engine.find::<order>("waiting").in_transaction(&shop.store, &mut tx).await.unwrap().unwrap();
     for _ in 0..2 {
         assert_eq!(run.cancel(&mut tx, "anna", "no\0more").await.unwrap(), CancelResult::Accepted);
     }
@@ -129,7 +129,7 @@ async fn two_transactions_that_start_one_key_get_one_run() {
         winner.commit(first).await.unwrap()
     });
     let loser = loser.unwrap();
-    assert_eq!((loser.run(), loser.is_new()), (winner.run(), false));
+    assert_eq!((loser.id(), loser.is_new()), (winner.id(), false));
     loser.commit(second).await.unwrap();
     assert_eq!(shop.counts().await, [2, 1, 0]);
 }
@@ -241,8 +241,8 @@ async fn a_key_that_was_purged_after_the_snapshot_starts_a_new_run() {
     execute(&shop.server.url(), "DELETE FROM saga_journal; DELETE FROM saga_runs").await;
 
     let run = shop.place(&mut tx, "a").await.unwrap();
-    assert!(run.is_new() && run.run() != old.run());
-    assert_eq!(shop.place(&mut tx, "a").await.unwrap().run(), run.run());
+    assert!(run.is_new() && run.id() != old.id());
+    assert_eq!(shop.place(&mut tx, "a").await.unwrap().id(), run.id());
     run.send(&mut tx, Paid::Cash).await.unwrap();
     assert!(matches!(run.commit(tx).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(_)));
 }
@@ -257,7 +257,7 @@ async fn a_start_sees_a_cancel_in_its_own_transaction() {
         assert!(!run.was_cancelled(), "{key}");
         assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelResult::Accepted);
         assert!(shop.place(&mut tx, key).await.unwrap().was_cancelled(), "{key}");
-        let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).inside(&shop.store, &mut tx).await;
+        let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).in_transaction(&shop.store, &mut tx).await;
         assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");
     }
 }
@@ -274,7 +274,7 @@ async fn a_transaction_on_a_restored_copy_starts_nothing() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_request_that_times_out_on_a_lock_can_be_rolled_back() {
     let mut shop = Shop::open().await;
-    shop.store = MySqlOptions::url(&shop.server.url()).answer_within(Duration::from_secs(2)).open().await.unwrap();
+    shop.store = MySqlOptions::url(&shop.server.url()).request_timeout(Duration::from_secs(2)).open().await.unwrap();
     let (mut first, mut second) = (shop.begin().await, shop.begin().await);
     let run = shop.place(&mut first, "a").await.unwrap();
     second.execute("SET innodb_lock_wait_timeout = 3").await.unwrap();

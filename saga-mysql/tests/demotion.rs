@@ -38,7 +38,7 @@ async fn an_administrator_writes_nothing_to_a_demoted_primary() {
             "remove" => format!("{:?}", store.remove(run, Timestamp::LATEST).await),
             _ => {
                 let mut tx = store.pool().begin().await.unwrap();
-                format!("{:?}", client.start(order(1, vec![])).key("a").inside(&store, &mut tx).await.err())
+                format!("{:?}", client.start(order(1, vec![])).key("a").in_transaction(&store, &mut tx).await.err())
             }
         };
         if !result.contains("`read_only`") || column(&url, state).await != before {

@@ -13,7 +13,7 @@ async fn a_write_happens_once_however_its_commit_is_interrupted() {
     let server = MySqlServer::start().unwrap();
     let proxy = Proxy::to(server.port()).unwrap();
     let options = MySqlOptions::url(&MySqlServer::url_at(proxy.port(), "shop"));
-    let store = options.answer_within(Duration::from_secs(3)).open().await.unwrap();
+    let store = options.request_timeout(Duration::from_secs(3)).open().await.unwrap();
     let run = leased(&store).await;
     // After a silent cut, the server must end the abandoned transaction to release the run.
     for (expected, cut) in (1..).zip([Cut::Answer, Cut::Message, Cut::Silence]) {

@@ -29,7 +29,7 @@ pub async fn gate(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_gives_up_a_locked_run_and_continues_the_others() {
     let server = MySqlServer::start().unwrap();
-    let store = MySqlOptions::url(&server.url()).answer_within(Duration::from_secs(2)).open().await.unwrap();
+    let store = MySqlOptions::url(&server.url()).request_timeout(Duration::from_secs(2)).open().await.unwrap();
     let permits = Arc::new(Semaphore::new(0));
     let mut settings = Settings::default();
     (settings.lease, settings.renew) = (Duration::from_secs(6), Duration::from_secs(1));
@@ -38,7 +38,7 @@ async fn a_worker_gives_up_a_locked_run_and_continues_the_others() {
     let locked = engine.start(gate()).key("locked").await.unwrap();
     wait_until!(count(&server.url(), "saga_runs WHERE worker IS NOT NULL").await == 1);
     let mut application = connect(&server.url()).await;
-    let lock = format!("BEGIN; SELECT 1 FROM saga_runs WHERE run = x'{}' FOR UPDATE", locked.run().0.simple());
+    let lock = format!("BEGIN; SELECT 1 FROM saga_runs WHERE run = x'{}' FOR UPDATE", locked.id().0.simple());
     application.execute(AssertSqlSafe(lock)).await.unwrap();
     permits.add_permits(9);
     until_blocked(&server.url()).await;

@@ -122,7 +122,7 @@ async fn no_other_process_relies_on_a_commit_that_is_only_visible() {
     let client = Client::new(Arc::new(pair.store.clone()));
     let mut step = pair.store.begin(LONG).await.unwrap();
     step.publish("topic", "key", "body").await.unwrap();
-    drop(client.start(payout()).key("inside").inside(&pair.store, &mut step).await.unwrap());
+    drop(client.start(payout()).key("inside").in_transaction(&pair.store, &mut step).await.unwrap());
     pair.disconnect().await;
     let relatives = vec![RelatedWrite::Begin(Box::new(new_run("child")))];
     tokio::select! {
@@ -144,7 +144,7 @@ async fn no_other_process_relies_on_a_commit_that_is_only_visible() {
                 "start" => drop(write(&store, Write::Create(new_run("child"))).await),
                 _ => {
                     let mut tx = store.pool().begin().await.unwrap();
-                    drop(client.start(payout()).key("inside").inside(&store, &mut tx).await);
+                    drop(client.start(payout()).key("inside").in_transaction(&store, &mut tx).await);
                 }
             }
         };

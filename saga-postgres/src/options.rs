@@ -21,7 +21,7 @@ pub struct PgOptions {
     pub(crate) replicated: bool,
     pub(crate) durable_storage: bool,
     before_connect: Option<BeforeConnect>,
-    pub(crate) answer_within: Duration,
+    pub(crate) request_timeout: Duration,
 }
 
 /// The source of pooled connections.
@@ -67,7 +67,7 @@ impl PgOptions {
     }
 
     fn new(pool: Pool) -> PgOptions {
-        let answer_within = Duration::from_secs(10);
+        let request_timeout = Duration::from_secs(10);
         PgOptions {
             pool,
             schema: "saga".to_owned(),
@@ -77,7 +77,7 @@ impl PgOptions {
             replicated: false,
             durable_storage: false,
             before_connect: None,
-            answer_within,
+            request_timeout,
         }
     }
 
@@ -160,9 +160,17 @@ impl PgOptions {
     /// the timeout shorter than a lease, so that a retry can still renew the lease. If large commits take longer on a
     /// slow network, raise both the timeout and the lease.
     #[must_use]
-    pub fn answer_within(mut self, limit: Duration) -> PgOptions {
-        self.answer_within = limit;
+    #[doc(alias = "answer_within")]
+    pub fn request_timeout(mut self, limit: Duration) -> PgOptions {
+        self.request_timeout = limit;
         self
+    }
+
+    /// The former name of [`Self::request_timeout`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn answer_within(self, limit: Duration) -> PgOptions {
+        self.request_timeout(limit)
     }
 
     /// Replaces the server's clock, for tests.
@@ -189,9 +197,9 @@ impl PgOptions {
             let advice = "with `durable_storage`, the URL must name one host: the service's endpoint for writes";
             return Err(StoreError::NotAStore(advice.to_owned()));
         }
-        let server = |source| Server::new(source, self.before_connect.clone(), self.answer_within);
+        let server = |source| Server::new(source, self.before_connect.clone(), self.request_timeout);
         let servers = sources.into_iter().map(server).collect();
-        Servers::open(servers, self.replicated && !self.durable_storage, self.answer_within).await
+        Servers::open(servers, self.replicated && !self.durable_storage, self.request_timeout).await
     }
 }
 

@@ -105,7 +105,7 @@ impl PgOptions {
     pub async fn open(self) -> Result<PgStore, StoreError> {
         let schema = schema::name(&self.schema)?;
         let servers = self.servers().await?;
-        let PgOptions { clock, listen, existing, durable_storage, answer_within: timeout, .. } = self;
+        let PgOptions { clock, listen, existing, durable_storage, request_timeout: timeout, .. } = self;
         let planned = || {
             let mut dedicated = DedicatedConnection::to(&servers);
             dedicated.use_generic_plans();

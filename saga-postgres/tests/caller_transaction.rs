@@ -30,7 +30,7 @@ impl Shop {
 
     async fn place(&self, tx: &mut PgConnection, key: &str) -> Uncommitted<order, PgStore> {
         tx.execute("INSERT INTO orders VALUES (1)").await.unwrap();
-        self.engine.start(order(1, vec![])).key(key).inside(&self.store, tx).await.unwrap()
+        self.engine.start(order(1, vec![])).key(key).in_transaction(&self.store, tx).await.unwrap()
     }
 
     async fn waiting(&self, key: &str) -> Handle<order> {
@@ -45,7 +45,7 @@ impl Shop {
 
     async fn cancel(&self, key: &str) -> CancelResult {
         let mut tx = self.pool.begin().await.unwrap();
-        let run = self.engine.find::<order>(key).inside(&self.store, &mut tx).await.unwrap().unwrap();
+        let run = self.engine.find::<order>(key).in_transaction(&self.store, &mut tx).await.unwrap().unwrap();
         let answer = run.cancel(&mut tx, "anna", "no\0more").await.unwrap();
         tx.commit().await.unwrap();
         answer
@@ -76,7 +76,7 @@ async fn row_run_and_signal_commit_atomically() {
     }
     let other = run.send_once(&mut tx, "payment 1", Paid::Card { cents: 6 }).await;
     assert!(matches!(other, Err(ClientError::Refused(Refused::DeduplicationIdTaken { .. }))), "{other:?}");
-    let other = shop.engine.start(order(2, vec![])).key("a").inside(&shop.store, &mut tx).await;
+    let other = shop.engine.start(order(2, vec![])).key("a").in_transaction(&shop.store, &mut tx).await;
     assert!(matches!(other, Err(ClientError::Refused(Refused::KeyTaken { other: "input", .. }))), "{other:?}");
     assert_eq!(shop.count("saga.saga_runs").await, 0);
     let outcome = run.commit(tx).await.unwrap().outcome().await.unwrap();
@@ -117,7 +117,7 @@ async fn two_transactions_with_one_key_get_one_run() {
         first.commit().await.unwrap();
     });
     second.commit().await.unwrap();
-    assert_eq!((other.run(), one.is_new(), other.is_new()), (one.run(), true, false));
+    assert_eq!((other.id(), one.is_new(), other.is_new()), (one.id(), true, false));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -125,20 +125,20 @@ async fn or_existing_reports_differences_and_keeps_the_transaction_usable() {
     let shop = Shop::open().await;
     let start = |number| shop.engine.start(order(number, vec![])).key("a").after(days(1)).or_existing();
     let (mut first, mut second) = (shop.pool.begin().await.unwrap(), shop.pool.begin().await.unwrap());
-    let one = start(1).inside(&shop.store, &mut first).await.unwrap();
+    let one = start(1).in_transaction(&shop.store, &mut first).await.unwrap();
     for (delay, differs) in [(1, false), (2, true)] {
-        let pending = start(1).after(days(delay)).inside(&shop.store, &mut first).await.unwrap();
+        let pending = start(1).after(days(delay)).in_transaction(&shop.store, &mut first).await.unwrap();
         assert_eq!((pending.is_new(), pending.input_differs(), pending.start_time_differs()), (false, false, differs));
     }
-    let (other, ()) = tokio::join!(start(2).inside(&shop.store, &mut second), async {
+    let (other, ()) = tokio::join!(start(2).in_transaction(&shop.store, &mut second), async {
         wait_until!(shop.count("pg_locks WHERE NOT granted").await > 0);
         first.commit().await.unwrap();
     });
-    let keyless = shop.engine.start(order(1, vec![])).or_existing().inside(&shop.store, &mut second).await;
+    let keyless = shop.engine.start(order(1, vec![])).or_existing().in_transaction(&shop.store, &mut second).await;
     assert!(matches!(keyless, Err(ClientError::KeyRequired)), "{keyless:?}");
     second.execute("INSERT INTO orders VALUES (1)").await.unwrap();
     for run in [other.unwrap().commit(second).await.unwrap(), start(2).await.unwrap()] {
-        assert_eq!((run.run(), run.input_differs(), run.start_time_differs()), (one.run(), true, false));
+        assert_eq!((run.id(), run.input_differs(), run.start_time_differs()), (one.id(), true, false));
     }
     assert_eq!((shop.count("orders").await, shop.count("saga.saga_runs").await), (1, 1));
 }
@@ -166,7 +166,7 @@ async fn cancel_has_the_same_results_as_outside_a_transaction() {
 async fn a_connection_without_a_transaction_or_to_another_database_is_refused() {
     let shop = Shop::open().await;
     let refusal = async |tx: &mut PgConnection| {
-        shop.engine.start(order(1, vec![])).inside(&shop.store, tx).await.unwrap_err().to_string()
+        shop.engine.start(order(1, vec![])).in_transaction(&shop.store, tx).await.unwrap_err().to_string()
     };
     assert!(refusal(&mut shop.pool.acquire().await.unwrap()).await.contains("no open transaction"));
     run_sql(&shop.cluster.url(), "CREATE DATABASE other").await;
@@ -184,7 +184,7 @@ async fn a_start_sees_a_cancel_in_its_own_transaction() {
         assert!(!run.was_cancelled(), "{key}");
         assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelResult::Accepted);
         assert!(shop.place(&mut tx, key).await.was_cancelled(), "{key}");
-        let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).inside(&shop.store, &mut tx).await;
+        let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).in_transaction(&shop.store, &mut tx).await;
         assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");
     }
 }

@@ -133,7 +133,7 @@ async fn fail_over(open: impl AsyncFn(String) -> PgStore) {
     tokio::task::block_in_place(|| old.demote().unwrap());
     tokio::task::block_in_place(|| new.promote().unwrap());
     let reads = (0..8).map(|_| {
-        let (store, run) = (store.clone(), runs[0].run());
+        let (store, run) = (store.clone(), runs[0].id());
         tokio::spawn(async move { tokio::time::timeout(Duration::from_secs(2), store.run(run)).await })
     });
     for read in reads.collect::<Vec<_>>() {
@@ -148,7 +148,7 @@ async fn fail_over(open: impl AsyncFn(String) -> PgStore) {
     assert_eq!(query_number(&new.url(), "SELECT amount::bigint FROM stock").await, 94);
     assert_eq!(query_number(&new.url(), FAILED).await, 0, "no attempt may count as failed");
     assert_eq!(
-        store.run(runs[0].run()).await.unwrap().unwrap().state.name(),
+        store.run(runs[0].id()).await.unwrap().unwrap().state.name(),
         "completed",
         "a read went to the old server"
     );

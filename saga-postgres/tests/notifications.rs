@@ -104,7 +104,7 @@ async fn only_claimable_runs_are_announced() {
     assert_eq!(listener.recv().await.unwrap().payload(), "so far");
     // The worker would claim the run together with its own signal.
     let client = Client::new(worker.store().clone());
-    client.run::<order>(run.run()).await.unwrap().send(Go).await.unwrap();
+    client.run::<order>(run.id()).await.unwrap().send(Go).await.unwrap();
     assert_eq!(listener.recv().await.unwrap().payload(), "\"saga\"");
     wait_for_state(&run, State::Completed).await;
     run_sql(&cluster.url(), "NOTIFY typed_sagas, 'since then'").await;
@@ -123,7 +123,7 @@ async fn client_is_notified_of_a_run_that_ended_elsewhere() {
     );
     let run = Client::new(Arc::new(store)).start(order()).await.unwrap();
     run.send(Go).await.unwrap();
-    let named = async { while listener.next().await.runs() != Some(&[run.run()]) {} };
+    let named = async { while listener.next().await.runs() != Some(&[run.id()]) {} };
     tokio::time::timeout(Duration::from_secs(60), named).await.unwrap();
     assert_eq!(run.status().await.unwrap().state, State::Completed);
 }

@@ -98,7 +98,7 @@ async fn committed_messages_arrive_at_least_once_in_key_order() {
         let outcome = run.outcome().await.unwrap();
         assert_eq!(matches!(outcome, RunOutcome::Refused(_)), *declined);
         if !declined {
-            expected.extend(["cook", "serve"].map(|word| format!("{} {word}", run.run())));
+            expected.extend(["cook", "serve"].map(|word| format!("{} {word}", run.id())));
         }
     }
     wait_until!(query_number(&url, "SELECT count(*) FROM saga.saga_outbox").await == 0, seconds = 60);
@@ -121,7 +121,7 @@ async fn committed_messages_arrive_at_least_once_in_key_order() {
     }
     let mut bodies: Vec<String> =
         first.iter().map(|message| String::from_utf8(message.body.clone()).unwrap()).collect();
-    for run in runs.iter().filter(|(declined, _)| !declined).map(|(_, run)| run.run()) {
+    for run in runs.iter().filter(|(declined, _)| !declined).map(|(_, run)| run.id()) {
         let at = |word: &str| bodies.iter().position(|known| *known == format!("{run} {word}"));
         assert!(at("cook") < at("serve"), "{run} was served before it was cooked");
     }
@@ -245,7 +245,7 @@ async fn an_undelivered_message_belongs_to_the_tenant_of_its_run() {
     for tenant in ["acme", "globex"] {
         let run = engine.start(order(tenant.to_owned(), false)).tenant(tenant).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
-        runs.push(run.run());
+        runs.push(run.id());
     }
     for message in store.take("", 9, Duration::from_secs(600)).await.unwrap() {
         let dead = saga_core::outbox::AfterFailure::Dead { holds_key: true };

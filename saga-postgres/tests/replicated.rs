@@ -15,7 +15,7 @@ const HOUR: Duration = Duration::from_secs(3_600);
 const WAITING: &str = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
 
 async fn open(url: &str) -> PgStore {
-    PgOptions::url(url).replicated().answer_within(HOUR).open().await.unwrap()
+    PgOptions::url(url).replicated().request_timeout(HOUR).open().await.unwrap()
 }
 
 async fn port(store: &PgStore) -> Option<u16> {
@@ -118,7 +118,7 @@ async fn shared_pool_follows_a_failover_behind_one_address() {
     let [old, new, _] = cluster.servers.each_ref().map(Cluster::port);
     let address = Proxy::to(old).unwrap();
     let pool = sqlx::PgPool::connect(&address.url()).await.unwrap();
-    let store = PgOptions::pool(pool).replicated().answer_within(HOUR).open().await.unwrap();
+    let store = PgOptions::pool(pool).replicated().request_timeout(HOUR).open().await.unwrap();
     let run = leased_run(&store, "a").await;
     store.run(run).await.unwrap();
     block_in_place(|| cluster.promote().unwrap());

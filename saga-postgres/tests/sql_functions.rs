@@ -26,8 +26,8 @@ async fn a_start_in_sql_is_the_same_as_one_in_rust() {
     let lines = vec![Line { name: "crème brûlée".to_owned(), count: Some(2) }];
     let run = shop.engine.start(order(42, lines)).key("order-42").await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed("42, 1 lines, Card { cents: 1250 }".to_owned()));
-    let journal = shop.engine.inspect(run.run()).await.unwrap();
-    assert_eq!((journal.deadline, run.run().0.get_version_num()), (Some(journal.started.plus(days(7))), 7));
+    let journal = shop.engine.inspect(run.id()).await.unwrap();
+    assert_eq!((journal.deadline, run.id().0.get_version_num()), (Some(journal.started.plus(days(7))), 7));
     web.execute(include_str!("queries/start.sql")).await.expect("it can be repeated after the run has ended");
     let late = web.execute(r#"SELECT saga.saga_signal('order-42', 'Paid', '"Cash"')"#).await.unwrap_err();
     assert!(late.to_string().contains("is already completed"), "{late}");
@@ -38,7 +38,7 @@ async fn a_start_in_sql_is_the_same_as_one_in_rust() {
     let later = shop.engine.find::<order>("later").await.unwrap().unwrap();
     let until = "2100-01-01T00:00:00.000000Z".parse().ok();
     assert_eq!(
-        (later.status().await.unwrap().until, shop.engine.inspect(later.run()).await.unwrap().delayed_until),
+        (later.status().await.unwrap().until, shop.engine.inspect(later.id()).await.unwrap().delayed_until),
         (until, until)
     );
 
@@ -120,7 +120,7 @@ async fn a_start_finds_its_run_of_another_version_and_cannot_move_a_cancelled_on
     }
     let mut tx = shop.pool.begin().await.unwrap();
     let at: saga_core::Timestamp = "2100-01-01T00:00:00.000000Z".parse().unwrap();
-    let found = shop.engine.start(order(1, vec![])).key("a").at(at).inside(&shop.store, &mut tx).await.unwrap();
+    let found = shop.engine.start(order(1, vec![])).key("a").at(at).in_transaction(&shop.store, &mut tx).await.unwrap();
     assert!(found.was_cancelled() && !found.is_new());
 }
 
@@ -153,12 +153,12 @@ async fn retried_start_finds_the_run_under_repeatable_read() {
     let start = || shop.engine.start(order(1, vec![])).key("a");
     let (mut first, mut second) = (begin().await.unwrap(), begin().await.unwrap());
     second.execute("SELECT").await.unwrap();
-    let run = start().inside(&shop.store, &mut first).await.unwrap().run();
+    let run = start().in_transaction(&shop.store, &mut first).await.unwrap().id();
     first.commit().await.unwrap();
-    assert_ne!(start().inside(&shop.store, &mut second).await.unwrap().run(), run);
+    assert_ne!(start().in_transaction(&shop.store, &mut second).await.unwrap().id(), run);
     assert_eq!(sqlstate(second.commit().await.unwrap_err()), "40001");
     let mut repeated = begin().await.unwrap();
-    assert_eq!(start().inside(&shop.store, &mut repeated).await.unwrap().run(), run);
+    assert_eq!(start().in_transaction(&shop.store, &mut repeated).await.unwrap().id(), run);
 }
 
 #[tokio::test(flavor = "multi_thread")]

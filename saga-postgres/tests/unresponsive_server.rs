@@ -27,7 +27,7 @@ async fn within_seconds<T>(seconds: u64, future: impl Future<Output = T>) -> T {
 async fn every_unresponsive_connection_is_replaced() {
     let cluster = Cluster::start().unwrap();
     let proxy = Proxy::to(cluster.port()).unwrap();
-    let store = PgOptions::url(&proxy.url()).answer_within(TIMEOUT).open().await.unwrap();
+    let store = PgOptions::url(&proxy.url()).request_timeout(TIMEOUT).open().await.unwrap();
     let run = leased_run(&store, "order-1").await;
     for length in 1..3 {
         let other = Write::Create(NewRun { claim: None, ..new_run(&format!("order-{}", length + 1)) });
@@ -55,7 +55,7 @@ async fn unresponsive_connection_frees_its_pool_slot() {
     let proxy = Proxy::to(cluster.port()).unwrap();
     let pool = PgPoolOptions::new().max_connections(1).acquire_timeout(TIMEOUT * 4);
     let pool = pool.connect(&proxy.url()).await.unwrap();
-    let store = PgOptions::pool(pool).answer_within(TIMEOUT).open().await.unwrap();
+    let store = PgOptions::pool(pool).request_timeout(TIMEOUT).open().await.unwrap();
     let run = leased_run(&store, "order-1").await;
     let mut step: PgTransaction = store.begin(LEASE).await.unwrap();
     proxy.fall_silent();
@@ -75,7 +75,7 @@ async fn unresponsive_connection_frees_its_pool_slot() {
 async fn worker_lost_during_a_commit_blocks_others_only_briefly() {
     let cluster = Cluster::start().unwrap();
     let proxy = Proxy::to(cluster.port()).unwrap();
-    let proxied = PgOptions::url(&proxy.url()).answer_within(TIMEOUT).open().await.unwrap();
+    let proxied = PgOptions::url(&proxy.url()).request_timeout(TIMEOUT).open().await.unwrap();
     let direct = PgStore::open(&cluster.url()).await.unwrap();
     let run = leased_run(&direct, "order-1").await;
     proxy.cut_at("COMMIT\0", Cut::Silence);
@@ -105,7 +105,7 @@ async fn lost_step_releases_its_locks_ten_seconds_after_its_timeout() {
 async fn listener_recovers_from_an_unresponsive_connection() {
     let cluster = Cluster::start().unwrap();
     let proxy = Proxy::to(cluster.port()).unwrap();
-    let proxied = PgOptions::url(&proxy.url()).answer_within(TIMEOUT).open().await.unwrap();
+    let proxied = PgOptions::url(&proxy.url()).request_timeout(TIMEOUT).open().await.unwrap();
     let direct = PgStore::open(&cluster.url()).await.unwrap();
     for round in ["before", "after"] {
         for order in 0.. {

@@ -50,7 +50,7 @@ async fn a_migration_outlasts_the_time_limits_of_the_store_and_the_server() {
             EXECUTE format('ALTER ROLE postgres SET %I = 4000', n);
         END LOOP; END $$";
     run_sql(&url, limit).await;
-    let open = || PgOptions::url(&url).answer_within(Duration::from_secs(2)).open();
+    let open = || PgOptions::url(&url).request_timeout(Duration::from_secs(2)).open();
     let (first, second) = tokio::join!(open(), async {
         wait_until!(is_building(&url).await);
         open().await
@@ -65,7 +65,7 @@ async fn migration_fails_if_the_server_stops_responding() {
     let cluster = Cluster::start().unwrap();
     old_store(&cluster.url(), 7, 10, 600.0).await;
     let proxy = Proxy::to(cluster.port()).unwrap();
-    let opening = tokio::spawn(PgOptions::url(&proxy.url()).answer_within(Duration::from_secs(2)).open());
+    let opening = tokio::spawn(PgOptions::url(&proxy.url()).request_timeout(Duration::from_secs(2)).open());
     wait_until!(is_building(&cluster.url()).await);
     proxy.stall(Duration::from_secs(120));
     wait_until!(opening.is_finished(), seconds = 60);

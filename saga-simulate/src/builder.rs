@@ -225,8 +225,8 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Starts the run as `StartRun::inside` does, either by itself or in one commit with a signal or a cancel. The
-    /// caller may die before its commit or miss the response, and then retries its transaction.
+    /// Starts the run as `StartRun::in_transaction` does, either by itself or in one commit with a signal or a cancel.
+    /// The caller may die before its commit or miss the response, and then retries its transaction.
     pub fn in_a_transaction(mut self) -> Self {
         if !matches!(self.setup.starter, Starter::Caller(_)) {
             self.setup.starter = Starter::Caller(None);

@@ -30,12 +30,12 @@ async fn a_start_and_a_signal_commit_with_the_callers_rows() {
     let engine = worker(store.clone(), &FakeRemote::default()).await.unwrap();
     for commits in [false, true] {
         let tx = connection.transaction().unwrap();
-        let run = engine.start(order(1, vec![])).key("a").inside(&store, &tx).unwrap();
+        let run = engine.start(order(1, vec![])).key("a").in_transaction(&store, &tx).unwrap();
         tx.execute("INSERT INTO orders VALUES (1)", []).unwrap();
         run.send(&tx, Paid::Cash).unwrap();
-        let again = engine.start(order(1, vec![])).key("a").inside(&store, &tx).unwrap();
-        assert_eq!((again.run(), run.is_new(), again.is_new()), (run.run(), true, false));
-        let other = engine.start(order(2, vec![])).key("a").inside(&store, &tx);
+        let again = engine.start(order(1, vec![])).key("a").in_transaction(&store, &tx).unwrap();
+        assert_eq!((again.id(), run.is_new(), again.is_new()), (run.id(), true, false));
+        let other = engine.start(order(2, vec![])).key("a").in_transaction(&store, &tx);
         assert!(matches!(other, Err(ClientError::Refused(Refused::KeyTaken { other: "input", .. }))), "{other:?}");
         if commits {
             let outcome = run.commit(tx).unwrap().outcome().await.unwrap();
@@ -62,8 +62,8 @@ async fn a_cancel_has_the_same_results_inside_a_transaction() {
     for (state, answer) in [(State::Waiting, CancelResult::Accepted), (State::Review, CancelResult::AlreadyUnwinding)] {
         wait_until!(run.status().await.unwrap().state == state);
         let tx = connection.transaction_with_behavior(TransactionBehavior::Immediate).unwrap();
-        assert!(engine.find::<order>("a").inside(&store, &tx).unwrap().is_none());
-        let found = engine.find::<order>("a").tenant("t").inside(&store, &tx).unwrap().unwrap();
+        assert!(engine.find::<order>("a").in_transaction(&store, &tx).unwrap().is_none());
+        let found = engine.find::<order>("a").tenant("t").in_transaction(&store, &tx).unwrap().unwrap();
         assert_eq!(found.cancel(&tx, "anna", "").unwrap(), answer);
         tx.commit().unwrap();
     }
@@ -85,7 +85,7 @@ async fn or_existing_reports_another_input_inside_a_transaction() {
         ("small", 2, (false, true)),
         ("in a blob", 1, (false, true)),
     ] {
-        let run = start(key, number, vec![]).inside(&store, &tx).unwrap();
+        let run = start(key, number, vec![]).in_transaction(&store, &tx).unwrap();
         assert_eq!((run.is_new(), run.input_differs()), expected, "{key}, {number}");
     }
     tx.commit().unwrap();
@@ -96,7 +96,7 @@ async fn or_existing_reports_another_input_inside_a_transaction() {
 async fn an_unsuitable_transaction_is_refused_with_a_hint() {
     let ((_folder, mut connection, store), (_other_folder, mut other, _)) = (shop(), shop());
     let client = Client::new(Arc::new(store.clone()));
-    let refusal = |tx: &Connection| client.start(order(1, vec![])).inside(&store, tx).unwrap_err().to_string();
+    let refusal = |tx: &Connection| client.start(order(1, vec![])).in_transaction(&store, tx).unwrap_err().to_string();
     assert!(refusal(&connection).contains("no open transaction"));
     assert!(refusal(&other.transaction().unwrap()).contains("in the file of the store"));
     let reading = connection.transaction().unwrap();

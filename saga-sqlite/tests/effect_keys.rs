@@ -181,7 +181,7 @@ async fn a_report_names_its_effect_by_a_key_in_any_form() {
     for case in Case::all().await {
         let report = async |report| case.operator.report(report).await.unwrap();
         case.remote.script("pay_out", &[Act::LoseReply]);
-        let run = case.engine.start(payment(case.form)).await.unwrap().run();
+        let run = case.engine.start(payment(case.form)).await.unwrap().id();
         let key = wait_for!(case.remote.keys("pay_out").pop());
         let undo_key = case.operator.effect(&key).await.unwrap().unwrap().undo_key_in(FORMS[case.form]);
         assert_eq!(report(Report::applied::<book>(&key, &1)).await, Reported::UnknownKey);

@@ -127,7 +127,7 @@ async fn a_restarted_process_resumes_the_runs_of_a_killed_one() {
     drop(killed);
     let restarted = engine(&db.path).await;
     assert_eq!(ended(&run).await, RunOutcome::Completed(()));
-    let journal = db.store.journal(run.run(), 0, 100).await.unwrap();
+    let journal = db.store.journal(run.id(), 0, 100).await.unwrap();
     assert_eq!(journal.iter().filter(|entry| entry.kind == "attempt_lost").count(), 1);
     assert!(restarted.stop(Duration::ZERO).await);
     assert_eq!(lock_files(&db), [] as [PathBuf; 0]);
@@ -144,7 +144,7 @@ async fn a_running_worker_takes_over_from_a_killed_one() {
     let _running = engine(&elsewhere.path().join("link.db")).await;
     // Give it time for a few polls, which must leave the run alone.
     tokio::time::sleep(Settings::default().poll * 3).await;
-    assert_eq!(db.store.run(run.run()).await.unwrap().unwrap().fence, 1);
+    assert_eq!(db.store.run(run.id()).await.unwrap().unwrap().fence, 1);
     drop(killed);
     assert_eq!(ended(&run).await, RunOutcome::Completed(()));
 }
@@ -154,7 +154,7 @@ async fn a_paused_process_keeps_its_lease_until_it_is_killed() {
     let db = TestStore::open();
     let paused = start_worker(&db.path);
     let run = in_flight(&db, "sent", true).await;
-    let before = db.store.run(run.run()).await.unwrap().unwrap();
+    let before = db.store.run(run.id()).await.unwrap().unwrap();
     // Hold the write lock until the process has stopped. Otherwise it could stop inside a transaction.
     let (sql, process) = (db.sql(), paused.0.id().to_string());
     sql.execute_batch("BEGIN IMMEDIATE").unwrap();
@@ -179,15 +179,15 @@ async fn a_request_that_a_check_or_an_undo_could_overtake_waits_for_the_lease() 
     let cancelled = in_flight(&db, "cancelled", true).await;
     drop(killed);
     assert_eq!(cancelled.cancel("anna", "a mistake").await.unwrap(), CancelResult::Accepted);
-    let lease_end = db.store.run(checked.run()).await.unwrap().unwrap().due;
+    let lease_end = db.store.run(checked.id()).await.unwrap().unwrap().due;
     let restarted = engine(&db.path).await;
     assert_eq!(ended(&repeated).await, RunOutcome::Completed(()));
     let is_waiting = async |run: &Handle<pay>| {
-        let row = db.store.run(run.run()).await.unwrap().unwrap();
+        let row = db.store.run(run.id()).await.unwrap().unwrap();
         row.worker.is_none() && row.why.is_some_and(|why| why.ends_with("may still arrive"))
     };
     wait_until!(is_waiting(&checked).await && is_waiting(&cancelled).await);
-    assert_eq!(db.store.run(checked.run()).await.unwrap().unwrap().due, lease_end);
+    assert_eq!(db.store.run(checked.id()).await.unwrap().unwrap().due, lease_end);
     assert!(restarted.stop(Duration::ZERO).await);
 
     let clock = ManualClock::at(db.store.now().await.unwrap().plus(HOUR));
@@ -206,8 +206,8 @@ async fn a_check_waits_for_the_lease_if_the_first_successor_gives_the_run_up() {
     let [Claimed { row, .. }] = &first_claim(SqliteOptions::file(&db.path)).await[..] else { panic!() };
     db.store.leave(row.worker.as_ref().unwrap()).await.unwrap();
     let _restarted = engine(&db.path).await;
-    wait_until!(db.store.run(run.run()).await.unwrap().unwrap().length > row.length);
-    let why = db.store.run(run.run()).await.unwrap().unwrap().why;
+    wait_until!(db.store.run(run.id()).await.unwrap().unwrap().length > row.length);
+    let why = db.store.run(run.id()).await.unwrap().unwrap().why;
     assert!(why.as_ref().is_some_and(|why| why.ends_with("may still arrive")), "{why:?}");
 }
 

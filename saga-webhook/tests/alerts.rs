@@ -67,7 +67,7 @@ async fn an_alert_is_resolved_despite_crashes_failures_and_late_triggers() {
         };
         let crash = Arc::new(Crash::default());
         let first = worker(Arc::new(InterceptedStore::new(store.clone(), crash.clone()))).await.unwrap();
-        let run = first.start(order()).await.unwrap().run();
+        let run = first.start(order()).await.unwrap().id();
         wait_until!(!pager.calls.lock().unwrap().is_empty());
         crash.0.store(true, Ordering::SeqCst);
         drop(first);

@@ -81,7 +81,7 @@ async fn retries_have_the_same_id_and_a_valid_signature() {
     // ANCHOR: webhook
     let engine = engine.notify(Webhook::new(&url, SECRET).unwrap()).start().await.unwrap();
     // ANCHOR_END: webhook
-    let run = engine.start(order()).await.unwrap().run();
+    let run = engine.start(order()).await.unwrap().id();
     let requests = tokio::time::timeout(Duration::from_secs(30), received).await.unwrap().unwrap();
     let id = header_value(&requests[0].0, "webhook-id");
     for (headers, body) in &requests {

@@ -101,7 +101,7 @@ fn signed(scheme: &str, secrets: &[&str], body: &str, at: SystemTime) -> Vec<(&'
 }
 
 fn event(kind: &str, run: &Handle<order>) -> Value {
-    json!({ "kind": kind, "key": format!("{}:0:charge", run.run()) })
+    json!({ "kind": kind, "key": format!("{}:0:charge", run.id()) })
 }
 
 impl Shop {
@@ -154,20 +154,20 @@ impl Shop {
     }
 
     async fn has_entry(&self, run: &Handle<order>, kind: &str) -> bool {
-        let journal = self.client.store().journal(run.run(), 0, 100).await.unwrap();
+        let journal = self.client.store().journal(run.id(), 0, 100).await.unwrap();
         journal.iter().any(|entry| entry.kind == kind)
     }
 
     /// Returns when the undo started. A step's first attempt is journaled as its intent, so only the undo has an
     /// `attempt_started` entry.
     async fn undo_started_at(&self, run: &Handle<order>) -> Option<Timestamp> {
-        let journal = self.client.store().journal(run.run(), 0, 100).await.unwrap();
+        let journal = self.client.store().journal(run.id(), 0, 100).await.unwrap();
         journal.iter().find(|entry| entry.kind == "attempt_started").map(|entry| entry.at)
     }
 
     /// Returns a snapshot of everything that a report could change.
     async fn snapshot(&self, run: &Handle<order>) -> (usize, Vec<String>, usize) {
-        let journal = self.client.store().journal(run.run(), 0, 1_000).await.unwrap();
+        let journal = self.client.store().journal(run.id(), 0, 1_000).await.unwrap();
         (journal.len(), self.audit().await, self.reviews().await.len())
     }
 }
@@ -204,7 +204,7 @@ async fn duplicate_deliveries_without_a_worker_are_recorded_once() {
     assert_eq!([first, second, shop.deliver(&event).await], ["200 settles an open step"; 3]);
     let _worker = Engine::builder(shop.store.tenant_shard(), Gate::default()).saga::<order>().start().await.unwrap();
     assert!(matches!(wait_for_outcome(&run).await, RunOutcome::Completed(_)));
-    let journal = shop.client.store().journal(run.run(), 0, 100).await.unwrap();
+    let journal = shop.client.store().journal(run.id(), 0, 100).await.unwrap();
     assert_eq!(journal.iter().filter(|entry| entry.kind == "effect_reported").count(), 1);
 }
 
@@ -297,7 +297,7 @@ async fn a_denied_effect_pauses_the_run_and_opens_a_review() {
     let run = shop.started(true, false, State::Waiting).await;
     assert!(shop.deliver(&event("failed", &run)).await.starts_with("200 contradicts"));
     assert_eq!(wait_for!(shop.reviews().await.pop()).last.code.as_deref(), Some("only_here"));
-    wait_until!(shop.approver("anna").is_paused(run.run()).await.unwrap());
+    wait_until!(shop.approver("anna").is_paused(run.id()).await.unwrap());
 }
 
 #[tokio::test]
@@ -328,7 +328,7 @@ async fn the_status_requests_a_retry_only_if_it_can_help() {
     let shop = shop().await;
     let run = shop.in_doubt().await;
     assert_eq!(shop.deliver(&event("pending", &run)).await, "200 ignored");
-    for key in ["", "order-17", "a\0b\n", &format!("{}:7:charge", run.run()), &format!("{}:0:other", run.run())] {
+    for key in ["", "order-17", "a\0b\n", &format!("{}:7:charge", run.id()), &format!("{}:0:other", run.id())] {
         assert_eq!(shop.deliver(&json!({ "kind": "succeeded", "key": key })).await, "200 no run has this key", "{key}");
     }
     assert!(shop.audit().await.iter().any(|record| record.contains("order-17")));

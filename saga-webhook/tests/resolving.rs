@@ -134,12 +134,12 @@ async fn report_applied(store: &TestStore, run: RunId) {
 async fn an_incident_is_resolved_however_its_review_ends() {
     let (store, (pager, webhook)) = (TestStore::open().await, Pager::start(Format::PagerDuty).await);
     let engine = worker(&store, Some(webhook)).await;
-    let in_doubt = async || engine.start(order()).tenant(TENANT).await.unwrap().run();
+    let in_doubt = async || engine.start(order()).tenant(TENANT).await.unwrap().id();
     let asking = async || engine.start(article()).tenant(TENANT).await.unwrap();
     let (decided, reported, escalated, left_open) =
         (in_doubt().await, in_doubt().await, in_doubt().await, in_doubt().await);
     let (answered, cancelled) = (asking().await, asking().await);
-    let ending = [decided, reported, escalated, answered.run(), cancelled.run()];
+    let ending = [decided, reported, escalated, answered.id(), cancelled.id()];
     wait_until!(ending.iter().chain([&left_open]).all(|run| pager.open_alerts(*run) == 1));
 
     decide(&store, escalated, Decision::Escalate { owner: "finance".to_owned() }).await;
@@ -166,7 +166,7 @@ async fn another_worker_resolves_an_alert_whose_run_was_removed_meanwhile() {
     for format in [Format::PagerDuty, Format::Jira] {
         let (store, (pager, webhook)) = (TestStore::open().await, Pager::start(format).await);
         let first = worker(&store, Some(webhook.clone())).await;
-        let run = first.start(order()).tenant(TENANT).await.unwrap().run();
+        let run = first.start(order()).tenant(TENANT).await.unwrap().id();
         wait_until!(pager.open_alerts(run) == 1);
         first.stop(Duration::from_secs(30)).await;
 
@@ -183,7 +183,7 @@ async fn a_resolve_waits_for_a_trigger_that_outlasts_the_engines_timeout() {
     let (store, (pager, webhook)) = (TestStore::open().await, Pager::start(Format::PagerDuty).await);
     let held = pager.gate.write().await;
     let engine = worker(&store, Some(webhook)).await;
-    let run = engine.start(order()).tenant(TENANT).await.unwrap().run();
+    let run = engine.start(order()).tenant(TENANT).await.unwrap().id();
     pager.arrived.notified().await;
     decide(&store, run, Decision::MarkNotApplied).await;
     wait_until!(open_review(&store, run).await.is_none());

@@ -102,9 +102,9 @@ async fn logs_listings_metrics_and_errors_never_contain_a_payload() {
     let sale = engine.start(before::sale(SECRET.to_owned())).await.unwrap();
     wait_until!(!store.reviews(true, Page::first(9)).await.unwrap().is_empty(), seconds = 5);
     let output = saga_core::Payload::of(&SECRET.to_owned()).unwrap();
-    engine.decide(sale.run(), 1, Decision::MarkApplied { output }, "anna", "seen").await.unwrap();
+    engine.decide(sale.id(), 1, Decision::MarkApplied { output }, "anna", "seen").await.unwrap();
     wait_until!(store.reviews(true, Page::first(9)).await.unwrap()[0].requested.is_none(), seconds = 5);
-    let entries = store.journal(sale.run(), 0, 99).await.unwrap();
+    let entries = store.journal(sale.id(), 0, 99).await.unwrap();
     let refused = entries.iter().find(|entry| entry.kind == "decision_refused").unwrap();
     messages += &String::from_utf8_lossy(&refused.body);
 
@@ -121,21 +121,21 @@ async fn logs_listings_metrics_and_errors_never_contain_a_payload() {
         messages += &format!("{refused} {refused:?}");
         // Bypass the client, which validates a signal against the types that the workers expect.
         let go = format!(r#"{{"signal":{{"name":"Go","payload":"\"{SECRET}\""}}}}"#);
-        post(&store, run.run(), "Go", go).await;
-        wait_until!(is_quarantined(&store, run.run()).await, seconds = 5);
+        post(&store, run.id(), "Go", go).await;
+        wait_until!(is_quarantined(&store, run.id()).await, seconds = 5);
     }
-    let error = engine.run::<after::done>(done.run()).await.unwrap().outcome().await.unwrap_err();
+    let error = engine.run::<after::done>(done.id()).await.unwrap().outcome().await.unwrap_err();
     messages += &format!("{error} {error:?}");
     assert!(messages.contains("the journaled text is not a u8: something else stands at line 1 column"), "{messages}");
 
     // A manually edited entry, whose serde error would quote the secret.
     let body = format!(r#"{{"kept":{{"call":"{SECRET}"}}}}"#);
     let damaged = saga_core::store::NewEntry { kind: "kept", call: None, step: None, body: body.into_bytes() };
-    append(&store, sale.run(), damaged).await;
+    append(&store, sale.id(), damaged).await;
     let builder = Engine::builder(store.clone(), ()).saga::<before::sale>();
     let old = builder.start().await.unwrap();
-    wait_until!(is_quarantined(&store, sale.run()).await, seconds = 5);
-    let error = old.inspect(sale.run()).await.unwrap_err();
+    wait_until!(is_quarantined(&store, sale.id()).await, seconds = 5);
+    let error = old.inspect(sale.id()).await.unwrap_err();
     messages += &format!("{error} {error:?}");
     assert!(messages.contains("entry ") && messages.contains("cannot be read: something else stands"), "{messages}");
 

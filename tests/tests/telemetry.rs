@@ -85,10 +85,10 @@ async fn spans_contain_ids_and_errors_but_no_payloads() {
     let text = log.text();
     assert!(!text.contains("secret-number"), "a payload in the log: {text}");
     let charging = text.lines().find(|line| line.contains("charging")).unwrap();
-    for field in [format!("run={}", run.run()), "saga=\"sale\"".into(), "step=\"charge\"".into(), "attempt=1".into()] {
+    for field in [format!("run={}", run.id()), "saga=\"sale\"".into(), "step=\"charge\"".into(), "attempt=1".into()] {
         assert!(charging.contains(&field), "no {field} in: {charging}");
     }
-    for field in [format!("typed_sagas.run.id={}", run.run()), "otel.name=\"attempt charge\"".into()] {
+    for field in [format!("typed_sagas.run.id={}", run.id()), "otel.name=\"attempt charge\"".into()] {
         assert!(charging.contains(&field), "no {field} in: {charging}");
     }
     for (attempt, error) in [
@@ -102,7 +102,7 @@ async fn spans_contain_ids_and_errors_but_no_payloads() {
         assert_eq!(closed.contains("otel.status_code=\"ERROR\""), error.is_some(), "{closed}");
         assert!(error.is_none_or(|error| closed.contains(&format!("error.type=\"{error}\""))), "{closed}");
     }
-    assert!(!format!("{:?}", engine.inspect(run.run()).await.unwrap()).contains("secret-number"), "a payload in Debug");
+    assert!(!format!("{:?}", engine.inspect(run.id()).await.unwrap()).contains("secret-number"), "a payload in Debug");
 
     // This comes last, because it affects the whole process.
     saga_core::trace::use_short_span_names();
@@ -143,6 +143,6 @@ async fn adding_once_warns_of_the_runs_that_have_ended() {
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
     let _engine = Engine::builder(store, ()).saga::<declared::mailing>().start().await.unwrap();
     let is_warning =
-        |line: &str| ["WARN", "hold no claim", &run.run().to_string()].iter().all(|part| line.contains(part));
+        |line: &str| ["WARN", "hold no claim", &run.id().to_string()].iter().all(|part| line.contains(part));
     assert!(log.text().lines().any(is_warning), "{}", log.text());
 }

@@ -247,7 +247,7 @@
 /// | `limit = CONSTANT` | a [`Limit`](crate::Limit) on the attempts of all steps that name it, including their checks and undos, across all workers |
 /// ```
 /// # use typed_sagas::{Limit, PlainFailure, StepCx, step, time::seconds};
-/// const BANK: Limit = Limit::named("bank").at_once(10).rate(100, seconds(1));
+/// const BANK: Limit = Limit::named("bank").max_concurrent(10).rate(100, seconds(1));
 ///
 /// #[step(
 ///     irreversible,

@@ -112,13 +112,13 @@ async fn the_default_applies_wherever_no_policy_is_declared() -> TestResult {
 #[tokio::test(start_paused = true)]
 async fn an_open_run_gets_the_default_after_a_restart() -> TestResult {
     let (store, remote) = (store(), Remote::failing(usize::MAX));
-    let slow = Retry { times: 2, base: minutes(1), ..Retry::PATIENT };
+    let slow = Retry::PATIENT.max_attempts(2).initial_interval(minutes(1));
     let engine = builder(store.clone(), &remote).default_retry(slow).saga::<booking>().start().await?;
     let run = engine.start(booking()).await?;
     tokio::time::sleep(seconds(1)).await;
     assert!(engine.stop(seconds(1)).await);
     let engine = builder(store, &remote).default_retry(Retry::PATIENT).saga::<booking>().start().await?;
-    assert!(matches!(engine.run::<booking>(run.run()).await?.outcome().await?, RunOutcome::Refused(_)));
+    assert!(matches!(engine.run::<booking>(run.id()).await?.outcome().await?, RunOutcome::Refused(_)));
     assert_eq!(remote.count("reserve"), 35);
     Ok(())
 }
@@ -126,10 +126,10 @@ async fn an_open_run_gets_the_default_after_a_restart() -> TestResult {
 #[tokio::test]
 async fn an_invalid_default_is_a_build_error() {
     for (field, retry) in [
-        ("`times`", Retry { times: 0, ..Retry::PATIENT }),
-        ("`factor`", Retry { factor: f64::NAN, ..Retry::PATIENT }),
-        ("`base`", Retry { base: Duration::ZERO, ..Retry::PATIENT }),
-        ("`cap`", Retry { cap: millis(1), ..Retry::PATIENT }),
+        ("`times`", Retry::PATIENT.max_attempts(0)),
+        ("`factor`", Retry::PATIENT.factor(f64::NAN)),
+        ("`base`", Retry::PATIENT.initial_interval(Duration::ZERO)),
+        ("`cap`", Retry::PATIENT.max_interval(millis(1))),
     ] {
         let built = Engine::builder(Arc::new(MemoryStore::new()), ()).default_retry(retry).start().await;
         assert!(matches!(built, Err(BuildError::Setting { setting, .. }) if setting.starts_with(field)), "{field}");
@@ -248,7 +248,7 @@ async fn apology_after(engine: &Engine<Remote>, run: RunId) -> Result<Apology, B
 #[tokio::test(start_paused = true)]
 async fn after_undo_gets_a_typed_error_only_from_the_body() -> TestResult {
     // The undo fails at first, so that the error is read back from the store.
-    let engine = builder(store(), &Remote::failing(1)).default_retry(Retry { base: seconds(5), ..Retry::PATIENT });
+    let engine = builder(store(), &Remote::failing(1)).default_retry(Retry::PATIENT.initial_interval(seconds(5)));
     let mut settings = Settings::default();
     (settings.poll, settings.keep_in_memory) = (seconds(10), 0);
     let engine = engine.settings(settings).codec(Reversed).blobs(Blobs::new(MemoryBlobs::default()).above(1_024));
@@ -256,18 +256,18 @@ async fn after_undo_gets_a_typed_error_only_from_the_body() -> TestResult {
     let item = "x".repeat(5_000);
     let run = engine.start(order(item.clone())).await?;
     let refused = UndoReason::Refused { message: "sold out".to_owned() };
-    assert_eq!(apology_after(&engine, run.run()).await?, (refused, Some(OrderError::SoldOut(item))));
+    assert_eq!(apology_after(&engine, run.id()).await?, (refused, Some(OrderError::SoldOut(item))));
 
     let run = engine.start(order("lamp".to_owned())).await?;
     let _ = run.cancel("anna", "ordered twice").await?;
-    assert!(matches!(apology_after(&engine, run.run()).await?, (UndoReason::Cancelled { .. }, None)));
+    assert!(matches!(apology_after(&engine, run.id()).await?, (UndoReason::Cancelled { .. }, None)));
     Ok(())
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_error_of_an_older_type_becomes_none() -> TestResult {
     let (store, remote, retry) =
-        (store(), Remote::failing(1), Retry { base: minutes(1), jitter: false, ..Retry::PATIENT });
+        (store(), Remote::failing(1), Retry::PATIENT.initial_interval(minutes(1)).jitter(false));
     let old = builder(store.clone(), &remote).default_retry(retry).saga::<v1::order>().saga::<v1::apology>();
     let old = old.start().await?;
     let run = old.start(v1::order("lamp".to_owned())).await?;
@@ -276,7 +276,7 @@ async fn an_error_of_an_older_type_becomes_none() -> TestResult {
     }
     assert!(old.stop(seconds(1)).await);
     let new = builder(store, &remote).saga::<order>().saga::<apology>().start().await?;
-    assert_eq!(apology_after(&new, run.run()).await?, (UndoReason::Refused { message: "lamp".to_owned() }, None));
+    assert_eq!(apology_after(&new, run.id()).await?, (UndoReason::Refused { message: "lamp".to_owned() }, None));
     Ok(())
 }
 

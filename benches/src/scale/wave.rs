@@ -58,7 +58,7 @@ impl Sleeper {
     async fn record(engine: &Engine, store: &dyn OperatorStore) -> Result<Sleeper> {
         let run = engine.start(sagas::sleeps()).await?;
         let row = loop {
-            let row = store.run(run.run()).await?.ok_or("the run is gone")?;
+            let row = store.run(run.id()).await?.ok_or("the run is gone")?;
             if row.worker.is_none() {
                 break row;
             }

@@ -84,7 +84,7 @@ async fn suspend(database: &Database, runs: u32, items: u32) -> Result<Vec<RunId
                 other => return Err(format!("expected a run to wait for its signal, but it is {other:?}").into()),
             }
         }
-        suspended.push(run.run());
+        suspended.push(run.id());
     }
     engine.stop(Duration::from_secs(5)).await;
     Ok(suspended)

@@ -135,7 +135,7 @@ pub async fn with_key(cx: &mut Saga, account: u64, input: String) -> Result<(), 
     Ok(())
 }
 
-const PROVIDER: Limit = Limit::named("provider").at_once(1_000).rate(100_000, Duration::from_secs(1));
+const PROVIDER: Limit = Limit::named("provider").max_concurrent(1_000).rate(100_000, Duration::from_secs(1));
 
 #[step(verifiable(check = find), no_undo, idempotent(key), limit = PROVIDER)]
 pub async fn record_limited(cx: &StepCx, _slot: Done<reserve>) -> Result<String, Never> {

@@ -55,14 +55,14 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(format!("{saga}: {amounts}"), "order: 12.50 EUR held, 2000.01 EUR in doubt");
     // ANCHOR_END: totals
 
-    let answer = anna.decide(small.run(), 1, Decision::Compensate, "1000.00 EUR: refund it", None).await?;
+    let answer = anna.decide(small.id(), 1, Decision::Compensate, "1000.00 EUR: refund it", None).await?;
     assert!(matches!(answer, Answer::Done { .. }));
-    let answer = anna.decide(large.run(), 1, Decision::Compensate, "1000.01 EUR: refund it", None).await?;
+    let answer = anna.decide(large.id(), 1, Decision::Compensate, "1000.01 EUR: refund it", None).await?;
     assert!(matches!(answer, Answer::Proposed { .. }));
 
-    let page = anna.run(paid.run(), false).await?;
-    let (_, facts) = anna.step_facts(paid.run(), &page.steps).await?.pop_first().ok_or("the charge has no link")?;
-    assert_eq!(facts.link, Some(format!("https://bank.example/payments?key={}%3A0%3Acharge", paid.run())));
+    let page = anna.run(paid.id(), false).await?;
+    let (_, facts) = anna.step_facts(paid.id(), &page.steps).await?.pop_first().ok_or("the charge has no link")?;
+    assert_eq!(facts.link, Some(format!("https://bank.example/payments?key={}%3A0%3Acharge", paid.id())));
     Ok(())
 }
 

@@ -60,7 +60,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert!(matches!(run.outcome().await?, RunOutcome::Refused(TripError::Flight(_))));
     assert_eq!(gateway.effects().len(), 2); // the second run's charge was refunded
 
-    let paid = engine.find::<payment>(&format!("{}:0:payment", run.run())).await?;
+    let paid = engine.find::<payment>(&format!("{}:0:payment", run.id())).await?;
     let paid = paid.ok_or("the child has no run")?.outcome().await?;
     assert!(matches!(paid, RunOutcome::Cancelled(reason) if reason.starts_with("cancelled by its parent")));
     Ok(())

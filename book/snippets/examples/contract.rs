@@ -117,7 +117,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     const { assert!(mail::CONTRACT.may_be_left_unknown() && !save_draft::CONTRACT.may_be_left_unknown()) };
 
     assert_eq!(reserve::CONTRACT.inputs, ["title", "copies"]);
-    assert_eq!(reserve::CONTRACT.undo_retry, Retry { times: 4, ..Retry::DEFAULT_UNDO });
+    assert_eq!(reserve::CONTRACT.undo_retry, Retry::DEFAULT_UNDO.max_attempts(4));
     assert!(reserve::CONTRACT.undo_is_safe_when_absent() && !charge::CONTRACT.undo_is_safe_when_absent());
     assert_eq!((print::CONTRACT.timeout, print::CONTRACT.unknown), (minutes(2), OnUnknown::Review));
     assert!(print::CONTRACT.is_irreversible() && !print::CONTRACT.may_be_sent_again());

@@ -92,7 +92,7 @@ mod tests {
         gateway.script("ticket", &[Act::Refuse]);
         let run = engine.start(booking("anna".to_owned(), departure)).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Refused(_)));
-        let apology = engine.find::<apology>(&format!("{}:after_undo:apology", run.run())).await?;
+        let apology = engine.find::<apology>(&format!("{}:after_undo:apology", run.id())).await?;
         let apology = apology.ok_or("the apology did not start")?;
         assert_eq!(apology.outcome().await?, RunOutcome::Completed(()));
         assert_eq!(gateway.sent(), ["reserve", "ticket", "release", "notify"]);
@@ -100,7 +100,7 @@ mod tests {
         let run = engine.start(booking("ben".to_owned(), departure)).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
         assert_eq!(gateway.sent()[4..], ["reserve", "ticket"]);
-        let reminder = engine.find::<reminder>(&format!("{}:2:reminder", run.run())).await?;
+        let reminder = engine.find::<reminder>(&format!("{}:2:reminder", run.id())).await?;
         assert_eq!(reminder.ok_or("the reminder did not start")?.outcome().await?, RunOutcome::Completed(()));
         Ok(())
     }

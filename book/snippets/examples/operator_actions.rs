@@ -17,7 +17,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     // ANCHOR: plan
     use typed_sagas::operator::{ActionOutcome, OperatorAction, Refusal};
 
-    let cancel = OperatorAction::Cancel { run: run.run() };
+    let cancel = OperatorAction::Cancel { run: run.id() };
     let forbidden = viewer.plan(cancel.clone()).await?;
     assert!(matches!(forbidden.refusal, Some(Refusal::Forbidden { .. })));
 

@@ -14,7 +14,7 @@ async fn submit(client: &Client, store: &PgStore, pool: &PgPool, title: &str) ->
     let mut tx = pool.begin().await?;
     sqlx::query("INSERT INTO submissions (title) VALUES ($1)").bind(title).execute(&mut *tx).await?;
     let submission = Submission { title: title.to_owned() };
-    let run = client.start(approval(submission)).key(title).inside(store, &mut tx).await?;
+    let run = client.start(approval(submission)).key(title).in_transaction(store, &mut tx).await?;
     Ok(run.commit(tx).await?) // the row and the run, or neither
 }
 // ANCHOR_END: postgres
@@ -22,7 +22,7 @@ async fn submit(client: &Client, store: &PgStore, pool: &PgPool, title: &str) ->
 // ANCHOR: cancel
 async fn withdraw(client: &Client, store: &PgStore, pool: &PgPool, title: &str) -> AppResult<()> {
     let mut tx = pool.begin().await?;
-    let run = client.find::<approval>(title).inside(store, &mut tx).await?.ok_or("no such submission")?;
+    let run = client.find::<approval>(title).in_transaction(store, &mut tx).await?.ok_or("no such submission")?;
     if run.cancel(&mut tx, "the author", "withdrawn").await? == CancelResult::Accepted {
         sqlx::query("DELETE FROM submissions WHERE title = $1").bind(title).execute(&mut *tx).await?;
     }
@@ -39,7 +39,7 @@ fn submit_approved(
 ) -> AppResult<Handle<approval>> {
     let tx = db.transaction_with_behavior(TransactionBehavior::Immediate)?;
     tx.execute("INSERT INTO submissions (title) VALUES (?1)", [title])?;
-    let run = client.start(approval(Submission { title: title.to_owned() })).key(title).inside(store, &tx)?;
+    let run = client.start(approval(Submission { title: title.to_owned() })).key(title).in_transaction(store, &tx)?;
     run.send(&tx, Decision::Approve)?;
     Ok(run.commit(tx)?) // the row, the run and the signal, or none of them
 }

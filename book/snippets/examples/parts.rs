@@ -41,7 +41,7 @@ pub async fn rental(cx: &mut Saga, rent: u64, deposit: u64) -> Result<u64, Refus
 // ANCHOR_END: part
 
 // ANCHOR: policy
-const BANK: Retry = Retry { times: 3, base: seconds(1), ..Retry::DEFAULT };
+const BANK: Retry = Retry::DEFAULT.max_attempts(3).initial_interval(seconds(1));
 
 #[step(compensable(undo = void, retry = BANK), idempotent(key), retry = BANK)]
 pub async fn hold(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {

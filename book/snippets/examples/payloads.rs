@@ -62,13 +62,13 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let engine = Engine::builder(store.clone(), ()).saga::<keep>().codec(vault).settings(settings());
     let engine = engine.start().await?;
     let run = engine.start(keep("a secret".to_owned())).await?;
-    let stored = store.journal(run.run(), 0, 1).await?.remove(0).body;
+    let stored = store.journal(run.id(), 0, 1).await?.remove(0).body;
     assert!(!String::from_utf8(stored)?.contains("secret"));
     assert!(engine.stop(millis(100)).await);
 
     let vault = Vault { keys: BTreeMap::from([(1, 0x5a), (2, 0xc3)]), newest: 2 };
     let engine = Engine::builder(store, ()).saga::<keep>().codec(vault).settings(settings()).start().await?;
-    let run = engine.run::<keep>(run.run()).await?;
+    let run = engine.run::<keep>(run.id()).await?;
     assert_eq!(run.outcome().await?, RunOutcome::Completed("a secret".to_owned()));
     Ok(())
 }

@@ -33,7 +33,7 @@ impl Bank {
 }
 
 // ANCHOR: limit
-pub const BANK: Limit = Limit::named("bank").at_once(2).rate(100, seconds(1));
+pub const BANK: Limit = Limit::named("bank").max_concurrent(2).rate(100, seconds(1));
 
 #[step(read_only, idempotent, limit = BANK)]
 pub async fn balance(cx: &StepCx<Bank>, account: usize) -> Result<u64, GatewayError> {

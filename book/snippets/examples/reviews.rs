@@ -74,7 +74,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(pages.recv().await.as_deref(), Some("editors, 1 of order: undo_failed"));
 
     // ANCHOR: decide
-    engine.decide(run.run(), review.review, Decision::Retry, "anna", "the gateway is up again").await?;
+    engine.decide(run.id(), review.review, Decision::Retry, "anna", "the gateway is up again").await?;
     assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::Withdrawn));
     assert!(gateway.effects().is_empty());
     // ANCHOR_END: decide

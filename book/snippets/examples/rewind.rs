@@ -63,7 +63,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let anna = operator(&store, "anna", Role::Operator);
     let run = engine.start(order()).await?;
     wait_for_state(&run, State::Waiting).await?;
-    let id = run.run();
+    let id = run.id();
 
     // ANCHOR: rewind
     assert!(anna.pause_run(id, "the price list was wrong").await?.is_accepted());

@@ -107,7 +107,7 @@ async fn handed_over() -> Result<(), Box<dyn Error>> {
     assert!(first.stop(millis(20)).await); // interrupts the attempt after 20 ms and releases the run
 
     let second = start(&store, &gateway).await?;
-    let run = second.run::<published>(run.run()).await?;
+    let run = second.run::<published>(run.id()).await?;
     assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
     assert_eq!(gateway.sent(), ["publish", "publish"]); // retried under the same key
     // ANCHOR_END: stop

@@ -35,10 +35,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
     // ANCHOR: start
     let acme = engine.start(payment(9_900)).tenant("acme").key("order-1").await?;
     let globex = engine.start(payment(1_200)).tenant("globex").key("order-1").await?;
-    assert_ne!(acme.run(), globex.run());
+    assert_ne!(acme.id(), globex.id());
 
     let found = engine.find::<payment>("order-1").tenant("acme").await?;
-    assert_eq!(found.map(|run| run.run()), Some(acme.run()));
+    assert_eq!(found.map(|run| run.id()), Some(acme.id()));
     // ANCHOR_END: start
     for run in [&acme, &globex] {
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));

@@ -88,7 +88,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     // ANCHOR: both
     let both = Engine::builder(store, gateway.clone()).settings(settings());
     let both = both.saga::<v1::issue>().saga::<v2::issue>().start().await?;
-    let _ = both.run::<v1::issue>(run.run()).await?.outcome().await?;
+    let _ = both.run::<v1::issue>(run.id()).await?.outcome().await?;
     assert_eq!(gateway.sent(), ["publish"]); // the open run kept its original body
     let run = both.start(v2::issue()).await?;
     run.send(Go).await?;

@@ -161,7 +161,7 @@ async fn run_on_store(app: &App, command: Command) -> AppResult<String> {
     Ok(match command {
         Command::Submit { id, title, body, revision, timeout } => {
             let run = app.submit(Submission { id, revision, title, body }, timeout).await?;
-            format!("{} is run {}", run.key(), run.run())
+            format!("{} is run {}", run.key(), run.id())
         }
         Command::Approve { key } => {
             app.decide(&key, Decision::Approve).await?;

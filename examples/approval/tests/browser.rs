@@ -24,11 +24,11 @@ async fn an_editor_approves_one_submission_and_rejects_another() {
     let browser = Browser::start(office.client.clone(), &[("edda", Role::Operator), ("vera", Role::Viewer)]).await;
 
     browser.log_in("vera").await;
-    open_review(&browser, tides.run()).await;
+    open_review(&browser, tides.id()).await;
     assert!(!browser.has("#answer").await, "a viewer gets no form");
 
     browser.log_in("edda").await;
-    open_review(&browser, tides.run()).await;
+    open_review(&browser, tides.id()).await;
     browser.wait_for_text("Publish it as it is.").await;
     browser.click("#answer [value=Approve]").await;
     browser.write("#answer [name=why]", "I read it twice").await;
@@ -39,7 +39,7 @@ async fn an_editor_approves_one_submission_and_rejects_another() {
     assert!(office.has_audit_record(&["edda", "I read it twice"]).await);
 
     // The console refuses a rejection that has no reason, and keeps what the editor typed in the form.
-    open_review(&browser, ferns.run()).await;
+    open_review(&browser, ferns.id()).await;
     browser.click("#answer [value=Reject]").await;
     browser.wait_for_text("The author reads this.").await;
     browser.write("#answer [name=why]", "no source is named").await;

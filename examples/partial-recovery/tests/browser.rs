@@ -30,7 +30,7 @@ impl Morning {
     }
 
     async fn has_review(&self, invoice: &str) -> bool {
-        let run = self.run(invoice).await.run();
+        let run = self.run(invoice).await.id();
         self.billing.engine.reviews(Page::first(20)).await.unwrap().iter().any(|review| review.run == run)
     }
 
@@ -38,7 +38,7 @@ impl Morning {
     async fn open_review(&self, invoice: &str) {
         wait_until!(self.has_review(invoice).await);
         self.browser.open("/questions").await;
-        self.browser.click(&format!("a[href^='/runs/{}/questions/']", self.run(invoice).await.run())).await;
+        self.browser.click(&format!("a[href^='/runs/{}/questions/']", self.run(invoice).await.id())).await;
     }
 
     /// Fills in and sends the form of a decision.
@@ -135,7 +135,7 @@ async fn the_invoices_are_settled_in_the_console_and_the_statement_agrees() {
     browser.assert_fits("start").await;
     browser.click("#start button").await;
     morning.wait_for_state("i09", State::Waiting).await;
-    browser.open(&format!("/runs/{}/signal", morning.run("i09").await.run())).await;
+    browser.open(&format!("/runs/{}/signal", morning.run("i09").await.id())).await;
     browser.click("#signal-Verdict [value=Uphold]").await;
     browser.write("#signal-Verdict [name=why]", "the customer took it back").await;
     browser.assert_fits("signal").await;

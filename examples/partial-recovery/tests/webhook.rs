@@ -38,7 +38,7 @@ impl Shop {
     async fn wait_for_state(&self, invoice: &str, state: State) -> RunId {
         let run: Handle<collect> = self.billing.engine.find(invoice).await.unwrap().unwrap();
         wait_until!(run.status().await.unwrap().state == state);
-        run.run()
+        run.id()
     }
 
     /// Posts an event, and returns the status and the body of the response.

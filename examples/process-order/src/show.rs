@@ -153,7 +153,7 @@ struct Counts {
 impl Counts {
     async fn add(&mut self, run: &Handle<process_order>) -> ShowResult<()> {
         let outcome = tokio::time::timeout(Duration::from_secs(120), run.outcome()).await;
-        match outcome.map_err(|_| format!("run {} did not end in time", run.run()))?? {
+        match outcome.map_err(|_| format!("run {} did not end in time", run.id()))?? {
             RunOutcome::Completed(number) => {
                 self.completed += 1;
                 self.taken += i64::from(1 + number % 4);
@@ -161,7 +161,7 @@ impl Counts {
             }
             RunOutcome::Refused(_) => self.refused += 1,
             RunOutcome::Cancelled { .. } => self.cancelled += 1,
-            other => return Err(format!("run {} ended as {other:?}", run.run()).into()),
+            other => return Err(format!("run {} ended as {other:?}", run.id()).into()),
         }
         Ok(())
     }

@@ -54,5 +54,5 @@ async fn run_order() -> Result<String, Box<dyn Error>> {
     run.send(Confirmed).await?;
     println!("{:?}", run.outcome().await?);
     second.stop(seconds(5)).await;
-    Ok(client.inspect(run.run()).await?.trace.ok_or("the run has no trace")?.trace_id().to_owned())
+    Ok(client.inspect(run.id()).await?.trace.ok_or("the run has no trace")?.trace_id().to_owned())
 }

@@ -49,9 +49,9 @@ async fn a_hidden_child_is_still_paused_and_still_needs_two_people() {
     };
     let paid = company.engine.start(trip(500_000)).await.unwrap();
     paid.send(Proceed { note: String::new() }).await.unwrap();
-    wait_until!(travel.effect_tree(paid.run()).await.unwrap().iter().any(|effect| effect.amount.is_some()));
+    wait_until!(travel.effect_tree(paid.id()).await.unwrap().iter().any(|effect| effect.amount.is_some()));
     assert!(travel.run(children().await[0].run, false).await.is_err());
-    let preview = travel.preview_rewind(paid.run(), CallNumber(1)).await.unwrap();
+    let preview = travel.preview_rewind(paid.id(), CallNumber(1)).await.unwrap();
     assert_eq!((preview.two_people, preview.amounts.len()), (true, 1));
 
     company.bank.script("charge", &[saga_faults::Act::LoseReply]);
@@ -59,7 +59,7 @@ async fn a_hidden_child_is_still_paused_and_still_needs_two_people() {
     stuck.send(Proceed { note: String::new() }).await.unwrap();
     wait_until!(children().await.len() == 2);
     let child = company.review(children().await[0].run).await.run;
-    assert!(travel.pause_run(stuck.run(), "r").await.unwrap().is_accepted());
+    assert!(travel.pause_run(stuck.id(), "r").await.unwrap().is_accepted());
     assert!(admin.is_paused(child).await.unwrap());
 }
 

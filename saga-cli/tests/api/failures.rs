@@ -12,7 +12,7 @@ use serde_json::json;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rejected_value_is_reported_to_its_sender_and_in_the_audit_list() {
     let company = Company::open().await;
-    let run = company.review(company.engine.start(seating()).await.unwrap().run()).await.run;
+    let run = company.review(company.engine.start(seating()).await.unwrap().id()).await.run;
     let answer = |seat: u32| format!(r#"POST /v1/runs/{run}/answers/Seat {{"value":{seat},"reason":"r"}}"#);
     assert_problem(&keyed(&company.api, ADMIN, "first", &answer(13)).await, 409, "not-carried-out");
     assert_eq!(keyed(&company.api, ADMIN, "second", &answer(7)).await.json()["result"], "carried_out");

@@ -25,14 +25,14 @@ async fn concurrent_repeats_on_two_servers_perform_each_action_once() {
     let servers = [company.api.clone(), Api::new(second, identify).router()];
     let (asking, large) = (company.asking("", "a", 100).await.run, company.in_doubt("", "b", 240_000).await.run);
     let (small, disputed) = (company.in_doubt("", "c", 100).await.run, company.asking("", "d", 100).await.run);
-    let (trip, tab) = (company.engine.start(trip(1)).await.unwrap(), company.engine.start(tab()).await.unwrap().run());
+    let (trip, tab) = (company.engine.start(trip(1)).await.unwrap(), company.engine.start(tab()).await.unwrap().id());
     let admin = company.operator(ADMIN);
     let effect = admin.effect(&admin.run(disputed, false).await.unwrap().steps[0].key).await.unwrap().unwrap();
     assert!(admin.dispute(&effect, Discrepancy::AmountDiffers, "differs", "r").await.unwrap().is_accepted());
     let dispute = company.records("dispute").await[0].deed.review.unwrap();
     for (action, line) in [
         ("start", r#"POST /v1/sagas/tab/runs {"input":{}}"#.to_owned()),
-        ("send", format!(r#"POST /v1/runs/{}/signals/Proceed {{"value":{{"note":"first"}}}}"#, trip.run())),
+        ("send", format!(r#"POST /v1/runs/{}/signals/Proceed {{"value":{{"note":"first"}}}}"#, trip.id())),
         ("ask", format!(r#"POST /v1/runs/{tab}/requests/Add {{"value":{{"cents":5}},"wait":30}}"#)),
         ("answer", format!(r#"POST /v1/runs/{asking}/answers/Verdict {{"value":"Ship","reason":"r"}}"#)),
         ("propose", format!(r#"POST /v1/runs/{large}/reviews/1/decisions/compensate {{"reason":"r"}}"#)),
@@ -64,7 +64,7 @@ async fn concurrent_repeats_on_two_servers_perform_each_action_once() {
     // The run would have ended if it had received the first signal twice.
     trip.send(Proceed { note: "second".to_owned() }).await.unwrap();
     assert_eq!(
-        company.call(ADMIN, &format!("GET /v1/runs/{}/outcome?wait=30", trip.run())).await.json()["result"]["value"],
+        company.call(ADMIN, &format!("GET /v1/runs/{}/outcome?wait=30", trip.id())).await.json()["result"]["value"],
         "second"
     );
 }
@@ -109,7 +109,7 @@ async fn later_requests_delete_expired_keys() {
 #[tokio::test(flavor = "multi_thread")]
 async fn requests_reach_an_endless_saga_once_while_its_turns_end() {
     let company = Company::open().await;
-    let first = company.engine.start(account(0)).await.unwrap().run();
+    let first = company.engine.start(account(0)).await.unwrap().id();
     let add = format!(r#"POST /v1/runs/{first}/requests/Add {{"value":{{"cents":1}},"wait":30}}"#);
     let mut callers = tokio::task::JoinSet::new();
     // Each pair of callers sends the same keys.

@@ -82,7 +82,7 @@ async fn a_request_is_answered_and_a_plain_signal_cannot_be_asked() {
     assert_eq!(ok(&company, SHOP, &reply(&third)).await["state"], "unanswered");
     assert_problem(&company.call(SHOP, &format!("GET /v1/runs/{run}/replies/{run}")).await, 404, "not-found");
 
-    let trip = company.engine.start(trip(1)).await.unwrap().run();
+    let trip = company.engine.start(trip(1)).await.unwrap().id();
     let asked =
         company.call(ADMIN, &format!(r#"POST /v1/runs/{trip}/requests/Proceed {{"value":{{"note":""}}}}"#)).await;
     assert_problem(&asked, 404, "not-found");
@@ -92,7 +92,7 @@ async fn a_request_is_answered_and_a_plain_signal_cannot_be_asked() {
 async fn an_action_with_a_plan_does_nothing_once_the_plan_has_changed() {
     let company = Company::open().await;
     let handle = company.engine.start(trip(500_000)).await.unwrap();
-    let cancel = |rest: Value| format!("POST /v1/runs/{}/cancel {rest}", handle.run());
+    let cancel = |rest: Value| format!("POST /v1/runs/{}/cancel {rest}", handle.id());
     let plan = async || ok(&company, ADMIN, &cancel(json!({"reason": "r", "dry_run": true}))).await["plan"].clone();
     let early = plan().await;
     assert_eq!(early["effects"], json!([]));
@@ -114,7 +114,7 @@ async fn a_second_person_must_enter_a_redacted_output() {
     let company = Company::open().await;
     company.bank.script("issue_card", &[Act::LoseReply]);
     let handle = company.engine.start(card()).await.unwrap();
-    let path = format!("/v1/runs/{}/reviews/{}", handle.run(), company.review(handle.run()).await.review);
+    let path = format!("/v1/runs/{}/reviews/{}", handle.id(), company.review(handle.id()).await.review);
     let propose = format!(r#"POST {path}/decisions/mark_applied {{"output":4111,"reason":"r"}}"#);
     assert_eq!(ok(&company, ADMIN, &propose).await["result"], "proposed");
     let proposal = ok(&company, ADMIN, &format!("GET {path}")).await["proposal"].clone();
@@ -125,10 +125,10 @@ async fn a_second_person_must_enter_a_redacted_output() {
     assert_problem(&company.call("carl/approver//", &approve(r#","output":4112"#)).await, 409, "output-mismatch");
     let guess = ok(&company, "carl/approver//", &approve(r#","output":4112,"dry_run":true"#)).await;
     assert_eq!(guess["result"], "planned", "a dry run is not audited, so it must not test a guess");
-    let blind = company.command("carl/approver//", &format!("review approve {} --yes", handle.run()));
+    let blind = company.command("carl/approver//", &format!("review approve {} --yes", handle.id()));
     assert!(blind.status == 3 && blind.text.contains("with `--result`"), "{blind:?}");
     assert_eq!(ok(&company, "carl/approver//", &approve(r#","output":4111"#)).await["result"], "carried_out");
-    let outcome = ok(&company, ADMIN, &format!("GET /v1/runs/{}/outcome?wait=30", handle.run())).await;
+    let outcome = ok(&company, ADMIN, &format!("GET /v1/runs/{}/outcome?wait=30", handle.id())).await;
     assert_eq!(outcome["result"]["placeholder"], "[redacted]");
     assert!(!company.command(ADMIN, "audit export").text.contains(":411"));
 }
@@ -179,7 +179,7 @@ async fn the_document_has_the_schemas_of_the_registered_sagas() {
 async fn each_front_end_warns_of_a_request_in_progress() {
     let company = Company::open().await;
     company.bank.script("issue_card", &[Act::LoseReply]);
-    let run = company.engine.start(card()).await.unwrap().run();
+    let run = company.engine.start(card()).await.unwrap().id();
     let path = format!("/runs/{run}/reviews/{}", company.review(run).await.review);
     let warning = ok(&company, ADMIN, &format!("GET /v1{path}")).await["warning"].as_str().unwrap().to_owned();
     let mark = format!(r#"POST /v1{path}/decisions/mark_not_applied {{"reason":"r","dry_run":true}}"#);

@@ -59,7 +59,7 @@ async fn assert_keeps_the_first_turn(service: Service, purge: impl AsyncFnOnce()
     assert!(engine.stop(seconds(10)).await);
     purge().await;
     assert_eq!(count().await, 2);
-    service.call(&format!(r#"POST /v1/runs/{}/cancel {{"reason":"quit"}}"#, run.run())).await;
+    service.call(&format!(r#"POST /v1/runs/{}/cancel {{"reason":"quit"}}"#, run.id())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -235,7 +235,7 @@ async fn kill_archiver_under_load(store: Arc<dyn Store>, saga: Cli) {
     let engine = Engine::builder(store.clone(), ()).saga::<visit>().start().await.unwrap();
     let visited = |engine: Client| async move {
         let run = engine.start(visit(7)).await.unwrap();
-        let id = run.run().to_string();
+        let id = run.id().to_string();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(7)));
         id
     };
@@ -247,7 +247,7 @@ async fn kill_archiver_under_load(store: Arc<dyn Store>, saga: Cli) {
         let mut runs = Vec::new();
         while !stopped.load(Ordering::Relaxed) {
             let run = worker.start(visit(8)).await.unwrap();
-            runs.push(run.run().to_string());
+            runs.push(run.id().to_string());
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
         runs

@@ -154,7 +154,7 @@ async fn misplaced_runs_and_missing_shards_are_reported() {
     Client::new(Arc::new(two.stores.of("").clone())).start(order("4111".to_owned(), 1)).tenant("acme").await.unwrap();
     let routed =
         Client::new(Arc::new(two.stores.view())).start(order("4111".to_owned(), 1)).tenant("acme").await.unwrap();
-    assert!(two.stores.of("acme").run(routed.run()).await.unwrap().is_some());
+    assert!(two.stores.of("acme").run(routed.id()).await.unwrap().is_some());
     let worker = Engine::builder(Arc::new(two.stores.view()), FakeRemote::default()).saga::<order>().start().await;
     assert!(worker.unwrap_err().to_string().contains("start an engine on the store of each shard"));
     let (code, output) = two.run("store check");
@@ -205,7 +205,7 @@ async fn an_unreachable_shard_fails_lists_but_not_other_shards_runs() {
     let view = view_of(two.url()).await;
     let worker = Engine::builder(Arc::new(PgStore::open(&one.url()).await.unwrap()), FakeRemote::default());
     let worker = worker.saga::<order>().start().await.unwrap();
-    let run = worker.start(order("4111".to_owned(), 1)).await.unwrap().run();
+    let run = worker.start(order("4111".to_owned(), 1)).await.unwrap().id();
     let twins = view_of(format!("{}?sslmode=disable", one.url())).await.warnings().await.unwrap();
     assert_eq!(twins, ["the shards `one` and `two` have the same runs: give each a database of its own"]);
 

@@ -149,7 +149,7 @@ impl Company {
     pub async fn asking(&self, tenant: &str, key: &str, cents: u64) -> ReviewView {
         let start = self.engine.start(order(format!("Customer-{tenant}"), cents)).key(key);
         let start = if tenant.is_empty() { start } else { start.tenant(tenant) };
-        self.review(start.await.unwrap().run()).await
+        self.review(start.await.unwrap().id()).await
     }
 
     /// Starts an order whose charge gets no reply, and waits for its review.

@@ -82,7 +82,7 @@ impl Company {
         let ended = self.asking(name, &key("ended"), 100).await;
         assert!(admin.answer(ended.run, ended.review, "\"Ship\"", &secret).await.unwrap().is_accepted());
         wait_until!(row(ended.run).await.state.is_terminal());
-        let tab = self.engine.start(tab()).tenant(name).key(key("tab")).await.unwrap().run();
+        let tab = self.engine.start(tab()).tenant(name).key(key("tab")).await.unwrap().id();
         let news = self.press.start(newsletter(secret.clone())).tenant(name).key(key("news")).await.unwrap();
         assert_eq!(news.outcome().await.unwrap(), saga_core::RunOutcome::Completed(()));
         let message = self.store.take("", 9, day).await.unwrap().remove(0);
@@ -91,7 +91,7 @@ impl Company {
         let batch = admin.create_batch(vec![(asking, None)], &BatchAction::Cancel, &secret).await.unwrap().unwrap();
         let monthly = self.engine.schedule(key("monthly"), cron!("0 9 1 1 *", "UTC"), order(secret, 100));
         monthly.tenant(name).await.unwrap();
-        let runs = [asking, doubtful, proposed, rewinding, paused, quarantined, ended.run, tab, news.run()];
+        let runs = [asking, doubtful, proposed, rewinding, paused, quarantined, ended.run, tab, news.id()];
         let ids = runs.iter().map(RunId::to_string).chain([batch.to_string(), message.id.to_string()]);
         Tenant::new(name, Vec::from_iter(ids).try_into().unwrap())
     }

@@ -55,7 +55,7 @@ impl Fixture {
     /// Starts a run without the browser.
     async fn waiting_run(&self) -> RunId {
         let form = serde_json::from_str(r#"{"sum":"1","tags":[],"extra":{}}"#).unwrap();
-        self.engine.start(apply(form)).await.unwrap().run()
+        self.engine.start(apply(form)).await.unwrap().id()
     }
 
     async fn output(&self, run: RunId) -> String {

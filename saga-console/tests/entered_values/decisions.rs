@@ -34,7 +34,7 @@ async fn the_output_of_an_applied_step_is_checked_and_keeps_its_digits() {
     shop.remote.script("book", &[Act::LoseReply]);
     let engine = Engine::builder(shop.store.clone(), shop.remote.clone()).saga::<booking>().start().await.unwrap();
     let run = engine.start(booking()).await.unwrap();
-    let review = shop.open_review(run.run()).await;
+    let review = shop.open_review(run.id()).await;
     let decide = async |output| {
         let form = [("action", "mark_applied"), ("output", output), ("why", "in the ledger"), ("confirm", "applied")];
         post(&shop.app, "anna operator", &path(&review, "/decide"), &form).await
@@ -49,7 +49,7 @@ async fn the_output_of_an_applied_step_is_checked_and_keeps_its_digits() {
 async fn an_approval_that_the_worker_rejects_is_listed_as_refused() {
     let shop = shop().await;
     let engine = Engine::builder(shop.store.clone(), shop.remote.clone()).saga::<hold>().start().await.unwrap();
-    let review = shop.open_review(engine.start(hold()).await.unwrap().run()).await;
+    let review = shop.open_review(engine.start(hold()).await.unwrap().id()).await;
     let form = [("action", "answer"), ("value", "mistyped"), ("why", "checked")];
     post(&shop.app, "anna approver", &path(&review, "/answer"), &form).await.location();
     let page = get(&shop.app, "bert approver", &path(&review, "")).await;

@@ -114,7 +114,7 @@ pub async fn seed() -> Scene {
     }
     remote.script("transfer", &[Act::LoseReply]);
     let owed = payout(1_249.9, 90_071_992_547_409_931, "Nordic Wines".to_owned());
-    let owed = engine.start(owed).key("invoice-2207").await.unwrap().run();
+    let owed = engine.start(owed).key("invoice-2207").await.unwrap().id();
     let owed = seeder.open_review(owed, Reason::UnknownOutcome).await;
 
     // Yesterday: bookings for the weekend. One charge gets no reply.
@@ -122,11 +122,11 @@ pub async fn seed() -> Scene {
     let undone = engine.start(guests(6, 27_000)).key("sat-19:30-table-2").await.unwrap();
     for table in 3..8 {
         let run = engine.start(guests(2, 9_000)).key(format!("sat-20:00-table-{table}")).await.unwrap();
-        seeder.wait_for_guests(run.run()).await;
+        seeder.wait_for_guests(run.id()).await;
     }
-    seeder.wait_for_guests(undone.run()).await;
+    seeder.wait_for_guests(undone.id()).await;
     remote.script("charge_card", &[Act::LoseReply]);
-    let in_review = engine.start(guests(4, 18_000)).key("sat-20:30-table-9").await.unwrap().run();
+    let in_review = engine.start(guests(4, 18_000)).key("sat-20:30-table-9").await.unwrap().id();
     let review = seeder.open_review(in_review, Reason::UnknownOutcome).await;
     bert.note(in_review, Some(review.review), "Their status page says that card payments were down until 20:10.")
         .await
@@ -134,13 +134,13 @@ pub async fn seed() -> Scene {
 
     // This morning: guests cancel. One refund is refused.
     let engine = seeder.start_worker_at(190, Some(engine)).await;
-    engine.run::<dinner>(undone.run()).await.unwrap().send(Guests::Cancelled).await.unwrap();
-    let _ = engine.run::<dinner>(undone.run()).await.unwrap().outcome().await.unwrap();
+    engine.run::<dinner>(undone.id()).await.unwrap().send(Guests::Cancelled).await.unwrap();
+    let _ = engine.run::<dinner>(undone.id()).await.unwrap().outcome().await.unwrap();
     let stuck = engine.start(guests(2, 9_000)).key("sun-12:00-table-1").await.unwrap();
-    seeder.wait_for_guests(stuck.run()).await;
+    seeder.wait_for_guests(stuck.id()).await;
     remote.script("refund", &[Act::Refuse]);
     stuck.send(Guests::Cancelled).await.unwrap();
-    let stuck = seeder.open_review(stuck.run(), Reason::UndoRefused).await;
+    let stuck = seeder.open_review(stuck.id(), Reason::UndoRefused).await;
     bert.assign(stuck.run, stuck.review, Some("bert")).await.unwrap();
     let sent = Decision::MarkApplied { output: saga_core::Payload::from_bytes(&b"7"[..]) };
     let evidence = "It is on the bank's list of yesterday, third page.";
@@ -154,7 +154,7 @@ pub async fn seed() -> Scene {
         engine.start(reminder(guest.to_owned())).key(format!("remind-{}", guest.to_lowercase())).await.unwrap();
     }
     remote.script("charge_card", &[Act::LoseReply]);
-    let late = engine.start(guests(8, 36_000)).key("sun-19:00-table-4").await.unwrap().run();
+    let late = engine.start(guests(8, 36_000)).key("sun-19:00-table-4").await.unwrap().id();
     seeder.open_review(late, Reason::UnknownOutcome).await;
     carla.pause("reminder", 3, "The texts have the wrong opening hours").await.unwrap();
     let engine = seeder.start_worker_at(0, Some(engine)).await;
@@ -166,7 +166,7 @@ pub async fn seed() -> Scene {
         client: seeder.client.clone(),
         in_review,
         proposed: owed.run,
-        undone: undone.run(),
+        undone: undone.id(),
     }
 }
 
@@ -176,7 +176,7 @@ impl Seeder {
             (events::engine(self.store.clone(), &self.remote).await, self.operator("bert", Role::Approver));
         let start = async |name: &str, cents, reason| {
             let run = engine.start(party(name.to_owned(), cents)).key(format!("party-{}", name.to_lowercase())).await;
-            self.open_review(run.unwrap().run(), reason).await
+            self.open_review(run.unwrap().id(), reason).await
         };
         let asking = start("Lind", 85_000, Reason::AnswerWanted).await;
         let rewinding = start("Sato", 260_000, Reason::AnswerWanted).await;
@@ -185,7 +185,7 @@ impl Seeder {
             bert.rewind(&preview, "They want the garden room, and pay with another card.").await.unwrap().is_accepted()
         );
 
-        let discount = engine.start(haggle()).key("discount-sato").await.unwrap().run();
+        let discount = engine.start(haggle()).key("discount-sato").await.unwrap().id();
         let discount = self.open_review(discount, Reason::AnswerWanted).await;
         assert!(
             bert.answer(discount.run, discount.review, r#"{"percent":10}"#, "Their third party this year.")
@@ -203,11 +203,11 @@ impl Seeder {
         let finished = engine.run::<party>(start("Moreau", 64_000, Reason::AnswerWanted).await.run).await.unwrap();
         finished.send(Verdict::Accepted { cooks: 2, rents_ovens: false, remark: None }).await.unwrap();
         let _ = finished.outcome().await.unwrap();
-        let deposit = bert.effect(&bert.run(finished.run(), false).await.unwrap().steps[1].key).await.unwrap().unwrap();
+        let deposit = bert.effect(&bert.run(finished.id(), false).await.unwrap().steps[1].key).await.unwrap().unwrap();
         bert.dispute(&deposit, Discrepancy::AmountDiffers, "the statement has 460.00 EUR", "The statement of June")
             .await
             .unwrap();
-        let differing = self.open_review(finished.run(), Reason::Discrepancy).await;
+        let differing = self.open_review(finished.id(), Reason::Discrepancy).await;
         assert!(engine.stop(Duration::from_secs(5)).await);
         Parties { asking, rewinding, discount, differing }
     }

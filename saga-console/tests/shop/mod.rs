@@ -220,7 +220,7 @@ impl TestShop {
     /// Starts a dinner whose charge gets no reply, and waits for its review.
     pub async fn dinner_in_review(&self, key: &str) -> ReviewView {
         self.remote.script("charge_card", &[Act::LoseReply]);
-        let run = self.engine.start(dinner(4, "4111".to_owned(), 18_000)).key(key).await.unwrap().run();
+        let run = self.engine.start(dinner(4, "4111".to_owned(), 18_000)).key(key).await.unwrap().id();
         self.open_review(run).await
     }
 

@@ -55,7 +55,7 @@ async fn returns_the_existing_run_and_reports_another_input() {
         for (cents, differs) in [(1, false), (2, true)] {
             let local = engine.start(order(cents)).or_existing().key("order-42").await.unwrap();
             for run in [local, place(&engine, cents).await.unwrap()] {
-                assert_eq!((run.run(), flags(&run)), (first.run(), (false, differs, false)));
+                assert_eq!((run.id(), flags(&run)), (first.id(), (false, differs, false)));
             }
         }
         let strict = engine.start(order(2)).key("order-42").await;
@@ -107,7 +107,7 @@ async fn endless_saga_compares_the_input_of_its_first_turn() {
         first.send(Go).await.unwrap();
         let_workers_run().await;
         let (same, other) = (start(0).await, start(1).await);
-        assert_ne!(same.run(), first.run());
+        assert_ne!(same.id(), first.id());
         assert_eq!((flags(&same), flags(&other)), ((false, false, false), (false, true, false)));
     }
 }
@@ -118,5 +118,5 @@ async fn concurrent_starts_create_one_run() {
     let local = async |cents| engine.start(order(cents)).key("order-42").or_existing().await;
     let runs = <[_; 3]>::from(tokio::join!(local(1), place(&engine, 2), local(3))).map(Result::unwrap);
     assert_eq!(runs.iter().filter(|run| run.is_new()).count(), 1);
-    assert!(runs.iter().all(|run| run.run() == runs[0].run() && run.is_new() != run.input_differs()));
+    assert!(runs.iter().all(|run| run.id() == runs[0].id() && run.is_new() != run.input_differs()));
 }

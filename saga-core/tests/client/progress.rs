@@ -96,7 +96,7 @@ async fn tree_shows_descendants_without_step_payloads() {
     assert_eq!(json["children"][0]["published_state"], serde_json::json!({ "Packing": "home" }));
     assert!(!format!("{json} {progress:?}").contains("secret"));
 
-    let without_codec = Client::new(engine.store().clone()).run::<order>(run.run()).await.unwrap();
+    let without_codec = Client::new(engine.store().clone()).run::<order>(run.id()).await.unwrap();
     let progress = without_codec.progress().await.unwrap();
     assert!(matches!(progress.children[0].published_state::<shipment, _>(), Err(ClientError::Payload(_))));
 }
@@ -118,7 +118,7 @@ async fn endless_saga_shows_its_current_turn_and_review() {
     let run = engine.start(rounds(0)).await.unwrap();
     let_workers_run().await;
     let progress = run.progress().await.unwrap();
-    assert_ne!(progress.status.run, run.run());
+    assert_ne!(progress.status.run, run.id());
     assert_eq!((progress.status.state, progress.in_review), (State::Review, true));
     assert_eq!(progress.steps[0].last.as_ref().unwrap().message, "the carrier hung up");
     assert_eq!(progress.published_state::<rounds, _>().unwrap(), Some(7));

@@ -66,6 +66,6 @@ async fn waits_starts_and_labels_accept_these_types() {
         Label::<Option<OffsetDateTime>>::named("due").within(..=OffsetDateTime::from(due)),
     ] {
         let found = engine.query_runs(RunQuery::default().label(filter), Page::first(9)).await.unwrap();
-        assert_eq!(Vec::from_iter(found.iter().map(|row| row.run)), [waiting.run()]);
+        assert_eq!(Vec::from_iter(found.iter().map(|row| row.run)), [waiting.id()]);
     }
 }

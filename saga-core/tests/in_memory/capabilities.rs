@@ -9,7 +9,7 @@ use saga_core::{
 };
 use std::sync::Arc;
 
-const BANK: Limit = Limit::named("bank").at_once(1);
+const BANK: Limit = Limit::named("bank").max_concurrent(1);
 
 #[step(read_only, idempotent, limit = BANK)]
 pub async fn balance(_cx: &StepCx) -> Result<(), PlainFailure> {

@@ -16,7 +16,7 @@ pub async fn waiting(cx: &mut Saga) -> Result<(), PlainFailure> {
 async fn start_run() -> (Arc<MemoryStore>, Engine, RunId) {
     let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
     let engine = Engine::builder(store.clone(), ()).saga::<waiting>().start().await.unwrap();
-    let run = engine.start(waiting()).await.unwrap().run();
+    let run = engine.start(waiting()).await.unwrap().id();
     let_workers_run().await;
     (store, engine, run)
 }

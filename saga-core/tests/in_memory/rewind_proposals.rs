@@ -30,7 +30,7 @@ pub async fn order(cx: &mut Saga) -> Result<(), PlainFailure> {
 async fn start_orders(store: Arc<dyn OperatorStore>, count: usize) -> (Engine, Vec<RunId>) {
     let (engine, mut runs) = (Engine::builder(store, ()).saga::<order>().start().await.unwrap(), Vec::new());
     for _ in 0..count {
-        runs.push(engine.start(order()).tenant("acme").await.unwrap().run());
+        runs.push(engine.start(order()).tenant("acme").await.unwrap().id());
     }
     let_workers_run().await;
     (engine, runs)

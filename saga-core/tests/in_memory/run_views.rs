@@ -21,7 +21,7 @@ async fn label_conditions_apply_to_queries_pages_and_searches() {
     let store = Arc::new(MemoryStore::new());
     let (engine, mut runs) = (Engine::builder(store.clone(), ()).saga::<order>().start().await.unwrap(), Vec::new());
     for customer in ["C-17", "C-18", "C-17"] {
-        runs.push(engine.start(order(customer.to_owned())).await.unwrap().run());
+        runs.push(engine.start(order(customer.to_owned())).await.unwrap().id());
         let_workers_run().await;
     }
     let ids = |statuses: Vec<Status>| Vec::from_iter(statuses.into_iter().map(|status| status.run));
@@ -60,7 +60,7 @@ async fn run_details_have_the_trace_and_the_related_runs() {
     set_propagator(FixedTrace).unwrap();
     let store = Arc::new(MemoryStore::new());
     let engine = Engine::builder(store.clone(), ()).saga::<sign_up>().saga::<subscription>().start().await.unwrap();
-    let (anna, run) = (admin(store, "anna"), engine.start(sign_up()).await.unwrap().run());
+    let (anna, run) = (admin(store, "anna"), engine.start(sign_up()).await.unwrap().id());
     let_workers_run().await;
     let details = anna.run_details(run, false).await.unwrap();
     assert_eq!((details.trace_id.as_deref(), details.page.trace_id()), (Some(TRACE_ID), Some(TRACE_ID)));

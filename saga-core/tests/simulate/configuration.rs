@@ -65,7 +65,7 @@ fn retries_and_a_shorter_timeout_are_played_in_a_child() {
 
 #[test]
 fn runs_compete_for_a_configured_limit() {
-    let limit = Limit::named("bank").at_once(1);
+    let limit = Limit::named("bank").max_concurrent(1);
     let limited = register(setup()).configure(move |engine| engine.step_policy::<pay>(|policy| policy.limit(limit)));
     let summary = limited.faults(0).deploy_from(order).prove();
     assert!(summary.events.keys().any(|event| event.starts_with("compete")), "{summary}");

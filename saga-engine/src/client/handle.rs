@@ -120,8 +120,15 @@ impl<S: SagaType> Handle<S> {
     /// Returns the ID of the run.
     ///
     /// For an endless saga, this is the turn in which the handle was created. Other methods follow the current turn.
-    pub fn run(&self) -> RunId {
+    #[doc(alias = "run")]
+    pub fn id(&self) -> RunId {
         self.untyped.run
+    }
+
+    /// The former name of [`Self::id`].
+    #[doc(hidden)]
+    pub fn run(&self) -> RunId {
+        self.id()
     }
 
     /// Returns the run's tenant, or an empty string if it has none.

@@ -92,14 +92,26 @@ impl<P, S: SagaType> EngineStart<'_, P, S> {
         self
     }
 
-    /// Starts the run inside your own transaction; see [`StartRun::inside`]. Any worker may claim it after the commit.
-    pub fn inside<'a, D: JoinsTransactions>(
+    /// Starts the run inside your own transaction; see [`StartRun::in_transaction`]. Any worker may claim it after the
+    /// commit.
+    #[doc(alias = "inside")]
+    pub fn in_transaction<'a, D: JoinsTransactions>(
         self,
         store: &D,
         tx: D::Connection<'a>,
     ) -> Answer<'a, D, Uncommitted<S, D>> {
         let EngineStart { engine, start, options, or_existing } = self;
-        StartRun { client: Client::clone(engine), start, options, or_existing }.inside(store, tx)
+        StartRun { client: Client::clone(engine), start, options, or_existing }.in_transaction(store, tx)
+    }
+
+    /// The former name of [`Self::in_transaction`].
+    #[doc(hidden)]
+    pub fn inside<'a, D: JoinsTransactions>(
+        self,
+        store: &D,
+        tx: D::Connection<'a>,
+    ) -> Answer<'a, D, Uncommitted<S, D>> {
+        self.in_transaction(store, tx)
     }
 }
 

@@ -122,7 +122,7 @@ impl Queue {
 
     /// Returns the most attempts that the limit can admit at once.
     pub(crate) fn burst(&self) -> usize {
-        self.limit.at_once.into_iter().chain(self.limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
+        self.limit.max_concurrent.into_iter().chain(self.limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
     }
 
     /// Queues an attempt. `since` is the time at which it started to wait.
@@ -331,12 +331,12 @@ mod tests {
         assert_eq!(reserved(bank.rate(1_000, second), BUSY_AFTER), 62);
         assert_eq!(reserved(bank.rate(1_000, second), BUSY_AFTER - 1), 0);
         assert_eq!(reserved(bank.rate(1_000, second * 86_400), BUSY_AFTER), 0);
-        assert_eq!(reserved(bank.at_once(15), BUSY_AFTER), 0);
+        assert_eq!(reserved(bank.max_concurrent(15), BUSY_AFTER), 0);
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_spare_permit_is_used_only_while_its_exchange_is_recent() {
-        let queue = after(Limit::named("bank").at_once(1_000), BUSY_AFTER);
+        let queue = after(Limit::named("bank").max_concurrent(1_000), BUSY_AFTER);
         let ticket = join(&queue);
         assert!(ticket.is_granted());
         assert_eq!(queue.snapshot().usage.under_way, 62, "the store already counts the attempt");

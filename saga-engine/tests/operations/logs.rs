@@ -148,7 +148,7 @@ async fn errors_that_may_quote_a_redacted_input_are_withheld() {
     let engine = start(&MemoryStore::new()).await;
     let run = engine.start(checkout("4242-4242".to_owned())).await.unwrap();
     let _ = run.outcome().await.unwrap();
-    let (hidden, parent) = (r#"reason="[redacted]""#, &format!("parent={}", run.run()));
+    let (hidden, parent) = (r#"reason="[redacted]""#, &format!("parent={}", run.id()));
     log.assert(&[
         &["attempt failed", hidden],
         &["run is unwinding", parent, hidden],
@@ -165,7 +165,7 @@ async fn a_recalled_child_does_not_log_its_parents_error() {
     let run = engine.start(seated_checkout("4242-4242".to_owned())).await.unwrap();
     let _ = run.outcome().await.unwrap();
     let text = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
-    assert!(text.contains(&format!("cancelled by its parent (run {})", run.run())), "{text}");
+    assert!(text.contains(&format!("cancelled by its parent (run {})", run.id())), "{text}");
     assert!(!text.contains("4242-4242"), "{text}");
 }
 

@@ -118,7 +118,7 @@ async fn idle_workers_stay_live_and_wake_for_a_separate_client() {
 async fn an_idle_worker_takes_over_from_one_that_crashed() {
     let store = MemoryStore::new();
     let first = start(&store).await;
-    let run = first.start(sleeper(5)).await.unwrap().run();
+    let run = first.start(sleeper(5)).await.unwrap().id();
     let second = start(&store).await;
     tokio::time::sleep(days(1)).await;
     drop(first);

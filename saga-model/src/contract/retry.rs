@@ -5,7 +5,7 @@
 use core::ops::RangeInclusive;
 use core::time::Duration;
 
-/// A retry policy: at most `times` attempts, with capped exponential backoff and optional jitter.
+/// A retry policy: a limited number of attempts, with capped exponential backoff and optional jitter.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Retry {
     /// The total number of attempts, including the first. At least 1.
@@ -34,13 +34,13 @@ impl RetryFlaw {
     pub(super) const fn message(self) -> &'static str {
         match self {
             RetryFlaw::Times => {
-                "this policy allows no attempt\nhelp: `times` counts the first one too, so set it to 1 or more"
+                "this policy allows no attempt\nhelp: `max_attempts` counts the first one too, so set it to 1 or more"
             }
             RetryFlaw::Factor => "the `factor` of this policy is out of range\nhelp: use a number from 1 to 1000",
             RetryFlaw::Base => {
-                "the `base` of this policy is zero\nhelp: set it above zero, so that there is a pause between attempts"
+                "the `initial_interval` of this policy is zero\nhelp: set it above zero, so that there is a pause between attempts"
             }
-            RetryFlaw::Cap => "the `cap` of this policy is shorter than its `base`\nhelp: set `cap` too",
+            RetryFlaw::Cap => "the `max_interval` of this policy is shorter than its `initial_interval`\nhelp: set `max_interval` too",
         }
     }
 }
@@ -66,6 +66,36 @@ impl Retry {
     pub const fn doubling(base: Duration, cap: Duration) -> Retry {
         let base = if base.as_nanos() > cap.as_nanos() { cap } else { base };
         Retry { times: u32::MAX, base, factor: 2.0, cap, jitter: false }
+    }
+
+    /// Sets the total number of attempts, including the first: `Retry::DEFAULT.max_attempts(3)`.
+    #[must_use]
+    pub const fn max_attempts(self, attempts: u32) -> Retry {
+        Retry { times: attempts, ..self }
+    }
+
+    /// Sets the delay before the second attempt.
+    #[must_use]
+    pub const fn initial_interval(self, delay: Duration) -> Retry {
+        Retry { base: delay, ..self }
+    }
+
+    /// Sets the multiplier for each further delay.
+    #[must_use]
+    pub const fn factor(self, factor: f64) -> Retry {
+        Retry { factor, ..self }
+    }
+
+    /// Sets the longest delay.
+    #[must_use]
+    pub const fn max_interval(self, delay: Duration) -> Retry {
+        Retry { cap: delay, ..self }
+    }
+
+    /// Sets whether each delay is randomly shortened by up to half.
+    #[must_use]
+    pub const fn jitter(self, jitter: bool) -> Retry {
+        Retry { jitter, ..self }
     }
 
     /// Fails compilation if the policy of `retry = CONSTANT` is invalid. Used by generated code.

@@ -90,7 +90,7 @@ mod tests {
     #[test]
     fn undos_and_checks_take_the_longer_policy() {
         let policies = |step| [Phase::Undo, Phase::Check].map(|phase| RetryDefaults::new(step).of(phase));
-        let short = Retry { times: 8, ..Retry::PATIENT };
+        let short = Retry::PATIENT.max_attempts(8);
         assert_eq!(policies(Retry::ONCE), [Retry::DEFAULT_UNDO, DEFAULT_CHECKS]);
         assert_eq!(policies(short), [short, DEFAULT_CHECKS]);
         assert_eq!(policies(Retry::PATIENT), [Retry::PATIENT; 2]);

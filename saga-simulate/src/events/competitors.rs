@@ -18,7 +18,7 @@ pub(super) fn options(context: &Context) -> Option<Event> {
 
 /// Returns how many attempts a limit admits before one has to wait.
 fn width(limit: Limit) -> Option<u32> {
-    limit.at_once.into_iter().chain(limit.rate.map(|(attempts, _)| attempts)).min()
+    limit.max_concurrent.into_iter().chain(limit.rate.map(|(attempts, _)| attempts)).min()
 }
 
 /// Returns how many competitors saturate the lowest limit, or 1 if there is no limit.

@@ -30,7 +30,7 @@ pub(crate) fn begin(context: &Arc<Context>, limit: Limit, worker: u32) -> InFlig
     let in_flight = others().filter(|other| other.ended.is_none() && context.chooser.is_healthy(other.worker)).count();
     let exceeded =
         |excess| context.chooser.report_violation(format!("the limit `{}` is exceeded: {excess}", limit.name));
-    if let Some(max) = limit.at_once.filter(|max| in_flight >= *max as usize) {
+    if let Some(max) = limit.max_concurrent.filter(|max| in_flight >= *max as usize) {
         exceeded(format!("more than {max} attempts at once"));
     }
     if let Some((max, period)) = limit.rate {
@@ -58,7 +58,7 @@ pub(super) fn check_delay(context: &Context, run: &RunSnapshot, commit: &Commit)
     // The last time at which an earlier attempt may have used the capacity.
     let released_at = |other: &LimitedAttempt| -> Timestamp {
         let by_rate = limit.rate.map(|(_, period)| other.began.plus(period).min(now));
-        by_rate.into_iter().chain(limit.at_once.map(|_| other.ended.unwrap_or(now))).max().unwrap_or(now)
+        by_rate.into_iter().chain(limit.max_concurrent.map(|_| other.ended.unwrap_or(now))).max().unwrap_or(now)
     };
     let free = record.limited.iter().filter(|other| other.limit == limit).map(released_at).max();
     let since =

@@ -56,7 +56,7 @@ async fn committed_messages_arrive_at_least_once_in_key_order() {
         let run = engine.start(meal(format!("table {}", number % 4), declined)).await.unwrap();
         assert_eq!(matches!(ended(&run).await, RunOutcome::Refused(_)), declined);
         if !declined {
-            expected.extend(["cook", "serve"].map(|body| format!("{} {body}", run.run())));
+            expected.extend(["cook", "serve"].map(|body| format!("{} {body}", run.id())));
         }
     }
     wait_until!(number(&path, "SELECT count(*) FROM saga_outbox") == 0, seconds = 20);

@@ -50,7 +50,7 @@ fn branches_are_undone_in_reverse_order_of_completion() {
     assert_eq!((run.undone(), run.elapsed()), (vec!["charge", "authorize"], seconds(2)));
 }
 
-const ONE_AT_A_TIME: Limit = Limit::named("printer").at_once(1);
+const ONE_AT_A_TIME: Limit = Limit::named("printer").max_concurrent(1);
 
 #[step(read_only, idempotent, limit = ONE_AT_A_TIME)]
 async fn print(_cx: &StepCx, _page: u32) -> Result<(), GatewayError> {
@@ -189,7 +189,7 @@ fn zero_turns_are_rejected() {
 #[test]
 fn the_default_retry_sets_the_attempts_and_their_delays() {
     let mut attempts = 0;
-    let retry = Retry { times: 8, base: minutes(1), cap: minutes(1), jitter: false, ..Retry::DEFAULT };
+    let retry = Retry::DEFAULT.max_attempts(8).initial_interval(minutes(1)).max_interval(minutes(1)).jitter(false);
     let test = body(v1::billing()).default_retry(retry).stub(charge, |_| {
         attempts += 1;
         Err(GatewayError::Down)
@@ -201,5 +201,5 @@ fn the_default_retry_sets_the_attempts_and_their_delays() {
 #[test]
 #[should_panic(expected = "`times` of default_retry must be at least 1")]
 fn an_invalid_default_retry_is_rejected() {
-    drop(body(v1::billing()).default_retry(Retry { times: 0, ..Retry::DEFAULT }).stub(charge, |_| Ok(1)).run());
+    drop(body(v1::billing()).default_retry(Retry::DEFAULT.max_attempts(0)).stub(charge, |_| Ok(1)).run());
 }

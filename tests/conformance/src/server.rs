@@ -32,7 +32,7 @@ impl Server {
         let cannot_open = |error: StoreError| format!("cannot open the store: {error}");
         match url {
             Url::Postgres(url) => {
-                let options = PgOptions::url(&url).answer_within(TIMEOUT);
+                let options = PgOptions::url(&url).request_timeout(TIMEOUT);
                 let options = if durable_storage { options.durable_storage() } else { options };
                 let store = options.clone().schema(name).listen(false).open().await.map_err(cannot_open)?;
                 let server = Server::Postgres(Box::new(options), Box::new(store));
@@ -40,7 +40,7 @@ impl Server {
                 Ok(server)
             }
             Url::MySql(url) => {
-                let options = MySqlOptions::url(&url).answer_within(TIMEOUT);
+                let options = MySqlOptions::url(&url).request_timeout(TIMEOUT);
                 let options = if durable_storage { options.durable_storage() } else { options };
                 let first = options.clone().database(name);
                 // The database does not exist yet, so this only validates the URL. That must happen before sqlx uses

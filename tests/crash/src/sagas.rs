@@ -138,7 +138,7 @@ pub async fn parallel(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
 /// # Errors
 /// Returns an error if the client fails.
 pub async fn child_of(client: &Client, parent: RunId) -> Result<Option<RunId>, ClientError> {
-    Ok(client.find::<verified>(&format!("{parent}:0:verified")).await?.map(|child| child.run()))
+    Ok(client.find::<verified>(&format!("{parent}:0:verified")).await?.map(|child| child.id()))
 }
 
 macro_rules! classes {
@@ -158,7 +158,7 @@ macro_rules! classes {
         pub async fn start_run(client: &Client, class: &str, plan: Plan) -> Result<RunId, ClientError> {
             let key = plan.item.clone();
             match class {
-                $(stringify!($saga) => Ok(client.start($saga(plan)).key(key).await?.run()),)*
+                $(stringify!($saga) => Ok(client.start($saga(plan)).key(key).await?.id()),)*
                 other => Err(ClientError::Journal(format!("unknown class {other}"))),
             }
         }

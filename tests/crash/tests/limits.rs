@@ -17,7 +17,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 const COUNTERS: u32 = 3;
-const BANK: Limit = Limit::named("bank").at_once(COUNTERS);
+const BANK: Limit = Limit::named("bank").max_concurrent(COUNTERS);
 
 /// Locks a counter and appends the account and run to the bank's log, or `too many` if no counter is free.
 #[step(read_only, idempotent, limit = BANK, timeout = "1m")]

@@ -97,7 +97,7 @@ async fn check_payments(address: &str) {
             // A declined card makes the claim change hands.
             let (client, start) =
                 (client.clone(), pay(bank.path().to_str().unwrap().to_owned(), invoice, number % 10 == 0));
-            starts.spawn(async move { client.start(start).await.unwrap().run() });
+            starts.spawn(async move { client.start(start).await.unwrap().id() });
         }
         operator.open.extend(starts.join_all().await);
         if invoice % 4 == 3 {

@@ -7,7 +7,7 @@ pub use saga_core::*;
 pub use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde::{Deserialize, Serialize};
 
-pub const ONE_AT_ONCE: Limit = Limit::named("one at once").at_once(1);
+pub const ONE_AT_ONCE: Limit = Limit::named("one at once").max_concurrent(1);
 pub const ONE_A_MINUTE: Limit = Limit::named("one a minute").rate(1, minutes(1));
 
 /// The error of every step.

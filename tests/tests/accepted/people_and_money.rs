@@ -25,7 +25,7 @@ pub struct Cart {
     currency: String,
 }
 
-pub const BANK: Limit = Limit::named("bank").at_once(10).rate(100, seconds(1));
+pub const BANK: Limit = Limit::named("bank").max_concurrent(10).rate(100, seconds(1));
 
 #[step(
     compensable(undo = credit),

@@ -33,7 +33,7 @@ async fn runs_queue_by_key_in_start_order() {
         runs.push(engine.start(transfer(account)).await.unwrap());
         let_workers_run().await;
     }
-    let ids: Vec<String> = runs.iter().map(|run| run.run().to_string()).collect();
+    let ids: Vec<String> = runs.iter().map(|run| run.id().to_string()).collect();
     assert_eq!(started_runs(&harness), ids[..2]);
     saga_faults::wait_until!(
         runs[2].status().await.unwrap().to_string().contains(&format!("waits for run {}", ids[0]))
@@ -60,7 +60,7 @@ async fn a_key_stays_held_during_undos_and_worker_crashes() {
     let_workers_run().await;
     let next = client.start(transfer(1)).await.unwrap();
     harness.remote.script("unreserve", &[Act::Hang, Act::Slow(millis(150))]);
-    assert_done(harness.anna().cancel(held.run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(held.id(), "x").await.unwrap());
     saga_faults::wait_until!(harness.remote.count("unreserve") == 1);
     drop(lost);
     let _engine = harness.worker().saga::<transfer>().start().await.unwrap();
@@ -77,7 +77,7 @@ async fn sagas_share_a_key_and_cancelled_or_expired_runs_leave_the_queue() {
     let_workers_run().await;
     let (late, cancelled) = (engine.start(closing((1, true))).await.unwrap(), engine.start(transfer(1)).await.unwrap());
     let last = engine.start(transfer(1)).await.unwrap();
-    assert_done(harness.anna().cancel(cancelled.run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(cancelled.id(), "x").await.unwrap());
     assert!(!matches!(outcome!(late), RunOutcome::Completed(_)));
     assert!(!matches!(outcome!(cancelled), RunOutcome::Completed(_)));
     assert_eq!(harness.remote.count("reserve"), 1);

@@ -139,7 +139,7 @@ async fn siblings_get_the_key_in_call_order_before_unrelated_runs() {
     let unrelated = engines[1].start(entry(1, "x".to_owned(), 0)).await.unwrap();
     tokio::time::sleep(seconds(60)).await;
     assert_eq!(log(&harness), "a()b()c()d()");
-    assert_done(harness.anna().cancel(family.run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(family.id(), "x").await.unwrap());
     assert_eq!(outcome!(unrelated), RunOutcome::Completed(1));
     assert_eq!(log(&harness), "a()b()c()d()-d()-c()-b()-a()x()");
     assert_no_register_is_left(&harness).await;
@@ -175,7 +175,7 @@ async fn an_unwind_does_not_deadlock_on_a_cousin_that_holds_the_key() {
     let engines = workers(&harness).await;
     let run = engines[0].start(cousins()).await.unwrap();
     tokio::time::sleep(seconds(60)).await;
-    assert_done(harness.anna().cancel(run.run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(run.id(), "x").await.unwrap());
     assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
     assert_eq!(log(&harness), "a()b()-b()-a()");
     assert_no_register_is_left(&harness).await;

@@ -229,9 +229,9 @@ async fn a_run_with_effects_blocked_by_an_endless_saga_opens_a_review() {
     run.send(Go).await.unwrap();
     let decide = async |reason, decision| {
         let_workers_run().await;
-        let review = harness.review(run.run()).await;
+        let review = harness.review(run.id()).await;
         assert_eq!((review.reason, review.last.code.as_deref()), (reason, Some("key_held")));
-        assert_done(anna.decide(run.run(), review.review, decision, "checked", None).await.unwrap());
+        assert_done(anna.decide(run.id(), review.review, decision, "checked", None).await.unwrap());
     };
     decide(Reason::ForwardExhausted, Decision::Compensate).await;
     let_workers_run().await;
@@ -253,5 +253,5 @@ async fn workers_remove_the_stale_registers_of_ended_runs() {
     let holder = engine.start(same::transfer(1, 'h')).await.unwrap();
     tokio::time::sleep(seconds(60)).await;
     let left: Vec<String> = registers.registers_from("", 9).await.unwrap().into_iter().map(|(_, run)| run).collect();
-    assert_eq!(left, [holder.run().to_string()]);
+    assert_eq!(left, [holder.id().to_string()]);
 }

@@ -172,7 +172,7 @@ async fn a_turn_that_undoes_all_of_its_effects_starts_the_next() {
 async fn an_effect_that_stays_in_a_container_opens_a_review() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<half_of_a_cart>().start().await.unwrap();
-    let run = engine.start(half_of_a_cart()).await.unwrap().run();
+    let run = engine.start(half_of_a_cart()).await.unwrap().id();
     tokio::time::sleep(hours(25)).await;
     harness.violation(run, "effect_left_over").await;
 }
@@ -195,5 +195,5 @@ async fn only_the_undo_of_the_required_step_stops_a_run() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<one_of_two>().start().await.unwrap();
     assert_eq!(outcome!(engine.start(one_of_two(true)).await.unwrap()), RunOutcome::Completed(7));
-    harness.violation(engine.start(one_of_two(false)).await.unwrap().run(), "requirement_unmet").await;
+    harness.violation(engine.start(one_of_two(false)).await.unwrap().id(), "requirement_unmet").await;
 }

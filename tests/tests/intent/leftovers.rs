@@ -35,12 +35,12 @@ async fn each_leftover_is_decided_even_after_the_pivot() {
         (0, Decision::MarkUndone),
     ];
     for (call, decision) in decisions {
-        let review = harness.violation(run.run(), LEFT_OVER).await;
+        let review = harness.violation(run.id(), LEFT_OVER).await;
         assert_eq!(review.call.unwrap().0, call);
         harness.settle(&review, decision).await;
     }
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
-    assert_eq!(harness.remote.keys("void"), [format!("{}:2:hold:undo", run.run())]);
+    assert_eq!(harness.remote.keys("void"), [format!("{}:2:hold:undo", run.id())]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -49,8 +49,8 @@ async fn a_refused_undo_of_a_leftover_opens_another_review() {
     harness.remote.script("void", &[Act::Refuse]);
     let engine = harness.worker().saga::<captures_the_last>().start().await.unwrap();
     let run = engine.start(captures_the_last(2)).await.unwrap();
-    harness.settle(&harness.violation(run.run(), LEFT_OVER).await, Decision::Compensate).await;
-    let review = harness.review(run.run()).await;
+    harness.settle(&harness.violation(run.id(), LEFT_OVER).await, Decision::Compensate).await;
+    let review = harness.review(run.id()).await;
     assert_eq!(review.reason, Reason::UndoRefused);
     harness.settle(&review, Decision::Retry).await;
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
@@ -73,7 +73,7 @@ async fn the_next_turn_waits_for_the_undo_of_an_effect_whose_condition_is_not_me
     harness.remote.script("refund", &[Act::Busy]);
     let engine = harness.worker().saga::<subscription>().start().await.unwrap();
     let run = engine.start(subscription(vec![0, 1])).await.unwrap();
-    let review = harness.violation(run.run(), LEFT_OVER).await;
+    let review = harness.violation(run.id(), LEFT_OVER).await;
     assert!(review.last.message.contains("`charge` may remain only together with `ship`"), "{review:?}");
     harness.settle(&review, Decision::Compensate).await;
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
@@ -99,7 +99,7 @@ async fn a_child_that_is_left_over_undoes_its_effects() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<secure>().saga::<secured_order>().start().await.unwrap();
     let run = engine.start(secured_order(0)).await.unwrap();
-    harness.settle(&harness.violation(run.run(), LEFT_OVER).await, Decision::Compensate).await;
+    harness.settle(&harness.violation(run.id(), LEFT_OVER).await, Decision::Compensate).await;
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
     assert_eq!(harness.remote.sent(), ["hold", "void"]);
 }
@@ -126,7 +126,7 @@ async fn an_effect_that_an_operator_kept_in_a_child_is_undone_with_the_parent() 
     let engine = harness.worker().saga::<locked_work>().saga::<supervisor>().start().await.unwrap();
     let run = engine.start(supervisor()).await.unwrap();
     let_workers_run().await;
-    let (_, child) = engine.inspect(run.run()).await.unwrap().live_children().next().unwrap();
+    let (_, child) = engine.inspect(run.id()).await.unwrap().live_children().next().unwrap();
     harness.settle(&harness.violation(child, LEFT_OVER).await, mark_applied("7")).await;
     assert_eq!(harness.remote.standing("hold"), 1);
     assert_eq!(run.cancel("anna", "not needed").await.unwrap(), typed_sagas::CancelResult::Accepted);
@@ -151,7 +151,7 @@ mod fixed {
 async fn a_retry_succeeds_after_a_deploy_adds_keeps_under_the_same_version() {
     let harness = Harness::new();
     let old = harness.worker().saga::<locked_work>().start().await.unwrap();
-    let run = old.start(locked_work(false)).await.unwrap().run();
+    let run = old.start(locked_work(false)).await.unwrap().id();
     let review = harness.violation(run, LEFT_OVER).await;
     old.stop(std::time::Duration::from_secs(1)).await;
     let new = harness.worker().saga::<fixed::locked_work>().start().await.unwrap();

@@ -25,14 +25,14 @@ async fn a_second_run_opens_a_review_that_names_the_holder_on_both_commit_paths(
         let first = engine.start(pay(1)).await.unwrap();
         assert_eq!(outcome!(first), RunOutcome::Completed(7));
         let second = engine.start(pay(1)).await.unwrap();
-        let review = harness.violation(second.run(), CONFLICT).await;
-        assert!(review.last.message.contains(&first.run().to_string()), "{review:?}");
+        let review = harness.violation(second.id(), CONFLICT).await;
+        assert!(review.last.message.contains(&first.id().to_string()), "{review:?}");
         assert!(!offers(&review).contains(&Action::MarkApplied), "an unwind would refund the holder's payment");
 
         harness.settle(&review, Decision::Retry).await;
-        harness.settle(&harness.violation(second.run(), CONFLICT).await, Decision::MarkNotApplied).await;
+        harness.settle(&harness.violation(second.id(), CONFLICT).await, Decision::MarkNotApplied).await;
         assert!(matches!(outcome!(second), RunOutcome::Refused(_)));
-        harness.violation(engine.start(pay(1)).await.unwrap().run(), CONFLICT).await;
+        harness.violation(engine.start(pay(1)).await.unwrap().id(), CONFLICT).await;
         assert_eq!(harness.remote.sent(), ["charge"]);
 
         assert_eq!(outcome!(engine.start(pay(2)).await.unwrap()), RunOutcome::Completed(7));
@@ -47,10 +47,10 @@ async fn steps_share_a_key_and_an_approval_covers_the_decisions() {
         let engine = harness.worker().saga::<pay>().saga::<pay_by_wire>().start().await.unwrap();
         assert!(matches!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Completed(_)));
         let run = engine.start(pay_by_wire("1".to_owned())).await.unwrap();
-        let review = harness.violation(run.run(), CONFLICT).await.review;
-        let answer = harness.anna().decide(run.run(), review, decision, "see the statement", None).await.unwrap();
+        let review = harness.violation(run.id(), CONFLICT).await.review;
+        let answer = harness.anna().decide(run.id(), review, decision, "see the statement", None).await.unwrap();
         let Answer::Proposed { at } = answer else { panic!("{answer}") };
-        assert_done(harness.person("ben", Role::Admin).approve(run.run(), review, at, "agreed", None).await.unwrap());
+        assert_done(harness.person("ben", Role::Admin).approve(run.id(), review, at, "agreed", None).await.unwrap());
         assert_eq!(outcome!(run), RunOutcome::Completed(7));
         assert_eq!(harness.remote.count("wire"), wires);
         assert_eq!(harness.audit_log().await, ["anna propose", "ben approve"]);
@@ -62,12 +62,12 @@ async fn a_cancel_settles_a_conflict_and_undoes_the_earlier_steps() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<instalments>().start().await.unwrap();
     let run = engine.start(instalments(1, 1)).await.unwrap();
-    let review = harness.violation(run.run(), CONFLICT).await;
+    let review = harness.violation(run.id(), CONFLICT).await;
     assert!(!offers(&review).contains(&Action::MarkUndone), "the holder could still refund, or ship unpaid");
-    assert_done(harness.anna().cancel(run.run(), "a duplicate").await.unwrap());
+    assert_done(harness.anna().cancel(run.id(), "a duplicate").await.unwrap());
     assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
     assert_eq!(harness.remote.sent(), ["charge", "hold", "void", "refund"]);
-    assert_eq!(harness.reviews(run.run()).await, []);
+    assert_eq!(harness.reviews(run.id()).await, []);
 }
 
 #[tokio::test(start_paused = true)]
@@ -77,7 +77,7 @@ async fn releasing_one_claim_twice_sends_one_call() {
     assert!(matches!(outcome!(engine.start(pay(1)).await.unwrap()), RunOutcome::Completed(_)));
     let mut reviews = Vec::new();
     for _ in 0..2 {
-        reviews.push(harness.violation(engine.start(pay(1)).await.unwrap().run(), CONFLICT).await);
+        reviews.push(harness.violation(engine.start(pay(1)).await.unwrap().id(), CONFLICT).await);
     }
     for review in &reviews {
         harness.settle(review, Decision::MarkUndone).await;
@@ -91,9 +91,9 @@ async fn a_holder_in_doubt_keeps_its_claim_until_its_outcome_is_known() {
     let harness = Harness::new();
     harness.remote.script("charge", &[Act::LoseRequest]);
     let engine = harness.worker().saga::<pay>().start().await.unwrap();
-    let doubt = harness.review(engine.start(pay(1)).await.unwrap().run()).await;
+    let doubt = harness.review(engine.start(pay(1)).await.unwrap().id()).await;
     let second = engine.start(pay(1)).await.unwrap();
-    let conflict = harness.violation(second.run(), CONFLICT).await;
+    let conflict = harness.violation(second.id(), CONFLICT).await;
     assert!(!offers(&conflict).contains(&Action::MarkUndone), "the holder could still be retried");
     harness.settle(&doubt, Decision::MarkNotApplied).await;
     harness.settle(&conflict, Decision::Retry).await;
@@ -110,13 +110,13 @@ async fn a_call_waits_for_a_holder_in_flight_but_not_forever() {
     let (second, third) = (engine.start(pay(1)).await.unwrap(), engine.start(pay(1)).await.unwrap());
     tokio::time::sleep(minutes(50)).await;
     assert_eq!(
-        harness.store.run(second.run()).await.unwrap().unwrap().why.unwrap(),
+        harness.store.run(second.id()).await.unwrap().unwrap().why.unwrap(),
         "waits for another call with the same `payment`"
     );
     assert_eq!(third.cancel("anna", "a duplicate").await.unwrap(), typed_sagas::CancelResult::Accepted);
     assert!(matches!(outcome!(third), RunOutcome::Cancelled { .. }));
     tokio::time::sleep(minutes(20)).await;
-    harness.violation(second.run(), CONFLICT).await;
+    harness.violation(second.id(), CONFLICT).await;
     assert_eq!(harness.remote.sent(), ["charge"]);
 }
 
@@ -134,7 +134,7 @@ async fn a_branch_gets_the_claim_of_a_refused_branch_but_not_of_a_paid_one() {
     assert_eq!(outcome!(engine.start(batch(vec![0, 0])).await.unwrap()), RunOutcome::Completed(1));
 
     let run = engine.start(batch((1..=150).chain([5]).collect())).await.unwrap();
-    harness.settle(&harness.violation(run.run(), CONFLICT).await, Decision::MarkNotApplied).await;
+    harness.settle(&harness.violation(run.id(), CONFLICT).await, Decision::MarkNotApplied).await;
     assert_eq!(outcome!(run), RunOutcome::Completed(150));
     assert_eq!(harness.remote.standing("charge"), 151);
 }
@@ -201,14 +201,14 @@ async fn an_error_with_an_unknown_outcome_keeps_the_claim() {
     for _ in 0..2 {
         assert!(matches!(outcome!(engine.start(dunning(vec![1])).await.unwrap()), RunOutcome::Refused(_)));
     }
-    harness.violation(engine.start(dunning(vec![1])).await.unwrap().run(), CONFLICT).await;
+    harness.violation(engine.start(dunning(vec![1])).await.unwrap().id(), CONFLICT).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_call_whose_key_panics_is_not_sent() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<dunning>().start().await.unwrap();
-    let review = harness.violation(engine.start(dunning(Vec::new())).await.unwrap().run(), "body_stuck").await;
+    let review = harness.violation(engine.start(dunning(Vec::new())).await.unwrap().id(), "body_stuck").await;
     assert_eq!(review.last.message, "cannot compute the `once` key of `remind`: the expression panicked");
     assert_eq!(harness.remote.count("remind"), 0);
 
@@ -236,7 +236,7 @@ pub async fn statement(cx: &mut Saga) -> Result<u32, Failed> {
 async fn a_call_whose_key_varies_is_not_sent() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<statement>().start().await.unwrap();
-    let review = harness.violation(engine.start(statement()).await.unwrap().run(), "body_stuck").await;
+    let review = harness.violation(engine.start(statement()).await.unwrap().id(), "body_stuck").await;
     assert!(review.last.message.contains("it varies for the same inputs"), "{review:?}");
 }
 
@@ -277,7 +277,7 @@ async fn a_free_claim_shares_the_commit_of_its_intent() {
     assert_eq!(writes.0.load(Ordering::Relaxed), 4, "one for each step, and one for the end");
 
     // The refused commit also had the outcome of `hold`, which must not be lost.
-    harness.violation(engine.start(instalments(3, 2)).await.unwrap().run(), CONFLICT).await;
+    harness.violation(engine.start(instalments(3, 2)).await.unwrap().id(), CONFLICT).await;
     assert_eq!(harness.remote.sent(), ["charge", "hold", "charge", "charge", "hold"]);
 }
 
@@ -294,7 +294,7 @@ async fn a_run_that_is_created_with_its_exclusive_key_takes_its_claim_too() {
     for invoice in [1, 2] {
         assert_eq!(outcome!(engine.start(pay_exclusively(1, invoice)).await.unwrap()), RunOutcome::Completed(1));
     }
-    harness.violation(engine.start(pay_exclusively(2, 2)).await.unwrap().run(), CONFLICT).await;
+    harness.violation(engine.start(pay_exclusively(2, 2)).await.unwrap().id(), CONFLICT).await;
 }
 
 /// Fails the first release of a claim.

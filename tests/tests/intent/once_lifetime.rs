@@ -35,12 +35,12 @@ async fn a_claim_ends_only_when_its_time_has_passed_and_its_run_is_purged() {
     purge(&harness).await;
     assert!(matches!(outcome!(start("stored").await), RunOutcome::Completed(_)));
     tokio::time::sleep(minutes(8)).await;
-    harness.violation(start("purged").await.run(), "once_conflict").await;
+    harness.violation(start("purged").await.id(), "once_conflict").await;
 
     tokio::time::sleep(minutes(8)).await;
     assert_eq!(claims(&harness).await, 1);
     assert_eq!(outcome!(start("purged").await), RunOutcome::Completed(7));
-    harness.violation(start("stored").await.run(), "once_conflict").await;
+    harness.violation(start("stored").await.id(), "once_conflict").await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -64,13 +64,13 @@ async fn an_adopted_effect_takes_its_claim_and_a_second_one_is_reported() {
         run
     };
     let first = adopt("old-1").await;
-    harness.violation(engine.start(pay(1)).await.unwrap().run(), "once_conflict").await;
+    harness.violation(engine.start(pay(1)).await.unwrap().id(), "once_conflict").await;
     let review = harness.review(adopt("old-2").await).await;
     assert_eq!(review.reason, Reason::Discrepancy);
     assert!(review.last.message.contains(&first.to_string()), "{review:?}");
 
     // The operator refunds the first payment. The second one still stands.
-    let third = engine.start(pay(1)).await.unwrap().run();
+    let third = engine.start(pay(1)).await.unwrap().id();
     harness.settle(&harness.violation(third, "once_conflict").await, Decision::MarkUndone).await;
     assert!(harness.violation(third, "once_conflict").await.last.message.contains(&review.run.to_string()));
 }
@@ -114,7 +114,7 @@ macro_rules! deploy_and_pay {
     ($harness:ident, $saga:path, $invoices:expr) => {{
         let (engine, mut codes) = ($harness.worker().saga::<$saga>().start().await.unwrap(), Vec::new());
         for invoice in $invoices {
-            let run = engine.start($saga(invoice.to_owned())).await.unwrap().run();
+            let run = engine.start($saga(invoice.to_owned())).await.unwrap().id();
             let_workers_run().await;
             codes.push($harness.reviews(run).await.pop().and_then(|review| review.last.code).unwrap_or_default());
         }

@@ -45,7 +45,7 @@ mod wrapped {
 async fn a_step_is_not_sent_if_a_helper_made_the_body_skip_its_requirement() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<emptied_list>().saga::<wrapped::skipped_step>().start().await.unwrap();
-    harness.violation(engine.start(emptied_list(vec![1])).await.unwrap().run(), "requirement_unmet").await;
-    harness.violation(engine.start(wrapped::skipped_step()).await.unwrap().run(), "requirement_unmet").await;
+    harness.violation(engine.start(emptied_list(vec![1])).await.unwrap().id(), "requirement_unmet").await;
+    harness.violation(engine.start(wrapped::skipped_step()).await.unwrap().id(), "requirement_unmet").await;
     assert!(harness.remote.sent().is_empty());
 }

@@ -11,7 +11,7 @@ use saga_core::{
 use saga_faults::wait_until;
 use tokio::time::Instant;
 
-const GATE: Limit = Limit::named("gate").at_once(1);
+const GATE: Limit = Limit::named("gate").max_concurrent(1);
 const TEXTS: Limit = Limit::named("texts").rate(1, seconds(100));
 
 #[step(compensable(undo = leave), idempotent(key), limit = GATE, retry(max_attempts = 2, initial_interval = "1s"), total_timeout = "2m", timeout = "1m")]
@@ -187,7 +187,7 @@ async fn a_crash_costs_a_queued_step_no_attempt() {
     harness.remote.release("occupy");
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
     assert_eq!(harness.remote.count("enter"), 2);
-    assert!(!entry_kinds(&harness, run.run()).await.contains(&"attempt_lost".to_owned()));
+    assert!(!entry_kinds(&harness, run.id()).await.contains(&"attempt_lost".to_owned()));
 }
 
 #[tokio::test(start_paused = true)]
@@ -197,7 +197,7 @@ async fn a_cancel_undoes_the_other_branch_and_sends_no_queued_step() {
     close_gate(&harness, &engine).await;
     let run = engine.start(both()).await.unwrap();
     let_workers_run().await;
-    assert_done(harness.anna().cancel(run.run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(run.id(), "x").await.unwrap());
     assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
     assert_eq!(harness.remote.sent(), ["occupy", "reserve", "unreserve"]);
 }

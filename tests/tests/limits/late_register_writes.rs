@@ -100,7 +100,7 @@ async fn a_worker_that_lost_a_child_does_not_take_its_key_again() {
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }
 
-const ONE: Limit = Limit::named("one").at_once(1);
+const ONE: Limit = Limit::named("one").max_concurrent(1);
 
 #[step(read_only, idempotent, limit = ONE)]
 pub async fn inquire(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {

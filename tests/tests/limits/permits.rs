@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::Instant;
 
-const BANK: Limit = Limit::named("bank").at_once(3);
+const BANK: Limit = Limit::named("bank").max_concurrent(3);
 const MAIL: Limit = Limit::named("mail").rate(5, seconds(1));
 
 /// The worker's index, the step's name, and the start and end of an attempt.
@@ -168,7 +168,7 @@ async fn a_run_that_is_cancelled_while_it_waits_sends_nothing() {
         runs.push(engines[0].start(payment(false)).await.unwrap());
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    assert_done(harness.anna().cancel(runs[3].run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(runs[3].id(), "x").await.unwrap());
     assert!(matches!(outcome!(runs[3]), RunOutcome::Cancelled { .. }));
     harness.remote.release("debit");
     assert_eq!(outcome!(runs[4]), RunOutcome::Completed(()));

@@ -102,9 +102,9 @@ async fn a_key_belongs_to_its_tenant() {
         assert_eq!(handle.status().await.unwrap().tenant, tenant);
         let again = for_tenant(engine.start(visit(1)), tenant).key("order-1").await.unwrap();
         let found = engine.find::<visit>("order-1").tenant(tenant).await.unwrap().unwrap();
-        assert_eq!([again.run(), found.run()], [handle.run(); 2]);
-        assert_eq!(engine.run::<visit>(handle.run()).await.unwrap().tenant(), tenant);
-        runs.push(handle.run());
+        assert_eq!([again.id(), found.id()], [handle.id(); 2]);
+        assert_eq!(engine.run::<visit>(handle.id()).await.unwrap().tenant(), tenant);
+        runs.push(handle.id());
     }
     runs.sort();
     runs.dedup();

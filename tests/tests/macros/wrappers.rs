@@ -143,14 +143,14 @@ async fn the_wrapped_check_gets_the_evidence_of_another_wrapper() {
 async fn a_wrapper_keeps_the_business_key() {
     let (harness, us, engine) = two_accounts().await;
     assert_eq!(outcome!(engine.start(order()).await.unwrap()), RunOutcome::Completed(20));
-    harness.review(engine.start(order()).await.unwrap().run()).await;
+    harness.review(engine.start(order()).await.unwrap().id()).await;
     assert_eq!(us.sent(), ["authorize", "capture", "refund", "authorize", "capture"]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_possible_effect_of_the_wrapped_step_is_not_repeated() {
     let (harness, us, engine) = two_accounts().await;
-    harness.review(engine.start(payout()).await.unwrap().run()).await;
+    harness.review(engine.start(payout()).await.unwrap().id()).await;
     assert_eq!(us.sent(), ["transfer"]);
 }
 

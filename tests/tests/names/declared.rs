@@ -56,7 +56,7 @@ async fn two_libraries_can_each_have_a_reserve() {
     let engine = harness.worker().saga::<order>().start().await.unwrap();
     assert_eq!(outcome!(engine.start(order(true)).await.unwrap()), RunOutcome::Completed(()));
     assert_eq!(harness.remote.sent(), ["stock.reserve", "funds.reserve", "ship"]);
-    let review = harness.violation(engine.start(order(false)).await.unwrap().run(), "effect_left_over").await;
+    let review = harness.violation(engine.start(order(false)).await.unwrap().id(), "effect_left_over").await;
     assert_eq!(review.step.as_deref(), Some("funds.reserve"));
 }
 
@@ -118,7 +118,7 @@ pub async fn fulfilment(cx: &mut Saga) -> Result<(), Failed> {
 async fn functions_can_be_renamed_under_an_open_run() {
     let harness = Harness::new();
     let old = harness.worker().saga::<delivery>().start().await.unwrap();
-    let run = old.start(delivery()).await.unwrap().run();
+    let run = old.start(delivery()).await.unwrap().id();
     let_workers_run().await;
     let new = harness.worker().saga::<fulfilment>().start().await.unwrap();
     old.stop(seconds(1)).await;
@@ -132,7 +132,7 @@ async fn functions_can_be_renamed_under_an_open_run() {
 async fn a_key_is_recognised_with_its_whole_name_or_the_first_part() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<stock::allocation>().start().await.unwrap();
-    let run = engine.start(stock::allocation()).await.unwrap().run();
+    let run = engine.start(stock::allocation()).await.unwrap().id();
     let_workers_run().await;
     assert_eq!(KeyForm::of(&format!("{run}:0:stock.reserve")), Some(KeyForm::Long));
     for (name, is_found) in [("stock.reserve", true), ("STOCK", true), ("sto", false), ("funds.reserve", false)] {

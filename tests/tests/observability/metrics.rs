@@ -82,7 +82,7 @@ async fn a_skipped_signal_is_counted_once() {
         let name = "Decision".to_owned();
         let malformed = Command::Signal { name: name.clone(), payload: Payload::of(&3).unwrap() };
         let post = InboxPost {
-            run: run.run(),
+            run: run.id(),
             kind: InboxKind::Signal { name },
             body: serde_json::to_vec(&malformed).unwrap(),
             by: "an old program".to_owned(),

@@ -14,11 +14,11 @@ async fn a_non_blocking_review_is_counted_once_across_reloads() {
     let metrics = Metrics::record(async {
         let first = harness.worker().saga::<article>().start().await.unwrap();
         let run = first.start(article("a".to_owned())).await.unwrap();
-        harness.review(run.run()).await;
+        harness.review(run.id()).await;
         first.stop(minutes(1)).await;
         let _second = harness.worker().saga::<article>().start().await.unwrap();
         sleep(minutes(11)).await;
-        assert_eq!(harness.reviews(run.run()).await, []);
+        assert_eq!(harness.reviews(run.id()).await, []);
     });
     metrics.await.assert(&[("saga_reviews_opened_total reason=answer_wanted", &[1.0])]);
 }

@@ -54,7 +54,7 @@ impl TestShop {
 
     /// Starts an order and waits for its review.
     async fn start_in_review(&self, key: &str) -> ReviewView {
-        let run = self.engine.start(order("visa-4111".to_owned(), u64::MAX)).key(key).await.unwrap().run();
+        let run = self.engine.start(order("visa-4111".to_owned(), u64::MAX)).key(key).await.unwrap().id();
         self.wait_for_review(run).await
     }
 
@@ -359,23 +359,23 @@ async fn start_again_validates_the_input_and_creates_a_new_run() {
     let run = shop.engine.start(order("visa-4111".to_owned(), 5)).key("a").await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
     let anna = shop.as_role("anna", Role::Operator);
-    let again = anna.start_again(run.run(), r#"{"card":"4222","cents":6}"#, Some("a-2"), "a typo in the card").await;
+    let again = anna.start_again(run.id(), r#"{"card":"4222","cents":6}"#, Some("a-2"), "a typo in the card").await;
     let again = again.unwrap().unwrap();
     assert_eq!(shop.outcome(again).await, RunOutcome::Completed(7));
     assert_eq!(shop.engine.run::<order>(again).await.unwrap().key(), "a-2");
-    let page = anna.run(run.run(), false).await.unwrap();
+    let page = anna.run(run.id(), false).await.unwrap();
     assert!(page.deeds[0].deed.detail.contains(&again.to_string()), "the old run names the new one");
-    let no_object = anna.start_again(run.run(), "[1]", None, "x").await.unwrap().unwrap_err();
+    let no_object = anna.start_again(run.id(), "[1]", None, "x").await.unwrap().unwrap_err();
     assert!(no_object.to_string().contains("no JSON object"), "{no_object}");
     for (input, fragment) in [
         (r#"{"card":"4222","cents":"six"}"#, "`cents` must be a whole number"),
         (r#"{"card":"4222"}"#, "`cents` is missing. An input of this saga looks like {\"card\":\"...\",\"cents\":17}"),
     ] {
-        let wrong = anna.start_again(run.run(), input, None, "x").await.unwrap().unwrap_err().to_string();
+        let wrong = anna.start_again(run.id(), input, None, "x").await.unwrap().unwrap_err().to_string();
         assert!(wrong.contains(fragment), "{wrong}");
     }
     let taken =
-        anna.start_again(run.run(), r#"{"card":"4222","cents":6}"#, Some("a-2"), "x").await.unwrap().unwrap_err();
+        anna.start_again(run.id(), r#"{"card":"4222","cents":6}"#, Some("a-2"), "x").await.unwrap().unwrap_err();
     assert!(
         taken.to_string().contains(&format!("the key `a-2` belongs to run {again}, which was started by anna at")),
         "{taken}"
@@ -390,10 +390,10 @@ async fn a_purge_removes_old_runs_and_keeps_their_audit_records() {
     let run = shop.engine.start(order("visa-4111".to_owned(), 5)).key("a").await.unwrap();
     let _ = run.outcome().await.unwrap();
     let open = shop.engine.start(sleeper(1)).await.unwrap();
-    assert!(ada.note(run.run(), None, "a good guest").await.unwrap().is_accepted());
+    assert!(ada.note(run.id(), None, "a good guest").await.unwrap().is_accepted());
     assert_eq!(ada.purge(Duration::from_secs(60), "monthly").await.unwrap().unwrap(), []);
     tokio::time::sleep(Duration::from_millis(2)).await;
-    assert_eq!(ada.purge(Duration::from_millis(1), "monthly").await.unwrap().unwrap(), [run.run()]);
+    assert_eq!(ada.purge(Duration::from_millis(1), "monthly").await.unwrap().unwrap(), [run.id()]);
     assert!(run.status().await.is_err() && open.status().await.is_ok());
     assert_eq!(shop.audit_log().await, ["ada note", "ada purge", "ada purge"]);
 }
@@ -445,16 +445,16 @@ async fn concurrent_start_again_requests_start_one_run() {
     let (anna, bert) = (shop.as_role("anna", Role::Operator), shop.as_role("bert", Role::Operator));
     let input = r#"{"card":"4222","cents":6}"#;
     let (first, second) = tokio::join!(
-        anna.start_again_once(run.run(), input, Some("a-2"), "a typo", 0),
-        bert.start_again_once(run.run(), input, Some("a-3"), "a typo", 0)
+        anna.start_again_once(run.id(), input, Some("a-2"), "a typo", 0),
+        bert.start_again_once(run.id(), input, Some("a-3"), "a typo", 0)
     );
     let (first, second) = (first.unwrap().unwrap(), second.unwrap().unwrap_err());
     assert!(
         matches!(&second, Answer::Already { by, what, .. } if by == "anna" && what.contains(&first.to_string())),
         "{second}"
     );
-    assert_eq!(bert.restarts(run.run()).await.unwrap().len(), 1);
-    assert!(bert.start_again_once(run.run(), input, Some("a-3"), "one more", 1).await.unwrap().is_ok());
+    assert_eq!(bert.restarts(run.id()).await.unwrap().len(), 1);
+    assert!(bert.start_again_once(run.id(), input, Some("a-3"), "one more", 1).await.unwrap().is_ok());
 }
 
 #[tokio::test]
@@ -465,7 +465,7 @@ async fn a_truncated_search_reports_how_far_back_it_looked() {
     let anna = shop.as_role("anna", Role::Operator);
     let by_text = anna.search("old").await.unwrap();
     assert_eq!((by_text.runs.len(), by_text.since), (1, None));
-    let definition = shop.store.run(run.run()).await.unwrap().unwrap().definition;
+    let definition = shop.store.run(run.id()).await.unwrap().unwrap().definition;
     let ended = |_| {
         let run = RunId::fresh();
         Write::Create(NewRun {
@@ -493,5 +493,5 @@ async fn a_truncated_search_reports_how_far_back_it_looked() {
     let by_text = anna.search("old").await.unwrap();
     assert!(by_text.runs.is_empty() && by_text.since.is_some(), "{by_text:?}");
     let by_key = anna.search("an old one").await.unwrap();
-    assert_eq!(by_key.runs.iter().map(|found| found.run).collect::<Vec<_>>(), [run.run()]);
+    assert_eq!(by_key.runs.iter().map(|found| found.run).collect::<Vec<_>>(), [run.id()]);
 }

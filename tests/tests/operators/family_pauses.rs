@@ -79,9 +79,9 @@ async fn a_missing_payment_pauses_the_family_until_any_member_is_resumed() {
         let (engine, anna) = (engine(&harness).await, harness.anna());
         let run = engine.start(purchase()).await.unwrap();
         let_workers_run().await;
-        let billed = child_of::<billing>(&engine, run.run(), 0).await;
-        let paid = child_of::<payment>(&engine, billed.run(), 0).await;
-        let shipping = child_of::<delivery>(&engine, run.run(), 1).await;
+        let billed = child_of::<billing>(&engine, run.id(), 0).await;
+        let paid = child_of::<payment>(&engine, billed.id(), 0).await;
+        let shipping = child_of::<delivery>(&engine, run.id(), 1).await;
         let missing = Report::not_applied::<charge>(harness.remote.keys("charge").remove(0));
         harness.program(Role::Operator).report(missing.clone()).await.unwrap();
         shipping.send(Go).await.unwrap();
@@ -89,9 +89,9 @@ async fn a_missing_payment_pauses_the_family_until_any_member_is_resumed() {
         assert_eq!(harness.remote.count("ship"), 0);
 
         let (resumed, review) =
-            ([run.run(), paid.run(), shipping.run()][resumed], harness.review(paid.run()).await.review);
+            ([run.id(), paid.id(), shipping.id()][resumed], harness.review(paid.id()).await.review);
         assert_refused(anna.resume_run(resumed, "").await.unwrap(), "settle the review about it");
-        assert_done(anna.decide(paid.run(), review, Decision::MarkUndone, "paid by transfer", None).await.unwrap());
+        assert_done(anna.decide(paid.id(), review, Decision::MarkUndone, "paid by transfer", None).await.unwrap());
         assert_done(anna.resume_run(resumed, "").await.unwrap());
         harness.program(Role::Operator).report(missing).await.unwrap();
         assert_eq!(outcome!(run), RunOutcome::Completed(()));
@@ -107,11 +107,11 @@ async fn a_report_pauses_the_family_even_if_its_review_already_exists() {
     let_workers_run().await;
     let effect = anna.effect(&harness.remote.keys("charge")[0]).await.unwrap().unwrap();
     assert_done(anna.dispute(&effect, Discrepancy::OnlyHere, "no line", "the statement").await.unwrap());
-    assert!(!anna.is_paused(run.run()).await.unwrap());
+    assert!(!anna.is_paused(run.id()).await.unwrap());
     harness.program(Role::Operator).report(Report::not_applied::<charge>(&effect.key)).await.unwrap();
-    child_of::<delivery>(&engine, run.run(), 1).await.send(Go).await.unwrap();
+    child_of::<delivery>(&engine, run.id(), 1).await.send(Go).await.unwrap();
     let_workers_run().await;
-    assert_eq!((harness.remote.count("ship"), anna.is_paused(run.run()).await.unwrap()), (0, true));
+    assert_eq!((harness.remote.count("ship"), anna.is_paused(run.id()).await.unwrap()), (0, true));
 }
 
 #[tokio::test(start_paused = true)]
@@ -126,8 +126,8 @@ async fn a_failure_reported_before_a_grandchilds_reply_pauses_the_family() {
     let_workers_run().await;
     harness.remote.release("charge");
     let_workers_run().await;
-    assert!(harness.anna().is_paused(run.run()).await.unwrap());
-    assert_done(harness.anna().cancel(run.run(), "not paid").await.unwrap());
+    assert!(harness.anna().is_paused(run.id()).await.unwrap());
+    assert_done(harness.anna().cancel(run.id(), "not paid").await.unwrap());
     assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
 }
 
@@ -138,24 +138,24 @@ async fn a_pause_reaches_a_child_during_an_attempt_of_its_parent() {
     let (engine, anna) = (engine(&harness).await, harness.anna());
     let run = engine.start(busy_parent()).await.unwrap();
     let_workers_run().await;
-    let child_run = child_of::<instalment>(&engine, run.run(), 0).await;
-    assert_done(anna.pause_run(run.run(), "suspected fraud").await.unwrap());
+    let child_run = child_of::<instalment>(&engine, run.id(), 0).await;
+    assert_done(anna.pause_run(run.id(), "suspected fraud").await.unwrap());
     child_run.send(Go).await.unwrap();
     let_workers_run().await;
     harness.remote.release("charge");
     let_workers_run().await;
     assert_eq!(harness.remote.count("charge"), 1);
     assert!(child_run.status().await.unwrap().to_string().contains("suspected fraud"));
-    assert_refused(anna.resume_run(child_run.run(), "").await.unwrap(), &format!("resume run {}", run.run()));
+    assert_refused(anna.resume_run(child_run.id(), "").await.unwrap(), &format!("resume run {}", run.id()));
 
     // The child's own pause remains after its parent is resumed.
-    assert_done(anna.pause_run(child_run.run(), "wrong sum").await.unwrap());
+    assert_done(anna.pause_run(child_run.id(), "wrong sum").await.unwrap());
     let_workers_run().await;
     assert!(child_run.status().await.unwrap().to_string().contains("suspected fraud; and by anna: wrong sum"));
-    assert_done(anna.resume_run(run.run(), "").await.unwrap());
+    assert_done(anna.resume_run(run.id(), "").await.unwrap());
     let_workers_run().await;
     assert_eq!(harness.remote.count("charge"), 1);
-    assert_done(anna.resume_run(child_run.run(), "").await.unwrap());
+    assert_done(anna.resume_run(child_run.id(), "").await.unwrap());
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }
@@ -166,7 +166,7 @@ async fn paused_in_an_unwind(harness: &Harness) -> (Engine<FakeRemote>, Handle<d
     let engine = engine(harness).await;
     let run = engine.start(declined()).await.unwrap();
     let_workers_run().await;
-    assert_done(harness.anna().pause_run(run.run(), "wait").await.unwrap());
+    assert_done(harness.anna().pause_run(run.id(), "wait").await.unwrap());
     let_workers_run().await;
     harness.remote.release("refund");
     let_workers_run().await;
@@ -181,12 +181,12 @@ async fn a_cancel_ends_a_pause_in_an_unwind() {
         let (_engine, run) = paused_in_an_unwind(&harness).await;
         match by_a_program {
             true => drop(run.cancel("anna", "go on").await.unwrap()),
-            false => assert_done(harness.anna().cancel(run.run(), "go on").await.unwrap()),
+            false => assert_done(harness.anna().cancel(run.id(), "go on").await.unwrap()),
         }
         let_workers_run().await;
         let_workers_run().await;
         assert!(run.status().await.unwrap().state.is_terminal());
-        assert_eq!(harness.remote.left(run.run()), 0);
+        assert_eq!(harness.remote.left(run.id()), 0);
     }
 }
 
@@ -197,7 +197,7 @@ async fn the_deadline_ends_a_pause_in_an_unwind() {
     tokio::time::sleep(seconds(300)).await;
     assert_eq!(harness.remote.count("unreserve"), 0);
     assert!(matches!(outcome!(run), RunOutcome::Refused(_)));
-    assert_eq!(harness.remote.left(run.run()), 0);
+    assert_eq!(harness.remote.left(run.id()), 0);
 }
 
 #[tokio::test(start_paused = true)]
@@ -205,7 +205,7 @@ async fn the_deadline_ends_a_pause_that_no_worker_has_consumed() {
     let harness = Harness::new();
     harness.remote.script("refund", &[Act::Hang]);
     let stopped = engine(&harness).await;
-    let run = stopped.start(declined()).await.unwrap().run();
+    let run = stopped.start(declined()).await.unwrap().id();
     let_workers_run().await;
     stopped.stop(seconds(1)).await;
     assert_done(harness.anna().pause_run(run, "wait").await.unwrap());
@@ -240,13 +240,13 @@ async fn a_cancel_ends_the_pause_of_an_already_recalled_child() {
     let engine = harness.worker().saga::<impatient>().saga::<outfitting>().start().await.unwrap();
     let run = engine.start(impatient()).await.unwrap();
     saga_faults::wait_until!(harness.remote.count("refund") == 1, seconds = 120);
-    assert_done(harness.anna().pause_run(run.run(), "to look at it").await.unwrap());
+    assert_done(harness.anna().pause_run(run.id(), "to look at it").await.unwrap());
     let_workers_run().await;
     harness.remote.release("refund");
     let_workers_run().await;
     assert_eq!(harness.remote.count("unreserve"), 0);
 
-    assert_done(harness.anna().cancel(run.run(), "not wanted").await.unwrap());
+    assert_done(harness.anna().cancel(run.id(), "not wanted").await.unwrap());
     assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
     assert_eq!(harness.remote.count("unreserve"), 1);
 }
@@ -271,7 +271,7 @@ async fn a_pause_during_the_last_step_delays_the_next_turn() {
     harness.remote.always("read meter", Act::Hold);
     let (engine, anna) = (harness.worker().saga::<metering>().start().await.unwrap(), harness.anna());
     let run = engine.start(metering(2)).await.unwrap();
-    let first_turn = run.run();
+    let first_turn = run.id();
     wait_until!(harness.remote.count("read meter") == 1);
     assert_done(anna.pause_run(first_turn, "the readings look wrong").await.unwrap());
     harness.remote.release("read meter");

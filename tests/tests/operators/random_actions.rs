@@ -17,7 +17,7 @@ use saga_faults::person;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-const HOTEL: Limit = Limit::named("hotel").at_once(1).rate(3, seconds(1));
+const HOTEL: Limit = Limit::named("hotel").max_concurrent(1).rate(3, seconds(1));
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(ask = "support")]
@@ -153,7 +153,7 @@ impl Scenario {
             self.harness.remote.script(step, &acts);
         }
         let mut workers = vec![self.worker().await, self.worker().await];
-        let run = workers[0].start(journey(1)).await.unwrap().run();
+        let run = workers[0].start(journey(1)).await.unwrap().id();
         for _ in 0..25 {
             tokio::time::sleep(millis(self.random_below(12_000) as u32)).await;
             if self.random_below(8) == 0 {

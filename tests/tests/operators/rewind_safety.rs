@@ -179,7 +179,7 @@ async fn a_rewind_that_would_miss_or_double_an_effect_is_refused() {
         let harness = Harness::new();
         let engine = engine(&harness).await;
         let run = engine.start(parcel(fate)).await.unwrap();
-        let rewind = preview(&harness, run.run(), step).await;
+        let rewind = preview(&harness, run.id(), step).await;
         assert_refused(harness.anna().rewind(&rewind, "wrong data").await.unwrap(), reason);
     }
 }
@@ -190,7 +190,7 @@ async fn a_step_in_flight_counts_as_applied() {
     harness.remote.always("hand_out", Act::Hold);
     let engine = engine(&harness).await;
     let run = engine.start(parcel(Parcel::HandedOut)).await.unwrap();
-    let rewind = preview(&harness, run.run(), "hand_out").await;
+    let rewind = preview(&harness, run.id(), "hand_out").await;
     assert_refused(
         harness.anna().rewind(&rewind, "wrong data").await.unwrap(),
         "consumed the earlier effect of `wrap`",
@@ -202,11 +202,11 @@ async fn the_published_state_follows_a_rewind() {
     let harness = Harness::new();
     let engine = engine(&harness).await;
     let run = engine.start(parcel(Parcel::Unwrapped)).await.unwrap();
-    let rewind = preview(&harness, run.run(), "reserve").await;
-    assert_done(harness.anna().pause_run(run.run(), "x").await.unwrap());
+    let rewind = preview(&harness, run.id(), "reserve").await;
+    assert_done(harness.anna().pause_run(run.id(), "x").await.unwrap());
     assert_done(harness.anna().rewind(&rewind, "wrong data").await.unwrap());
     let_workers_run().await;
-    assert_eq!(engine.inspect(run.run()).await.unwrap().shown.unwrap().text(), "1");
+    assert_eq!(engine.inspect(run.id()).await.unwrap().shown.unwrap().text(), "1");
 }
 
 #[tokio::test(start_paused = true)]
@@ -214,7 +214,7 @@ async fn a_rewind_does_not_repeat_the_detached_run_of_a_grandchild() {
     let harness = Harness::new();
     let engine = engine(&harness).await;
     let run = engine.start(tour(vec![], true)).await.unwrap();
-    let rewind = preview(&harness, run.run(), "reserve").await;
+    let rewind = preview(&harness, run.id(), "reserve").await;
     assert_refused(harness.anna().rewind(&rewind, "wrong data").await.unwrap(), "its child `agency` starts `deposit`");
 }
 
@@ -225,7 +225,7 @@ async fn the_preview_and_approval_threshold_include_all_children() {
         let engine = engine(&harness).await;
         let run = engine.start(tour(deposits, false)).await.unwrap();
         let_workers_run().await;
-        let rewind = preview(&harness, run.run(), "reserve").await;
+        let rewind = preview(&harness, run.id(), "reserve").await;
         let stays = rewind.plan.iter().filter(|planned| planned.plan == Plan::Keep);
         assert_eq!(stays.map(|kept| (kept.call.0, &*kept.step)).collect::<Vec<_>>(), [(2, "remind"), (1, "remind")]);
         let amounts = serde_json::to_value(&rewind).unwrap()["amounts"].clone();
@@ -242,13 +242,13 @@ async fn abandoning_a_parent_of_a_large_payment_needs_two_people() {
         harness.remote.always("unreserve", Act::Refuse);
         let engine = harness.worker().saga::<prepaid>().saga::<deposit>().start().await.unwrap();
         let run = engine.start(prepaid(cents)).await.unwrap();
-        let review = harness.review(run.run()).await;
+        let review = harness.review(run.id()).await;
         let offer = review.offers.iter().find(|offer| offer.action == Action::Abandon).unwrap();
         assert_eq!(offer.two_people, needs_two);
         let ada = harness.person("ada", Role::Admin);
-        let answer = ada.decide(run.run(), review.review, Decision::Abandon, "given up", None).await.unwrap();
+        let answer = ada.decide(run.id(), review.review, Decision::Abandon, "given up", None).await.unwrap();
         assert_eq!(matches!(answer, Answer::Proposed { .. }), needs_two, "{answer}");
-        let records = ada.run(run.run(), false).await.unwrap().deeds;
+        let records = ada.run(run.id(), false).await.unwrap().deeds;
         assert!(records[0].deed.detail.contains("0 charge of run "), "{records:?}");
     }
 }
@@ -259,7 +259,7 @@ async fn a_childs_large_payment_still_needs_two_people_after_a_failed_undo() {
     harness.remote.always("refund", Act::Refuse);
     let (engine, ada, bob) =
         (engine(&harness).await, harness.person("ada", Role::Admin), harness.person("bob", Role::Admin));
-    let run = engine.start(tour(vec![50_000], false)).await.unwrap().run();
+    let run = engine.start(tour(vec![50_000], false)).await.unwrap().id();
     let rewind = preview(&harness, run, "deposit").await;
     let child = engine.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
     assert!(matches!(ada.rewind(&rewind, "wrong data").await.unwrap(), Answer::Proposed { .. }));
@@ -282,7 +282,7 @@ async fn a_child_with_after_undo_can_race_and_be_rewound() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<seat_in_time>().saga::<seat>().saga::<apology>().start().await.unwrap();
     let run = engine.start(seat_in_time()).await.unwrap();
-    let rewind = preview(&harness, run.run(), "seat").await;
+    let rewind = preview(&harness, run.id(), "seat").await;
     assert_done(harness.anna().rewind(&rewind, "the wrong seat").await.unwrap());
     let_workers_run().await;
     assert_eq!((harness.remote.made("reserve"), harness.remote.count("remind")), (2, 1));
@@ -293,7 +293,7 @@ async fn the_preview_lists_the_remaining_effects_of_a_losing_branch() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<reminded>().start().await.unwrap();
     let run = engine.start(reminded()).await.unwrap();
-    let rewind = preview(&harness, run.run(), "reserve").await;
+    let rewind = preview(&harness, run.id(), "reserve").await;
     let plan: Vec<_> = rewind.plan.iter().map(|planned| (&*planned.step, planned.plan)).collect();
     assert_eq!(plan, [("reserve", Plan::Undo), ("remind", Plan::Keep)]);
 }

@@ -27,7 +27,7 @@ async fn start_waiting_trip(harness: &Harness, cents: u64) -> (Engine<FakeRemote
 }
 
 async fn preview_rewind(harness: &Harness, run: &Handle<trip>, to: u32) -> RewindPreview {
-    harness.anna().preview_rewind(run.run(), CallNumber(to)).await.unwrap()
+    harness.anna().preview_rewind(run.id(), CallNumber(to)).await.unwrap()
 }
 
 async fn assert_completes(run: &Handle<trip>) {
@@ -70,10 +70,10 @@ async fn a_rewind_survives_a_worker_crash_at_each_request() {
         let engine = harness.worker().saga::<trip>().start().await.unwrap();
         let_workers_run().await;
         // An unknown outcome of the charge opens a review.
-        for review in harness.reviews(run.run()).await {
+        for review in harness.reviews(run.id()).await {
             assert_done(harness.anna().decide(review.run, review.review, Decision::Retry, "", None).await.unwrap());
         }
-        assert_completes(&engine.run::<trip>(run.run()).await.unwrap()).await;
+        assert_completes(&engine.run::<trip>(run.id()).await.unwrap()).await;
         let remote = &harness.remote;
         assert_eq!(
             (remote.made("charge"), remote.standing("charge"), remote.standing("reserve")),
@@ -89,10 +89,10 @@ async fn a_cancel_after_a_rewind_undoes_each_effect_once() {
     let (_engine, run) = start_waiting_trip(&harness, 5).await;
     assert_done(harness.anna().rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
     let_workers_run().await;
-    assert_done(harness.anna().cancel(run.run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(run.id(), "x").await.unwrap());
     drop(outcome!(run));
     assert_eq!(harness.remote.sent()[7..], ["unreserve", "refund", "unreserve"]);
-    assert_eq!(harness.remote.left(run.run()), 0);
+    assert_eq!(harness.remote.left(run.id()), 0);
 }
 
 #[tokio::test(start_paused = true)]
@@ -101,7 +101,7 @@ async fn a_failed_undo_in_a_rewind_opens_a_review_before_any_repeat() {
     let (_engine, run) = start_waiting_trip(&harness, 5).await;
     harness.remote.script("refund", &[Act::Refuse]);
     assert_done(harness.anna().rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
-    let review = harness.review(run.run()).await;
+    let review = harness.review(run.id()).await;
     let_workers_run().await;
     assert_eq!((review.reason, harness.remote.count("charge")), (Reason::UndoRefused, 1));
     assert_done(harness.anna().decide(review.run, review.review, Decision::Retry, "", None).await.unwrap());
@@ -156,19 +156,19 @@ async fn a_paused_run_finishes_its_attempt_and_stays_paused_across_workers() {
     let harness = Harness::new();
     harness.remote.always("charge", Act::Hold);
     let ((engine, run), anna) = (start_waiting_trip(&harness, 5).await, harness.anna());
-    assert_done(anna.pause_run(run.run(), "the guest calls back").await.unwrap());
-    assert_refused(anna.pause_run(run.run(), "x").await.unwrap(), "paused already");
+    assert_done(anna.pause_run(run.id(), "the guest calls back").await.unwrap());
+    assert_refused(anna.pause_run(run.id(), "x").await.unwrap(), "paused already");
     harness.remote.release("charge");
     let_workers_run().await;
     engine.stop(seconds(1)).await;
     let engine = harness.worker().saga::<trip>().start().await.unwrap();
-    let run = engine.run::<trip>(run.run()).await.unwrap();
+    let run = engine.run::<trip>(run.id()).await.unwrap();
     run.send(Go).await.unwrap();
     let_workers_run().await;
     assert_eq!(harness.remote.sent(), ["reserve", "charge"]);
     let status = run.status().await.unwrap().to_string();
     assert!(status.contains("anna") && status.contains("the guest calls back"), "{status}");
-    assert_done(anna.resume_run(run.run(), "").await.unwrap());
+    assert_done(anna.resume_run(run.id(), "").await.unwrap());
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }
@@ -177,19 +177,19 @@ async fn a_paused_run_finishes_its_attempt_and_stays_paused_across_workers() {
 async fn a_cancel_ends_a_pause() {
     let harness = Harness::new();
     let (_engine, run) = start_waiting_trip(&harness, 5).await;
-    assert_done(harness.anna().pause_run(run.run(), "x").await.unwrap());
+    assert_done(harness.anna().pause_run(run.id(), "x").await.unwrap());
     let_workers_run().await;
-    assert_done(harness.anna().cancel(run.run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(run.id(), "x").await.unwrap());
     drop(outcome!(run));
-    assert_eq!(harness.remote.left(run.run()), 0);
+    assert_eq!(harness.remote.left(run.id()), 0);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_viewer_cannot_pause_resume_or_rewind() {
     let harness = Harness::new();
     let ((_engine, run), eve) = (start_waiting_trip(&harness, 5).await, harness.person("eve", Role::Viewer));
-    assert_refused(eve.pause_run(run.run(), "x").await.unwrap(), "viewer");
-    assert_refused(eve.resume_run(run.run(), "x").await.unwrap(), "viewer");
+    assert_refused(eve.pause_run(run.id(), "x").await.unwrap(), "viewer");
+    assert_refused(eve.resume_run(run.id(), "x").await.unwrap(), "viewer");
     assert_refused(eve.rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap(), "viewer");
     assert_eq!(
         harness.audit_log().await,

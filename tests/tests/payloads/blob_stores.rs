@@ -147,7 +147,7 @@ impl Setup {
     /// blob consists only of the piece "prices" and the list of pieces.
     async fn unmarked_export(&self, store: &Arc<MemoryStore>, bucket: &Bucket) -> Handle<export> {
         let run = self.waiting_export(store, bucket).await;
-        bucket.pieces().retain(|(owner, _), (_, bytes)| *owner != run.run() || !bytes.starts_with(b"{"));
+        bucket.pieces().retain(|(owner, _), (_, bytes)| *owner != run.id() || !bytes.starts_with(b"{"));
         let registers = store.registers().unwrap();
         for (name, value) in registers.registers_from("", 99).await.unwrap() {
             registers.swap_register(&name, Some(value), None).await.unwrap();
@@ -198,7 +198,7 @@ async fn a_folder_that_stays_unmounted_opens_a_review() {
     assert_eq!((review.reason, review.last.code.as_deref()), (Reason::ForwardExhausted, Some("blob_store_failed")));
     assert!(review.last.message.contains("bucket"), "{}", review.last.message);
     *bucket.pieces() = mounted;
-    worker.decide(run.run(), review.review, Decision::Retry, "anna", "mounted").await.unwrap();
+    worker.decide(run.id(), review.review, Decision::Retry, "anna", "mounted").await.unwrap();
     assert_completes(&run).await;
     assert_eq!(setup.remote.sent(), ["reserve"]);
 }
@@ -342,7 +342,7 @@ async fn reading_a_purged_or_incomplete_blob_is_a_refusal() {
     let file = serde_json::json!({ "run": RunId::fresh(), "sha256": "ab".repeat(32), "size": 6 });
     let file: Blob = serde_json::from_value(file).unwrap();
     assert!(matches!(worker.read_blob(&file).await, Err(BlobError::Missing(_))));
-    for run in [run.run(), worker.start(import(file)).await.unwrap().run()] {
+    for run in [run.id(), worker.start(import(file)).await.unwrap().id()] {
         sleep(minutes(1)).await;
         assert_eq!(worker.store().run(run).await.unwrap().unwrap().state.name(), "refused");
     }
@@ -363,7 +363,7 @@ async fn stores_that_share_a_bucket_remove_only_their_own_blobs() {
     purged.send(Go).await.unwrap();
     purge(&production).await;
     sleep(hours(1)).await;
-    assert_eq!(bucket.runs(), [own.run(), kept.run()].into());
+    assert_eq!(bucket.runs(), [own.id(), kept.id()].into());
 }
 
 #[tokio::test(start_paused = true)]
@@ -376,7 +376,7 @@ async fn only_the_store_that_has_their_runs_adopts_unmarked_blobs() {
     let old = setup.unmarked_export(&production, &bucket).await;
     bucket.put(orphan, "younger", vec![1]).await.unwrap();
     setup.clean(staging, &bucket).await;
-    assert_eq!(bucket.runs(), [own.run(), orphan, old.run()].into());
+    assert_eq!(bucket.runs(), [own.id(), orphan, old.id()].into());
 
     let _worker = setup.worker(production.clone(), &bucket).await;
     old.send(Go).await.unwrap();
@@ -385,7 +385,7 @@ async fn only_the_store_that_has_their_runs_adopts_unmarked_blobs() {
     Blobs::new(bucket.clone()).clean(&*production, hours(1)).await.unwrap();
     purge(&production).await;
     sleep(hours(2)).await;
-    assert_eq!(bucket.runs(), [own.run()].into());
+    assert_eq!(bucket.runs(), [own.id()].into());
 }
 
 #[tokio::test(start_paused = true)]
@@ -403,7 +403,7 @@ async fn a_copy_of_a_store_without_markers_keeps_later_blobs() {
 async fn a_restored_copy_removes_nothing() {
     let setup = Setup::new();
     let (production, bucket) = (setup.store(), setup.bucket());
-    let shared = start_note(production.clone(), &bucket).await.run();
+    let shared = start_note(production.clone(), &bucket).await.id();
     let copy = Arc::new(production.fork(setup.clock.clone()));
     start_note(production, &bucket).await;
 
@@ -458,7 +458,7 @@ fn without_registers(store: Arc<MemoryStore>) -> Arc<dyn Store> {
 async fn a_copy_removes_nothing_once_a_worker_has_marked_client_blobs() {
     let setup = Setup::new();
     let (production, bucket) = (setup.store(), setup.bucket());
-    let shared = start_note(production.clone(), &bucket).await.run();
+    let shared = start_note(production.clone(), &bucket).await.id();
     let copy = Arc::new(production.fork(setup.clock.clone()));
     start_note(without_registers(production.clone()), &bucket).await;
     setup.clean(production, &bucket).await;
@@ -480,5 +480,5 @@ async fn a_store_without_registers_removes_only_its_own_runs_blobs() {
     own.send(Go).await.unwrap();
     purge(&store).await;
     sleep(hours(2)).await;
-    assert_eq!(bucket.runs(), [other.run()].into());
+    assert_eq!(bucket.runs(), [other.id()].into());
 }

@@ -323,7 +323,7 @@ async fn inputs_in_a_blob_store_are_compared_by_meaning_also_after_a_rewind() {
     let mut order = Deployment::start(old, first::order(plain()), "").await;
     order.deploy(|site| second::worker(site).blobs(BLOBS.with(Blobs::clone))).await;
     assert!(!order.engine().start(second::order(upgraded())).key("order").await.unwrap().is_new());
-    let (anna, run) = (order.operators().anna(), order.run.run());
+    let (anna, run) = (order.operators().anna(), order.run.id());
     let (hold, _) = anna.rewind_targets(run).await.unwrap().into_iter().find(|(call, _)| call.0 == 1).unwrap();
     assert_done(anna.rewind(&anna.preview_rewind(run, hold).await.unwrap(), "test").await.unwrap());
     let_workers_run().await;

@@ -72,7 +72,7 @@ async fn payloads_are_stored_encoded_and_round_trip_exactly() {
     let (store, remote) = (Arc::new(MemoryStore::new()), FakeRemote::default());
     let text = "secret \u{0}\u{1F980} \"quoted\" \\u0000".to_owned();
     let first = engine(&store, &remote, cipher(7)).await;
-    let run = first.start(echo(text.clone())).await.unwrap().run();
+    let run = first.start(echo(text.clone())).await.unwrap().id();
     let other = first.start(approval("secret".to_owned())).await.unwrap();
     other.send(Decision::Approve).await.unwrap();
     assert_eq!(other.outcome().await.unwrap(), RunOutcome::Completed(7));
@@ -83,7 +83,7 @@ async fn payloads_are_stored_encoded_and_round_trip_exactly() {
     assert_eq!(handle.outcome().await.unwrap(), RunOutcome::Completed((text.clone(), u64::MAX)));
     let shown = handle.steps().await.unwrap().remove(0);
     assert_eq!(shown.inputs[1].1, concat!(r#""secret \u0000"#, "\u{1F980}", r#" \"quoted\" \\u0000""#));
-    for run in [run, other.run()] {
+    for run in [run, other.id()] {
         let stored = stored(&store, run).await;
         assert!(stored.contains("\"coded\":"), "{stored}");
         for field in ["inputs", "output", "value", "payload"] {
@@ -101,7 +101,7 @@ async fn a_signal_in_the_inbox_is_encoded() {
     let client = Client::new(store.clone()).with_codec(cipher(7));
     let run = client.start(approval("secret".to_owned())).await.unwrap();
     run.send(Decision::Approve).await.unwrap();
-    let item = store.inbox(run.run(), 0, 9).await.unwrap().remove(0);
+    let item = store.inbox(run.id(), 0, 9).await.unwrap().remove(0);
     let text = String::from_utf8(item.body).unwrap();
     assert!(text.contains("coded") && !text.contains("Approve"), "{text}");
     let _engine = engine(&store, &remote, cipher(7)).await;
@@ -114,10 +114,10 @@ async fn starts_are_idempotent_despite_nondeterministic_encoding() {
     let before = Client::new(store.clone()).start(approval("old".to_owned())).key("before").await.unwrap();
     let engine = engine(&store, &remote, cipher(7)).await;
     let client = Client::new(store.clone()).with_codec(cipher(7));
-    let run = engine.start(approval("a".to_owned())).key("k").await.unwrap().run();
-    assert_eq!(engine.start(approval("a".to_owned())).key("k").await.unwrap().run(), run);
-    assert_eq!(client.start(approval("a".to_owned())).key("k").await.unwrap().run(), run);
-    assert_eq!(client.start(approval("old".to_owned())).key("before").await.unwrap().run(), before.run());
+    let run = engine.start(approval("a".to_owned())).key("k").await.unwrap().id();
+    assert_eq!(engine.start(approval("a".to_owned())).key("k").await.unwrap().id(), run);
+    assert_eq!(client.start(approval("a".to_owned())).key("k").await.unwrap().id(), run);
+    assert_eq!(client.start(approval("old".to_owned())).key("before").await.unwrap().id(), before.id());
     for (key, other) in [("k", "b"), ("before", "new")] {
         for error in [
             engine.start(approval(other.to_owned())).key(key).await.unwrap_err(),
@@ -140,11 +140,11 @@ async fn a_wrong_key_quarantines_the_run_and_loses_nothing() {
     let reason = run.status().await.unwrap().why.unwrap();
     let cause = "entry 1 (`started`): a stored payload cannot be decoded: encrypted with another key";
     assert_eq!(reason, format!("set aside: {cause}"));
-    let error = wrong.inspect(run.run()).await.unwrap_err();
+    let error = wrong.inspect(run.id()).await.unwrap_err();
     assert!(matches!(error, ClientError::Payload(PayloadError::Undecodable { .. })), "{error}");
     let error = wrong.start(approval("secret".to_owned())).key("k").await.unwrap_err();
     assert!(matches!(error, ClientError::Payload(PayloadError::Undecodable { .. })), "{error}");
-    let error = Client::new(store.clone()).inspect(run.run()).await.unwrap_err().to_string();
+    let error = Client::new(store.clone()).inspect(run.id()).await.unwrap_err().to_string();
     assert!(error.ends_with("it was written with a codec, and none is set here"), "{error}");
     assert!(remote.sent().is_empty());
     wrong.stop(Duration::ZERO).await;
@@ -175,7 +175,7 @@ async fn the_size_limit_applies_after_encoding() {
         async move { client.start(approval("x".repeat(text))).await }
     };
     let large = start(3 << 20, |length| Some(length / 10)).await.unwrap();
-    let first = store.journal(large.run(), 0, 1).await.unwrap().remove(0);
+    let first = store.journal(large.id(), 0, 1).await.unwrap().remove(0);
     assert!(first.body.len() < 1 << 20);
     let error = start(600 << 10, |length| Some(length * 2)).await.unwrap_err();
     assert!(matches!(error, ClientError::Inputs(_)) && error.to_string().contains("the limit is 1048576"), "{error}");
@@ -188,7 +188,7 @@ async fn an_operator_without_the_codec_cannot_store_plaintext() {
     use saga_core::operator::{OperatorClient, Role};
     let (store, remote) = (Arc::new(MemoryStore::new()), FakeRemote::default());
     let engine = engine(&store, &remote, cipher(7)).await;
-    let run = engine.start(approval("secret".to_owned())).await.unwrap().run();
+    let run = engine.start(approval("secret".to_owned())).await.unwrap().id();
     let admin = person("ada", Role::Admin);
     let again = async |client: OperatorClient| {
         client.operator(admin.clone()).start_again(run, r#"{"what":"secret"}"#, None, "a typo").await.unwrap()

@@ -109,24 +109,24 @@ async fn a_large_value_crosses_children_and_turns_despite_blob_store_failures() 
         client.start(outer(text.clone(), false)).key("a").await.unwrap_err().to_string().contains("is unavailable")
     );
     let run = client.start(outer(text.clone(), false)).key("a").await.unwrap();
-    assert_eq!(client.start(outer(text.clone(), false)).key("a").await.unwrap().run(), run.run());
+    assert_eq!(client.start(outer(text.clone(), false)).key("a").await.unwrap().id(), run.id());
     assert!(run.send(Go(text.clone())).await.unwrap_err().to_string().contains("the limit is 1048576"));
 
     backend.failures.store(2, Ordering::SeqCst);
     let _worker = worker(&store, &blobs).await;
     run.send(Go(String::new())).await.unwrap();
     assert!(run.outcome().await.unwrap() == RunOutcome::Completed(format!("{text}\"!")));
-    assert!(store.journal(run.run(), 0, 99).await.unwrap().iter().all(|entry| entry.body.len() < 999));
+    assert!(store.journal(run.id(), 0, 99).await.unwrap().iter().all(|entry| entry.body.len() < 999));
     assert!(
         without_blobs
-            .inspect(run.run())
+            .inspect(run.id())
             .await
             .unwrap_err()
             .to_string()
             .contains("it is in a blob store, but no blob store is configured")
     );
     let operator = OperatorClient::new(Arc::new(store)).operator(saga_faults::person("anna", Role::Admin));
-    let page = operator.run(run.run(), false).await.unwrap();
+    let page = operator.run(run.id(), false).await.unwrap();
     assert_eq!((page.broken, page.inputs.as_deref()), (None, Some("[large, and kept in the blob store]")));
 }
 
@@ -138,13 +138,13 @@ async fn a_corrupt_piece_quarantines_its_run_and_cleanup_removes_only_orphans() 
     let run = client.start(inner("a secret of some length".to_owned())).await.unwrap();
     backend.is_damaged.store(true, Ordering::SeqCst);
     let _worker = worker(&store, &blobs).await;
-    wait_until!(store.run(run.run()).await.unwrap().unwrap().quarantined.is_some_and(|why| why.contains("is damaged")));
+    wait_until!(store.run(run.id()).await.unwrap().unwrap().quarantined.is_some_and(|why| why.contains("is damaged")));
 
     let gone = RunId::fresh();
     backend.put(gone, "digest", vec![1]).await.unwrap();
     blobs.clean(&store, seconds(3_600)).await.unwrap();
     assert_eq!(backend.owners().await.unwrap().len(), 2, "a recent piece is kept, since its run may not be stored yet");
-    wait_until!(blobs.clean(&store, seconds(0)).await.is_ok() && backend.owners().await.unwrap() == [run.run()]);
+    wait_until!(blobs.clean(&store, seconds(0)).await.is_ok() && backend.owners().await.unwrap() == [run.id()]);
 }
 
 #[tokio::test]
@@ -160,7 +160,7 @@ async fn memory_and_sqlite_blob_stores_conform_and_a_purge_removes_blobs() {
         .unwrap();
     let run = engine.start(inner("a".to_owned())).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed("a\"!".to_owned()));
-    assert_eq!(store.owners().await.unwrap(), [run.run()]);
+    assert_eq!(store.owners().await.unwrap(), [run.id()]);
     let operator = OperatorClient::new(Arc::new(store.clone())).operator(saga_faults::person("anna", Role::Admin));
     wait_until!(operator.purge(seconds(0), "a test").await.is_ok() && store.owners().await.unwrap().is_empty());
     saga_core::blobs::conformance::check(&store).await;

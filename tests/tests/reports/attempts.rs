@@ -65,12 +65,12 @@ async fn the_failure_of_an_earlier_attempt_does_not_settle_a_later_one() {
     let harness = Harness::new();
     let (_engine, run, key, between) = start_retried_sale(&harness, Act::LoseReply).await;
     assert_eq!(report(&harness, Report::not_applied::<debit>(&key).at(between)).await, Reported::Agrees);
-    assert_eq!(harness.review(run.run()).await.reason, Reason::UnknownOutcome);
+    assert_eq!(harness.review(run.id()).await.reason, Reason::UnknownOutcome);
 
     let now = harness.store.now().await.unwrap();
     assert_eq!(
         report(&harness, Report::not_applied::<debit>(&key).at(now)).await,
-        Reported::Settles { run: run.run() }
+        Reported::Settles { run: run.id() }
     );
     assert!(matches!(outcome!(run), RunOutcome::Refused(_)));
 }
@@ -83,9 +83,9 @@ async fn a_failure_that_matches_several_attempts_leaves_the_review_open() {
     for unclear in [failed(), failed().at(Timestamp(1))] {
         let reported = report(&harness, unclear).await;
         assert!(format!("{reported:?}").starts_with("Inconclusive"), "{reported:?}");
-        assert_eq!(harness.review(run.run()).await.reason, Reason::UnknownOutcome);
+        assert_eq!(harness.review(run.id()).await.reason, Reason::UnknownOutcome);
     }
-    let history = harness.anna().run(run.run(), false).await.unwrap().moments;
+    let history = harness.anna().run(run.id(), false).await.unwrap().moments;
     assert!(history.last().unwrap().words.contains("one of its 2 attempts"), "{history:?}");
 }
 
@@ -111,7 +111,7 @@ async fn a_duplicate_failure_report_causes_no_retry_despite_clock_skew() {
         report(&harness, Report::not_applied::<remit>(&key).at(ahead).evidence("evt_1")).await;
         assert_eq!(harness.remote.count("remit"), 2);
     }
-    assert_eq!(harness.review(run.run()).await.reason, Reason::UnknownOutcome);
+    assert_eq!(harness.review(run.id()).await.reason, Reason::UnknownOutcome);
 }
 
 #[tokio::test(start_paused = true)]
@@ -120,7 +120,7 @@ async fn an_effect_of_a_failed_attempt_is_reviewed_as_doubled() {
         let harness = Harness::new();
         let (_engine, run, key, between) = start_retried_sale(&harness, second).await;
         report(&harness, Report::applied::<debit>(&key, &7).at(between)).await;
-        let [review] = &harness.reviews(run.run()).await[..] else { panic!("expected one review after {second:?}") };
+        let [review] = &harness.reviews(run.id()).await[..] else { panic!("expected one review after {second:?}") };
         assert_eq!(review.last.code.as_deref(), Some(Discrepancy::AmountDiffers.name()));
     }
 }
@@ -135,7 +135,7 @@ async fn conflicting_outputs_open_a_review_even_if_both_reports_are_pending() {
     }
     let _engine = harness.worker().saga::<sale>().start().await.unwrap();
     let_workers_run().await;
-    let [review] = &harness.reviews(run.run()).await[..] else { panic!("expected one review") };
+    let [review] = &harness.reviews(run.id()).await[..] else { panic!("expected one review") };
     assert!(review.last.message.contains("may have been applied twice"), "{review:?}");
     assert_eq!(report(&harness, Report::applied::<debit>(&key, &1)).await, Reported::Agrees);
 }
@@ -166,8 +166,8 @@ async fn a_missing_payment_of_an_earlier_turn_pauses_the_current_one() {
     let_workers_run().await;
     assert_eq!(harness.remote.count("ship"), 1);
 
-    let (anna, review) = (harness.anna(), harness.review(run.run()).await.review);
-    assert_done(anna.decide(run.run(), review, Decision::MarkUndone, "paid", None).await.unwrap());
+    let (anna, review) = (harness.anna(), harness.review(run.id()).await.review);
+    assert_done(anna.decide(run.id(), review, Decision::MarkUndone, "paid", None).await.unwrap());
     assert_done(anna.resume_run(run.status().await.unwrap().run, "").await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }
@@ -183,17 +183,17 @@ async fn a_corrected_payment_that_goes_missing_again_is_reviewed_again() {
         let bounce = Report::not_applied::<debit>(harness.remote.keys("debit").remove(0)).evidence(event);
         bounces.push(if is_dated { bounce.at(harness.store.now().await.unwrap()) } else { bounce });
         report(&harness, bounces.last().unwrap().clone()).await;
-        assert!(anna.is_paused(run.run()).await.unwrap(), "bounce {}", bounces.len());
-        let review = harness.review(run.run()).await.review;
-        assert_done(anna.decide(run.run(), review, Decision::MarkUndone, "collected again", None).await.unwrap());
-        assert_done(anna.resume_run(run.run(), "").await.unwrap());
+        assert!(anna.is_paused(run.id()).await.unwrap(), "bounce {}", bounces.len());
+        let review = harness.review(run.id()).await.review;
+        assert_done(anna.decide(run.id(), review, Decision::MarkUndone, "collected again", None).await.unwrap());
+        assert_done(anna.resume_run(run.id(), "").await.unwrap());
     }
     for repeated in bounces {
         report(&harness, repeated).await;
     }
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
-    assert_eq!(harness.reviews(run.run()).await, []);
+    assert_eq!(harness.reviews(run.id()).await, []);
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -221,7 +221,7 @@ async fn a_report_that_contradicts_the_decision_on_an_abandoned_child_opens_a_re
         let child = key.split(':').next().unwrap().parse().unwrap();
         let output = saga_core::Payload::of(&()).unwrap();
         let mark = if is_marked_applied { Decision::MarkApplied { output } } else { Decision::MarkNotApplied };
-        for (run, decision) in [(child, Decision::Abandon), (parent.run(), mark)] {
+        for (run, decision) in [(child, Decision::Abandon), (parent.id(), mark)] {
             let (ada, review) = (harness.person("ada", Role::Admin), harness.review(run).await.review);
             assert_done(ada.decide(run, review, decision, "checked", None).await.unwrap());
             let_workers_run().await;
@@ -245,5 +245,5 @@ async fn start_again_is_refused_for_the_child_of_an_open_run() {
     let_workers_run().await;
     let child = harness.remote.keys("debit")[0].split(':').next().unwrap().parse().unwrap();
     let answer = harness.anna().start_again(child, "{}", None, "once more").await.unwrap();
-    assert_refused(answer.unwrap_err(), &format!("it is a child of run {}", parent.run()));
+    assert_refused(answer.unwrap_err(), &format!("it is a child of run {}", parent.id()));
 }

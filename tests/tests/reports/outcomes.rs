@@ -38,12 +38,12 @@ async fn report(harness: &Harness, report: Report) -> Reported {
 async fn a_report_settles_an_unknown_outcome_idempotently() {
     let harness = Harness::new();
     let (_engine, run, key) = start_charged_order(&harness, Act::LoseReply).await;
-    assert_eq!(harness.review(run.run()).await.reason, Reason::UnknownOutcome);
+    assert_eq!(harness.review(run.id()).await.reason, Reason::UnknownOutcome);
     for _ in 0..2 {
-        assert_eq!(report(&harness, Report::applied::<charge>(&key, &41)).await, Reported::Settles { run: run.run() });
+        assert_eq!(report(&harness, Report::applied::<charge>(&key, &41)).await, Reported::Settles { run: run.id() });
     }
     let_workers_run().await;
-    assert_eq!(harness.reviews(run.run()).await, []);
+    assert_eq!(harness.reviews(run.id()).await, []);
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(41));
     assert_eq!(report(&harness, Report::applied::<charge>(&key, &41)).await, Reported::Agrees);
@@ -71,44 +71,44 @@ async fn a_report_may_overtake_the_reply() {
     harness.remote.release("charge");
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(7));
-    assert_eq!((harness.remote.count("charge"), harness.reviews(run.run()).await.len()), (1, 0));
+    assert_eq!((harness.remote.count("charge"), harness.reviews(run.id()).await.len()), (1, 0));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_payment_after_its_undo_opens_one_review_that_outlives_the_run() {
     let harness = Harness::new();
     let (_engine, run, key) = start_charged_order(&harness, Act::LoseRequest).await;
-    let (doubt, anna) = (harness.review(run.run()).await, harness.anna());
+    let (doubt, anna) = (harness.review(run.id()).await, harness.anna());
     let carl = harness.person("carl", Role::Approver);
     let decide_together = async |review: u32, decision: Decision| {
-        anna.decide(run.run(), review, decision, "asked the bank", None).await.unwrap();
-        let at = harness.review(run.run()).await.proposed.expect("a large amount needs two people").at;
-        assert_done(carl.approve(run.run(), review, at, "", None).await.unwrap());
+        anna.decide(run.id(), review, decision, "asked the bank", None).await.unwrap();
+        let at = harness.review(run.id()).await.proposed.expect("a large amount needs two people").at;
+        assert_done(carl.approve(run.id(), review, at, "", None).await.unwrap());
     };
     decide_together(doubt.review, Decision::Compensate).await;
     assert!(matches!(outcome!(run), RunOutcome::Refused(_)));
 
     let first = report(&harness, Report::applied::<charge>(&key, &7)).await;
     assert_eq!(report(&harness, Report::applied::<charge>(&key, &7)).await, first);
-    let [review] = &harness.reviews(run.run()).await[..] else { panic!("expected one review") };
-    assert_eq!(first, Reported::Contradicts { run: run.run(), review: review.review });
+    let [review] = &harness.reviews(run.id()).await[..] else { panic!("expected one review") };
+    assert_eq!(first, Reported::Contradicts { run: run.id(), review: review.review });
     assert_eq!((review.reason, review.owner.as_str()), (Reason::Discrepancy, "payments"));
 
     let ada = harness.person("ada", Role::Admin);
     let_workers_run().await;
     assert_eq!(ada.purge(seconds(1), "old").await.unwrap().unwrap(), [], "its review is open");
     decide_together(review.review, Decision::MarkUndone).await;
-    assert_eq!(harness.reviews(run.run()).await, []);
+    assert_eq!(harness.reviews(run.id()).await, []);
     let_workers_run().await;
-    assert_eq!(ada.purge(seconds(1), "old").await.unwrap().unwrap(), [run.run()]);
+    assert_eq!(ada.purge(seconds(1), "old").await.unwrap().unwrap(), [run.id()]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_late_report_agrees_unless_the_effect_is_newer_than_its_undo() {
     let harness = Harness::new();
     let (_engine, run, key) = start_charged_order(&harness, Act::Apply).await;
-    let before = harness.store.run(run.run()).await.unwrap().unwrap().updated;
-    assert_done(harness.anna().cancel(run.run(), "x").await.unwrap());
+    let before = harness.store.run(run.id()).await.unwrap().unwrap().updated;
+    assert_done(harness.anna().cancel(run.id(), "x").await.unwrap());
     drop(outcome!(run));
     let applied = || Report::applied::<charge>(&key, &7);
     assert_eq!(report(&harness, applied()).await, Reported::Agrees);
@@ -126,7 +126,7 @@ async fn a_payment_between_two_undo_attempts_opens_a_review() {
         let harness = Harness::new();
         harness.remote.script("refund", &[first_attempt]);
         let (_engine, run, key) = start_charged_order(&harness, Act::Apply).await;
-        assert_done(harness.anna().cancel(run.run(), "x").await.unwrap());
+        assert_done(harness.anna().cancel(run.id(), "x").await.unwrap());
         wait_for!(harness.remote.keys("refund").pop());
         tokio::time::sleep(Duration::from_millis(1)).await;
         assert_eq!(harness.remote.keys("refund").len(), 1);
@@ -136,7 +136,7 @@ async fn a_payment_between_two_undo_attempts_opens_a_review() {
         }
         report(&harness, event).await;
         drop(outcome!(run));
-        assert_eq!(harness.reviews(run.run()).await.len(), reviews, "{first_attempt:?}, late: {is_delivered_late}");
+        assert_eq!(harness.reviews(run.id()).await.len(), reviews, "{first_attempt:?}, late: {is_delivered_late}");
     }
 }
 
@@ -148,12 +148,12 @@ async fn a_run_does_not_ship_if_the_provider_denies_the_payment() {
     run.send(Go).await.unwrap();
     let_workers_run().await;
     assert_eq!(harness.remote.count("ship"), 0);
-    let (anna, review) = (harness.anna(), harness.review(run.run()).await.review);
-    assert_refused(anna.resume_run(run.run(), "").await.unwrap(), "settle the review about it first");
-    anna.decide(run.run(), review, Decision::MarkUndone, "paid by transfer", None).await.unwrap();
-    let at = harness.review(run.run()).await.proposed.unwrap().at;
-    assert_done(harness.person("carl", Role::Approver).approve(run.run(), review, at, "", None).await.unwrap());
-    assert_done(anna.resume_run(run.run(), "").await.unwrap());
+    let (anna, review) = (harness.anna(), harness.review(run.id()).await.review);
+    assert_refused(anna.resume_run(run.id(), "").await.unwrap(), "settle the review about it first");
+    anna.decide(run.id(), review, Decision::MarkUndone, "paid by transfer", None).await.unwrap();
+    let at = harness.review(run.id()).await.proposed.unwrap().at;
+    assert_done(harness.person("carl", Role::Approver).approve(run.id(), review, at, "", None).await.unwrap());
+    assert_done(anna.resume_run(run.id(), "").await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed(7));
 }
 
@@ -164,7 +164,7 @@ async fn a_report_received_while_no_worker_runs_is_consumed_later() {
     engine.stop(seconds(1)).await;
     report(&harness, Report::applied::<charge>(&key, &9)).await;
     let engine = harness.worker().saga::<order>().start().await.unwrap();
-    let run = engine.run::<order>(run.run()).await.unwrap();
+    let run = engine.run::<order>(run.id()).await.unwrap();
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(9));
 }
@@ -180,7 +180,7 @@ async fn unauthorized_and_unmatched_reports_are_audited_and_change_nothing() {
         assert_eq!(report(&harness, unmatched).await, Reported::UnknownKey);
     }
     let_workers_run().await;
-    assert_eq!(harness.review(run.run()).await.reason, Reason::UnknownOutcome);
+    assert_eq!(harness.review(run.id()).await.reason, Reason::UnknownOutcome);
     assert_eq!(
         harness.audit_log().await,
         ["ada", "bank", "bank", "bank"].map(|sender| format!("{sender} report refused"))

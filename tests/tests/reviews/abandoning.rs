@@ -28,7 +28,7 @@ async fn a_report_after_the_decision_to_abandon_opens_a_review() {
     let harness = Harness::new();
     harness.remote.script("debit", &[Act::LoseReply]);
     let engine = harness.worker().saga::<collection>().start().await.unwrap();
-    let run = engine.start(collection()).await.unwrap().run();
+    let run = engine.start(collection()).await.unwrap().id();
     let_workers_run().await;
     engine.stop(seconds(1)).await;
     abandon(&harness, run).await;
@@ -58,7 +58,7 @@ async fn a_report_about_an_exhausted_and_abandoned_step_opens_a_review() {
     let harness = Harness::new();
     harness.remote.always("wire", Act::Busy);
     let engine = harness.worker().saga::<wiring>().start().await.unwrap();
-    let run = engine.start(wiring()).await.unwrap().run();
+    let run = engine.start(wiring()).await.unwrap().id();
     let_workers_run().await;
     abandon(&harness, run).await;
     let_workers_run().await;
@@ -90,7 +90,7 @@ async fn an_unconsumed_pause_of_an_abandoned_parent_does_not_block_its_child() {
         harness.remote.script("debit", &[Act::LoseReply]);
         let worker = || harness.worker().saga::<supervising>().saga::<waiting>().start();
         let engine = worker().await.unwrap();
-        let parent = engine.start(supervising()).await.unwrap().run();
+        let parent = engine.start(supervising()).await.unwrap().id();
         let_workers_run().await;
         engine.stop(seconds(1)).await;
         let client = Client::new(harness.store.clone());
@@ -131,7 +131,7 @@ async fn resuming_a_family_reaches_the_child_of_an_abandoned_run() {
     let harness = Harness::new();
     harness.remote.script("debit", &[Act::LoseReply]);
     let engine = harness.worker().saga::<prepaid>().saga::<supervising>().saga::<waiting>().start().await.unwrap();
-    let root = engine.start(prepaid()).await.unwrap().run();
+    let root = engine.start(prepaid()).await.unwrap().id();
     let_workers_run().await;
     let child_of = async |run| engine.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
     let middle = child_of(root).await;

@@ -62,19 +62,19 @@ async fn the_earliest_event_wins_a_race_while_no_worker_runs() {
         let harness = Harness::new();
         let engine = harness.worker().saga::<article>().start().await.unwrap();
         let run = engine.start(article()).await.unwrap();
-        let review = harness.review(run.run()).await.review;
+        let review = harness.review(run.id()).await.review;
         engine.stop(seconds(1)).await;
-        let run = saga_core::Client::new(harness.store.clone()).run::<article>(run.run()).await.unwrap();
+        let run = saga_core::Client::new(harness.store.clone()).run::<article>(run.id()).await.unwrap();
         for event in events.chars() {
             match event {
-                'a' => assert_done(harness.anna().answer(run.run(), review, "null", "fine").await.unwrap()),
+                'a' => assert_done(harness.anna().answer(run.id(), review, "null", "fine").await.unwrap()),
                 's' => run.send(Go).await.unwrap(),
                 _ => tokio::time::sleep(hours(2)).await,
             }
         }
         let _engine = harness.worker().saga::<article>().start().await.unwrap();
         assert_eq!(outcome!(run), RunOutcome::Completed(winner.to_owned()), "{events}");
-        assert_eq!(harness.reviews(run.run()).await, []);
+        assert_eq!(harness.reviews(run.id()).await, []);
     }
 }
 
@@ -83,12 +83,12 @@ async fn a_late_answer_does_not_win_in_a_paused_run() {
     let harness = Harness::new();
     let (engine, anna) = (harness.worker().saga::<article>().start().await.unwrap(), harness.anna());
     let run = engine.start(article()).await.unwrap();
-    let review = harness.review(run.run()).await.review;
-    assert_done(anna.pause_run(run.run(), "x").await.unwrap());
+    let review = harness.review(run.id()).await.review;
+    assert_done(anna.pause_run(run.id(), "x").await.unwrap());
     tokio::time::sleep(hours(2)).await;
-    anna.answer(run.run(), review, "null", "late").await.unwrap();
+    anna.answer(run.id(), review, "null", "late").await.unwrap();
     let_workers_run().await;
-    assert_done(anna.resume_run(run.run(), "").await.unwrap());
+    assert_done(anna.resume_run(run.id(), "").await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed("expired".to_owned()));
 }
 
@@ -99,9 +99,9 @@ async fn an_answer_or_timer_beats_a_slower_step_despite_other_inbox_items() {
         harness.remote.always("charge", Act::Hold);
         let engine = harness.worker().saga::<offer>().start().await.unwrap();
         let run = engine.start(offer()).await.unwrap();
-        let review = harness.review(run.run()).await.review;
+        let review = harness.review(run.id()).await.review;
         if winner == "approved" {
-            assert_done(harness.anna().answer(run.run(), review, "null", "fine").await.unwrap());
+            assert_done(harness.anna().answer(run.id(), review, "null", "fine").await.unwrap());
         } else {
             let applied = Report::applied::<charge>(harness.remote.keys("charge").remove(0), &7);
             harness.program(Role::Operator).report(applied).await.unwrap();

@@ -50,7 +50,7 @@ async fn an_answer_is_validated_delivered_and_audited() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<article>().start().await.unwrap();
     let run = engine.start(article("a".to_owned())).await.unwrap();
-    let (review, anna) = (harness.review(run.run()).await, harness.anna());
+    let (review, anna) = (harness.review(run.id()).await, harness.anna());
     assert_eq!((review.reason, review.owner.as_str()), (Reason::AnswerWanted, "editors"));
     assert_eq!(run.status().await.unwrap().state.name(), "waiting", "such a review does not stop its run");
 
@@ -81,19 +81,19 @@ async fn a_review_stays_open_exactly_as_long_as_its_run_waits() {
     let mut runs = Vec::new();
     for _ in 0..3 {
         runs.push(engine.start(article("a".to_owned())).await.unwrap());
-        harness.review(runs.last().unwrap().run()).await;
+        harness.review(runs.last().unwrap().id()).await;
     }
     runs[0].send(Verdict { stars: 1, remark: None }).await.unwrap();
-    assert_done(harness.anna().cancel(runs[1].run(), "withdrawn").await.unwrap());
+    assert_done(harness.anna().cancel(runs[1].id(), "withdrawn").await.unwrap());
     let_workers_run().await;
     let mut open = Vec::new();
     for run in &runs {
-        open.push(harness.reviews(run.run()).await.len());
+        open.push(harness.reviews(run.id()).await.len());
     }
     assert_eq!(open, [0, 0, 1]);
     tokio::time::sleep(minutes(10)).await;
     assert_eq!(outcome!(runs[2]), RunOutcome::Completed(None));
-    assert_eq!(harness.reviews(runs[2].run()).await, []);
+    assert_eq!(harness.reviews(runs[2].id()).await, []);
 }
 
 #[tokio::test(start_paused = true)]
@@ -103,7 +103,7 @@ async fn the_owner_is_reminded_until_the_answer_arrives() {
     let (engine, _other) = (worker().await.unwrap(), worker().await.unwrap());
     let run = engine.start(article("a".to_owned())).await.unwrap();
     tokio::time::sleep(seconds(150)).await;
-    let review = harness.review(run.run()).await;
+    let review = harness.review(run.id()).await;
     assert_done(harness.anna().answer(review.run, review.review, r#"{"stars":2}"#, "fine").await.unwrap());
     tokio::time::sleep(minutes(3)).await;
     assert_eq!(*pager.0.lock().unwrap(), [0, 1, 2].map(|reminder| ("editors".to_owned(), reminder)));
@@ -114,7 +114,7 @@ async fn an_escalated_review_changes_owner_and_can_still_be_answered() {
     let (harness, pager) = (Harness::new(), Pager::default());
     let engine = harness.worker().saga::<article>().notify(pager.clone()).start().await.unwrap();
     let run = engine.start(article("a".to_owned())).await.unwrap();
-    let (review, anna) = (harness.review(run.run()).await, harness.anna());
+    let (review, anna) = (harness.review(run.id()).await, harness.anna());
     let_workers_run().await;
     assert_done(
         anna.decide(review.run, review.review, Decision::Escalate { owner: "chief".to_owned() }, "", None)
@@ -122,7 +122,7 @@ async fn an_escalated_review_changes_owner_and_can_still_be_answered() {
             .unwrap(),
     );
     let_workers_run().await;
-    assert_eq!(harness.review(run.run()).await.owner, "chief");
+    assert_eq!(harness.review(run.id()).await.owner, "chief");
     assert_eq!(pager.0.lock().unwrap().last().unwrap().0, "chief");
     assert_done(anna.answer(review.run, review.review, r#"{"stars":5}"#, "fine").await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed(Some(5)));
@@ -133,12 +133,12 @@ async fn one_person_cannot_send_a_signal_that_needs_two() {
     let harness = Harness::new();
     let engine = harness.worker().saga::<payout>().start().await.unwrap();
     let (run, anna) = (engine.start(payout()).await.unwrap(), harness.person("anna", Role::Approver));
-    assert_refused(anna.send(run.run(), "Release", "true", "x").await.unwrap(), "needs two people");
-    assert_refused(anna.send(run.run(), "Og", "null", "x").await.unwrap(), "there are Go, Release");
-    assert_refused(harness.person("eve", Role::Viewer).send(run.run(), "Go", "null", "x").await.unwrap(), "viewer");
-    assert_done(anna.send(run.run(), "Go", "null", "by telephone").await.unwrap());
+    assert_refused(anna.send(run.id(), "Release", "true", "x").await.unwrap(), "needs two people");
+    assert_refused(anna.send(run.id(), "Og", "null", "x").await.unwrap(), "there are Go, Release");
+    assert_refused(harness.person("eve", Role::Viewer).send(run.id(), "Go", "null", "x").await.unwrap(), "viewer");
+    assert_done(anna.send(run.id(), "Go", "null", "by telephone").await.unwrap());
 
-    let review = harness.review(run.run()).await;
+    let review = harness.review(run.id()).await;
     let Answer::Proposed { at } = anna.answer(review.run, review.review, "true", "checked").await.unwrap() else {
         panic!("expected a proposal, since one person's answer is not enough")
     };
@@ -173,6 +173,6 @@ async fn a_person_starts_a_saga_from_its_typed_input() {
     let labelled = RunQuery::default().label(article::title().is("On <b>eels</b>"));
     assert_eq!(anna.query_runs(labelled, saga_core::store::Page::first(9)).await.unwrap().len(), 1);
     // Starting the saga from code with the same key returns the existing run.
-    assert_eq!(engine.start(article("On <b>eels</b>".to_owned())).key("eels").await.unwrap().run(), run);
+    assert_eq!(engine.start(article("On <b>eels</b>".to_owned())).key("eels").await.unwrap().id(), run);
     assert_eq!(harness.audit_log().await[0], "eve start refused");
 }

@@ -62,7 +62,7 @@ async fn start_run_in_review(engine: &Engine<FakeRemote>, remote: &FakeRemote) -
     let run = engine.start(approval("a secret".to_owned())).await.unwrap();
     run.send(Decision::Reject).await.unwrap();
     wait_until!(run.status().await.unwrap().state.name() == "review");
-    run.run()
+    run.id()
 }
 
 #[tokio::test(start_paused = true)]

@@ -36,16 +36,16 @@ async fn a_crash_loop_opens_a_review_that_allows_a_retry() {
     }
     let remote = FakeRemote::default();
     let engine = engine_on(store.clone(), &remote).await;
-    let review = wait_for_review(&*store, run.run()).await;
+    let review = wait_for_review(&*store, run.id()).await;
     assert_eq!((review.reason, review.owner.as_str(), review.review), (Reason::CrashLoop, "editors", 0));
     assert_eq!(review.actions, [Action::Retry, Action::Escalate, Action::Abandon]);
-    let error = engine.decide(run.run(), 0, Decision::Compensate, "anna", "").await.unwrap_err();
+    let error = engine.decide(run.id(), 0, Decision::Compensate, "anna", "").await.unwrap_err();
     assert!(matches!(error, ClientError::Refused(Refused::NotOffered { action: Action::Compensate, .. })), "{error}");
     let escalated = Decision::Escalate { owner: "boss".to_owned() };
-    engine.decide(run.run(), 0, escalated, "anna", "").await.unwrap();
-    assert_eq!(wait_for_review(&*store, run.run()).await.owner, "boss");
-    engine.decide(run.run(), 0, Decision::Retry, "anna", "more memory").await.unwrap();
-    let handle = engine.run::<approval>(run.run()).await.unwrap();
+    engine.decide(run.id(), 0, escalated, "anna", "").await.unwrap();
+    assert_eq!(wait_for_review(&*store, run.id()).await.owner, "boss");
+    engine.decide(run.id(), 0, Decision::Retry, "anna", "more memory").await.unwrap();
+    let handle = engine.run::<approval>(run.id()).await.unwrap();
     assert!(matches!(handle.outcome().await.unwrap(), RunOutcome::Refused(_)), "the wait for a decision timed out");
     assert_eq!(remote.sent(), ["reserve", "unreserve"]);
 }
@@ -65,7 +65,7 @@ async fn a_body_that_panics_at_its_start_opens_a_review() {
     let store = virtual_store();
     let engine =
         Engine::builder(store.clone(), ()).saga::<panics_at_start>().settings(settings()).start().await.unwrap();
-    let run = engine.start(panics_at_start(true)).await.unwrap().run();
+    let run = engine.start(panics_at_start(true)).await.unwrap().id();
     let review = wait_for_review(&*store, run).await;
     assert_eq!((review.reason, review.owner.as_str()), (Reason::ForwardExhausted, "editors"));
     engine.decide(run, review.review, Decision::Abandon, "anna", "it never started").await.unwrap();
@@ -76,7 +76,7 @@ async fn a_body_that_panics_at_its_start_opens_a_review() {
 /// Starts a run that completes one step, and appends a corrupt entry to its journal.
 async fn run_with_corrupt_journal(store: &Arc<MemoryStore>, remote: &FakeRemote) -> RunId {
     let engine = engine_on(store.clone(), remote).await;
-    let run = engine.start(approval("a".to_owned())).await.unwrap().run();
+    let run = engine.start(approval("a".to_owned())).await.unwrap().id();
     wait_until!(store.run(run).await.unwrap().unwrap().state.name() == "waiting");
     engine.stop(Duration::ZERO).await;
     let row = store.run(run).await.unwrap().unwrap();
@@ -118,7 +118,7 @@ async fn abandoning_a_corrupt_run_requires_evidence_and_lists_remaining_effects(
 #[tokio::test(start_paused = true)]
 async fn a_missing_definition_opens_one_review_that_closes_automatically() {
     let store = virtual_store();
-    let run = Client::new(store.clone()).start(sleeper(1)).await.unwrap().run();
+    let run = Client::new(store.clone()).start(sleeper(1)).await.unwrap().id();
     let worker_without_the_saga = || {
         let mut settings = settings();
         settings.missing_after = Duration::from_millis(200);
@@ -142,7 +142,7 @@ async fn a_quarantined_run_can_be_abandoned_without_a_worker() {
     let (store, remote) = (virtual_store(), FakeRemote::default());
     remote.script("reserve", &[Act::Hang]);
     let engine = engine_on(store.clone(), &remote).await;
-    let run = engine.start(approval("a".to_owned())).await.unwrap().run();
+    let run = engine.start(approval("a".to_owned())).await.unwrap().id();
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert!(engine.stop(Duration::ZERO).await);
     tokio::time::sleep(Duration::from_millis(20)).await;

@@ -57,12 +57,12 @@ async fn requests_to_the_wrong_run_return_clear_errors() {
     assert_eq!(client.run::<approval>(unknown).await.unwrap_err().to_string(), format!("there is no run {unknown}"));
     assert!(client.find::<approval>("nobody").await.unwrap().is_none());
     let run = client.start(sleeper(1)).key("p").await.unwrap();
-    let error = client.run::<approval>(run.run()).await.unwrap_err();
-    assert_eq!(error.to_string(), format!("run {} is a run of `sleeper`, not of `approval`", run.run()));
+    let error = client.run::<approval>(run.id()).await.unwrap_err();
+    assert_eq!(error.to_string(), format!("run {} is a run of `sleeper`, not of `approval`", run.id()));
     let error = client.start(approval("a".to_owned())).key("p").await.unwrap_err();
     assert!(matches!(error, ClientError::Refused(Refused::KeyTaken { other: "saga", .. })), "{error}");
-    let error = client.decide(run.run(), 1, journal::Decision::Retry, "anna", "").await.unwrap_err();
-    assert_eq!(error.to_string(), format!("review 1 of run {} is not open", run.run()));
+    let error = client.decide(run.id(), 1, journal::Decision::Retry, "anna", "").await.unwrap_err();
+    assert_eq!(error.to_string(), format!("review 1 of run {} is not open", run.id()));
     let error = run.cancel("anna", &"why ".repeat(3_000)).await.unwrap_err();
     assert!(error.to_string().ends_with("the limit is 8192"), "{error}");
     assert!(run.cancel("", "why").await.unwrap_err().to_string().starts_with("the sender must be"));

@@ -91,7 +91,7 @@ async fn a_used_id_accepts_only_the_same_message_even_in_later_turns() {
         admin(&store).purge(seconds(1), "retention").await.unwrap().unwrap();
     }
     let status = run.status().await.unwrap();
-    assert_eq!((status.run == run.run(), status.unconsumed_signals), (false, 0));
+    assert_eq!((status.run == run.id(), status.unconsumed_signals), (false, 0));
 }
 
 #[tokio::test(start_paused = true)]
@@ -99,7 +99,7 @@ async fn a_request_dropped_by_a_rewind_is_unanswered_and_can_be_resent() {
     let store = virtual_store();
     let engine = worker(&store).await;
     let run = engine.start(quoting()).await.unwrap();
-    let (asked, ()) = tokio::join!(timeout(hours(1), run.ask_once("form", Quote(10))), rewind(&store, run.run(), 0));
+    let (asked, ()) = tokio::join!(timeout(hours(1), run.ask_once("form", Quote(10))), rewind(&store, run.id(), 0));
     assert!(matches!(asked, Ok(Err(ClientError::Unanswered { .. }))), "{asked:?}");
     run.send(Go).await.unwrap();
     assert_eq!(timeout(hours(1), run.ask_once("form", Quote(10))).await.unwrap().unwrap(), 14);
@@ -112,7 +112,7 @@ async fn an_answer_withdrawn_by_a_rewind_is_replaced() {
     let run = engine.start(quoting()).await.unwrap();
     run.send_once("go", Go).await.unwrap();
     assert_eq!(run.ask_once("form", Quote(10)).await.unwrap(), 12);
-    rewind(&store, run.run(), 1).await;
+    rewind(&store, run.id(), 1).await;
     assert!(timeout(hours(1), run.ask_once("form", Quote(10))).await.is_err(), "the rewind withdrew the answer");
     run.send_once("go", Go).await.unwrap();
     assert_eq!(timeout(hours(1), run.ask_once("form", Quote(10))).await.unwrap().unwrap(), 13);
@@ -147,7 +147,7 @@ async fn a_request_to_a_child_that_has_returned_is_unanswered() {
     let engine = Engine::builder(virtual_store(), ()).saga::<order>().saga::<brief>().start().await.unwrap();
     let parent = engine.start(order("a".to_owned())).await.unwrap();
     sleep(seconds(60)).await;
-    let child = engine.find::<brief>(&format!("{}:0:brief", parent.run())).await.unwrap().unwrap();
+    let child = engine.find::<brief>(&format!("{}:0:brief", parent.id())).await.unwrap().unwrap();
     let asked = timeout(hours(1), child.ask(Quote(1))).await;
     assert!(matches!(asked, Ok(Err(ClientError::Unanswered { .. }))), "{asked:?}");
 }
@@ -157,7 +157,7 @@ async fn an_old_client_finds_the_run_that_a_new_one_started() {
     for client in [Client::new(virtual_store()), Client::new(virtual_store()).with_codec(Salted::default())] {
         let new = client.start(second::order("a".to_owned())).key("k").await.unwrap();
         let old = client.start(order("a".to_owned())).key("k").await.unwrap();
-        assert_eq!((old.run(), new.is_new(), old.is_new()), (new.run(), true, false));
+        assert_eq!((old.id(), new.is_new(), old.is_new()), (new.id(), true, false));
         let other = client.start(order("b".to_owned())).key("k").await;
         assert!(matches!(other, Err(ClientError::Refused(Refused::KeyTaken { other: "input", .. }))), "{other:?}");
     }
@@ -188,7 +188,7 @@ async fn an_operator_needs_the_codec_even_for_large_or_unencoded_inputs() {
     let large = engine.start(order("x".repeat(200))).await.unwrap();
     let plain = Client::new(store.clone()).start(order("x".to_owned())).await.unwrap();
     let without_codec = OperatorClient::new(store.clone()).operator(saga_faults::person("bert", Role::Admin));
-    for run in [large.run(), plain.run()] {
+    for run in [large.id(), plain.id()] {
         let refused = without_codec.send(run, "Go", "null", "by phone").await.unwrap();
         assert!(refused.to_string().contains("codec is not set"), "{refused}");
         assert!(without_codec.start_again(run, r#"{"text":"secret"}"#, None, "a typo").await.unwrap().is_err());

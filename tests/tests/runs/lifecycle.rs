@@ -110,7 +110,7 @@ async fn an_undo_that_fails_opens_one_review_with_both_causes() {
     assert_eq!((review.last.message.as_str(), review.first.unwrap().message.as_str()), ("busy", "rejected"));
     assert_eq!(run.status().await.unwrap().state.name(), "review");
     assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::AlreadyUnwinding);
-    engine.decide(run.run(), review.review, saga_core::journal::Decision::Retry, "anna", "").await.unwrap();
+    engine.decide(run.id(), review.review, saga_core::journal::Decision::Retry, "anna", "").await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(Refusal::Rejected));
     assert!(remote.effects().is_empty());
 }
@@ -146,9 +146,9 @@ async fn a_reused_key_returns_the_same_run_or_a_conflict() {
     let engine = engine(&remote).await;
     let first = engine.start(approval("a".to_owned())).key("k").await.unwrap();
     let again = engine.start(approval("a".to_owned())).key("k").await.unwrap();
-    assert_eq!(first.run(), again.run());
+    assert_eq!(first.id(), again.id());
     let error = engine.start(approval("b".to_owned())).key("k").await.unwrap_err();
-    assert_eq!(error.to_string(), format!("the key `k` belongs to run {}, which has another input", first.run()));
+    assert_eq!(error.to_string(), format!("the key `k` belongs to run {}, which has another input", first.id()));
     assert!(engine.start(approval("a".to_owned())).key("").await.is_err());
     assert!(engine.start(approval("x".repeat(2 << 20))).await.is_err());
 }
@@ -165,11 +165,11 @@ async fn a_shutdown_hands_runs_over_without_unwinding() {
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert!(first.stop(Duration::from_millis(10)).await);
     let second = start(remote.clone()).await.unwrap();
-    let run = second.run::<approval>(run.run()).await.unwrap();
+    let run = second.run::<approval>(run.id()).await.unwrap();
     run.send(Decision::Approve).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
     assert_eq!(remote.sent(), ["reserve", "reserve", "publish"]);
-    let journal = second.inspect(run.run()).await.unwrap();
+    let journal = second.inspect(run.id()).await.unwrap();
     let reserve = journal.step(saga_core::CallNumber(0)).unwrap();
     assert_eq!(reserve.forward.failed, 0, "an interruption is not a failed attempt");
 }
@@ -182,7 +182,7 @@ async fn unrelated_signals_do_not_cause_a_crash_loop() {
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     for _ in 0..12 {
         tokio::time::sleep(Duration::from_millis(30)).await;
-        engine.store().commit(vec![other_signal(run.run())]).await.unwrap().remove(0).unwrap();
+        engine.store().commit(vec![other_signal(run.id())]).await.unwrap().remove(0).unwrap();
     }
     run.send(Decision::Approve).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7), "{}", run.status().await.unwrap());

@@ -18,7 +18,7 @@ async fn a_waiting_client_is_notified_before_its_next_poll() {
     let store = virtual_store();
     let engine = Engine::builder(store.clone(), ()).saga::<nap>().start().await.unwrap();
     let local = engine.start(nap(3_601_234)).await.unwrap();
-    let remote = Client::new(store).run::<nap>(local.run()).await.unwrap();
+    let remote = Client::new(store).run::<nap>(local.id()).await.unwrap();
     let (local, remote) = tokio::join!(async { local.outcome().await.map(|_| Instant::now()) }, async {
         remote.outcome().await.map(|_| Instant::now())
     });
@@ -31,7 +31,7 @@ async fn a_sqlite_connection_is_notified_when_another_ends_a_run() {
     let open = || Arc::new(typed_sagas::SqliteStore::open(folder.path().join("runs.db")).unwrap());
     let (_engine, other) = (Engine::builder(open(), ()).saga::<nap>().start().await.unwrap(), open());
     let mut listener = other.news().unwrap().listen();
-    let run = Client::new(other.clone()).start(nap(1)).await.unwrap().run();
+    let run = Client::new(other.clone()).start(nap(1)).await.unwrap().id();
     assert!(tokio::time::timeout(minutes(1), listener.next()).await.unwrap().concerns(run));
     assert_eq!(other.ended(vec![run]).await.unwrap(), [run]);
 }

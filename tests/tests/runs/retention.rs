@@ -151,7 +151,7 @@ async fn a_run_is_not_purged_while_an_open_run_references_its_blob() {
 
     let parent = engine.start(publisher()).await.unwrap();
     assert_eq!((purge(&store).await, writers().await), (2, 1), "the parent and the second turn are gone");
-    let detached = engine.find::<reader>(&format!("{}:1:reader", parent.run())).await.unwrap().unwrap();
+    let detached = engine.find::<reader>(&format!("{}:1:reader", parent.id())).await.unwrap().unwrap();
     detached.send(Go).await.unwrap();
     assert_eq!(detached.outcome().await.unwrap(), RunOutcome::Completed(6));
     assert_eq!((purge(&store).await, writers().await), (3, 0));

@@ -32,12 +32,12 @@ async fn a_handle_to_a_purged_endless_saga_cannot_reach_its_successor() {
     let_workers_run().await;
     let found = engine.find::<season>("anna").await.unwrap().unwrap();
     assert_refused(
-        harness.anna().pause_run(started.run(), "x").await.unwrap(),
-        &format!("continues as run {}", found.run()),
+        harness.anna().pause_run(started.id(), "x").await.unwrap(),
+        &format!("continues as run {}", found.id()),
     );
     assert_refused(
-        harness.anna().cancel(started.run(), "x").await.unwrap(),
-        &format!("continues as run {}", found.run()),
+        harness.anna().cancel(started.id(), "x").await.unwrap(),
+        &format!("continues as run {}", found.id()),
     );
     for _ in 0..2 {
         found.send(Go).await.unwrap();
@@ -69,7 +69,7 @@ async fn a_signal_resent_during_a_pending_rewind_is_not_deduplicated() {
     let_workers_run().await;
     engine.stop(seconds(1)).await;
     assert_done(
-        anna.rewind(&anna.preview_rewind(run.run(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap(),
+        anna.rewind(&anna.preview_rewind(run.id(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap(),
     );
     let error = run.send_once("paid", Go).await.unwrap_err().to_string();
     assert!(error.contains("send it again"), "{error}");
@@ -107,7 +107,7 @@ async fn a_signal_is_not_dropped_if_a_rewind_starts_concurrently() {
     run.send_once("paid", Go).await.unwrap();
     engine.stop(seconds(1)).await;
     assert_done(
-        anna.rewind(&anna.preview_rewind(run.run(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap(),
+        anna.rewind(&anna.preview_rewind(run.id(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap(),
     );
     let worker = async {
         tokio::time::sleep(seconds(1)).await;

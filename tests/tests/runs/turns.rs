@@ -36,11 +36,11 @@ async fn turns_are_linked_and_a_long_journal_is_reported() {
     assert_eq!(first.status().await.unwrap().why.unwrap(), "sleeps; its journal is 25% full");
     assert_eq!(first.outcome().await.unwrap(), RunOutcome::Completed(7));
     let last = engine.start(countdown(2, 2_500)).key("a").await.expect("a start can be repeated, also with a codec");
-    let second = engine.inspect(first.run()).await.unwrap().next_turn.unwrap();
+    let second = engine.inspect(first.id()).await.unwrap().next_turn.unwrap();
     let page = OperatorClient::new(store)
         .operator(saga_faults::person("anna", Role::Viewer))
         .run(second, false)
         .await
         .unwrap();
-    assert_eq!(page.related(), [("previous turn", first.run()), ("next turn", last.run())]);
+    assert_eq!(page.related(), [("previous turn", first.id()), ("next turn", last.id())]);
 }

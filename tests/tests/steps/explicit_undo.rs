@@ -120,7 +120,7 @@ async fn a_refused_undo_opens_a_review_and_then_the_saga_continues() {
     let engine = engine(&log).await;
     let run = engine.start(changes_course(13)).await.unwrap();
     wait_until!(run.status().await.unwrap().state == State::Review);
-    engine.decide(run.run(), 1, Decision::Retry, "somebody", "they are back").await.unwrap();
+    engine.decide(run.id(), 1, Decision::Retry, "somebody", "they are back").await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
     let effects = log.effects();
     assert_eq!(effects[2..5], ["release 13", "release 13", "reserve 2"], "{effects:?}");

@@ -36,13 +36,13 @@ async fn journaled_values_survive_a_restart_and_steps_get_their_environments() {
     let services = Services { remote: FakeRemote::default(), mailer: Mailer::default() };
     let start = || Engine::builder(store.clone(), services.clone()).saga::<stamped>().settings(settings()).start();
     let engine = start().await.unwrap();
-    let run = engine.start(stamped()).await.unwrap().run();
+    let run = engine.start(stamped()).await.unwrap().id();
     tokio::time::sleep(Duration::from_millis(200)).await;
     engine.stop(Duration::ZERO).await;
     drop(engine);
     let engine = start().await.unwrap();
     let run = engine.run::<stamped>(run).await.unwrap();
     let RunOutcome::Completed((at, id)) = run.outcome().await.unwrap() else { panic!("{run:?}") };
-    assert_eq!(*services.mailer.0.lock().unwrap(), [format!("{}:4:mail {at} {id}", run.run())]);
+    assert_eq!(*services.mailer.0.lock().unwrap(), [format!("{}:4:mail {at} {id}", run.id())]);
     assert_eq!(services.remote.sent(), ["reserve"]);
 }

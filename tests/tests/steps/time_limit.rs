@@ -51,7 +51,7 @@ async fn the_limit_also_expires_while_no_worker_runs() {
     let (store, remote) = (virtual_store(), FakeRemote::default());
     remote.script("book", &[Act::Busy]);
     let first = engine(store.clone(), &remote).await;
-    let run = first.start(booking()).await.unwrap().run();
+    let run = first.start(booking()).await.unwrap().id();
     tokio::time::sleep(seconds(105)).await;
     assert!(first.stop(seconds(1)).await);
     tokio::time::sleep(seconds(60)).await;

@@ -110,7 +110,7 @@ async fn the_new_body_undoes_what_the_old_one_did() {
     let harness = old_runs().await;
     let engine = harness.worker().saga::<second::sale>().start().await.unwrap();
     let old = engine.find::<first::sale>("500").await.unwrap().unwrap();
-    assert_done(harness.anna().cancel(old.run(), "x").await.unwrap());
+    assert_done(harness.anna().cancel(old.id(), "x").await.unwrap());
     drop(outcome!(old));
     assert_eq!(harness.remote.sent(), ["charge", "refund"]);
 }

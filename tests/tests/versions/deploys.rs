@@ -140,7 +140,7 @@ async fn an_old_worker_quarantines_a_run_advanced_by_new_code() {
     new.stop(seconds(1)).await;
     let old = harness.worker().saga::<v1::sale>().start().await.unwrap();
     tokio::time::sleep(seconds(200)).await;
-    assert_eq!(harness.review(run.run()).await.reason, Reason::JournalBroken);
+    assert_eq!(harness.review(run.id()).await.reason, Reason::JournalBroken);
     old.stop(seconds(1)).await;
     let _new = harness.worker().saga::<v2::sale>().start().await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(2));
@@ -162,7 +162,7 @@ async fn an_added_deadline_counts_from_the_deploy_for_open_runs() {
     assert_eq!(harness.remote.sent(), ["reserve", "reserve", "authorize"]);
     for run in [idle, moving] {
         assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
-        assert_eq!(harness.remote.left(run.run()), 0);
+        assert_eq!(harness.remote.left(run.id()), 0);
     }
 }
 
@@ -178,11 +178,11 @@ async fn reviews_follow_an_ask_that_a_deploy_adds_or_removes() {
     old.stop(seconds(1)).await;
     let _new = harness.worker().saga::<v2::contract>().start().await.unwrap();
     signalled.send(v1::Checked).await.unwrap();
-    let review = harness.review(answered.run()).await.review;
-    assert_done(harness.anna().answer(answered.run(), review, "null", "fine").await.unwrap());
+    let review = harness.review(answered.id()).await.review;
+    assert_done(harness.anna().answer(answered.id(), review, "null", "fine").await.unwrap());
     let_workers_run().await;
     for run in [signalled, answered, further] {
-        let owners: Vec<String> = harness.reviews(run.run()).await.into_iter().map(|review| review.owner).collect();
+        let owners: Vec<String> = harness.reviews(run.id()).await.into_iter().map(|review| review.owner).collect();
         assert_eq!(owners, ["lawyers"]);
     }
 }
@@ -205,11 +205,11 @@ async fn an_undoable_child_never_passes_a_pivot_added_by_a_deploy() {
     let_workers_run().await;
     old.stop(seconds(1)).await;
     let _new = harness.worker().saga::<v2::stock>().start().await.unwrap();
-    let child_run = client.find::<v1::stock>(&format!("{}:0:stock", run.run())).await.unwrap().unwrap();
+    let child_run = client.find::<v1::stock>(&format!("{}:0:stock", run.id())).await.unwrap().unwrap();
     child_run.send(Go).await.unwrap();
     let_workers_run().await;
     assert_eq!(
-        (harness.remote.count("ship"), harness.review(child_run.run()).await.reason),
+        (harness.remote.count("ship"), harness.review(child_run.id()).await.reason),
         (0, Reason::JournalBroken)
     );
 }
@@ -221,7 +221,7 @@ async fn an_old_worker_does_not_suspend_a_run_in_unknown_branches() {
     let run = Client::new(harness.store.clone()).start(v1::trial()).await.unwrap();
     run.send(Go).await.unwrap();
     let new = harness.worker().saga::<v2::trial>().start().await.unwrap();
-    assert_eq!(harness.review(run.run()).await.reason, Reason::UnknownOutcome);
+    assert_eq!(harness.review(run.id()).await.reason, Reason::UnknownOutcome);
     new.stop(seconds(1)).await;
     let old = harness.worker().saga::<v1::trial>().start().await.unwrap();
     let applied = Report::applied::<charge>(harness.remote.keys("charge").pop().unwrap(), &7);
@@ -243,7 +243,7 @@ async fn a_new_signal_can_be_sent_after_an_old_worker_restarts() {
     for _ in 0..2 {
         harness.worker().saga::<v1::trial>().start().await.unwrap().stop(seconds(1)).await;
     }
-    let run = new.run::<v2::trial>(run.run()).await.unwrap();
+    let run = new.run::<v2::trial>(run.id()).await.unwrap();
     run.send(v2::Checked).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
     assert_eq!(harness.remote.sent(), ["charge", "refund"]);

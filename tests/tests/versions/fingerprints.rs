@@ -82,7 +82,7 @@ async fn a_changed_output_type_quarantines_the_run_until_a_rollback() {
         async |builder: saga_core::EngineBuilder<FakeRemote>| builder.settings(settings()).start().await.unwrap();
     let builder = || Engine::builder(store.clone(), FakeRemote::default());
     let old = start(builder().saga::<numbers::counting>()).await;
-    let run = old.start(numbers::counting()).await.unwrap().run();
+    let run = old.start(numbers::counting()).await.unwrap().id();
     let handle = old.run::<numbers::counting>(run).await.unwrap();
     wait_until!(handle.status().await.unwrap().to_string().contains("waits"));
     old.stop(Duration::ZERO).await;

@@ -103,8 +103,8 @@ async fn after_a_rollback_the_runs_of_a_later_part_wait_and_a_person_is_told() {
     finish(&old).await;
     new.send(Go).await.unwrap();
     tokio::time::sleep(minutes(5)).await;
-    assert!(harness.store.run(new.run()).await.unwrap().unwrap().quarantined.is_some());
-    assert_eq!(harness.reviews(new.run()).await.len(), 1);
+    assert!(harness.store.run(new.id()).await.unwrap().unwrap().quarantined.is_some());
+    assert_eq!(harness.reviews(new.id()).await.len(), 1);
     assert!(rolled_back.stop(seconds(1)).await);
     let _again = harness.worker().saga::<inserts_a_step::order>().start().await.unwrap();
     assert_eq!(outcome!(new), RunOutcome::Completed(()));

@@ -94,7 +94,7 @@ async fn overrides_reach_a_part_in_a_continued_child() {
     let builder = builder.saga::<order>().saga::<new_deposit>();
     let builder = builder.step_policy_named("hold", |policy| policy.retry(Retry::DEFAULT).undo_retry(Retry::ONCE));
     let engine = builder.start().await.unwrap();
-    let parent = engine.start(order()).await.unwrap().run();
+    let parent = engine.start(order()).await.unwrap().id();
     sleep(minutes(1)).await;
     assert_eq!((harness.remote.count("hold"), harness.remote.count("void")), (5, 1));
     let row = harness.store.find("", &format!("{parent}:0:deposit")).await.unwrap().unwrap();
@@ -112,7 +112,7 @@ async fn a_step_gets_the_configured_checks_and_owner_in_the_run_of_a_plain_clien
     let builder =
         worker(&harness).step_policy_named("bank.pay", |policy| policy.check_retry(Retry::ONCE).owner("cards"));
     let _engine = builder.start().await.unwrap();
-    assert_eq!(harness.review(run.run()).await.owner, "cards");
+    assert_eq!(harness.review(run.id()).await.owner, "cards");
 }
 
 #[tokio::test(start_paused = true)]
@@ -120,7 +120,7 @@ async fn a_later_turn_asks_the_configured_owner() {
     let harness = Harness::new();
     let engine =
         worker(&harness).signal_owner::<Renewed>("sales").owner_named("plan", "billing").start().await.unwrap();
-    let first = engine.start(plan(0)).key("plan").await.unwrap().run();
+    let first = engine.start(plan(0)).key("plan").await.unwrap().id();
     sleep(seconds(15)).await;
     let turn = harness.store.find("", "plan").await.unwrap().unwrap();
     assert_eq!(harness.review(turn.run).await.owner, "sales");
@@ -140,7 +140,7 @@ impl Notifier for Pager {
 async fn the_quarantine_of_a_plain_clients_run_goes_to_the_configured_owner() {
     for notified in [vec![], vec!["finance"]] {
         let harness = Harness::new();
-        let run = Client::new(harness.store.clone()).start(deposit()).await.unwrap().run();
+        let run = Client::new(harness.store.clone()).start(deposit()).await.unwrap().id();
         let request = QuarantineRequest { run, fence: None, reason: Reason::CrashLoop, cause: "crashes".to_owned() };
         harness.store.quarantine(request, days(1)).await.unwrap().unwrap();
         let builder = worker(&harness).owner::<deposit>("finance");
@@ -204,13 +204,13 @@ async fn an_invalid_override_is_rejected_and_its_remedy_works() {
         (step("hold", |policy| policy.timeout(minutes(121))), "`deadline` of `deposit`"),
         (step("hold", |policy| policy.timeout(minutes(61))).saga::<new_deposit>(), "at most 3600s"),
         (step("hold", |policy| policy.max_attempts(0)), "at least 1"),
-        (step("hold", |policy| policy.undo_retry(Retry { factor: f64::NAN, ..Retry::DEFAULT })), "`factor`"),
+        (step("hold", |policy| policy.undo_retry(Retry::DEFAULT.factor(f64::NAN))), "`factor`"),
         (step("hold", |policy| policy.check_retry(Retry::ONCE)), "no check"),
         (step("bank.pay", |policy| policy.undo_retry(Retry::ONCE)), "no undo"),
         (step("hold", |policy| policy.limit(Limit::named("idle"))), "no effect"),
         (step("hold", |policy| policy.owner("a\nb")), "an owner"),
-        (plain().limit(Limit::named("bnak").at_once(1)), "it has `bank`"),
-        (plain().limit(BANK.at_once(0)), "allows no attempts"),
+        (plain().limit(Limit::named("bnak").max_concurrent(1)), "it has `bank`"),
+        (plain().limit(BANK.max_concurrent(0)), "allows no attempts"),
         (plain().owner::<order>(" "), "an owner"),
         (plain().owner_named("seat", "sales"), "it has `deposit`, `order`, `plan`"),
         (plain().signal_owner_named("Go", "sales"), "it has `Renewed`"),

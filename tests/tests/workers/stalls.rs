@@ -60,7 +60,7 @@ async fn an_attempt_does_not_continue_after_its_lease_expires() {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {
             let engine = engine(&stalling, first.clone()).await;
-            let run = engine.start(acting()).await.unwrap().run();
+            let run = engine.start(acting()).await.unwrap().id();
             wait_until!(!first.started.lock().unwrap().is_empty());
             std::thread::sleep(Duration::from_millis(1_500));
             // Give the stale attempt time to act, which it must not do.

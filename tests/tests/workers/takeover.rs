@@ -39,7 +39,7 @@ async fn a_run_is_taken_over_within_a_lease_and_a_poll() {
     remote.script("ship", &[Act::Hang]);
     let metrics = Metrics::record(async {
         let first = start(Arc::new(InterceptedStore::new(store.clone(), outage.clone()))).await.unwrap();
-        let run = first.start(shipping()).await.unwrap().run();
+        let run = first.start(shipping()).await.unwrap().id();
         outage.0.store(true, Ordering::SeqCst);
         let second = start(store).await.unwrap();
         tokio::time::sleep(lease - millis(1)).await;
@@ -73,7 +73,7 @@ async fn runs_lost_in_their_first_step_resume_in_shared_commits() {
     let first = start(Arc::new(InterceptedStore::new(store.clone(), outage.clone()))).await.unwrap();
     let mut runs = Vec::new();
     for _ in 0..40 {
-        runs.push(first.start(shipping()).await.unwrap().run());
+        runs.push(first.start(shipping()).await.unwrap().id());
     }
     outage.0.store(true, Ordering::SeqCst);
     let second = start(Arc::new(InterceptedStore::new(store, commits.clone()))).await.unwrap();

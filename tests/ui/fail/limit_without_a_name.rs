@@ -1,7 +1,7 @@
 use saga_tests::prelude::*;
 use typed_sagas::Limit;
 
-const BANK: Limit = Limit::named("").at_once(10);
+const BANK: Limit = Limit::named("").max_concurrent(10);
 
 #[step(irreversible, idempotent, limit = BANK)]
 pub async fn pay(_cx: &StepCx<Gateway>) -> Result<(), Refused> {

@@ -5,7 +5,7 @@ use typed_sagas::{Client, SqliteStore};
 pub struct PgTransaction;
 
 pub fn place(client: &Client, store: &SqliteStore, tx: &mut PgTransaction) {
-    let _ = client.start(reservation(1)).inside(store, tx);
+    let _ = client.start(reservation(1)).in_transaction(store, tx);
 }
 
 fn main() {}

@@ -63,7 +63,7 @@ async fn a_run_continues_after_the_file_is_reopened() -> Result<(), Box<dyn Erro
     let first = start().await?;
     let run = first.start(order()).await?;
     wait_for_state(&run, RunState::Waiting).await?;
-    let id = run.run();
+    let id = run.id();
     assert!(first.stop(seconds(10)).await);
     drop((run, first));
 

@@ -26,7 +26,7 @@ pub(super) async fn compare(runs: &[(&Scenario, Handle<approval>)], ledger: &Led
     let mut rows = vec![["submission", "run ended", "slot", "published", "sent (applied)", ""].map(str::to_owned)];
     for (scenario, run) in runs {
         let status = run.status().await?;
-        let prefix = format!("{}:", run.run());
+        let prefix = format!("{}:", run.id());
         let published = ledger.publications.iter().filter(|publication| publication.key.starts_with(&prefix)).count();
         let slots: Vec<ReservationState> = ledger
             .reservations
@@ -73,7 +73,7 @@ fn disagreement(scenario: &Scenario, state: State, published: usize, slots: &[Re
 
 /// Finds keys that were applied twice, and effects that belong to no run.
 fn unaccounted(runs: &[(&Scenario, Handle<approval>)], ledger: &Ledger) -> Vec<String> {
-    let known: BTreeSet<String> = runs.iter().map(|(_, run)| run.run().to_string()).collect();
+    let known: BTreeSet<String> = runs.iter().map(|(_, run)| run.id().to_string()).collect();
     let mut applied: BTreeMap<&str, usize> = BTreeMap::new();
     let mut problems = Vec::new();
     for effect in &ledger.effects {

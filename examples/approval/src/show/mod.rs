@@ -180,11 +180,11 @@ impl Show {
             return Ok(());
         }
         let reviews = self.app.client().reviews(typed_sagas::store::Page::first(100)).await?;
-        let Some(review) = reviews.into_iter().find(|review| review.run == run.run()) else {
+        let Some(review) = reviews.into_iter().find(|review| review.run == run.id()) else {
             return Err(format!("{} is in review, but no review is open", run.key()).into());
         };
         print(&format!("\n{}:", run.key()));
-        for line in self.app.reviews().await?.iter().filter(|line| line.contains(&run.run().to_string())) {
+        for line in self.app.reviews().await?.iter().filter(|line| line.contains(&run.id().to_string())) {
             print(line);
         }
         if scenario.settle.is_none() {
@@ -193,7 +193,7 @@ impl Show {
         }
         let faults: Vec<_> = Vec::new();
         self.gateway.set_faults(&faults).await?;
-        self.app.settle(run.run(), review.review, journal::Decision::Retry, "anna", "the gateway was unlocked").await?;
+        self.app.settle(run.id(), review.review, journal::Decision::Retry, "anna", "the gateway was unlocked").await?;
         print("    anna had the gateway unlocked and chose Retry\n");
         self.wait_for_state(run, State::is_terminal).await?;
         Ok(())

@@ -47,7 +47,7 @@ impl Office {
     pub(crate) async fn submit_and_wait(&self, id: &str) -> Handle<approval> {
         let run = self.app.submit(submission(id), DECISION_TIMEOUT).await.unwrap();
         let reviews = async || self.app.client().reviews(Page::first(10)).await.unwrap();
-        let review = wait_for!(reviews().await.into_iter().find(|review| review.run == run.run()));
+        let review = wait_for!(reviews().await.into_iter().find(|review| review.run == run.id()));
         assert_eq!(review.owner, "editors");
         run
     }

@@ -52,7 +52,7 @@ fn the_oldest_run_gets_the_key() {
     assert_simulated(&explore(|| closing(7)).child::<deposit>().everything().faults(0).prove(), &["compete"]);
 }
 
-const TERMINAL: Limit = Limit::named("terminal").at_once(1);
+const TERMINAL: Limit = Limit::named("terminal").max_concurrent(1);
 
 #[step(compensable(undo = undo_nothing), idempotent, limit = TERMINAL)]
 pub async fn card(_cx: &StepCx) -> Result<u64, PlainFailure> {
@@ -111,7 +111,7 @@ fn a_rate_limit_recovers_after_a_clean_restart() {
     assert_simulated(&explore(reminder).everything().faults(0).prove(), &["restart"]);
 }
 
-const GATEWAY: Limit = Limit::named("gateway").at_once(5);
+const GATEWAY: Limit = Limit::named("gateway").max_concurrent(5);
 
 #[step(compensable(undo = undo_nothing), idempotent, limit = GATEWAY)]
 pub async fn transfer(_cx: &StepCx) -> Result<u64, PlainFailure> {

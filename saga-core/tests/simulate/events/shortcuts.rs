@@ -83,7 +83,7 @@ fn a_schedule_without_a_version_keeps_its_numbering() {
     assert_eq!(trace(setup().replay(&found.schedule)), found.to_string());
 }
 
-const WIDE: Limit = Limit::named("wide").at_once(1_000);
+const WIDE: Limit = Limit::named("wide").max_concurrent(1_000);
 
 #[step(compensable(undo = undo_nothing), idempotent, limit = WIDE)]
 pub async fn transfer(_cx: &StepCx) -> Result<u64, PlainFailure> {

@@ -31,7 +31,8 @@ impl<S: SagaType> StartRun<S> {
     ///
     /// # Errors
     /// Fails like an awaited start. The transaction remains usable after [`ClientError::Refused`].
-    pub fn inside<'a, D: JoinsTransactions>(
+    #[doc(alias = "inside")]
+    pub fn in_transaction<'a, D: JoinsTransactions>(
         self,
         store: &D,
         tx: D::Connection<'a>,
@@ -52,14 +53,26 @@ impl<S: SagaType> StartRun<S> {
         });
         store.perform_inside(tx, Request(operation))
     }
+
+    /// The former name of [`Self::in_transaction`].
+    #[doc(hidden)]
+    pub fn inside<'a, D: JoinsTransactions>(
+        self,
+        store: &D,
+        tx: D::Connection<'a>,
+    ) -> Answer<'a, D, Uncommitted<S, D>> {
+        self.in_transaction(store, tx)
+    }
 }
 
 impl<S: SagaType> FindRun<'_, S> {
-    /// Looks up the run inside your own transaction, so that you can signal or cancel it. See [`StartRun::inside`].
+    /// Looks up the run inside your own transaction, so that you can signal or cancel it. See
+    /// [`StartRun::in_transaction`].
     ///
     /// # Errors
     /// Fails if the run belongs to another saga or the database returns an error.
-    pub fn inside<'a, D: JoinsTransactions>(
+    #[doc(alias = "inside")]
+    pub fn in_transaction<'a, D: JoinsTransactions>(
         self,
         store: &D,
         tx: D::Connection<'a>,
@@ -68,6 +81,16 @@ impl<S: SagaType> FindRun<'_, S> {
         let then = Box::new(move |known: Option<Located>| known.map(found).transpose());
         let operation = Operation::Find { tenant: self.tenant.to_owned(), key: self.key.to_owned(), then };
         store.perform_inside(tx, Request(Ok(operation)))
+    }
+
+    /// The former name of [`Self::in_transaction`].
+    #[doc(hidden)]
+    pub fn inside<'a, D: JoinsTransactions>(
+        self,
+        store: &D,
+        tx: D::Connection<'a>,
+    ) -> Answer<'a, D, Option<Uncommitted<S, D>>> {
+        self.in_transaction(store, tx)
     }
 }
 
@@ -98,8 +121,15 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     }
 
     /// Returns the ID of the run, for example to store in your own row.
-    pub fn run(&self) -> RunId {
+    #[doc(alias = "run")]
+    pub fn id(&self) -> RunId {
         self.handle.untyped.run
+    }
+
+    /// The former name of [`Self::id`].
+    #[doc(hidden)]
+    pub fn run(&self) -> RunId {
+        self.id()
     }
 
     /// Returns `true` if this start created the run, and `false` if a run with the key already existed.
@@ -140,7 +170,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     /// Like [`Handle::cancel`], but inside the transaction. [`CancelResult::Accepted`] applies only once you commit.
     /// It does not end the pause of an unwinding run.
     pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelResult> {
-        let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
+        let post = self.handle.untyped.client.cancel_item(self.id(), by, reason);
         let operation =
             post.map(|post| Operation::Post { item: self.item(post, None), then: Box::new(CancelResult::of) });
         self.store.perform_inside(tx, Request(operation))
@@ -172,7 +202,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     fn signal<M: Signal>(&self, message: &M, once: Option<String>) -> Result<Operation<()>, ClientError> {
         crate::authoring::check_sent_to::<S, M>()?;
         let message = Message::of(message)?;
-        let post = self.handle.untyped.client.signal_item(self.run(), M::NAME, message.payload.clone(), once)?;
+        let post = self.handle.untyped.client.signal_item(self.id(), M::NAME, message.payload.clone(), once)?;
         Ok(Operation::Post { item: self.item(post, Some(message)), then: Box::new(|posted| posted) })
     }
 

@@ -10,7 +10,8 @@ use saga_model::run::RunId;
 use saga_store::{DefinitionRow, InboxItem, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits};
 use std::fmt;
 
-/// A store that can write inside a transaction that you began. See [`StartRun::inside`](crate::StartRun::inside).
+/// A store that can write inside a transaction that you began. See
+/// [`StartRun::in_transaction`](crate::StartRun::in_transaction).
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot write inside your own transaction",
     label = "pass the store of the transaction's database: a `PgStore`, a `MySqlStore` or a `SqliteStore`"

@@ -76,7 +76,7 @@ impl Ledger {
         let sum =
             |of: fn(&Usage) -> u32| self.shares.values().map(|share| of(&share.usage)).fold(0, u32::saturating_add);
         let remaining = |max: Option<u32>, used: u32| max.map_or(u32::MAX, |max| max.saturating_sub(used));
-        let free = remaining(limit.at_once, sum(|usage| usage.under_way))
+        let free = remaining(limit.max_concurrent, sum(|usage| usage.under_way))
             .min(remaining(limit.rate.map(|(max, _)| max), sum(|usage| usage.recent)));
         // Distribute all free capacity in a copy of the shares, and store only this worker's share. Other workers take
         // theirs at their next exchange.
@@ -120,7 +120,7 @@ impl Ledger {
             max.is_none_or(|max| usages().map(of).fold(extra, u32::saturating_add) <= max / 2)
         };
         !usages().any(Usage::is_waiting)
-            && fits(limit.at_once, |usage| usage.under_way)
+            && fits(limit.max_concurrent, |usage| usage.under_way)
             && fits(limit.rate.map(|(max, _)| max), |usage| usage.recent)
     }
 
@@ -155,7 +155,7 @@ impl Share {
 mod tests {
     use super::*;
 
-    const ONE: Limit = Limit::named("bank").at_once(1);
+    const ONE: Limit = Limit::named("bank").max_concurrent(1);
     const NOW: Timestamp = Timestamp(0);
 
     fn usage(under_way: u32, undos: u32, others: u32) -> Usage {
@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn spare_permits_count_against_the_limit_and_leave_half_of_it() {
-        let (limit, mut ledger) = (Limit::named("bank").at_once(32), Ledger::default());
+        let (limit, mut ledger) = (Limit::named("bank").max_concurrent(32), Ledger::default());
         assert_eq!(ledger.grant(&limit, "a", usage(0, 0, 14), NOW), 14);
         assert_eq!([2, 1].map(|wanted| ledger.reserve(&limit, "a", wanted, NOW)), [2, 0]);
         assert_eq!(ledger.grant(&limit, "b", usage(0, 0, 99), NOW), 16);

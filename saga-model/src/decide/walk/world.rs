@@ -28,8 +28,8 @@ fn contract(
             OnUnknown::Resolve
         },
         retriable: false,
-        retry: Retry { times: 3, ..Retry::DEFAULT },
-        undo_retry: Retry { times: 3, ..Retry::DEFAULT_UNDO },
+        retry: Retry::DEFAULT.max_attempts(3),
+        undo_retry: Retry::DEFAULT_UNDO.max_attempts(3),
         timeout: DEFAULT_TIMEOUT,
         within: None,
         requires: &[],

@@ -94,7 +94,7 @@ pub(crate) fn cancel_stops_forward_work_but_not_undos() {
         let client = store.client();
         let run = client.start(lingering(item())).await.unwrap();
         until("the slow step in flight", async || {
-            (row(&client, run.run()).await.step.as_deref() == Some("linger")).then_some(())
+            (row(&client, run.id()).await.step.as_deref() == Some("linger")).then_some(())
         })
         .await;
         assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
@@ -140,7 +140,7 @@ pub(crate) fn cancel_refunds_each_payment_with_its_own_reference() {
         }
         until_sent(&remote, "collect", 3).await;
         until("the fourth wait", async || {
-            inspect(&client, run.run()).await.open_waits().next().map(drop).filter(|()| remote.count("collect") == 3)
+            inspect(&client, run.id()).await.open_waits().next().map(drop).filter(|()| remote.count("collect") == 3)
         })
         .await;
         assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
@@ -172,7 +172,7 @@ pub(crate) fn cancel_refunds_payments_collected_in_parallel() {
             run.send(Payment(number)).await.unwrap();
         }
         until("three collected payments and two waits", async || {
-            let run = inspect(&client, run.run()).await;
+            let run = inspect(&client, run.id()).await;
             let collected = run.steps().filter(|(_, step)| step.output().is_some()).count();
             (collected == 3 && run.open_waits().count() == 2).then_some(())
         })
@@ -227,11 +227,11 @@ pub(crate) fn sibling_completed_by_another_worker_is_undone() {
         let client = store.client();
         let run = client.start(pair(item())).await.unwrap();
         until("the refusal to be recorded", async || {
-            let run = inspect(&client, run.run()).await;
+            let run = inspect(&client, run.id()).await;
             run.steps().any(|(_, step)| step.forward.last.is_some()).then_some(())
         })
         .await;
-        let holder = row(&client, run.run()).await.worker.unwrap();
+        let holder = row(&client, run.id()).await.worker.unwrap();
         let index = workers.iter().position(|worker| *worker.engine().worker() == holder).unwrap();
         workers.remove(index).kill();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
@@ -259,7 +259,7 @@ async fn cancelled_before_a_retry(store: TestStore, remote: FakeRemote) {
     let run = client.start(persistent(item())).await.unwrap();
     until_sent(&remote, "persist", 1).await;
     assert_eq!(run.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
-    until_state(&client, run.run(), "unwinding").await;
+    until_state(&client, run.id(), "unwinding").await;
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
     assert_eq!(remote.sent(), ["book", "persist", "unbook"]);
     assert!(remote.effects().is_empty());

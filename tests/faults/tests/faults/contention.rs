@@ -227,7 +227,7 @@ pub(crate) fn rejected_write_quarantines_one_run_and_repeats_no_effect() {
     on_all_stores(|store, remote| async move {
         let interceptor = Arc::new(RejectOutcomes::default());
         let client = store.client();
-        let run = client.start(four_steps(item())).await.unwrap().run();
+        let run = client.start(four_steps(item())).await.unwrap().id();
         *interceptor.0.lock().unwrap() = Some(run);
         let _workers = store.clone().intercepted_by(&interceptor).workers(&remote, common_sagas).await;
         let review = until_review(&client, run).await;

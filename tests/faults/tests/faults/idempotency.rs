@@ -172,16 +172,16 @@ pub(crate) fn step_key_is_stable_and_undo_has_its_own() {
         first.kill();
         let _workers = store.workers(&remote, sagas).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        let key = format!("{}:0:buy", run.run());
+        let key = format!("{}:0:buy", run.id());
         assert_eq!(remote.keys("buy"), vec![key.clone(); 4]);
         assert_eq!(remote.keys("unbuy"), [format!("{key}:undo")]);
         assert_eq!((remote.made("buy"), remote.standing("buy")), (1, 0));
 
         remote.always("publish", Act::LoseReply);
         let run = client.start(published(item())).await.unwrap();
-        let review = until_review(&client, run.run()).await;
+        let review = until_review(&client, run.id()).await;
         remote.always("publish", Act::Apply);
-        client.decide(run.run(), review.review, Decision::Retry, "anna", "").await.unwrap();
+        client.decide(run.id(), review.review, Decision::Retry, "anna", "").await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         let keys: BTreeSet<_> = remote.keys("publish").into_iter().collect();
         assert_eq!((remote.count("publish"), keys.len(), remote.made("publish")), (4, 1, 1));
@@ -221,24 +221,24 @@ pub(crate) fn reused_key_with_different_input_is_a_conflict() {
         let client = store.client();
         let first = client.start(ordering(amounts(10))).key("K").await.unwrap();
         for _ in 0..5 {
-            assert_eq!(client.start(ordering(amounts(10))).key("K").await.unwrap().run(), first.run());
+            assert_eq!(client.start(ordering(amounts(10))).key("K").await.unwrap().id(), first.id());
         }
         let conflict = |error: ClientError| match error {
             ClientError::Refused(Refused::KeyTaken { key, run, other }) => (key, run, other),
             other => panic!("{other}"),
         };
         let error = client.start(ordering(amounts(11))).key("K").await.unwrap_err();
-        assert!(error.to_string().contains(&first.run().to_string()), "{error}");
-        assert_eq!(conflict(error), ("K".to_owned(), first.run(), "input"));
+        assert!(error.to_string().contains(&first.id().to_string()), "{error}");
+        assert_eq!(conflict(error), ("K".to_owned(), first.id(), "input"));
         let error = client.start(v2::ordering(amounts(11))).key("K").await.unwrap_err();
         assert_eq!(conflict(error).2, "input");
-        assert_eq!(client.start(v2::ordering(amounts(10))).key("K").await.unwrap().run(), first.run());
+        assert_eq!(client.start(v2::ordering(amounts(10))).key("K").await.unwrap().id(), first.id());
         assert_eq!(client.store().list(RunFilter::default(), Page::first(9)).await.unwrap().len(), 1);
         let _worker = store.worker(&remote, sagas).await;
         assert_eq!(first.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!(
-            client.start(ordering(amounts(10))).key("K").await.unwrap().run(),
-            first.run(),
+            client.start(ordering(amounts(10))).key("K").await.unwrap().id(),
+            first.id(),
             "the key also finds a run that has ended"
         );
         assert_eq!(remote.count("book"), 1);
@@ -292,8 +292,8 @@ pub(crate) fn expired_key_is_checked_or_reviewed_but_not_retried() {
         let sagas = |builder: EngineBuilder<FakeRemote>| builder.saga::<remitted>().saga::<wired>();
         let workers = store.workers(&remote, sagas).await;
         let client = store.client();
-        let unverifiable = client.start(remitted(item())).await.unwrap().run();
-        let verifiable = client.start(wired(item())).await.unwrap().run();
+        let unverifiable = client.start(remitted(item())).await.unwrap().id();
+        let verifiable = client.start(wired(item())).await.unwrap().id();
         until_sent(&remote, "remit", 1).await;
         until_sent(&remote, "wire", 1).await;
         workers.into_iter().for_each(crate::harness::Worker::kill);
@@ -322,7 +322,7 @@ pub(crate) fn attempt_count_survives_a_kill() {
         let client = store.client();
         let run = client.start(trying(item())).await.unwrap();
         until("the second failure recorded", async || {
-            (count_entries(&client, run.run(), "attempt_failed").await == 2).then_some(())
+            (count_entries(&client, run.id(), "attempt_failed").await == 2).then_some(())
         })
         .await;
         first.kill();
@@ -359,7 +359,7 @@ pub(crate) fn retries_back_off_and_stop_at_the_limit() {
         assert_eq!(began.len(), 3);
         let (first, second) = (began[1] - began[0], began[2] - began[1]);
         assert!(first >= Duration::from_millis(100) && second >= Duration::from_millis(200), "{first:?} {second:?}");
-        let pace = inspect(&client, run.run()).await;
+        let pace = inspect(&client, run.id()).await;
         assert_eq!(pace.step(CallNumber(1)).unwrap().forward.failed, 3);
     });
 }
@@ -387,14 +387,14 @@ pub(crate) fn undo_past_its_deadline_opens_a_review() {
         let workers = store.workers(&remote, sagas).await;
         until_sent(&remote, "authorise", 2).await;
         for run in [&early, &late] {
-            crate::harness::until_state(&client, run.run(), "waiting").await;
+            crate::harness::until_state(&client, run.id(), "waiting").await;
         }
         let _ = early.cancel("anna", "not needed").await.unwrap();
-        assert_eq!(until_ended(&client, early.run()).await, "cancelled");
+        assert_eq!(until_ended(&client, early.id()).await, "cancelled");
         crate::harness::stop_all(workers).await;
         store.manual_clock().advance(Duration::from_secs(8 * 86_400));
         let _workers = store.workers(&remote, sagas).await;
-        let review = until_review(&client, late.run()).await;
+        let review = until_review(&client, late.id()).await;
         assert_eq!(review.last.code.as_deref(), Some("undo_too_late"), "{review:?}");
         assert!(review.actions.contains(&Action::Retry) && review.actions.contains(&Action::MarkUndone));
         assert_eq!(remote.count("release"), 1);

@@ -208,7 +208,7 @@ pub(crate) fn only_the_store_clock_counts() {
             remote.script("later", &[Act::Busy]);
             let workers = store.workers(&remote, sagas).await;
             let (client, began) = (store.client(), Instant::now());
-            let run = client.start(trying_later(item())).await.unwrap().run();
+            let run = client.start(trying_later(item())).await.unwrap().id();
             until_sent(&remote, "book", 1).await;
             assert!(began.elapsed() < Duration::from_secs(2), "{:?}", began.elapsed());
             let due = until("the retry", async || {
@@ -250,12 +250,12 @@ pub(crate) fn worker_frozen_past_its_lease_writes_nothing() {
         let other = store.worker(&remote, sagas).await;
         until_sent(&remote, "close", 1).await;
         // Send the writes that the frozen worker would send if it had not noticed the lost lease.
-        let (backend, state) = (client.store(), inspect(&client, run.run()).await);
+        let (backend, state) = (client.store(), inspect(&client, run.id()).await);
         let lease = store.settings.lease;
         assert!(backend.renew(frozen.engine().worker(), lease).await.unwrap().is_empty(), "it holds no lease");
         for then in [LeaseAction::Keep, LeaseAction::Release(Due::Now)] {
             let append = Append {
-                run: run.run(),
+                run: run.id(),
                 fence: 1,
                 length: state.length,
                 entries: Vec::new(),
@@ -269,15 +269,15 @@ pub(crate) fn worker_frozen_past_its_lease_writes_nothing() {
             let result = backend.commit(vec![Write::Append(append)]).await.unwrap().remove(0);
             assert!(matches!(result, Err(Refused::StaleFence { fence: 1, .. })), "{result:?}");
         }
-        assert_eq!(row(&client, run.run()).await.worker.as_ref(), Some(other.engine().worker()));
+        assert_eq!(row(&client, run.id()).await.worker.as_ref(), Some(other.engine().worker()));
         remote.release("close");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        let written = crate::harness::entry_kinds(&client, run.run()).await;
+        let written = crate::harness::entry_kinds(&client, run.id()).await;
         until_sent(&remote, "freeze", 2).await;
         tokio::time::sleep(Duration::from_millis(300)).await;
-        assert_eq!(crate::harness::entry_kinds(&client, run.run()).await, written, "the frozen worker wrote nothing");
+        assert_eq!(crate::harness::entry_kinds(&client, run.id()).await, written, "the frozen worker wrote nothing");
         let done = written.iter().filter(|kind| *kind == "step_done").count();
-        assert_eq!((done, count_entries(&client, run.run(), "attempt_lost").await), (2, 1), "{written:?}");
+        assert_eq!((done, count_entries(&client, run.id(), "attempt_lost").await), (2, 1), "{written:?}");
         assert_eq!((remote.made("freeze"), remote.count("close")), (1, 1));
         // The other worker reports the takeover with its next renewal.
         let reports_takeover = async || {
@@ -306,13 +306,13 @@ pub(crate) fn run_of_killed_worker_is_reclaimed_after_its_lease() {
         until_sent(&remote, "book", 1).await;
         first.kill();
         let killed = Instant::now();
-        let lease_end = row(&client, run.run()).await.due.unwrap();
+        let lease_end = row(&client, run.id()).await.due.unwrap();
         assert!(lease_end <= client.store().now().await.unwrap().plus(store.settings.lease), "{lease_end}");
         let _others = store.workers(&remote, sagas).await;
         until_sent(&remote, "book", 2).await;
         assert!(killed.elapsed() < Duration::from_secs(5), "{:?}", killed.elapsed());
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert_eq!(row(&client, run.run()).await.fence, 2, "two claims");
+        assert_eq!(row(&client, run.id()).await.fence, 2, "two claims");
         assert_eq!(remote.made("book"), 1);
     });
 }
@@ -460,7 +460,7 @@ pub(crate) fn worker_that_cannot_renew_claims_no_run() {
         until("renewals", async || (renewal.refused.load(Ordering::SeqCst) > 15).then_some(())).await;
         let client = store.client();
         let runs = start_all(&client, 10, |_| posted(item())).await;
-        let local = worker.engine().start(posted(item())).await.unwrap().run();
+        let local = worker.engine().start(posted(item())).await.unwrap().id();
         tokio::time::sleep(Duration::from_millis(2_500)).await;
         assert_eq!(remote.sent(), [""; 0], "no step was sent");
         renewal.is_failing.store(false, Ordering::SeqCst);
@@ -476,7 +476,7 @@ pub(crate) fn worker_that_cannot_renew_claims_no_run() {
 pub(crate) fn run_status_names_a_step_that_blocks_its_thread() {
     on_embedded_stores(|store, remote| async move {
         let worker = store.worker(&remote, sagas).await;
-        let run = store.client().start(freezing(item())).await.unwrap().run();
+        let run = store.client().start(freezing(item())).await.unwrap().id();
         until("the freeze", async || (!remote.notes().is_empty()).then_some(())).await;
         let run = worker.engine().run::<freezing>(run).await.unwrap();
         let warning = until("the warning in the run's status", async || {

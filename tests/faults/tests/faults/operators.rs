@@ -273,9 +273,9 @@ pub(crate) fn second_decision_is_refused_and_names_the_first_operator() {
         let workers = store.workers(&remote, common_sagas).await;
         let client = store.client();
         let run = client.start(published(item())).await.unwrap();
-        let review = until_review(&client, run.run()).await;
+        let review = until_review(&client, run.id()).await;
         crate::harness::stop_all(workers).await;
-        let decide = async |by: &str| client.decide(run.run(), review.review, Decision::Retry, by, "").await;
+        let decide = async |by: &str| client.decide(run.id(), review.review, Decision::Retry, by, "").await;
         let (anna, berta) = tokio::join!(decide("anna"), decide("berta"));
         let (first, error) = match (anna, berta) {
             (Ok(()), Err(error)) => ("anna", error),
@@ -337,11 +337,11 @@ pub(crate) fn database_files_contain_every_acknowledged_commit() {
         assert_eq!(copies.len(), 5, "four intents and the end");
         for (number, copy) in copies.into_iter().enumerate() {
             let store = saga_sqlite::SqliteStore::open(copy).unwrap();
-            let journal = store.journal(run.run(), 0, 1_000).await.unwrap();
+            let journal = store.journal(run.id(), 0, 1_000).await.unwrap();
             let count = |kind: &str| journal.iter().filter(|entry| entry.kind == kind).count();
             let intended = (number + 1).min(4);
             assert_eq!((count("step_intended"), count("step_done")), (intended, number), "before effect {intended}");
-            assert_eq!(store.run(run.run()).await.unwrap().unwrap().length, journal.len() as u64);
+            assert_eq!(store.run(run.id()).await.unwrap().unwrap().length, journal.len() as u64);
         }
     });
 }

@@ -80,7 +80,7 @@ pub(crate) fn unknown_outcome_of_a_pivot_opens_a_review() {
         remote.always("publish", Act::LoseRequest);
         let _workers = store.workers(&remote, common_sagas).await;
         let client = store.client();
-        let run = client.start(published(item())).await.unwrap().run();
+        let run = client.start(published(item())).await.unwrap().id();
         let review = until_review(&client, run).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::UnknownOutcome, "support"));
         assert_eq!(remote.sent(), ["book", "publish", "publish", "publish"]);
@@ -101,7 +101,7 @@ pub(crate) fn non_idempotent_step_is_checked_not_retried() {
         let run = client.start(charged(item())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!((remote.count("charge"), remote.made("charge")), (1, 1));
-        let charge = crate::harness::inspect(&client, run.run()).await;
+        let charge = crate::harness::inspect(&client, run.id()).await;
         let charge = charge.step(saga_core::CallNumber(1)).unwrap();
         assert_eq!(charge.output().unwrap().text(), "7", "the output comes from the check");
     });
@@ -115,7 +115,7 @@ pub(crate) fn non_idempotent_step_without_check_opens_a_review() {
         remote.always("send", Act::LoseReply);
         let _workers = store.workers(&remote, common_sagas).await;
         let client = store.client();
-        let run = client.start(posted(item())).await.unwrap().run();
+        let run = client.start(posted(item())).await.unwrap().id();
         let review = until_review(&client, run).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::UnknownOutcome, "clerks"));
         assert!(!review.actions.contains(&Action::Retry), "{:?}", review.actions);
@@ -136,7 +136,7 @@ pub(crate) fn not_found_is_not_trusted_during_the_settle_window() {
         let run = client.start(charged(item())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!((remote.count("charge"), remote.made("charge")), (1, 1));
-        assert!(count_entries(&client, run.run(), "looked").await > 0, "a check ran before the effect was visible");
+        assert!(count_entries(&client, run.id(), "looked").await > 0, "a check ran before the effect was visible");
     });
 }
 
@@ -184,7 +184,7 @@ pub(crate) fn each_check_result_has_a_defined_next_action() {
             remote.looks("print", &[look]);
             let workers = store.workers(&remote, sagas).await;
             let client = store.client();
-            let run = client.start(printed(item())).await.unwrap().run();
+            let run = client.start(printed(item())).await.unwrap().id();
             if expected == "review" {
                 assert_eq!(until_review(&client, run).await.reason, Reason::UnknownOutcome, "{look:?}");
             } else {

@@ -110,7 +110,7 @@ pub(crate) fn nul_characters_round_trip() {
         let run = client.start(echoing(bad)).await.unwrap();
         let error = RemoteError::Said("bad\0byte".to_owned());
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(StepError::Failed(error)));
-        assert_eq!(row(&client, run.run()).await.error.as_deref(), Some("bad\0byte"));
+        assert_eq!(row(&client, run.id()).await.error.as_deref(), Some("bad\0byte"));
         assert_eq!(remote.notes(), ["echo", "echo"]);
     });
 }
@@ -129,7 +129,7 @@ pub(crate) fn long_message_is_truncated_at_a_character_boundary() {
                 run.outcome().await.unwrap(),
                 RunOutcome::Refused(StepError::Failed(RemoteError::Said(text.clone())))
             );
-            let shown = row(&client, run.run()).await.error.unwrap();
+            let shown = row(&client, run.id()).await.error.unwrap();
             assert!(shown.len() <= 2_048 && (shown == text || shown.ends_with(" [cut]")), "{length}: {shown}");
             assert_eq!(shown == text, text.len() <= 2_048, "{length}");
         }
@@ -191,7 +191,7 @@ pub(crate) fn numbers_are_exact_after_a_restart() {
         let workers = store.workers(&remote, sagas).await;
         let client = store.client();
         let run = client.start(counting(numbers())).await.unwrap();
-        until_state(&client, run.run(), "waiting").await;
+        until_state(&client, run.id(), "waiting").await;
         stop_all(workers).await;
         run.send(Go).await.unwrap();
         let _workers = store.workers(&remote, sagas).await;
@@ -267,7 +267,7 @@ pub(crate) fn failure_with_a_huge_message_is_stored() {
             other => panic!("{other:?}"),
         }
         for (phase, reason) in [("check", Reason::UnknownOutcome), ("undo", Reason::UndoRefused)] {
-            let run = client.start(shouting(phase.to_owned())).await.unwrap().run();
+            let run = client.start(shouting(phase.to_owned())).await.unwrap().id();
             let review = until_review(&client, run).await;
             assert_eq!(review.reason, reason, "{phase}");
             assert!(cut(&review.last.message), "{phase}: {} bytes", review.last.message.len());
@@ -322,9 +322,9 @@ pub(crate) fn oversized_input_is_rejected_and_oversized_output_is_undone() {
         );
         let largest = client.start(emitting(1, "y".repeat(max))).await.unwrap();
         let _workers = store.workers(&remote, sagas).await;
-        until_state(&client, largest.run(), "waiting").await;
+        until_state(&client, largest.id(), "waiting").await;
         assert_eq!(largest.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
-        assert_eq!(until_ended(&client, largest.run()).await, "cancelled");
+        assert_eq!(until_ended(&client, largest.id()).await, "cancelled");
 
         let max = LARGEST_PAYLOAD - overhead(r#""""#);
         let fits = client.start(emitting(max, String::new())).await.unwrap();
@@ -337,7 +337,7 @@ pub(crate) fn oversized_input_is_rejected_and_oversized_output_is_undone() {
             let RunOutcome::Refused(StepError::Unanswered(failure)) = outcome else { panic!("{outcome:?}") };
             assert!(failure.message.contains("the limit is 1048576"), "{failure}");
             assert_eq!(remote.notes()[before..], ["emit", "emit", "unemit"], "the effect may exist, so it is undone");
-            let last = inspect(&client, run.run()).await.step(saga_core::CallNumber(0)).unwrap().forward.last.clone();
+            let last = inspect(&client, run.id()).await.step(saga_core::CallNumber(0)).unwrap().forward.last.clone();
             assert_eq!(last.unwrap().0.code.as_deref(), Some("unrecordable_output"));
         }
     });

@@ -187,7 +187,7 @@ pub(crate) fn runs_started_while_workers_poll_execute_once() {
         let starts: Vec<_> = (0..100)
             .map(|_| {
                 let engine = workers[0].engine().clone();
-                tokio::spawn(async move { engine.start(published(item())).await.unwrap().run() })
+                tokio::spawn(async move { engine.start(published(item())).await.unwrap().id() })
             })
             .collect();
         for started in starts {
@@ -218,7 +218,7 @@ pub(crate) fn draining_worker_claims_nothing_and_its_successor_takes_over() {
             })
             .await;
         }
-        assert_eq!(row(&client, stuck.run()).await.worker.as_ref(), Some(old.engine().worker()), "still in flight");
+        assert_eq!(row(&client, stuck.id()).await.worker.as_ref(), Some(old.engine().worker()), "still in flight");
         old.kill();
         let killed = Instant::now();
         assert_eq!(stuck.outcome().await.unwrap(), RunOutcome::Completed(7));
@@ -245,7 +245,7 @@ pub(crate) fn crash_loop_opens_a_review_only_for_the_culprit() {
         remote.always("explode", Act::Hang);
         remote.always("book", Act::Slow(Duration::from_millis(400)));
         let client = store.client();
-        let culprit = client.start(exploding()).await.unwrap().run();
+        let culprit = client.start(exploding()).await.unwrap().id();
         let innocent = start_all(&client, 8, |_| four_steps(item())).await;
         let register = |builder: EngineBuilder<FakeRemote>| builder.saga::<exploding>().saga::<four_steps>();
         let open_reviews = loop {

@@ -109,7 +109,7 @@ pub(crate) fn early_signals_are_delivered_in_order_after_a_kill() {
         first.kill();
         let _workers = store.workers(&remote, sagas).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![1, 2, 3]));
-        assert_eq!(row(&client, run.run()).await.unconsumed_signals, 0);
+        assert_eq!(row(&client, run.id()).await.unconsumed_signals, 0);
     });
 }
 
@@ -139,10 +139,10 @@ pub(crate) fn malformed_signal_is_skipped() {
         let _workers = store.workers(&remote, sagas).await;
         let client = store.client();
         let run = client.start(reading(1)).await.unwrap();
-        until_state(&client, run.run(), "waiting").await;
+        until_state(&client, run.id(), "waiting").await;
         let malformed = Command::Signal { name: "Note".to_owned(), payload: Payload::of(&"three".to_owned()).unwrap() };
         let post = InboxPost {
-            run: run.run(),
+            run: run.id(),
             kind: InboxKind::Signal { name: "Note".to_owned() },
             body: serde_json::to_vec(&malformed).unwrap(),
             by: "an old program".to_owned(),
@@ -181,7 +181,7 @@ pub(crate) fn sending_the_wrong_type_reports_the_expected_one() {
         let _workers = store.workers(&remote, sagas).await;
         let client = store.client();
         let run = client.start(reading(1)).await.unwrap();
-        let other = client.run::<other_build::reading>(run.run()).await.unwrap();
+        let other = client.run::<other_build::reading>(run.id()).await.unwrap();
         let message = other.send(other_build::Note("three".to_owned())).await.unwrap_err().to_string();
         assert!(message.starts_with("the signal `Note` is not sent: it must be a whole number"), "{message}");
         let message = other.send(other_build::Closing(3)).await.unwrap_err().to_string();
@@ -203,7 +203,7 @@ pub(crate) fn signal_after_timeout_is_late_even_without_a_worker() {
         let (early, late) = (client.start(reading(1)).await.unwrap(), client.start(reading(1)).await.unwrap());
         let workers = store.workers(&remote, sagas).await;
         for run in [&early, &late] {
-            until_state(&client, run.run(), "waiting").await;
+            until_state(&client, run.id(), "waiting").await;
         }
         stop_all(workers).await;
         early.send(Note(1)).await.unwrap();
@@ -289,7 +289,7 @@ pub(crate) fn each_branch_gets_its_matching_signal() {
         run.send(vote("boris", false)).await.unwrap();
         run.send(vote("carla", false)).await.unwrap();
         let _workers = store.workers(&remote, |builder| builder.saga::<voting>()).await;
-        until_state(&client, run.run(), "waiting").await;
+        until_state(&client, run.id(), "waiting").await;
         run.send(vote("anna", true)).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed((true, false)));
         assert_eq!(run.status().await.unwrap().unconsumed_signals, 1);

@@ -85,7 +85,7 @@ pub(crate) fn no_run_completes_after_an_accepted_cancel() {
                         let _ = run.outcome().await.unwrap();
                     }
                     let answer = run.cancel("anna", "").await.unwrap();
-                    (run.run(), answer, run.outcome().await.unwrap())
+                    (run.id(), answer, run.outcome().await.unwrap())
                 })
             })
             .collect();
@@ -162,16 +162,16 @@ pub(crate) fn full_journal_opens_a_review_and_can_be_undone() {
         let _workers = store.workers(&remote, sagas).await;
         let client = store.client();
         let run = client.start(journal_filler(item())).await.unwrap();
-        let review = until_review(&client, run.run()).await;
+        let review = until_review(&client, run.id()).await;
         assert_eq!((review.reason, review.last.code.as_deref()), (Reason::ForwardExhausted, Some("journal_limit")));
         assert!(review.actions.contains(&Action::Compensate), "{:?}", review.actions);
-        let drawn = count_entries(&client, run.run(), "value_drawn").await as u64;
+        let drawn = count_entries(&client, run.id(), "value_drawn").await as u64;
         assert!((JOURNAL_LIMIT - 10..=JOURNAL_LIMIT).contains(&drawn), "{drawn}");
-        client.decide(run.run(), review.review, Decision::Compensate, "anna", "it never ends").await.unwrap();
+        client.decide(run.id(), review.review, Decision::Compensate, "anna", "it never ends").await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         assert!(remote.effects().is_empty());
         // The limit applies only to forward work, so the undo can exceed it.
-        assert!(crate::harness::row(&client, run.run()).await.length > JOURNAL_LIMIT);
+        assert!(crate::harness::row(&client, run.id()).await.length > JOURNAL_LIMIT);
     });
     let metrics = metrics.snapshot().into_vec();
     let warned = metrics.iter().filter_map(|(key, .., value)| match (key.key().name(), value) {
@@ -190,13 +190,13 @@ pub(crate) fn abandoned_run_lists_its_remaining_effects() {
         let _workers = store.workers(&remote, sagas).await;
         let client = store.client();
         let run = client.start(four_steps(item())).await.unwrap();
-        let review = until_review(&client, run.run()).await;
-        client.decide(run.run(), review.review, Decision::Abandon, "anna", "  ").await.unwrap();
+        let review = until_review(&client, run.id()).await;
+        client.decide(run.id(), review.review, Decision::Abandon, "anna", "  ").await.unwrap();
         until("the refusal of a decision without a reason", async || {
-            (count_entries(&client, run.run(), "decision_refused").await == 1).then_some(())
+            (count_entries(&client, run.id(), "decision_refused").await == 1).then_some(())
         })
         .await;
-        client.decide(run.run(), review.review, Decision::Abandon, "anna", "the shop is gone").await.unwrap();
+        client.decide(run.id(), review.review, Decision::Abandon, "anna", "the shop is gone").await.unwrap();
         let left = [0, 1, 2].map(CallNumber).to_vec();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Abandoned { by: "anna".to_owned(), left });
         assert_eq!(remote.effects(), ["book", "pay", "ship"]);

@@ -173,9 +173,9 @@ pub(crate) fn restart_does_not_reset_timeouts_backoffs_or_deadlines() {
     with_manual_clock(|store, remote| async move {
         remote.script("delayed", &[Act::Busy]);
         let client = store.client();
-        let waits = client.start(waiting_a_minute(item())).await.unwrap().run();
-        let tries = client.start(trying_again_in_a_minute(item())).await.unwrap().run();
-        let deadline = client.start(due_in_a_minute(item())).await.unwrap().run();
+        let waits = client.start(waiting_a_minute(item())).await.unwrap().id();
+        let tries = client.start(trying_again_in_a_minute(item())).await.unwrap().id();
+        let deadline = client.start(due_in_a_minute(item())).await.unwrap().id();
         for passed in [0, 20, 40] {
             let workers = store.workers(&remote, sagas).await;
             until_state(&client, waits, "waiting").await;
@@ -220,8 +220,8 @@ pub(crate) fn huge_duration_is_clamped_and_blocks_no_other_run() {
         let client = store.client();
         let mut far = Vec::new();
         for duration_secs in [u64::MAX, 1 << 40, 36_501 * 86_400] {
-            far.push(client.start(sleeping(duration_secs)).await.unwrap().run());
-            far.push(client.start(listening(duration_secs)).await.unwrap().run());
+            far.push(client.start(sleeping(duration_secs)).await.unwrap().id());
+            far.push(client.start(listening(duration_secs)).await.unwrap().id());
         }
         let near = start_all(&client, 10, |_| sleeping(0)).await;
         for run in near {

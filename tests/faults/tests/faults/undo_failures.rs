@@ -59,7 +59,7 @@ pub(crate) fn failing_undo_opens_a_review_and_affects_no_other_run() {
         let mut stuck = Vec::new();
         for failure in [Act::Busy, Act::Panic] {
             remote.always("unpay", failure);
-            let run = client.start(four_steps(item())).await.unwrap().run();
+            let run = client.start(four_steps(item())).await.unwrap().id();
             let review = until_review(&client, run).await;
             assert_eq!((review.reason, review.step.as_deref()), (Reason::UndoFailed, Some("pay")));
             assert_eq!(review.owner, "support");
@@ -90,7 +90,7 @@ pub(crate) fn only_a_successful_undo_counts_as_done() {
         remote.script("unbook", &[Act::Panic]);
         let _workers = store.workers(&remote, common_sagas).await;
         let client = store.client();
-        let run = client.start(four_steps(item())).await.unwrap().run();
+        let run = client.start(four_steps(item())).await.unwrap().id();
         assert_eq!(until_ended(&client, run).await, "refused");
         let kinds = entry_kinds(&client, run).await;
         let from = kinds.iter().position(|kind| kind == "unwind_started").unwrap();
@@ -98,7 +98,7 @@ pub(crate) fn only_a_successful_undo_counts_as_done() {
         assert_eq!(kinds[from..], unwind);
 
         remote.always("unbook", Act::Panic);
-        let run = client.start(four_steps(item())).await.unwrap().run();
+        let run = client.start(four_steps(item())).await.unwrap().id();
         assert_eq!(until_review(&client, run).await.reason, Reason::UndoFailed);
         assert_eq!(count_entries(&client, run, "undone").await, 0);
         assert!(!row(&client, run).await.state.is_terminal());
@@ -115,13 +115,13 @@ pub(crate) fn conflicting_undo_opens_a_review_without_retrying() {
         let _workers = store.workers(&remote, common_sagas).await;
         let client = store.client();
         let run = client.start(four_steps(item())).await.unwrap();
-        let review = until_review(&client, run.run()).await;
+        let review = until_review(&client, run.id()).await;
         assert_eq!((review.reason, review.last.code.as_deref()), (Reason::UndoRefused, Some("conflict")));
         assert_eq!(review.actions, [Action::Retry, Action::MarkUndone, Action::Escalate, Action::Abandon]);
-        let length = row(&client, run.run()).await.length;
+        let length = row(&client, run.id()).await.length;
         tokio::time::sleep(Duration::from_secs(3)).await;
-        assert_eq!((remote.count("unpay"), row(&client, run.run()).await.length), (1, length));
-        client.decide(run.run(), review.review, Decision::MarkUndone, "anna", "paid back by hand").await.unwrap();
+        assert_eq!((remote.count("unpay"), row(&client, run.id()).await.length), (1, length));
+        client.decide(run.id(), review.review, Decision::MarkUndone, "anna", "paid back by hand").await.unwrap();
         let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Refused));
         assert_eq!(run.outcome().await.unwrap(), refused);
         assert_eq!((remote.count("unpay"), remote.count("unbook")), (1, 1));
@@ -163,7 +163,7 @@ pub(crate) fn undo_follows_its_policy_with_many_workers_and_waiters() {
                 async move { run.outcome().await }
             });
             until_sent(&remote, "unlock", calls).await;
-            let review = until_review(&client, run.run()).await;
+            let review = until_review(&client, run.id()).await;
             assert_eq!(review.reason, reason);
             if response == Act::Unauthorized {
                 assert_eq!(review.last.code.as_deref(), Some("auth"));

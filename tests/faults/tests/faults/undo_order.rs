@@ -89,12 +89,12 @@ pub(crate) fn undos_follow_journal_order_not_timestamps() {
         let client = store.client();
         for back in [Duration::ZERO, Duration::from_secs(5)] {
             let run = client.start(setting(item())).await.unwrap();
-            until_state(&client, run.run(), "waiting").await;
+            until_state(&client, run.id(), "waiting").await;
             store.manual_clock().set(saga_core::Timestamp(START.0 - i64::try_from(back.as_micros()).unwrap()));
             run.send(Go).await.unwrap();
             let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Refused));
             assert_eq!(run.outcome().await.unwrap(), refused);
-            assert_eq!(remote.value(&run.run().to_string()).as_deref(), Some(""), "all changes were reverted");
+            assert_eq!(remote.value(&run.id().to_string()).as_deref(), Some(""), "all changes were reverted");
         }
     });
 }
@@ -111,7 +111,7 @@ pub(crate) fn undos_stay_sequential_when_their_worker_is_killed() {
         let client = store.client();
         let run = client.start(four_steps(item())).await.unwrap();
         until_sent(&remote, "unpay", 1).await;
-        let holder = row(&client, run.run()).await.worker.unwrap();
+        let holder = row(&client, run.id()).await.worker.unwrap();
         let index = workers.iter().position(|worker| *worker.engine().worker() == holder).unwrap();
         workers.remove(index).kill();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
@@ -164,12 +164,12 @@ pub(crate) fn unwind_ignores_a_stale_run_summary() {
         let run = client.start(four_steps(item())).await.unwrap();
         let lagging = store.clone().intercepted_by(&Arc::new(Replica::default()));
         // Read the run before it starts, so that the replica always returns that state.
-        lagging.open().run(run.run()).await.unwrap();
+        lagging.open().run(run.id()).await.unwrap();
         let _workers = lagging.workers(&remote, common_sagas).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
         assert_eq!(remote.sent()[4..], ["unship", "unpay", "unbook"]);
         assert_eq!(
-            lagging.client().run::<four_steps>(run.run()).await.unwrap().status().await.unwrap().state.name(),
+            lagging.client().run::<four_steps>(run.id()).await.unwrap().status().await.unwrap().state.name(),
             "running"
         );
     });

@@ -97,13 +97,13 @@ pub(crate) fn runs_of_an_unregistered_version_are_reported_and_resume() {
             runs.push(client.start(first::trip(item())).await.unwrap());
         }
         for run in &runs {
-            until_state(&client, run.run(), "waiting").await;
+            until_state(&client, run.id(), "waiting").await;
         }
         stop_all(workers).await;
         let workers = store.workers(&remote, new).await;
         for run in &runs {
             run.send(Go).await.unwrap();
-            let review = until_review(&client, run.run()).await;
+            let review = until_review(&client, run.id()).await;
             assert_eq!((review.reason, review.owner.as_str()), (Reason::DefinitionMissing, "support"));
             let why = run.status().await.unwrap().why.unwrap();
             assert!(why.contains("no running worker has trip v1"), "{why}");
@@ -129,7 +129,7 @@ pub(crate) fn renamed_step_needs_a_new_version_and_keeps_old_runs() {
         let workers = store.workers(&remote, old).await;
         let client = store.client();
         let run = client.start(first::trip(item())).await.unwrap();
-        until_state(&client, run.run(), "waiting").await;
+        until_state(&client, run.id(), "waiting").await;
         stop_all(workers).await;
         let refused = store.try_worker(&remote, changed).await.err().unwrap();
         assert!(
@@ -138,7 +138,7 @@ pub(crate) fn renamed_step_needs_a_new_version_and_keeps_old_runs() {
         );
         let workers = store.workers(&remote, new).await;
         assert_eq!(run.cancel("anna", "the trip is off").await.unwrap(), CancelResult::Accepted);
-        until_review(&client, run.run()).await;
+        until_review(&client, run.id()).await;
         assert_eq!(remote.sent(), ["book", "pay"], "nothing is undone without the definition");
         stop_all(workers).await;
         let _workers = store.workers(&remote, both).await;

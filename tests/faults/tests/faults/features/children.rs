@@ -139,14 +139,14 @@ fn child_is_a_separate_run_that_ends_with_its_parent() {
         let client = store.client();
         let run = client.start(trip(item())).await.unwrap();
         until_sent(&remote, "ship", 1).await;
-        let held = child_of(&client, run.run(), 0).await;
+        let held = child_of(&client, run.id(), 0).await;
         assert_eq!((held.state.name(), held.owner.as_str()), ("waiting", "cashiers"));
-        assert_eq!(held.why.unwrap(), format!("is completed, and ends with its parent (run {})", run.run()));
+        assert_eq!(held.why.unwrap(), format!("is completed, and ends with its parent (run {})", run.id()));
         remote.release("ship");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
         let payment = client.run::<payment>(held.run).await.unwrap();
         assert_eq!(payment.outcome().await.unwrap(), RunOutcome::Completed(8));
-        assert_eq!(payment.key(), format!("{}:0:payment", run.run()));
+        assert_eq!(payment.key(), format!("{}:0:payment", run.id()));
         assert_eq!((remote.count("book"), remote.count("pay"), undos(&remote).len()), (1, 1, 0));
     });
 }
@@ -161,9 +161,9 @@ fn parent_unwind_undoes_a_completed_child() {
         let refused = StepError::Failed(RemoteError::Refused);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Step(refused)));
         assert_eq!(undos(&remote), ["unship", "unpay", "unbook"]);
-        let child = child_of(&client, run.run(), 0).await;
+        let child = child_of(&client, run.id(), 0).await;
         assert_eq!(child.state.name(), "cancelled", "the child ends before its parent");
-        assert_eq!(child.error.unwrap(), format!("cancelled by its parent (run {}): refused", run.run()));
+        assert_eq!(child.error.unwrap(), format!("cancelled by its parent (run {}): refused", run.id()));
     });
 }
 
@@ -177,7 +177,7 @@ fn refused_child_is_undone_and_returns_an_error() {
         let refused = StepError::Failed(StepError::Failed(RemoteError::Refused));
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Child(refused)));
         assert_eq!(undos(&remote), ["unbook"]);
-        assert_eq!(child_of(&client, run.run(), 0).await.state.name(), "refused");
+        assert_eq!(child_of(&client, run.id(), 0).await.state.name(), "refused");
     });
 }
 
@@ -188,9 +188,9 @@ fn cancelling_the_parent_undoes_a_running_child() {
         let client = store.client();
         let run = client.start(waiting_trip(item())).await.unwrap();
         until_sent(&remote, "book", 1).await;
-        let child = child_of(&client, run.run(), 1).await.run;
+        let child = child_of(&client, run.id(), 1).await.run;
         until_state(&client, child, "waiting").await;
-        let waiting = until_state(&client, run.run(), "waiting").await;
+        let waiting = until_state(&client, run.id(), "waiting").await;
         assert_eq!(waiting.why.unwrap(), format!("waits for its child (run {child}) to end"));
         assert_eq!(run.cancel("anna", "no more").await.unwrap(), CancelResult::Accepted);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled("cancelled by anna: no more".to_owned()));
@@ -205,8 +205,8 @@ fn child_can_be_cancelled_only_until_it_completes() {
         let _workers = store.workers(&remote, families).await;
         let client = store.client();
         let run = client.start(waiting_trip(item())).await.unwrap();
-        let child = client.run::<waiting_payment>(child_of(&client, run.run(), 1).await.run).await.unwrap();
-        until_state(&client, child.run(), "waiting").await;
+        let child = client.run::<waiting_payment>(child_of(&client, run.id(), 1).await.run).await.unwrap();
+        until_state(&client, child.id(), "waiting").await;
         assert_eq!(child.cancel("ben", "sold out").await.unwrap(), CancelResult::Accepted);
         let message = "cancelled by ben: sold out".to_owned();
         match run.outcome().await.unwrap() {
@@ -220,7 +220,7 @@ fn child_can_be_cancelled_only_until_it_completes() {
         remote.always("ship", Act::Hold);
         let run = client.start(trip(item())).await.unwrap();
         until_sent(&remote, "ship", 2).await;
-        let child = client.run::<payment>(child_of(&client, run.run(), 0).await.run).await.unwrap();
+        let child = client.run::<payment>(child_of(&client, run.id(), 0).await.run).await.unwrap();
         assert_eq!(child.cancel("ben", "sold out").await.unwrap(), CancelResult::PastPivot);
         remote.release("ship");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
@@ -234,15 +234,15 @@ fn abandoned_child_opens_a_review_of_its_parent() {
         let _workers = store.workers(&remote, families).await;
         let client = store.client();
         let run = client.start(mailing(item())).await.unwrap();
-        let child = child_of(&client, run.run(), 1).await.run;
+        let child = child_of(&client, run.id(), 1).await.run;
         let review = until_review(&client, child).await;
         client.decide(child, review.review, Decision::Abandon, "cleo", "nobody knows").await.unwrap();
-        let review = until_review(&client, run.run()).await;
+        let review = until_review(&client, run.id()).await;
         assert_eq!(review.last.message, format!("the child (run {child}) was abandoned by cleo"));
         let offered = [Action::MarkApplied, Action::MarkNotApplied, Action::Escalate, Action::Abandon];
         assert_eq!((review.actions, review.owner.as_str()), (offered.to_vec(), "support"));
         let decision = Decision::MarkNotApplied;
-        client.decide(run.run(), review.review, decision, "cleo", "the post office says so").await.unwrap();
+        client.decide(run.id(), review.review, decision, "cleo", "the post office says so").await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Child(_))));
         assert_eq!(undos(&remote), ["unship"]);
     });
@@ -258,17 +258,17 @@ fn outcome_or_review_returns_reviews_of_parent_and_child() {
         let OutcomeOrReview::Review(status) = run.outcome_or_review().await.unwrap() else {
             panic!("expected a review")
         };
-        let child = child_of(&client, run.run(), 1).await.run;
+        let child = child_of(&client, run.id(), 1).await.run;
         assert_eq!((status.run, status.state.name()), (child, "review"));
         let review = until_review(&client, child).await;
         client.decide(child, review.review, Decision::Abandon, "cleo", "nobody knows").await.unwrap();
         let OutcomeOrReview::Review(status) = run.outcome_or_review().await.unwrap() else {
             panic!("expected a review")
         };
-        assert_eq!(status.run, run.run());
-        let review = until_review(&client, run.run()).await;
+        assert_eq!(status.run, run.id());
+        let review = until_review(&client, run.id()).await;
         let decision = Decision::MarkNotApplied;
-        client.decide(run.run(), review.review, decision, "cleo", "the post office says so").await.unwrap();
+        client.decide(run.id(), review.review, decision, "cleo", "the post office says so").await.unwrap();
         let ended = run.outcome_or_review().await.unwrap();
         assert!(matches!(ended, OutcomeOrReview::Outcome(RunOutcome::Refused(TripError::Child(_)))), "{ended:?}");
     });
@@ -282,10 +282,10 @@ fn abandoning_the_parent_lets_its_child_complete() {
         let _workers = store.workers(&remote, families).await;
         let client = store.client();
         let run = client.start(trip(item())).await.unwrap();
-        let review = until_review(&client, run.run()).await;
-        let child = child_of(&client, run.run(), 0).await;
+        let review = until_review(&client, run.id()).await;
+        let child = child_of(&client, run.id(), 0).await;
         assert_eq!(child.state.name(), "waiting");
-        client.decide(run.run(), review.review, Decision::Abandon, "cleo", "it stays").await.unwrap();
+        client.decide(run.id(), review.review, Decision::Abandon, "cleo", "it stays").await.unwrap();
         let RunOutcome::Abandoned { left, .. } = run.outcome().await.unwrap() else {
             panic!("expected an abandoned run")
         };
@@ -326,7 +326,7 @@ fn grandchildren_are_undone_with_the_child() {
         remote.always("charge", Act::Apply);
         let run = client.start(tour(item())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
-        let trip = child_of(&client, run.run(), 0).await.run;
+        let trip = child_of(&client, run.id(), 0).await.run;
         let payment = child_of(&client, trip, 0).await.run;
         assert_eq!((until_ended(&client, trip).await, until_ended(&client, payment).await), ("completed", "completed"));
     });
@@ -343,7 +343,7 @@ fn refused_parallel_child_undoes_its_siblings() {
         remote.script("pay", &[Act::Refuse]);
         let run = client.start(fleet(trips)).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Child(_))));
-        let parent = inspect(&client, run.run()).await;
+        let parent = inspect(&client, run.id()).await;
         assert!(matches!(parent.phase, RunPhase::Ended(_)));
         let mut states: Vec<&str> = Vec::new();
         for (_, step) in parent.steps() {
@@ -367,7 +367,7 @@ fn family_survives_killed_workers() {
         let run = client.start(trip(item())).await.unwrap();
         for step in ["book", "unpay"] {
             until_sent(&remote, step, 1).await;
-            let child = child_of(&client, run.run(), 0).await;
+            let child = child_of(&client, run.id(), 0).await;
             let index =
                 workers.iter().position(|worker| Some(worker.engine().worker()) == child.worker.as_ref()).unwrap();
             workers.remove(index).kill();
@@ -389,7 +389,7 @@ fn child_redactions_apply_in_the_parent() {
         assert_eq!(open.inputs, [("item".to_owned(), r#""in the open""#.to_owned())]);
         assert_eq!((open.output.as_deref(), masked.output.as_deref()), (Some("8"), Some("[redacted]")));
         assert_eq!(masked.inputs, [("card".to_owned(), "[redacted]".to_owned())]);
-        let child = child_of(&client, run.run(), 1).await;
+        let child = child_of(&client, run.id(), 1).await;
         assert_eq!((masked.child, masked.state), (Some(child.run), "applied"));
     });
 }

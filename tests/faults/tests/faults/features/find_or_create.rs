@@ -34,7 +34,7 @@ fn an_undo_by_key_deletes_only_the_created_item_after_a_lost_reply() {
         remote.script("ensure", &[Act::LoseReply]);
         remote.always("close", Act::Refuse);
         let (_worker, client) = (store.worker(&remote, |builder| builder.saga::<tagging>()).await, store.client());
-        assert_eq!(until_ended(&client, client.start(tagging()).await.unwrap().run()).await, "refused");
+        assert_eq!(until_ended(&client, client.start(tagging()).await.unwrap().id()).await, "refused");
         assert_eq!(["new", "old"].map(|tag| remote.value(tag).unwrap()), ["deleted", "someone else"]);
     });
 }

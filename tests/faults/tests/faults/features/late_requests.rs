@@ -117,7 +117,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 
 async fn final_state<S: SagaType>(store: &TestStore, remote: &FakeRemote, start: Start<S>) -> &'static str {
     let (_worker, client) = (store.worker(remote, sagas).await, store.client());
-    until_ended(&client, client.start(start).await.unwrap().run()).await
+    until_ended(&client, client.start(start).await.unwrap().id()).await
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn a_cancel_undoes_a_step_that_its_check_did_not_find() {
         let run = client.start(insisting()).await.unwrap();
         until_sent(&remote, "insist", 1).await;
         let _ = run.cancel("anna", "too slow").await.unwrap();
-        assert_eq!(until_ended(&client, run.run()).await, "cancelled");
+        assert_eq!(until_ended(&client, run.id()).await, "cancelled");
         assert_eq!(remote.sent(), ["insist", "uninsist", "uninsist"]);
     });
 }
@@ -169,7 +169,7 @@ async fn assert_writes_are_ordered<S: SagaType>(store: TestStore, remote: FakeRe
     let (_worker, client) = (store.worker(&remote, sagas).await, store.client());
     client.start(start(item())).await.unwrap();
     until_sent(&remote, "overwrite", 1).await;
-    assert_eq!(until_ended(&client, client.start(start(item())).await.unwrap().run()).await, "completed");
+    assert_eq!(until_ended(&client, client.start(start(item())).await.unwrap().id()).await, "completed");
     assert_eq!(remote.notes().last().unwrap(), "after 2 writes");
 }
 
@@ -188,7 +188,7 @@ fn the_status_explains_why_an_exclusive_run_waits() {
     with_one_worker(|store, remote| async move {
         remote.script("overwrite", &[Act::LoseRequest]);
         let (_worker, client) = (store.worker(&remote, sagas).await, store.client());
-        let run = client.start(exclusive(item())).await.unwrap().run();
+        let run = client.start(exclusive(item())).await.unwrap().id();
         until("the reason", async || row(&client, run).await.why.filter(|why| why.contains("may still arrive"))).await;
     });
 }
@@ -212,7 +212,7 @@ async fn wait_of_a_lone_child<S: SagaType>(store: TestStore, remote: FakeRemote,
         .worker(&remote, |builder| builder.saga::<exclusive_waiter>().saga::<waiter>().saga::<writing_later>())
         .await;
     let client = store.client();
-    let parent = client.start(start).await.unwrap().run();
+    let parent = client.start(start).await.unwrap().id();
     let child = until("the child", async || client.inspect(parent).await.unwrap().steps().next()?.1.child).await.run;
     first.engine().stop(seconds(1)).await;
     let _second = store.worker(&remote, |builder| builder.saga::<writing_later>()).await;

@@ -84,7 +84,7 @@ fn a_failing_register_uses_up_no_attempt() {
         let store = store.intercepted_by(&Arc::new(FailsOnce::default()));
         let _worker = store.worker(&remote, |engine| engine.saga::<freeing>()).await;
         let client = store.client();
-        let run = client.start(freeing()).await.unwrap().run();
+        let run = client.start(freeing()).await.unwrap().id();
         until_sent(&remote, "free", 1).await;
         let state = client.inspect(run).await.unwrap();
         let attempts = &state.steps().next().unwrap().1.forward;

@@ -46,7 +46,7 @@ fn losing_branch_is_undone_in_reverse_order_after_a_kill() {
         let run = client.start(race()).await.unwrap();
         until_sent(&remote, "ship", 1).await;
         run.send(Left).await.unwrap();
-        wait_until!(crate::harness::count_entries(&client, run.run(), "branches_lost").await == 1);
+        wait_until!(crate::harness::count_entries(&client, run.id(), "branches_lost").await == 1);
         worker.kill();
         let _next = store.worker(&remote, |engine| engine.saga::<race>().saga::<booking>()).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(0));
@@ -89,7 +89,7 @@ fn call_that_loses_before_starting_keeps_call_numbers_stable() {
         let worker = store.worker(&remote, |engine| engine.saga::<nested>()).await;
         let client = store.client();
         let run = client.start(nested()).await.unwrap();
-        until_state(&client, run.run(), "waiting").await;
+        until_state(&client, run.id(), "waiting").await;
         worker.kill();
         let _next = store.worker(&remote, |engine| engine.saga::<nested>()).await;
         run.send(Left).await.unwrap();
@@ -126,7 +126,7 @@ fn timestamps_pick_the_winner_and_losing_signals_stay_unconsumed() {
         let worker = store.worker(&remote, |engine| engine.saga::<waits>()).await;
         let (early, late) = (client.start(waits()).await.unwrap(), client.start(waits()).await.unwrap());
         for run in [&early, &late] {
-            until_state(&client, run.run(), "waiting").await;
+            until_state(&client, run.id(), "waiting").await;
         }
         worker.stop(days(1)).await;
         early.send(Right).await.unwrap();
@@ -157,14 +157,14 @@ fn unknown_outcome_in_losing_branch_opens_review_without_retry() {
         let run = client.start(email()).await.unwrap();
         until_sent(&remote, "send", 1).await;
         run.send(Left).await.unwrap();
-        wait_until!(crate::harness::count_entries(&client, run.run(), "branches_lost").await == 1);
+        wait_until!(crate::harness::count_entries(&client, run.id(), "branches_lost").await == 1);
         worker.kill();
         let _next = store.worker(&remote, |engine| engine.saga::<email>()).await;
-        let review = until_review(&client, run.run()).await;
+        let review = until_review(&client, run.id()).await;
         assert!(!review.actions.contains(&Action::Retry), "{:?}", review.actions);
         let output = saga_core::Payload::from_bytes(*b"1");
         client
-            .decide(run.run(), review.review, Decision::MarkApplied { output }, "anna", "it is in the outbox")
+            .decide(run.id(), review.review, Decision::MarkApplied { output }, "anna", "it is in the outbox")
             .await
             .unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(4));
@@ -186,7 +186,7 @@ fn unwind_keeps_detached_run_and_starts_after_undo_saga() {
         let run = client.start(starter()).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
         for position in ["0", "after_undo"] {
-            let started = client.find::<booking>(&format!("{}:{position}:booking", run.run())).await.unwrap().unwrap();
+            let started = client.find::<booking>(&format!("{}:{position}:booking", run.id())).await.unwrap().unwrap();
             assert!(matches!(started.outcome().await.unwrap(), RunOutcome::Completed(_)));
         }
         assert_eq!((remote.count("book"), remote.standing("book")), (2, 2));

@@ -36,7 +36,7 @@ fn a_payout_that_is_marked_as_not_applied_is_sent_again_beside_other_payouts() {
     with_one_worker(|store, remote| async move {
         remote.script("pay_out", &[Act::LoseRequest; 2]);
         let (_worker, client) = (store.worker(&remote, |builder| builder.saga::<payouts>()).await, store.client());
-        let run = client.start(payouts(vec![1, 2, 3], 2)).await.unwrap().run();
+        let run = client.start(payouts(vec![1, 2, 3], 2)).await.unwrap().id();
         decide(&client, run, 1, Decision::MarkNotApplied).await;
         decide(&client, run, 2, Decision::MarkNotApplied).await;
         assert_eq!((until_ended(&client, run).await, remote.made("pay_out")), ("completed", 3));
@@ -65,10 +65,10 @@ fn a_step_that_must_succeed_can_be_cancelled_but_not_compensated() {
         remote.script("file", &[Act::LoseRequest]);
         let (_worker, client) = (store.worker(&remote, |builder| builder.saga::<filed_payout>()).await, store.client());
         let run = client.start(filed_payout()).await.unwrap();
-        assert!(!until_review(&client, run.run()).await.actions.contains(&Action::Compensate));
+        assert!(!until_review(&client, run.id()).await.actions.contains(&Action::Compensate));
         let _ = run.cancel("anna", "wrong supplier").await.unwrap();
-        decide(&client, run.run(), 1, Decision::MarkNotApplied).await;
-        assert_eq!(until_ended(&client, run.run()).await, "cancelled");
+        decide(&client, run.id(), 1, Decision::MarkNotApplied).await;
+        assert_eq!(until_ended(&client, run.id()).await, "cancelled");
         assert_eq!(remote.sent(), ["file"]);
     });
 }
@@ -78,7 +78,7 @@ fn a_refused_payout_gets_a_new_key_only_when_it_is_marked_as_not_applied() {
     with_one_worker(|store, remote| async move {
         remote.script("pay_out", &[Act::Apply, Act::Refuse, Act::Refuse, Act::Busy]);
         let (_worker, client) = (store.worker(&remote, |builder| builder.saga::<payouts>()).await, store.client());
-        let run = client.start(payouts(vec![1, 2], 1)).await.unwrap().run();
+        let run = client.start(payouts(vec![1, 2], 1)).await.unwrap().id();
         for (number, decision) in (1..).zip([Decision::Retry, Decision::MarkNotApplied, Decision::MarkNotApplied]) {
             decide(&client, run, number, decision).await;
         }
@@ -94,7 +94,7 @@ async fn a_report_that_follows_a_pending_mark_completes_the_step_under_its_old_k
     let start = async || Engine::builder(store.clone(), remote.clone()).saga::<payouts>().start().await.unwrap();
     remote.script("pay_out", &[Act::Apply, Act::Refuse]);
     let (worker, client) = (start().await, Client::new(store.clone()));
-    let run = client.start(payouts(vec![1, 2], 1)).await.unwrap().run();
+    let run = client.start(payouts(vec![1, 2], 1)).await.unwrap().id();
     until_review(&client, run).await;
     worker.stop(hours(1)).await;
     decide(&client, run, 1, Decision::MarkNotApplied).await;
@@ -125,7 +125,7 @@ fn a_retry_sends_an_undo_whose_window_has_closed() {
         for (act, entry) in [(Act::Apply, "wait_started"), (Act::LoseReply, "attempt_failed")] {
             remote.script("rent", &[act]);
             let worker = store.worker(&remote, |builder| builder.saga::<rental>()).await;
-            let run = client.start(rental()).await.unwrap().run();
+            let run = client.start(rental()).await.unwrap().id();
             until(entry, async || (count_entries(&client, run, entry).await == 1).then_some(())).await;
             worker.stop(hours(1)).await;
             store.manual_clock().advance(hours(3));
@@ -156,7 +156,7 @@ fn a_resend_after_a_check_waits_for_its_backoff() {
     with_jumping_clock(|store, remote| async move {
         remote.script("wire", &[Act::LoseRequest]);
         let (_worker, client) = (store.worker(&remote, |builder| builder.saga::<wiring>()).await, store.client());
-        let run = client.start(wiring()).await.unwrap().run();
+        let run = client.start(wiring()).await.unwrap().id();
         until("the check", async || (count_entries(&client, run, "looked").await > 0).then_some(())).await;
         until("the backoff", async || row(&client, run).await.why.filter(|why| why.starts_with("will attempt"))).await;
         assert_eq!(remote.count("wire"), 1);
@@ -200,15 +200,15 @@ fn an_undo_that_cannot_read_its_output_uses_no_attempt_and_runs_after_the_rollba
         let store = store.short_leases();
         let (worker, client) = (store.worker(&remote, |builder| builder.saga::<old::sale>()).await, store.client());
         let run = client.start(old::sale()).await.unwrap();
-        until_state(&client, run.run(), "waiting").await;
+        until_state(&client, run.id(), "waiting").await;
         worker.stop(hours(1)).await;
         let _ = run.cancel("anna", "withdrawn").await.unwrap();
         let worker = store.worker(&remote, |builder| builder.saga::<new::sale>()).await;
-        assert_eq!(until_review(&client, run.run()).await.reason, Reason::JournalBroken);
-        assert_eq!(count_entries(&client, run.run(), "attempt_started").await, remote.count("unship"));
+        assert_eq!(until_review(&client, run.id()).await.reason, Reason::JournalBroken);
+        assert_eq!(count_entries(&client, run.id(), "attempt_started").await, remote.count("unship"));
         worker.stop(hours(1)).await;
         let _worker = store.worker(&remote, |builder| builder.saga::<old::sale>()).await;
-        assert_eq!(until_ended(&client, run.run()).await, "cancelled");
+        assert_eq!(until_ended(&client, run.id()).await, "cancelled");
         assert_eq!(remote.sent(), ["sell", "ship", "unship", "unsell"]);
     });
 }

@@ -60,7 +60,7 @@ pub async fn shipment(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-const LARGE: Limit = Limit::named("large").at_once(1_000).rate(100_000, seconds(1));
+const LARGE: Limit = Limit::named("large").max_concurrent(1_000).rate(100_000, seconds(1));
 
 #[step(read_only, idempotent, limit = LARGE)]
 pub async fn look_up(_cx: &StepCx<FakeRemote>) -> Result<(), RemoteError> {
@@ -136,7 +136,7 @@ async fn complete<S: RunsOn<FakeRemote>>(worker: &Worker, start: Start<S>) {
 fn a_parent_and_its_child_need_no_claim_and_no_read() {
     with_one_worker(|store, remote| async move {
         let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
-        let run = worker.engine().start(whole(1)).await.unwrap().run();
+        let run = worker.engine().start(whole(1)).await.unwrap().id();
         assert_eq!(until_ended(&client, run).await, "completed");
         let child = client.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
         assert_eq!(until_ended(&client, child).await, "completed");
@@ -172,7 +172,7 @@ fn a_hook_sees_the_writes_that_claim_children_and_cannot_lose_their_claims() {
     with_one_worker(|store, remote| async move {
         let (hook, client) = (Arc::new(Reversed::default()), store.client());
         let (worker, _) = recorded_worker(&store.clone().intercepted_by(&hook), &remote).await;
-        let run = worker.engine().start(whole(5)).await.unwrap().run();
+        let run = worker.engine().start(whole(5)).await.unwrap().id();
         assert_eq!(until_ended(&client, run).await, "completed");
         assert_eq!(hook.0.load(SeqCst), 5);
     });
@@ -183,7 +183,7 @@ fn the_fallback_claims_runs_and_takes_keys_in_separate_requests() {
     with_one_worker(|store, remote| async move {
         let (fallback, client) = (store.clone().intercepted_by(&Arc::new(FallbackCommits)), store.client());
         let (worker, requests) = recorded_worker(&fallback, &remote).await;
-        let run = worker.engine().start(whole(1)).await.unwrap().run();
+        let run = worker.engine().start(whole(1)).await.unwrap().id();
         until_state(&client, run, "waiting").await;
         let child = client.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
         assert_eq!(row(&client, child).await.fence, 0);
@@ -191,9 +191,9 @@ fn the_fallback_claims_runs_and_takes_keys_in_separate_requests() {
         assert_eq!(until_ended(&client, run).await, "completed");
 
         let run = worker.engine().start(approved(600_000)).await.unwrap();
-        until_state(&client, run.run(), "waiting").await;
+        until_state(&client, run.id(), "waiting").await;
         run.send(Approve).await.unwrap();
-        assert_eq!(until_ended(&client, run.run()).await, "completed");
+        assert_eq!(until_ended(&client, run.id()).await, "completed");
 
         complete(&worker, exclusive(1)).await;
         let swaps = requests.count("swap");
@@ -207,7 +207,7 @@ fn the_fallback_claims_runs_and_takes_keys_in_separate_requests() {
 fn reports_of_many_children_never_reload_their_parent() {
     with_one_worker(|store, remote| async move {
         let (worker, requests) = recorded_worker(&store, &remote).await;
-        let run = worker.engine().start(whole(50)).await.unwrap().run();
+        let run = worker.engine().start(whole(50)).await.unwrap().id();
         assert_eq!(until_ended(&store.client(), run).await, "completed");
         assert_eq!(requests.count("journal"), 0);
     });
@@ -218,7 +218,7 @@ fn children_beyond_the_free_slots_are_left_to_claims() {
     with_one_worker(|mut store, remote| async move {
         store.settings.concurrency = 4;
         let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
-        let run = worker.engine().start(whole(9)).await.unwrap().run();
+        let run = worker.engine().start(whole(9)).await.unwrap().id();
         until_state(&client, run, "waiting").await;
         let parent = client.inspect(run).await.unwrap();
         let mut unclaimed = 0;
@@ -239,7 +239,7 @@ fn a_child_is_not_leased_to_a_worker_whose_only_free_slots_are_reserved_for_star
         remote.always("ship", Act::Hang);
         // The first start takes the reserved slot. The others then fill the seven shared ones.
         remote.script("book", &[Act::Hold]);
-        let first = worker.engine().start(part("first".to_owned())).await.unwrap().run();
+        let first = worker.engine().start(part("first".to_owned())).await.unwrap().id();
         for _ in 0..7 {
             worker.engine().start(shipment()).await.unwrap();
         }
@@ -248,7 +248,7 @@ fn a_child_is_not_leased_to_a_worker_whose_only_free_slots_are_reserved_for_star
         until_ended(&client, first).await;
         // The slot is freed shortly after the last commit. A run that starts before then is never leased.
         let run = saga_faults::wait_for!({
-            let run = worker.engine().start(whole(1)).await.unwrap().run();
+            let run = worker.engine().start(whole(1)).await.unwrap().id();
             (row(&client, run).await.fence > 0).then_some(run)
         });
         until_state(&client, run, "waiting").await;
@@ -262,9 +262,9 @@ fn a_signal_to_a_run_in_memory_needs_no_claim_and_no_read() {
     with_one_worker(|store, remote| async move {
         let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
         let run = worker.engine().start(approved(600_000)).await.unwrap();
-        until_state(&client, run.run(), "waiting").await;
+        until_state(&client, run.id(), "waiting").await;
         run.send(Approve).await.unwrap();
-        assert_eq!(until_ended(&client, run.run()).await, "completed");
+        assert_eq!(until_ended(&client, run.id()).await, "completed");
         assert_eq!(["commit", "journal", "inbox"].map(|name| requests.count(name)), [5, 0, 0]);
     });
 }
@@ -277,7 +277,7 @@ fn a_family_ends_with_each_effect_once_whichever_response_is_lost() {
             let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
             requests.allows_claims.store(true, SeqCst);
             requests.loses.store(lost, SeqCst);
-            let run = worker.engine().start(whole(1)).await.unwrap().run();
+            let run = worker.engine().start(whole(1)).await.unwrap().id();
             assert_eq!(until_ended(&client, run).await, "completed", "commit {lost}");
             let child = client.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
             assert_eq!(until_ended(&client, child).await, "completed", "commit {lost}");
@@ -307,7 +307,7 @@ impl Interceptor for SlowClaims {
 fn a_stop_releases_the_runs_of_a_claim_in_flight() {
     with_one_worker(|store, remote| async move {
         let (slow, client) = (Arc::new(SlowClaims::default()), store.client());
-        let run = client.start(approved(600_000)).await.unwrap().run();
+        let run = client.start(approved(600_000)).await.unwrap().id();
         let worker = store.clone().intercepted_by(&slow).worker(&remote, sagas).await;
         until("a claim", async || slow.0.load(SeqCst).then_some(())).await;
         assert!(worker.stop(seconds(5)).await);
@@ -350,7 +350,7 @@ fn a_signal_that_arrives_as_its_wait_starts_is_received_without_a_reload() {
         let (late, client) = (Arc::new(LateSignal::default()), store.client());
         late.client.set(client.clone()).unwrap();
         let worker = store.clone().intercepted_by(&late).worker(&remote, sagas).await;
-        let run = worker.engine().start(approved(600_000)).await.unwrap().run();
+        let run = worker.engine().start(approved(600_000)).await.unwrap().id();
         let outcome = client.run::<approved>(run).await.unwrap().outcome().await.unwrap();
         assert!(matches!(outcome, RunOutcome::Completed(true)), "{outcome:?}");
         assert_eq!((late.is_sent.load(SeqCst), late.reloads.load(SeqCst)), (true, 0));
@@ -392,7 +392,7 @@ fn a_stream_of_signals_does_not_keep_an_outcome_from_being_stored() {
         let (flood, client) = (Arc::new(Flood::default()), store.client());
         flood.0.set(client.clone()).unwrap();
         let worker = store.clone().intercepted_by(&flood).worker(&remote, sagas).await;
-        let run = worker.engine().start(approved_twice()).await.unwrap().run();
+        let run = worker.engine().start(approved_twice()).await.unwrap().id();
         until_state(&client, run, "waiting").await;
     });
 }
@@ -406,7 +406,7 @@ fn a_start_or_a_signal_in_another_process_wakes_an_idle_worker() {
         // The first run could be found by the worker's first claim.
         for _ in 0..3 {
             let run = client.start(approved(600_000)).await.unwrap();
-            until_state(&client, run.run(), "waiting").await;
+            until_state(&client, run.id(), "waiting").await;
             run.send(Approve).await.unwrap();
             assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(true)));
         }
@@ -422,7 +422,7 @@ fn a_short_run_that_another_process_started_is_announced_to_it() {
         // Repeated, so that some runs are fast enough to count as young, and the listener is connected.
         for _ in 0..10 {
             let mut updates = handle.news().unwrap().listen();
-            let run = client.start(lookups(0)).await.unwrap().run();
+            let run = client.start(lookups(0)).await.unwrap().id();
             while !updates.next().await.concerns(run) {}
         }
     });
@@ -433,7 +433,7 @@ fn the_outcome_of_an_ended_run_does_not_depend_on_another_waiter_being_polled() 
     with_one_worker(|store, remote| async move {
         let (_worker, client) = (store.worker(&remote, sagas).await, store.client());
         let (open, ended) = (client.start(approved(600_000)).await.unwrap(), client.start(lookups(0)).await.unwrap());
-        until_ended(&client, ended.run()).await;
+        until_ended(&client, ended.id()).await;
         let mut neglected = std::pin::pin!(open.outcome());
         assert!(tokio::time::timeout(seconds(1) / 5, &mut neglected).await.is_err());
         assert!(matches!(ended.outcome().await.unwrap(), RunOutcome::Completed(())));
@@ -460,10 +460,10 @@ fn a_local_start_does_not_overtake_an_older_run_that_no_worker_has_claimed() {
     with_one_worker(|store, remote| async move {
         let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
         complete(&worker, exclusive(1)).await;
-        let older = client.start(exclusive(1)).await.unwrap().run();
+        let older = client.start(exclusive(1)).await.unwrap().id();
         // The first start finds the older run with its scan, and the second finds it in the key's queue.
         for _ in 0..2 {
-            let newer = worker.engine().start(exclusive(1)).await.unwrap().run();
+            let newer = worker.engine().start(exclusive(1)).await.unwrap().id();
             let why = until_state(&client, newer, "waiting").await.why.unwrap();
             assert!(why.contains(&older.to_string()), "{why}");
         }

@@ -63,10 +63,10 @@ fn next_turn_uses_newest_version_and_is_cancelled_alone() {
         let first = client.start(mailbox(vec![])).await.unwrap();
         first.send(Email(Some(1))).await.unwrap();
         wait_until!(remote.made("book") == 2);
-        let by_id = client.run::<second::mailbox>(first.run()).await.unwrap();
+        let by_id = client.run::<second::mailbox>(first.id()).await.unwrap();
         assert_eq!(by_id.status().await.unwrap().version, 2);
         assert_eq!(by_id.cancel("anna", "").await.unwrap(), CancelResult::Accepted);
         assert!(matches!(first.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-        assert_eq!((remote.standing("book"), remote.left(first.run())), (1, 1));
+        assert_eq!((remote.standing("book"), remote.left(first.id())), (1, 1));
     });
 }

@@ -75,7 +75,7 @@ pub(crate) async fn start_all<S: saga_core::SagaType>(
     let starts: Vec<_> = (0..count).map(|index| tokio::spawn(client.start(start(index)).into_future())).collect();
     let mut runs = Vec::new();
     for started in starts {
-        runs.push(started.await.unwrap().unwrap().run());
+        runs.push(started.await.unwrap().unwrap().id());
     }
     runs
 }
