@@ -52,7 +52,7 @@ async fn a_form_does_what_it_showed_or_nothing() {
 async fn a_proposal_does_not_become_an_approval_or_the_reverse(company: &Company, browser: &Browser) {
     let (run, admin) = (company.asking("acme", "o17", 240_000).await.run, company.operator(ADMIN));
     let preview = async || admin.preview_rewind(run, CallNumber(0)).await.unwrap();
-    browser.open(&format!("/runs/{run}/back?to=0")).await;
+    browser.open(&format!("/runs/{run}/rewind?to=0")).await;
     browser.wait_for_text("Propose the rewind").await;
     fill(browser, "#back", "go back").await;
     assert!(admin.rewind(&preview().await, "wrong price").await.unwrap().is_accepted());
@@ -93,7 +93,7 @@ async fn a_redacted_result_is_entered_twice(company: &Company, browser: &Browser
     let review = company.review(company.engine.start(card()).await.unwrap().id()).await;
     let applied = Decision::MarkApplied { output: Payload::from_bytes(b"4111222".as_slice()) };
     assert!(company.operator(ADMIN).decide(review.run, 1, applied, "r", None).await.unwrap().is_accepted());
-    browser.open(&format!("/runs/{}/questions/1", review.run)).await;
+    browser.open(&format!("/runs/{}/reviews/1", review.run)).await;
     browser.check_page("redacted-approval").await;
     for (output, response) in [("4111223", "Nothing was done"), ("4111222", "Carried out")] {
         assert!(!browser.driver.source().await.unwrap().contains("411122"));
@@ -125,7 +125,7 @@ async fn lists_show_states_tenants_and_messages() {
     browser.check_page("key-of-tenant").await;
     browser.click(&format!("main a[href$='{}']", acme.get("asking"))).await;
     browser.wait_for_text("Why it is not moving").await;
-    browser.open("/questions?tenant=acme").await;
+    browser.open("/reviews?tenant=acme").await;
     let tenants = text(&browser, "#reviews .tenant").await;
     assert!(tenants.split('|').all(|tenant| tenant.trim() == "for acme"), "{tenants}");
     browser.open("/search?text=CUSTOMER-ACME").await;
@@ -162,7 +162,7 @@ async fn a_support_person_works_within_one_tenant() {
     let company = Company::open().await;
     let (acme, globex) = (company.tenant("acme").await, company.tenant("globex").await);
     let browser = open(&company, "sam/approver/acme/").await;
-    for page in ["questions", "runs", "batches", "sagas", "schedules", "messages", "health", "record", "rights"] {
+    for page in ["reviews", "runs", "batches", "sagas", "schedules", "messages", "health", "audit", "rights"] {
         browser.open(&format!("/{page}")).await;
         browser.check_page(&format!("limited-{page}")).await;
         assert!(!browser.driver.source().await.unwrap().contains("globex"), "{page}");
@@ -185,7 +185,7 @@ async fn pages_say_what_will_really_happen() {
     let company = Company::open().await;
     let acme = company.tenant("acme").await;
     let browser = open(&company, CARL).await;
-    browser.open("/questions").await;
+    browser.open("/reviews").await;
     browser.wait_for_text("proposes to rewind order acme-rewinding").await;
 
     browser.open(&format!("/runs/{}", acme.get("doubtful"))).await;

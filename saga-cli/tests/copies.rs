@@ -41,9 +41,9 @@ async fn the_console_and_the_command_export_the_same_columns() {
     assert_eq!(runs, rows(&company.command(ADMIN, "run list --output csv").text));
     let row = runs.first().unwrap();
     assert_eq!([&row["held_value"], &row["currency"], &row["labels"]], ["45.00", "EUR", "customer=Customer-acme"]);
-    let reviews = rows(&company.page(ADMIN, "GET /questions.csv").await.text);
+    let reviews = rows(&company.page(ADMIN, "GET /reviews.csv").await.text);
     assert_eq!((reviews.len(), &reviews), (1, &rows(&company.command(ADMIN, "review list --output csv").text)));
-    assert_eq!(company.page(ADMIN, "GET /record.jsonl").await.status, 200);
+    assert_eq!(company.page(ADMIN, "GET /audit.jsonl").await.status, 200);
     assert_eq!(company.records("download").await.len(), 3);
 }
 
@@ -54,7 +54,7 @@ async fn exports_have_no_control_characters() {
     let run = company.engine.start(crate::company::sagas::order(text.to_owned(), 1)).await.unwrap().id();
     company.review(run).await;
     assert!(company.operator(ADMIN).note(run, None, text).await.unwrap().is_accepted());
-    let pages = [company.page(ADMIN, "GET /runs.csv").await, company.page(ADMIN, "GET /record.jsonl").await];
+    let pages = [company.page(ADMIN, "GET /runs.csv").await, company.page(ADMIN, "GET /audit.jsonl").await];
     for export in pages.into_iter().chain([company.command(ADMIN, "audit export")]) {
         assert!(export.text.contains("[31m") && !export.text.contains(['\u{1b}', '\u{9b}']), "{export:?}");
     }

@@ -117,7 +117,7 @@ pub(crate) fn paginate<T>(context: &RequestContext, rows: &mut Vec<T>, cursor: i
         fields.with("after", after).query_string()
     };
     let last = rows.last().map(cursor);
-    let url = context.url(if &*context.path == "/" { "/questions" } else { &context.path });
+    let url = context.url(if &*context.path == "/" { "/reviews" } else { &context.path });
     html! {
         @if page > 1 || has_more {
             nav.pagination aria-label="Pagination" {

@@ -50,11 +50,11 @@ impl RequestContext {
     }
 
     pub(crate) fn reviews_url(&self) -> String {
-        self.url("/questions")
+        self.url("/reviews")
     }
 
     pub(crate) fn review_url(&self, run: RunId, review: u32) -> String {
-        self.url(format_args!("/runs/{run}/questions/{review}"))
+        self.url(format_args!("/runs/{run}/reviews/{review}"))
     }
 
     /// Returns the ID and name of each user whom a review can be assigned to, or nothing if the users are unknown.

@@ -20,14 +20,14 @@ const ICON: &str = include_str!("assets/icon.svg");
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 const NAVIGATION: [(&str, &str); 8] = [
-    ("/questions", "Reviews"),
+    ("/reviews", "Reviews"),
     ("/runs", "Runs"),
     ("/batches", "Batches"),
     ("/sagas", "Sagas"),
     ("/schedules", "Schedules"),
     ("/messages", "Messages"),
     ("/health", "Health"),
-    ("/record", "Audit"),
+    ("/audit", "Audit"),
 ];
 
 const SHORTCUTS: [(&str, &str); 7] = [
@@ -43,10 +43,13 @@ const SHORTCUTS: [(&str, &str); 7] = [
 /// Renders a full page, with the header and the navigation.
 pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> Markup {
     let principal = context.operator.principal();
+    // The paths of earlier releases belong to the same sections.
+    let is_review = context.path.contains("/reviews") || context.path.contains("/questions");
     let is_current = |path: &str| match path {
-        "/questions" => &*context.path == "/" || context.path.contains("/questions"),
+        "/reviews" => &*context.path == "/" || is_review,
+        "/audit" if &*context.path == "/record" => true,
         "/runs" if matches!(&*context.path, "/amounts" | "/failures") => true,
-        "/runs" => context.path.starts_with("/runs") && !context.path.contains("/questions/"),
+        "/runs" => context.path.starts_with("/runs") && !is_review,
         path => context.path.starts_with(path),
     };
     let text = context.query.get("text").filter(|_| matches!(&*context.path, "/runs" | "/search"));

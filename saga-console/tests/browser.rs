@@ -37,7 +37,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
     browser.wait_for_text("Decisions that wait for a person").await;
 
     let pages = [
-        ("reviews", "/questions".to_owned()),
+        ("reviews", "/reviews".to_owned()),
         ("review", review_path(scene.in_review)),
         ("proposal", review_path(scene.proposed)),
         ("runs", "/runs?state=all".to_owned()),
@@ -47,17 +47,17 @@ async fn an_operator_can_use_every_page_in_a_browser() {
         ("sagas", "/sagas".to_owned()),
         ("saga", "/sagas/dinner/1".to_owned()),
         ("health", "/health".to_owned()),
-        ("record", "/record".to_owned()),
+        ("record", "/audit".to_owned()),
         ("rights", "/rights".to_owned()),
-        ("restart", format!("/runs/{}/again", scene.undone)),
+        ("restart", format!("/runs/{}/restart", scene.undone)),
         ("answer", path(&scene.parties.asking, "")),
         ("discount", path(&scene.parties.discount, "")),
         ("discrepancy", path(&scene.parties.differing, "")),
         ("party", format!("/runs/{}", scene.parties.rewinding.run)),
         ("signal", format!("/runs/{}/signal", scene.parties.asking.run)),
-        ("rewind", format!("/runs/{}/back?to=0", scene.parties.rewinding.run)),
+        ("rewind", format!("/runs/{}/rewind?to=0", scene.parties.rewinding.run)),
         ("start", "/sagas/party/1/start".to_owned()),
-        ("approvals", "/questions?agreement=yes".to_owned()),
+        ("approvals", "/reviews?agreement=yes".to_owned()),
         ("amounts", "/amounts".to_owned()),
         ("failures", "/failures?by=day".to_owned()),
         ("dates", "/runs?saga=party&from=2020-01-01T08:00&until=2999-01-01".to_owned()),
@@ -119,7 +119,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
     assert!(order.as_str().is_some_and(|note| note.contains(arabic)), "the age must follow the note: {order}");
 
     // Navigate from the list to a review, and decide it.
-    browser.open("/questions").await;
+    browser.open("/reviews").await;
     browser.run("document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'j', bubbles: true }))").await;
     assert_ne!(
         browser.run("return document.activeElement.getAttribute('href')").await,
@@ -208,7 +208,7 @@ async fn check_forms(browser: &Browser, scene: &Scene) {
     browser.open("/runs/party-lind").await;
     browser.wait_for_text("Declined closed in June").await;
 
-    browser.open("/questions").await;
+    browser.open("/reviews").await;
     browser.click("[name=agreement]").await;
     browser.wait_for_text("proposes to rewind").await;
     browser.click("#reviews .notice a").await;
@@ -256,5 +256,5 @@ async fn check_times_selection_and_printing(browser: &Browser, scene: &Scene) {
 }
 
 fn review_path(run: RunId) -> String {
-    format!("/runs/{run}/questions/1")
+    format!("/runs/{run}/reviews/1")
 }

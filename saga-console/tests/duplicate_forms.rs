@@ -32,7 +32,7 @@ const INPUT: [(&str, &str); 2] = [("inputs", r#"{"amount":2.0,"account":7,"to":"
 #[tokio::test]
 async fn duplicate_restart_forms_start_one_run() {
     let shop = shop().await;
-    let again = format!("/runs/{}/again", ended_run(&shop).await);
+    let again = format!("/runs/{}/restart", ended_run(&shop).await);
     let (anna, bert) = (get(&shop.app, "anna operator", &again).await, get(&shop.app, "bert operator", &again).await);
     let annas = fill_form(&anna, "class=\"sheet\"", &INPUT);
     let fresh = post(&shop.app, "anna operator", &again, &annas).await.location().to_owned();
@@ -53,7 +53,7 @@ async fn duplicate_restart_forms_start_one_run() {
 #[tokio::test]
 async fn concurrent_restarts_on_two_servers_start_one_run() {
     let shop = shop().await;
-    let again = format!("/runs/{}/again", ended_run(&shop).await);
+    let again = format!("/runs/{}/restart", ended_run(&shop).await);
     // A second server does not share the first one's cache of submissions.
     let other = saga_console::Console::new(shop.client.clone(), shop::authenticate).router();
     let (anna, bert) = (get(&shop.app, "anna operator", &again).await, get(&other, "bert operator", &again).await);
@@ -109,7 +109,7 @@ async fn every_post_form_has_a_one_time_key() {
         path(&review, ""),
         path(&proposed, ""),
         format!("/runs/{run}"),
-        format!("/runs/{run}/again"),
+        format!("/runs/{run}/restart"),
         "/batches/new?do=cancel".to_owned(),
         "/sagas/reminder/3".to_owned(),
         "/health".to_owned(),

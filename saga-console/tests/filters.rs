@@ -20,16 +20,16 @@ async fn an_invalid_filter_shows_no_rows_and_offers_no_batch() {
         "/runs?saga=reminder&saga=dinner",
         "/runs?sga=dinner",
         "/runs?page=x",
-        "/questions?reason=unknown",
-        "/questions?asignee=bert",
+        "/reviews?reason=unknown",
+        "/reviews?asignee=bert",
         "/batches/new?version=two&do=cancel",
         "/batches/new?sga=dinner&do=cancel",
         "/batches/new?do=cancle",
         "/batches?page=x",
-        "/record?run=remind",
-        "/record?batch=x",
-        "/record?acter=bert",
-        "/record.jsonl?batch=x",
+        "/audit?run=remind",
+        "/audit?batch=x",
+        "/audit?acter=bert",
+        "/audit.jsonl?batch=x",
     ] {
         let response = get(&shop.app, "anna operator", page).await;
         let row_contents = ["reminded", &run.to_string(), &review.run.to_string(), "noted", "name=\"confirm\""];
@@ -46,7 +46,7 @@ async fn an_invalid_filter_shows_no_rows_and_offers_no_batch() {
     assert!(preview("version=v1&saga=reminder&do=cancel").await.contains("cancel is possible for 0 runs"));
     assert!(preview("version=v3&do=cancel").await.contains("cancel is possible for 1 run"));
     assert!(preview("do=escalate").await.contains("enter the new owner"));
-    let record = get(&shop.app, "anna operator", "/record?run=reminded").await;
+    let record = get(&shop.app, "anna operator", "/audit?run=reminded").await;
     assert!(record.status == StatusCode::OK && record.text.contains("noted"));
 }
 

@@ -33,7 +33,7 @@ async fn pages_show_amounts_and_remote_links() {
         ("/runs?state=all&tenant=north", &["0.30 EUR <small>left behind"], "13.50 EUR"),
         ("/amounts", &["13.50 EUR", "7.00 EUR", "0.30 EUR"], "12.50 EUR"),
         ("/amounts?tenant=south", &["1.00 EUR"], "7.00 EUR"),
-        ("/questions", &["7.00 EUR"], "0.30 EUR"),
+        ("/reviews", &["7.00 EUR"], "0.30 EUR"),
         (&path(&in_doubt, ""), &["7.00 EUR", &link, "rel=\"noopener noreferrer\""], "12.50 EUR"),
         (
             &format!("/runs/{}", in_doubt.run),
@@ -72,7 +72,7 @@ async fn the_approval_list_has_only_proposals_of_others() {
             post(&shop.app, by, &path(&review, "/answer"), &[("value.percent", "5"), ("why", "x")]).await.location();
         }
     }
-    let list = get(&shop.app, "anna approver", "/questions?agreement=yes").await.text;
+    let list = get(&shop.app, "anna approver", "/reviews?agreement=yes").await.text;
     assert!(list.contains("of-bert") && !list.contains("of-anna") && !list.contains("of-nobody"), "{list}");
 }
 
@@ -142,7 +142,7 @@ async fn a_csv_download_has_every_row_once_and_escapes_formulas() {
     for cell in [formula, ",\"'+1\",", ",\"'-1\",", ",\"'@sum\",", ",\"' =1\",", ",\"r7\","] {
         assert!(file.text.contains(cell), "{cell}");
     }
-    let reviews = get(&shop.app, "eve viewer", "/questions.csv?saga=dinner").await;
+    let reviews = get(&shop.app, "eve viewer", "/reviews.csv?saga=dinner").await;
     assert!(reviews.text.lines().count() == 2 && reviews.text.contains(formula), "{}", reviews.text);
     let named = get(&shop.app, "eve viewer", "/runs.csv?saga=%22%0D%0Ax").await;
     let name = named.headers["content-disposition"]

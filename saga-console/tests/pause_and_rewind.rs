@@ -33,7 +33,7 @@ async fn a_rewind_of_a_small_amount_follows_its_preview() {
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(party("Lind".to_owned(), 500)).await.unwrap().id();
     shop.open_review(run).await;
-    let to = format!("/runs/{run}/back");
+    let to = format!("/runs/{run}/rewind");
     let preview = get(&shop.app, "anna operator", &format!("{to}?to=0")).await;
     let plan = "<li><b>take_deposit</b>, 5.00 EUR, is undone</li><li><b>book_room</b> is undone</li>";
     assert!(preview.text.contains(plan) && !preview.text.contains("second person"), "{}", preview.text);
@@ -68,13 +68,13 @@ async fn a_rewind_of_a_large_amount_needs_approval() {
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(party("Lind".to_owned(), 250_000)).key("<i>june").await.unwrap().id();
     shop.open_review(run).await;
-    let (to, preview) = (format!("/runs/{run}/back"), format!("/runs/{run}/back?to=1"));
+    let (to, preview) = (format!("/runs/{run}/rewind"), format!("/runs/{run}/rewind?to=1"));
     let seen = get(&shop.app, "anna approver", &preview).await.hidden("seen");
     let form = [("to", "1"), ("seen", &*seen), ("why", "<script>wrong card"), ("confirm", "go back")];
     assert_eq!(post(&shop.app, "anna approver", &to, &form).await.location(), preview);
     assert_eq!(post(&shop.app, "anna approver", &to, &form).await.status, StatusCode::CONFLICT);
     assert!(get(&shop.app, "Anna approver", &preview).await.text.contains("This proposal is yours"));
-    assert!(get(&shop.app, "Anna approver", "/questions?agreement=yes").await.text.contains("Nothing is awaiting"));
+    assert!(get(&shop.app, "Anna approver", "/reviews?agreement=yes").await.text.contains("Nothing is awaiting"));
     assert_eq!(post(&shop.app, "carl operator", &to, &form).await.status, StatusCode::FORBIDDEN);
 
     let withdraw = [("to", "1"), ("seen", &*seen), ("withdraw", "yes")];
@@ -84,7 +84,7 @@ async fn a_rewind_of_a_large_amount_needs_approval() {
     assert!(get(&shop.app, "anna approver", &preview).await.text.contains("Propose the rewind"));
     assert_eq!(post(&shop.app, "anna approver", &to, &form).await.location(), preview);
 
-    let waiting = async |who| get(&shop.app, who, "/questions?agreement=yes").await.text;
+    let waiting = async |who| get(&shop.app, who, "/reviews?agreement=yes").await.text;
     assert!(waiting("anna approver").await.contains("Nothing is awaiting your approval"));
     let list = waiting("bert approver").await;
     assert!(list.contains(&preview) && list.contains("&lt;i&gt;june"), "{list}");
@@ -104,7 +104,7 @@ async fn a_rewind_form_is_refused_if_the_proposal_has_changed() {
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(party("Lind".to_owned(), 250_000)).await.unwrap().id();
     shop.open_review(run).await;
-    let to = format!("/runs/{run}/back");
+    let to = format!("/runs/{run}/rewind");
     let preview = async || get(&shop.app, "bert approver", &format!("{to}?to=1")).await;
     let seen = preview().await.hidden("seen");
     let send = async |who, proposed: &str, button| {

@@ -169,7 +169,7 @@ async fn json_fields_describe_the_expected_value() {
     let review = transfer(&shop).await;
     let page = get(&shop.app, "anna approver", &path(&review, "")).await.text;
     assert!(page.contains("What the step returned, as JSON: a whole number"), "{page}");
-    let again = get(&shop.app, "anna approver", &format!("/runs/{}/again", review.run)).await.text;
+    let again = get(&shop.app, "anna approver", &format!("/runs/{}/restart", review.run)).await.text;
     assert!(again.contains("For example <code>{"), "{again}");
 }
 
@@ -190,7 +190,7 @@ async fn a_restart_form_is_prefilled_only_with_a_readable_input() {
     let without_payloads = |request: &Parts| Some(Principal { payloads: false, ..shop::authenticate(request)? });
     let restricted = saga_console::Console::new(shop.client.clone(), without_payloads).router();
     for (app, is_readable) in [(&shop.app, true), (&restricted, false)] {
-        let page = get(app, "anna operator", &format!("/runs/{run}/again")).await.text;
+        let page = get(app, "anna operator", &format!("/runs/{run}/restart")).await.text;
         assert_eq!((page.contains("Quentin"), page.contains("hidden from you")), (is_readable, !is_readable), "{page}");
     }
 }

@@ -33,7 +33,7 @@ async fn every_action_of_a_viewer_is_refused_and_audited() {
     let start = format!("method=\"post\" action=\"{run}");
     let forms: Vec<&str> = page.split(&start).skip(1).filter_map(|rest| rest.split('"').next()).collect();
     assert!(["/cancel", "/note", "/pause"].iter().all(|form| forms.contains(form)), "{forms:?}");
-    for suffix in forms.into_iter().chain(["/again", "/signal", "/resume", "/back"]) {
+    for suffix in forms.into_iter().chain(["/restart", "/signal", "/resume", "/rewind"]) {
         attempts.push((format!("{run}{suffix}"), vec![("why", "x"), ("inputs", "{}"), ("to", "0"), ("seen", "2")]));
     }
     for saga in ["/sagas/pause", "/sagas/resume"] {
@@ -51,8 +51,8 @@ async fn every_action_of_a_viewer_is_refused_and_audited() {
         assert_eq!(response.status, StatusCode::FORBIDDEN, "{path}: {}", response.text);
         assert!(response.text.contains("as viewer you may not"), "{path}: {}", response.text);
     }
-    assert_eq!(get(&shop.app, "eve viewer", "/record").await.status, StatusCode::FORBIDDEN);
-    assert_eq!(get(&shop.app, "eve viewer", "/record.jsonl").await.status, StatusCode::FORBIDDEN);
+    assert_eq!(get(&shop.app, "eve viewer", "/audit").await.status, StatusCode::FORBIDDEN);
+    assert_eq!(get(&shop.app, "eve viewer", "/audit.jsonl").await.status, StatusCode::FORBIDDEN);
     let record = shop.audit_records().await;
     assert_eq!(record.len(), attempts.len() + 2);
     assert!(record.iter().all(|entry| entry.deed.actor.id == "eve" && entry.refused.is_some()));
@@ -210,9 +210,9 @@ async fn user_input_is_escaped_on_every_page() {
         format!("/runs?state=all&text={query}"),
         format!("/batches/new?do=cancel&text={query}"),
         format!("/runs/{}?journal=all", run.id()),
-        format!("/runs/{}/again", run.id()),
+        format!("/runs/{}/restart", run.id()),
         "/sagas/reminder/3".to_owned(),
-        "/record".to_owned(),
+        "/audit".to_owned(),
     ] {
         let response = get(&shop.app, "ada admin", &page).await;
         assert_eq!(response.status, StatusCode::OK, "{page}");
@@ -226,7 +226,7 @@ async fn a_restart_keeps_the_exact_digits_of_numbers() {
     let shop = shop().await;
     let first = shop.engine.start(payout(0.1, u64::MAX, "fish".to_owned())).key("a").await.unwrap();
     let _ = first.outcome().await.unwrap();
-    let form = get(&shop.app, "anna operator", &format!("/runs/{}/again", first.id())).await.text;
+    let form = get(&shop.app, "anna operator", &format!("/runs/{}/restart", first.id())).await.text;
     assert!(
         form.contains("&quot;account&quot;:18446744073709551615") && form.contains("&quot;amount&quot;:0.1"),
         "{form}"
@@ -234,7 +234,7 @@ async fn a_restart_keeps_the_exact_digits_of_numbers() {
     let inputs = r#"{"amount":1.10,"account":18446744073709551615,"to":"fish"}"#;
     let form = [("inputs", inputs), ("why", "a cent was missing")];
     let fresh =
-        post(&shop.app, "anna operator", &format!("/runs/{}/again", first.id()), &form).await.location().to_owned();
+        post(&shop.app, "anna operator", &format!("/runs/{}/restart", first.id()), &form).await.location().to_owned();
     let page = get(&shop.app, "anna operator", &fresh).await.text;
     assert!(page.contains("&quot;amount&quot;:1.10,&quot;account&quot;:18446744073709551615"), "{page}");
 }
@@ -306,7 +306,7 @@ async fn the_audit_export_is_a_valid_hash_chain() {
     for why in ["one", "two", "three"] {
         post(&shop.app, "anna operator", &format!("/runs/{run}/note"), &[("why", why)]).await.location();
     }
-    let lines = get(&shop.app, "anna operator", "/record.jsonl").await;
+    let lines = get(&shop.app, "anna operator", "/audit.jsonl").await;
     assert_eq!(lines.headers["content-type"], "application/jsonl; charset=utf-8");
     let mut before = String::new();
     for (line, why) in lines.text.lines().zip(["one", "two", "three"]) {
@@ -316,7 +316,7 @@ async fn the_audit_export_is_a_valid_hash_chain() {
         before = entry.hash;
     }
     assert_eq!(lines.text.lines().count(), 3);
-    let page = get(&shop.app, "anna operator", "/record").await.text;
+    let page = get(&shop.app, "anna operator", "/audit").await.text;
     assert!(page.find(">three<").unwrap() < page.find(">one<").unwrap(), "the newest first");
 }
 

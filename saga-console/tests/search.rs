@@ -41,9 +41,9 @@ async fn an_ended_run_is_found_by_each_of_its_identifiers() {
         assert_eq!(page.status, StatusCode::OK, "{name}: {}", page.text);
         assert!([&step, &short, &uuid].iter().all(|key| page.text.contains(*key)), "{name}");
     }
-    assert!(get(&shop.app, "anna operator", &format!("/record?run={uuid}")).await.text.contains("the guest left"));
+    assert!(get(&shop.app, "anna operator", &format!("/audit?run={uuid}")).await.text.contains("the guest left"));
     for page in
-        ["/runs/nobody", "/runs/nobody/questions/1", "/runs/table-5/questions/x", "/batches/x", "/sagas/dinner/x"]
+        ["/runs/nobody", "/runs/nobody/reviews/1", "/runs/table-5/reviews/x", "/batches/x", "/sagas/dinner/x"]
     {
         let gone = get(&shop.app, "anna operator", page).await;
         assert_eq!(gone.status, StatusCode::NOT_FOUND, "{page}: {}", gone.text);

@@ -29,7 +29,7 @@ async fn an_operator_keeps_a_leftover_and_later_releases_its_claim() {
     let decide = async |unlocks: bool, fields: &[(&str, &str)]| {
         let run = engine.start(clean(unlocks)).await.unwrap();
         shop.open_review(run.id()).await;
-        let url = format!("/runs/{}/questions/1", run.id());
+        let url = format!("/runs/{}/reviews/1", run.id());
         let page = get(&shop.app, "anna operator", &url).await;
         let seen = page.hidden("seen");
         let form = [fields, &[("seen", &seen), ("why", "checked")]].concat();

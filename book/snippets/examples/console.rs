@@ -65,9 +65,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
     let store = Arc::new(MemoryStore::new());
     let app = application(store.clone());
-    let anna = Request::get("/ops/questions").header("x-anna", "yes").body(Body::empty())?;
+    let anna = Request::get("/ops/reviews").header("x-anna", "yes").body(Body::empty())?;
     assert_eq!(app.clone().oneshot(anna).await?.status(), StatusCode::OK);
-    let anonymous = Request::get("/ops/questions").body(Body::empty())?;
+    let anonymous = Request::get("/ops/reviews").body(Body::empty())?;
     assert_eq!(app.oneshot(anonymous).await?.status(), StatusCode::UNAUTHORIZED);
 
     let (_, people) = people();

@@ -11,8 +11,8 @@ const REASON: &str = "<b>Needs</b> \"sources\" & \u{fc}bersetzung";
 
 /// Navigates from the list of reviews to the review of this run.
 async fn open_review(browser: &Browser, run: RunId) {
-    browser.open("/questions").await;
-    browser.click(&format!("a[href^='/runs/{run}/questions/']")).await;
+    browser.open("/reviews").await;
+    browser.click(&format!("a[href^='/runs/{run}/reviews/']")).await;
     browser.wait_for_text("Should this submission be published?").await;
 }
 

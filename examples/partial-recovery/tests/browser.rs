@@ -37,8 +37,8 @@ impl Morning {
     /// Navigates from the list of reviews to the review of this invoice.
     async fn open_review(&self, invoice: &str) {
         wait_until!(self.has_review(invoice).await);
-        self.browser.open("/questions").await;
-        self.browser.click(&format!("a[href^='/runs/{}/questions/']", self.run(invoice).await.id())).await;
+        self.browser.open("/reviews").await;
+        self.browser.click(&format!("a[href^='/runs/{}/reviews/']", self.run(invoice).await.id())).await;
     }
 
     /// Fills in and sends the form of a decision.

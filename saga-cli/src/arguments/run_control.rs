@@ -76,7 +76,8 @@ pub(crate) enum ControlCommand {
     /// Resumes a paused run
     Resume(RunAction),
     /// Rewinds a run: undoes a step and all later ones, then runs them again under new keys. Shows those steps first
-    Back {
+    #[command(alias = "back")]
+    Rewind {
         #[command(flatten)]
         run: RunSelector,
         /// The name of the step, or the number that `saga run show` prints before it

@@ -51,7 +51,7 @@ pub(super) async fn list(operator: &Operator, filter: ReviewQuery, limit: u32, s
                 key(tenant, name),
                 format!("back to {}", preview.step),
                 preview.proposed.as_ref().map(|proposed| (&proposed.by, proposed.at, &proposed.why)),
-                format!("saga run back {} --to {} --approve", preview.run, preview.to),
+                format!("saga run rewind {} --to {} --approve", preview.run, preview.to),
             ),
         };
         let (by, at, reason) =

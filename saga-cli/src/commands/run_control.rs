@@ -25,7 +25,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ControlCommand, scr
             let run = find_run(&operator, selector).await?;
             (OperatorAction::ResumeRun { run }, reason, format!("resume run {run}").into())
         }
-        ControlCommand::Back { run: selector, to, withdraw, propose, approve, reason } => {
+        ControlCommand::Rewind { run: selector, to, withdraw, propose, approve, reason } => {
             let run = find_run(&operator, selector).await?;
             let to = find_call(&operator, run, to).await?;
             if !withdraw {
@@ -139,7 +139,7 @@ async fn rewind(
         return Ok(());
     };
     screen.one(&answer, || match answer {
-        Answer::Proposed { .. } => format!("{answer}, with `saga run back {run} --to {to} --reason .. --approve`"),
+        Answer::Proposed { .. } => format!("{answer}, with `saga run rewind {run} --to {to} --reason .. --approve`"),
         _ => format!("accepted: a worker will rewind the run; follow it with `saga run show {run}`"),
     })
 }

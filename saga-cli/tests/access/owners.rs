@@ -70,8 +70,8 @@ async fn escalating_reviews_out_of_the_access_succeeds() {
     for key in ["a", "b", "c", "d"] {
         reviews.push((company.in_doubt("", key, 100).await.run, Some(1)));
     }
-    let page = company.page(paula, "POST /runs/a/questions/1/decide action=escalate&owner=bank").await;
-    assert_eq!(page.headers["location"], "/questions");
+    let page = company.page(paula, "POST /runs/a/reviews/1/decide action=escalate&owner=bank").await;
+    assert_eq!(page.headers["location"], "/reviews");
     assert_eq!(company.command(paula, "review escalate b --to bank").text, "done\n");
     let (payments, escalate) = (company.operator(paula), BatchAction::Escalate { owner: "bank".to_owned() });
     let batch = payments.create_batch(reviews.split_off(2), &escalate, "r").await.unwrap().unwrap();

@@ -28,7 +28,7 @@ async fn a_rejected_value_is_reported_to_its_sender_and_in_the_audit_list() {
     let inbox = company.store.inbox(run, 0, 9).await.unwrap();
     assert_eq!(Vec::from_iter(inbox.iter().map(|item| item.by.as_str())), ["program"], "newer code may read it");
 
-    for list in [company.page(ADMIN, "GET /record").await, company.command(ADMIN, "audit list")] {
+    for list in [company.page(ADMIN, "GET /audit").await, company.command(ADMIN, "audit list")] {
         assert_eq!(
             list.text.matches("the saga cannot read").count() - list.text.matches("=\"the saga").count(),
             2,
@@ -47,6 +47,6 @@ async fn the_effects_of_a_damaged_run_are_unknown_and_not_absent() {
     let cancel = format!(r#"POST /v1/runs/{run}/cancel {{"reason":"r","dry_run":true}}"#);
     let plan = ok(&company, ADMIN, &cancel).await["plan"].clone();
     assert!(plan["effects"] == json!([]) && plan["effects_unknown"].is_string(), "{plan}");
-    let page = company.page(ADMIN, &format!("GET /runs/{run}/questions/1")).await.text;
+    let page = company.page(ADMIN, &format!("GET /runs/{run}/reviews/1")).await.text;
     assert!(page.contains("Effects may remain") && !page.contains("No effects remain"), "{page}");
 }

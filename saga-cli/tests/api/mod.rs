@@ -185,7 +185,7 @@ async fn each_front_end_warns_of_a_request_in_progress() {
     let mark = format!(r#"POST /v1{path}/decisions/mark_not_applied {{"reason":"r","dry_run":true}}"#);
     assert_eq!(ok(&company, ADMIN, &mark).await["plan"]["warnings"], json!([warning]));
     for shown in [
-        company.page(ADMIN, &format!("GET {}", path.replace("reviews", "questions"))).await,
+        company.page(ADMIN, &format!("GET {path}")).await,
         company.command(ADMIN, &format!("review show {run}")),
         company.command(ADMIN, &format!("review resolve {run} --with not-applied --reason r --yes")),
         company.command("carl/approver//", &format!("review approve {run} --yes")),

@@ -159,19 +159,19 @@ async fn a_rewind_shows_its_undos_and_large_amounts_need_approval() {
     let (saga, bank) = (&shop.saga, &shop.bank);
     shop.sell("small", 10_000).await;
     shop.sell("large", 10_001).await;
-    saga.expect_output(3, "run back small --to ship --reason x --yes", &["no step `ship`", "0 charge"]);
+    saga.expect_output(3, "run rewind small --to ship --reason x --yes", &["no step `ship`", "0 charge"]);
     saga.expect_output(
         2,
-        "run back small --to charge --reason x",
+        "run rewind small --to charge --reason x",
         &["0 charge, 100.00 EUR, is undone", "under new keys", "--yes"],
     );
-    assert_eq!(saga.json_line("run back small --to 0 --reason x --dry-run")["two_people"], false);
-    assert_eq!(saga.json_line("run back small --to charge --reason card --yes")["answer"], "done");
+    assert_eq!(saga.json_line("run rewind small --to 0 --reason x --dry-run")["two_people"], false);
+    assert_eq!(saga.json_line("run rewind small --to charge --reason card --yes")["answer"], "done");
     wait_until!(bank.made("charge") == 3);
     assert_eq!(bank.count("pay_back"), 1);
     saga.expect_output(0, "run journal small", &["anna went back to "]);
 
-    let back = "run back large --to charge --reason card";
+    let back = "run rewind large --to charge --reason card";
     saga.expect_output(0, &format!("{back} --yes"), &["proposed"]);
     saga.expect_output(3, &format!("--as eve --role viewer {back} --withdraw"), &["as viewer"]);
     saga.expect_exit(0, &format!("--as carl {back} --withdraw"));
@@ -242,7 +242,7 @@ async fn every_action_refuses_a_viewer_and_audits_the_attempt() {
         ("run start complaint", "start"),
         ("run pause a", "pause_run"),
         ("run resume a", "resume_run"),
-        ("run back a --to charge", "go_back"),
+        ("run rewind a --to charge", "go_back"),
         ("run journal --open", "export"),
         (&archive, "archive"),
     ] {

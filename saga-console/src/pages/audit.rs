@@ -72,14 +72,14 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     let older = entries.last().map(|last| last.recorded.number).filter(|_| has_older);
     let mut records = Vec::from_iter(entries.into_iter().map(|entry| entry.recorded));
     context.operator.mark_failed_actions(&mut records).await?;
-    let url = context.url("/record");
+    let url = context.url("/audit");
     Ok(layout::page(&context, "Audit records", &html! {
         div.title {
             h1 { "Audit records" }
             p { @if context.operator.access().is_limited() { "The actions on your runs, and your own. " }
                 @else { "Every operator action, including refused attempts. " }
                 "Records are never removed. "
-                a href={ (context.url("/record.jsonl")) (query.with("before", None).query_string()) } download="record.jsonl" { "Download as JSON lines" } }
+                a href={ (context.url("/audit.jsonl")) (query.with("before", None).query_string()) } download="audit.jsonl" { "Download as JSON lines" } }
         }
         (components::collapsible_filter(query, &filter_form(query)))
         section #record data-live {
@@ -152,7 +152,7 @@ pub(crate) async fn export(context: RequestContext) -> PageResult {
     });
     let headers = [
         (header::CONTENT_TYPE, "application/jsonl; charset=utf-8"),
-        (header::CONTENT_DISPOSITION, "attachment; filename=\"record.jsonl\""),
+        (header::CONTENT_DISPOSITION, "attachment; filename=\"audit.jsonl\""),
     ];
     Ok((headers, Body::from_stream(pages)).into_response())
 }

@@ -327,7 +327,7 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
             @if let Some(states) = &states { p { "Current states: " (states) "." } }
             @if proposed > 0 { p.notice.warn {
                 (proposed) @if proposed >= LONGEST_BATCH as usize { " or more" } " of the accepted runs got only a proposal, which a second person must approve. "
-                a href=(context.url("/questions?agreement=yes")) { "See the proposals of others" }
+                a href=(context.url("/reviews?agreement=yes")) { "See the proposals of others" }
             } }
             progress max=(all) value=(row.done + row.refused) aria-label="Progress" {}
             dl.facts.across {

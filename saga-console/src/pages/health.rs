@@ -99,7 +99,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                     td.age data-label="Since" { @if let Some(since) = run.since { (display::age(since, now)) } }
                     td.what {
                         @if run.since.is_some() {
-                            a href=(context.url(format_args!("/runs/{}/questions/{QUARANTINE_REVIEW}", run.run))) { code { (run.run) } }
+                            a href=(context.url(format_args!("/runs/{}/reviews/{QUARANTINE_REVIEW}", run.run))) { code { (run.run) } }
                         }
                         @else { code { (run.run) } }
                     }

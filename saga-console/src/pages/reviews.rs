@@ -41,7 +41,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
         div.title {
             h1 { "Reviews" }
             p { "Decisions that wait for a person, oldest first." }
-            nav.more-links aria-label="More about these reviews" { a href={ (context.url("/questions.csv")) (query.first_page().query_string()) } { "Download as CSV" } }
+            nav.more-links aria-label="More about these reviews" { a href={ (context.url("/reviews.csv")) (query.first_page().query_string()) } { "Download as CSV" } }
         }
         (components::collapsible_filter(query, &form))
         section #reviews data-live {

@@ -19,7 +19,7 @@ const CONFIRMATION: &str = "go back";
 
 /// Returns the URL of the preview.
 pub(crate) fn link(context: &RequestContext, run: RunId, to: CallNumber) -> String {
-    context.url(format_args!("/runs/{run}/back?to={}", to.0))
+    context.url(format_args!("/runs/{run}/rewind?to={}", to.0))
 }
 
 /// Renders the notice that other pages show for a proposed rewind.
@@ -87,7 +87,7 @@ fn preview_form(
     let operator = &context.operator;
     let proposed_at = preview.proposed.as_ref().map(|proposal| proposal.at.0.to_string()).unwrap_or_default();
     html! {
-        form.sheet #back method="post" action=(context.url(format_args!("/runs/{}/back", preview.run))) {
+        form.sheet #back method="post" action=(context.url(format_args!("/runs/{}/rewind", preview.run))) {
             h2 { "Preview: rewind to " (preview.step) }
             @if preview.plan.is_empty() { p { "There is nothing to undo." } }
             @else { (effects.list(&preview.plan, undo_for_rewind)) }
@@ -117,7 +117,7 @@ fn preview_form(
             }
         }
         @if let Some(proposal) = &preview.proposed && operator.withdrawal_refused(preview).is_none() {
-            form #withdraw method="post" action=(context.url(format_args!("/runs/{}/back", preview.run))) {
+            form #withdraw method="post" action=(context.url(format_args!("/runs/{}/rewind", preview.run))) {
                 (components::form_key())
                 input type="hidden" name="to" value=(preview.to.0);
                 input type="hidden" name="seen" value=(preview.calls);

@@ -167,7 +167,7 @@ fn open_run_actions(
                 }
             }
         }
-        @if !page.steps.is_empty() { (action_link(context, &OperatorAction::Rewind { run, to: CallNumber(0), seen: SeenRewind::default() }, &url("back"), rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
+        @if !page.steps.is_empty() { (action_link(context, &OperatorAction::Rewind { run, to: CallNumber(0), seen: SeenRewind::default() }, &url("rewind"), rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
     }
 }
 
@@ -208,7 +208,7 @@ fn general_actions(
                     }
                 }
             }
-            (action_link(context, &super::restart::empty_action(status.run), &url("again"), "Start a new run with another input", "This run stays as it is"))
+            (action_link(context, &super::restart::empty_action(status.run), &url("restart"), "Start a new run with another input", "This run stays as it is"))
             @match context.forbidden(&OperatorAction::Note { run: status.run, review: None }) {
                 Some(reason) => (disabled_action("Add a note", &reason)),
                 None => form.note method="post" action=(url("note")) {

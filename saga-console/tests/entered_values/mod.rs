@@ -29,7 +29,7 @@ async fn random_values_reach_the_saga_unchanged_through_the_start_and_restart_fo
         let run = run_of(start_quote(&shop, terms.typed()).await);
         assert_received(&engine, run, &terms).await;
         let form = [("inputs", &*terms.json()), ("why", "again")];
-        let again = run_of(post(&shop.app, "anna operator", &format!("/runs/{run}/again"), &form).await);
+        let again = run_of(post(&shop.app, "anna operator", &format!("/runs/{run}/restart"), &form).await);
         assert_received(&engine, again, &terms).await;
     }
 }

@@ -240,5 +240,5 @@ impl TestShop {
 
 /// Returns the path of a review, followed by `suffix`.
 pub fn path(review: &ReviewView, suffix: &str) -> String {
-    format!("/runs/{}/questions/{}{suffix}", review.run, review.review)
+    format!("/runs/{}/reviews/{}{suffix}", review.run, review.review)
 }
