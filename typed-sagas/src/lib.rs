@@ -63,9 +63,6 @@
 //! | spread tenants over several stores | [`shards`] |
 //! | implement a store | [`store`], [`inside`] |
 //!
-//! Types that appear only in signatures and bounds are not listed here. The documentation of `saga-core` describes
-//! them, and this crate exports them under the same names.
-//!
 //! # Features
 //!
 //! | feature | enables |
@@ -153,9 +150,7 @@ pub use saga_sqlite::{self as sqlite, SqliteStore};
 #[doc(inline)]
 pub use saga_webhook as webhook;
 
-// Released names that programs rarely spell out. They are hidden only to keep the documentation short: they remain
-// supported, and `cargo xtask compat` checks them.
-#[doc(hidden)]
+#[doc(inline)]
 pub use saga_core::{
     Amount, Answers, AskedOf, Awaits, BodyFuture, Call, CallNumber, CancelResult, CodecError, DecodeError, EncodeError,
     EngineStart, FailureReport, Fence, Journaled, KeyForm, LARGEST_PAYLOAD, Labelled, Matching, Notice, Notifier,
@@ -165,15 +160,15 @@ pub use saga_core::{
 };
 
 #[cfg(feature = "schedules")]
-#[doc(hidden)]
+#[doc(inline)]
 pub use saga_core::{NewSchedule, ScheduleStatus};
 
 #[cfg(feature = "postgres")]
-#[doc(hidden)]
+#[doc(inline)]
 pub use saga_postgres::{PgOptions, PgTransaction};
 
 #[cfg(feature = "sqlite")]
-#[doc(hidden)]
+#[doc(inline)]
 pub use saga_sqlite::{SqliteOptions, SqliteTransaction};
 
 // Former names.

@@ -261,6 +261,7 @@
 ///     Ok(format!("{cents} under {}", cx.key()))
 /// }
 /// ```
+#[doc(alias("activity", "action", "compensation", "may_stay", "worth", "remembered"))]
 pub use saga_macros::typed_step as step;
 
 /// Declares a saga: an `async fn` whose control flow is checked at compile time, and that resumes after a crash.
@@ -303,6 +304,7 @@ pub use saga_macros::typed_step as step;
 ///     Ok(confirm(cx, seat).await?.into_inner())
 /// }
 /// ```
+#[doc(alias("workflow", "orchestration", "alone"))]
 pub use saga_macros::typed_saga as saga;
 
 /// Declares a part: an `async fn` of steps and waits that several sagas share. The compiler checks it as if it were
@@ -350,6 +352,7 @@ pub use saga_macros::typed_saga as saga;
 /// run.send(Paid).await;
 /// # } });
 /// ```
+#[doc(alias = "subsaga")]
 pub use saga_macros::typed_part as part;
 
 /// Classifies each variant of a step's error by what it proves about the effect. A variant without a class does not

@@ -17,6 +17,7 @@ use tokio::time::Instant;
 /// The context of one attempt of a step or of its check. `E` is the step's environment.
 ///
 /// An undo may take a `StepCx`, but [`UndoCx`] is safer: it prevents confusing the undo's key with the effect's key.
+#[doc(alias = "ActivityContext")]
 pub struct StepCx<E = ()> {
     /// The data lives in an `UndoCx`, so that an undo can borrow it as either context type.
     undo: UndoCx<E>,
@@ -26,6 +27,7 @@ pub struct StepCx<E = ()> {
 ///
 /// Unlike [`StepCx`], it has no `key()` method. In an undo, [`StepCx::key`] returns the undo's own key, which is easy
 /// to mistake for the key of the effect. Use [`UndoCx::effect_key`] to identify the effect.
+#[doc(alias = "compensation")]
 pub struct UndoCx<E = ()> {
     env: Arc<dyn EnvironmentOf<E>>,
     attempt: AttemptCx,

@@ -69,6 +69,7 @@ macro_rules! join {
 /// }
 /// ```
 #[macro_export]
+#[doc(alias("join_all", "fan_out"))]
 macro_rules! all {
     ($saga:ident, $item:pat in $items:expr => $branch:block) => {
         $crate::all!($saga, $item in $items, at most ::core::primitive::usize::MAX => $branch)

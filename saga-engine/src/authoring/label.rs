@@ -154,6 +154,7 @@ zoned!([] jiff::ZonedDateTime);
 ///
 /// `#[saga(labels(customer: String = ..))]` gives the saga a function `customer()` that returns one.
 #[derive(Debug)]
+#[doc(alias = "search_attribute")]
 pub struct Label<T> {
     name: &'static str,
     of: PhantomData<fn() -> T>,

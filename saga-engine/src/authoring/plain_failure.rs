@@ -38,6 +38,7 @@ use std::time::Duration;
 /// For more detail, define an enum and derive [`Failure`]. The compiler then requires a class for each variant.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{message}")]
+#[doc(alias("ApplicationFailure", "TerminalError"))]
 pub struct PlainFailure {
     class: Class,
     message: String,

@@ -37,6 +37,7 @@ use std::sync::Arc;
 /// }
 /// ```
 #[macro_export]
+#[doc(alias("select", "race"))]
 macro_rules! first {
     (@each $saga:ident, $item:pat in $items:expr => $branch:block) => {{
         let mut race = $crate::authoring::Race::new($saga);

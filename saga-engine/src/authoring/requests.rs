@@ -63,6 +63,7 @@ pub fn publish_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_
 /// Waits for a request as [`signal`](crate::authoring::signal()) waits for a signal, and returns it with its [`Reply`].
 ///
 /// The compiler rejects any path on which the body continues or returns without answering.
+#[doc(alias = "update")]
 pub fn request<M: Request>(saga: &mut Saga) -> SignalWait<'_, (M, Reply<M>)> {
     let read = |request, payload| {
         Ok(received::<M>(request, payload)?.map(|message| (message, Reply { request, of: PhantomData })))

@@ -55,6 +55,7 @@ pub(super) fn ask<'a, T: Send + 'a>(
 ///
 /// Signals are stored when they arrive. The run receives each one once and in order, including those that arrived
 /// before the wait started.
+#[doc(alias("external_event", "awakeable", "recv"))]
 pub fn signal<M: Signal>(saga: &mut Saga) -> SignalWait<'_, M> {
     SignalWait { saga, name: M::NAME, matching: None, read: received::<M>, reads: SignalReader(reads::<M>) }
 }
@@ -142,6 +143,7 @@ pub(super) fn received<M: Signal>(call: CallNumber, payload: Option<Payload>) ->
 }
 
 /// Sleeps for `length` on the store's clock. The duration is capped at 36,500 days.
+#[doc(alias = "timer")]
 pub fn sleep(saga: &mut Saga, length: Duration) -> Wait<'_, ()> {
     sleep_for(saga, Limit::After(length.min(LONGEST)))
 }
@@ -184,6 +186,7 @@ fn sleep_for(saga: &mut Saga, limit: Limit) -> Wait<'_, ()> {
 ///     child(cx, stay(7)).await
 /// }
 /// ```
+#[doc(alias("child_workflow", "sub_orchestration"))]
 pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S::Output, StepError<S::Error>>> {
     let name = S::DEFINITION.name;
     match start.inputs() {
@@ -221,6 +224,7 @@ pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S
 ///     Ok(book(cx, 3).await?.into_inner()) // the train
 /// }
 /// ```
+#[doc(alias("compensate", "rollback"))]
 pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), StepError<S::Error>>> {
     let mut written = InputWriter::new(saga.exchange.run());
     written.consumes("made", &made);
@@ -294,6 +298,7 @@ pub fn new_uuid(saga: &mut Saga) -> Wait<'_, Uuid> {
 /// A saga that `continues` an earlier version uses it to guard new calls. The result never changes during a run.
 ///
 /// In a `#[part(version = ..)]`, and in the parts without a version that it calls, the number is that part's version.
+#[doc(alias("patched", "get_version"))]
 pub fn since(saga: &mut Saga, version: u32) -> Wait<'_, bool> {
     Box::pin(std::future::ready(saga.exchange.began_since(version)))
 }

@@ -74,6 +74,7 @@ pub type Sending<'a> = Pin<Box<dyn Future<Output = Result<(), ClientError>> + Se
 ///
 /// A handle is cheap to clone. Its methods fail with [`ClientError::Store`] if the store is unavailable, and with
 /// [`ClientError::Payload`] or [`ClientError::Journal`] if a stored value cannot be read.
+#[doc(alias = "WorkflowHandle")]
 pub struct Handle<S> {
     pub(crate) untyped: UntypedHandle,
     saga: PhantomData<fn() -> S>,

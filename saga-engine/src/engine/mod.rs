@@ -30,6 +30,7 @@ const MIN_LEAVE_TIME: Duration = Duration::from_secs(2);
 ///
 /// Call [`Engine::stop`] before dropping it. Otherwise, other workers can take over its runs only when the leases
 /// expire or, on SQLite, when the process ends.
+#[doc(alias = "worker")]
 pub struct Engine<P = ()> {
     pub(crate) worker: Worker,
     client: Client,

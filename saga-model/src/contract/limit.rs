@@ -11,6 +11,7 @@ use core::time::Duration;
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[must_use]
+#[doc(alias("rate_limit", "semaphore"))]
 pub struct Limit {
     #[doc(hidden)]
     pub name: &'static str,

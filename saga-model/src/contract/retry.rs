@@ -7,6 +7,7 @@ use core::time::Duration;
 
 /// A retry policy: a limited number of attempts, with capped exponential backoff and optional jitter.
 #[derive(Debug, Clone, Copy, PartialEq)]
+#[doc(alias("RetryPolicy", "backoff"))]
 pub struct Retry {
     /// The total number of attempts, including the first. At least 1.
     pub times: u32,
