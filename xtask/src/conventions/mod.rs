@@ -3,6 +3,7 @@
 mod compiled;
 mod cycles;
 mod files;
+mod former_names;
 mod paths;
 mod portable;
 
