@@ -103,7 +103,9 @@ fn attempt_outcome(bytes: &mut Bytes<'_>, phase: Phase) -> Outcome {
         (_, Phase::Forward) => Outcome::Done(payload(bytes)),
         (_, Phase::Undo) => Outcome::Undone,
         (4, Phase::Check) => Outcome::Found(CheckResult::Applied(payload(bytes))),
-        (_, Phase::Check) => Outcome::Found(bytes.pick(&[CheckResult::NotApplied, CheckResult::Pending, CheckResult::CannotTell])),
+        (_, Phase::Check) => {
+            Outcome::Found(bytes.pick(&[CheckResult::NotApplied, CheckResult::Pending, CheckResult::CannotTell]))
+        }
     }
 }
 

@@ -48,8 +48,8 @@ pub use routes::Console;
 #[cfg(feature = "oidc")]
 pub use serve::Oidc;
 pub use serve::{
-    LoginConfigError, NotAProxy, ParseUsersError, Users, PeopleFile, PeopleFileError, Person, Proxy, ProxyLogin, ConsoleServer,
-    client_address, fresh_token,
+    ConsoleServer, LoginConfigError, NotAProxy, ParseUsersError, PeopleFile, PeopleFileError, Person, Proxy,
+    ProxyLogin, Users, client_address, fresh_token,
 };
 
 // Former names.

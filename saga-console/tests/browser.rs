@@ -4,7 +4,7 @@ use crate::chromium::{Browser, HEIGHT, browser};
 use crate::scene;
 use crate::scene::Scene;
 use crate::shop::path;
-use saga_console::{Users, Person, ConsoleServer, fresh_token};
+use saga_console::{ConsoleServer, Person, Users, fresh_token};
 use saga_core::RunId;
 use saga_core::journal::Decision;
 use saga_core::operator::Role;

@@ -7,7 +7,7 @@ use crate::provider::{SECRET, log_in_at_provider, provider};
 use crate::shop::{TestShop, reminder, shop};
 use axum::Router;
 use axum::http::StatusCode;
-use saga_console::{Oidc, Users, ConsoleServer};
+use saga_console::{ConsoleServer, Oidc, Users};
 use saga_core::store::audit::AuditRecord;
 use serde_json::{Value, json};
 use std::time::Duration;

@@ -8,7 +8,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::ConnectInfo;
 use axum::http::{Request, StatusCode};
-use saga_console::{Users, ProxyLogin, ConsoleServer};
+use saga_console::{ConsoleServer, ProxyLogin, Users};
 use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use crate::shop::{get, shop};
 use axum::http::StatusCode;
-use saga_core::{Engine, PlainFailure, Saga, saga, publish_state};
+use saga_core::{Engine, PlainFailure, Saga, publish_state, saga};
 
 #[saga(version = 1, owner = "me", labels(customer: String = customer))]
 async fn sale(cx: &mut Saga, customer: String) -> Result<(), PlainFailure> {

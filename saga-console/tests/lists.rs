@@ -79,9 +79,8 @@ async fn the_approval_list_has_only_proposals_of_others() {
 #[tokio::test]
 async fn a_batch_has_exactly_the_selected_runs() {
     let shop = shop().await;
-    let start = async |tenant: &str| {
-        shop.engine.start(reminder("a".to_owned())).tenant(tenant).key("same").await.unwrap().id()
-    };
+    let start =
+        async |tenant: &str| shop.engine.start(reminder("a".to_owned())).tenant(tenant).key("same").await.unwrap().id();
     let (north, south, west) = (start("north").await, start("south").await, start("west").await);
     let checkbox = format!("name=\"run\" value=\"{south}\"");
     assert!(get(&shop.app, "anna operator", "/runs").await.text.contains(&checkbox));

@@ -4,7 +4,7 @@ use crate::shop::{self, TestResponse, send, shop};
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
-use saga_console::{Users, Person, ConsoleServer, fresh_token};
+use saga_console::{ConsoleServer, Person, Users, fresh_token};
 use saga_core::operator::Role;
 
 fn app(shop: &shop::TestShop, is_open: bool) -> (Router, String) {

@@ -3,7 +3,7 @@
 use crate::login::{cookie, page, post};
 use crate::shop::shop;
 use axum::http::StatusCode;
-use saga_console::{ParseUsersError, Users, PeopleFile, Person, ConsoleServer, fresh_token};
+use saga_console::{ConsoleServer, ParseUsersError, PeopleFile, Person, Users, fresh_token};
 use saga_core::operator::{Access, Role};
 use saga_core::store::audit::ActorKind;
 use serde_json::{Value, json};

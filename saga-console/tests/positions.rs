@@ -184,8 +184,7 @@ async fn nested_branches_and_failing_fast_are_traced() {
     let run = shapes.engine.start(nested()).await.unwrap();
     reaches(&shapes, run.id(), "book:Passed*3 echo:Passed*3 Go:Waiting*2@ echo:- price:- Amend:Waiting@").await;
     run.send(Go).await.unwrap();
-    reaches(&shapes, run.id(), "book:Passed*3 echo:Passed*3 Go:Passed*2 echo:Passed price:Passed Amend:Waiting@")
-        .await;
+    reaches(&shapes, run.id(), "book:Passed*3 echo:Passed*3 Go:Passed*2 echo:Passed price:Passed Amend:Waiting@").await;
 
     shapes.remote.script("book", &[Act::Apply, Act::Apply, Act::Refuse]);
     let run = shapes.engine.start(nested()).await.unwrap();

@@ -42,9 +42,7 @@ async fn an_ended_run_is_found_by_each_of_its_identifiers() {
         assert!([&step, &short, &uuid].iter().all(|key| page.text.contains(*key)), "{name}");
     }
     assert!(get(&shop.app, "anna operator", &format!("/audit?run={uuid}")).await.text.contains("the guest left"));
-    for page in
-        ["/runs/nobody", "/runs/nobody/reviews/1", "/runs/table-5/reviews/x", "/batches/x", "/sagas/dinner/x"]
-    {
+    for page in ["/runs/nobody", "/runs/nobody/reviews/1", "/runs/table-5/reviews/x", "/batches/x", "/sagas/dinner/x"] {
         let gone = get(&shop.app, "anna operator", page).await;
         assert_eq!(gone.status, StatusCode::NOT_FOUND, "{page}: {}", gone.text);
         assert!(

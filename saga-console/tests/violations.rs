@@ -1,7 +1,7 @@
 //! The reviews of a `once` conflict and of a leftover.
 
 use crate::shop::{get, post, shop};
-use saga_core::{Engine, StepOutput, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step, undo};
+use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step, undo};
 use saga_faults::{FakeRemote, RemoteError};
 
 #[step(compensable(undo = unlock), idempotent(key), provisional, once(room))]

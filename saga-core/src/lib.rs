@@ -37,10 +37,10 @@ pub use legacy::StartHere;
 #[doc(hidden)]
 pub use legacy::{CancelAnswer, Found, Made, NotAStep, Site, SiteOn, StepTable, again, fallback, show_state};
 pub use saga_engine::authoring::{
-    Answers, AskedOf, Awaits, BodyFuture, Call, Classify, Done, Fence, Label, Labelled, StepOutput, Matching, Ordered,
+    Answers, AskedOf, Awaits, BodyFuture, Call, Classify, Done, Fence, Label, Labelled, Matching, Ordered,
     PlainFailure, Provides, Reply, Request, RunsOn, SagaType, SentTo, Shows, Signal, SignalWait, Start, Step, StepCx,
-    UndoCx, UndoReason, continue_as_new, answer_request, child, new_uuid, now, request, publish_state, signal, since, sleep,
-    sleep_until, start_detached, undo,
+    StepOutput, UndoCx, UndoReason, answer_request, child, continue_as_new, new_uuid, now, publish_state, request,
+    signal, since, sleep, sleep_until, start_detached, undo,
 };
 pub use saga_engine::client::progress::RunProgress;
 #[cfg(feature = "schedules")]
@@ -55,7 +55,7 @@ pub use saga_engine::{ChildrenRunOn, EngineHealth, HealthProblem, Registrar};
 pub use saga_macros::{Environment, Failure, Signal, part, saga, step};
 pub use saga_model::contract::{Limit, StepPolicy};
 pub use saga_model::exchange::{
-    DecodeError, EncodeError, Failure, FailureReport, CheckResult, Saga, StepError, StepErrorRecord, Unanswered,
+    CheckResult, DecodeError, EncodeError, Failure, FailureReport, Saga, StepError, StepErrorRecord, Unanswered,
 };
 pub use saga_model::journal::Amount;
 pub use saga_model::journaled::Journaled;

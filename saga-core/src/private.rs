@@ -19,9 +19,9 @@ pub use saga_model::shape::JsonShape;
 /// `typed-sagas` can document each item separately.
 pub mod documented {
     pub use saga_engine::authoring::Signal;
-    pub use saga_engine::authoring::requests::{answer_request, request, publish_state};
+    pub use saga_engine::authoring::requests::{answer_request, publish_state, request};
     pub use saga_engine::authoring::waits::{
-        continue_as_new, child, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo,
+        child, continue_as_new, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo,
     };
     pub use saga_model::exchange::Failure;
 }

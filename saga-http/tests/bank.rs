@@ -6,7 +6,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use saga_core::http::{HttpFailure, Remote, segment};
 use saga_core::simulate::{Explore, explore};
-use saga_core::{Done, CheckResult, KeyForm, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CheckResult, Done, KeyForm, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -145,7 +145,9 @@ async fn find_hold(cx: &StepCx<Shop>) -> Result<CheckResult<u64>, HttpFailure> {
         (Ok(None), Quirk::CheckAlwaysFinds) => Ok(CheckResult::Applied(1)),
         (_, Quirk::KeyIsNotSent | Quirk::KeyIsInAnotherHeader | Quirk::KeyChanges) => Ok(CheckResult::CannotTell),
         (_, Quirk::UndoNeedsTheOutput) => Ok(CheckResult::CannotTell),
-        (result, _) => Ok(result?.map(|found| found.json()).transpose()?.map_or(CheckResult::NotApplied, CheckResult::Applied)),
+        (result, _) => {
+            Ok(result?.map(|found| found.json()).transpose()?.map_or(CheckResult::NotApplied, CheckResult::Applied))
+        }
     }
 }
 

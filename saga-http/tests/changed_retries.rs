@@ -6,7 +6,7 @@ use saga_core::http::{HttpFailure, Remote};
 use saga_core::journal::Decision;
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::time::{minutes, seconds};
-use saga_core::{Engine, StepOutput, PlainFailure, RunId, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Engine, PlainFailure, RunId, Saga, StepCx, StepOutput, UndoCx, saga, step};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 

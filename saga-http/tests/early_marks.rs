@@ -6,7 +6,7 @@ use saga_core::operator::{OperatorClient, Principal, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::time::minutes;
-use saga_core::{Engine, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Engine, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step};
 use std::sync::Arc;
 
 #[step(compensable(undo = refund, retry(max_attempts = 1)), not_idempotent, unknown = review, timeout = "10m")]

@@ -5,7 +5,9 @@ use axum::http::{Method, StatusCode};
 use saga_core::http::{HttpFailure, Preset, Remote, RemoteBuilder};
 use saga_core::simulate::{World, explore};
 use saga_core::store::{MemoryStore, VirtualClock};
-use saga_core::{Engine, CheckResult, StepOutput, OutcomeOrReview, PlainFailure, RunsOn, Saga, Start, StepCx, UndoCx, saga, step};
+use saga_core::{
+    CheckResult, Engine, OutcomeOrReview, PlainFailure, RunsOn, Saga, Start, StepCx, StepOutput, UndoCx, saga, step,
+};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use tokio::time::Instant;

@@ -7,7 +7,7 @@ use saga_core::http::{HeaderMap, HttpFailure, Remote, StatusCode, item_key};
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::testing::TestCx;
 use saga_core::{
-    Engine, Failure, CheckResult, KeyForm, StepOutput, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step,
+    CheckResult, Engine, Failure, KeyForm, OutcomeOrReview, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step,
 };
 use std::sync::{Arc, Mutex};
 

@@ -8,7 +8,7 @@ use saga_core::operator::{OperatorClient, Principal, Report, Reported, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::time::{hours, minutes, seconds};
-use saga_core::{Engine, KeyForm, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, sleep, step};
+use saga_core::{Engine, KeyForm, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, sleep, step};
 use std::sync::{Arc, Mutex};
 
 /// A status in a script for a request that gets no response. The steps' timeouts outlast a dropped worker's lease.

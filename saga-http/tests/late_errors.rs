@@ -5,7 +5,9 @@ use saga_core::http::{Class, HeaderMap, HttpFailure, Preset, Remote, StatusCode}
 use saga_core::simulate::explore;
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::testing::TestCx;
-use saga_core::{Classify, Engine, Failure, StepOutput, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{
+    Classify, Engine, Failure, OutcomeOrReview, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step,
+};
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex};
 

@@ -4,7 +4,9 @@ use axum::Router;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use saga_core::http::{HttpFailure, Remote};
 use saga_core::simulate::{End, Explore, explore};
-use saga_core::{CheckResult, KeyForm, StepOutput, PlainFailure, RunsOn, Saga, StepCx, UndoCx, continue_as_new, child, saga, step};
+use saga_core::{
+    CheckResult, KeyForm, PlainFailure, RunsOn, Saga, StepCx, StepOutput, UndoCx, child, continue_as_new, saga, step,
+};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;

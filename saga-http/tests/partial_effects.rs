@@ -7,7 +7,7 @@ use saga_core::operator::{OperatorClient, Principal, Report, Reported, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{MemoryStore, VirtualClock};
 use saga_core::time::minutes;
-use saga_core::{Engine, StepOutput, OutcomeOrReview, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Engine, OutcomeOrReview, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -5,7 +5,9 @@ use crate::replaying::Fault::{Late, Rejected};
 use crate::replaying::{Service, URL, log_of, play, play_with, router};
 use saga_core::http::{HttpFailure, Preset, Remote, RemoteBuilder, StatusCode, item_key};
 use saga_core::simulate::explore;
-use saga_core::{CheckResult, KeyForm, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, step};
+use saga_core::{
+    CheckResult, KeyForm, PlainFailure, Saga, StepCx, StepOutput, UndoCx, child, continue_as_new, saga, step,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Mutex;

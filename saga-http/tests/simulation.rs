@@ -6,7 +6,7 @@ use axum::routing::post;
 use saga_core::decide::State;
 use saga_core::http::{HttpFailure, Remote, SendStep, StatusCode, item_key, segment};
 use saga_core::simulate::{Explore, explore};
-use saga_core::{CheckResult, KeyForm, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CheckResult, KeyForm, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 use std::sync::Mutex;
 
 #[test]

@@ -3,7 +3,7 @@
 use crate::replaying::Fault::{Late, Lost, Rejected};
 use crate::replaying::{log_of, play};
 use saga_core::http::{HttpFailure, Remote, StatusCode};
-use saga_core::{CheckResult, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{CheckResult, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step};
 
 const WARNING: &str = "a request that outlasts the step's timeout";
 

@@ -4,7 +4,7 @@ use crate::provider::{Provider, router};
 use saga_core::http::{Class, HttpContext, HttpFailure, Method, Remote, SendStep, StatusCode, segment};
 use saga_core::simulate::{Explore, World, explore};
 use saga_core::time::seconds;
-use saga_core::{CheckResult, StepOutput, Saga, SagaType, Start, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CheckResult, Saga, SagaType, Start, StepCx, StepError, StepOutput, UndoCx, saga, step};
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{LazyLock, Mutex};

@@ -4,7 +4,9 @@ use crate::replaying::Fault::{self, Killed, Lost, Rejected};
 use crate::replaying::{URL, log_of, play, router};
 use saga_core::http::{HttpFailure, Remote, Request, StatusCode};
 use saga_core::simulate::explore;
-use saga_core::{CheckResult, KeyForm, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, step};
+use saga_core::{
+    CheckResult, KeyForm, PlainFailure, Saga, StepCx, StepOutput, UndoCx, child, continue_as_new, saga, step,
+};
 use serde::{Deserialize, Serialize};
 
 const WARNING: &str = "may use another form of the key";
@@ -28,7 +30,12 @@ async fn hold(cx: &StepCx<Remote>, client: Client, logs_key: bool) -> Result<(),
     post(cx.env(), client, "/hold", &cx.key_in(KeyForm::Uuid)).send(cx).await.map(drop)
 }
 
-async fn release(cx: &UndoCx<Remote>, client: Client, _logs_key: bool, _made: StepOutput<'_, ()>) -> Result<(), HttpFailure> {
+async fn release(
+    cx: &UndoCx<Remote>,
+    client: Client,
+    _logs_key: bool,
+    _made: StepOutput<'_, ()>,
+) -> Result<(), HttpFailure> {
     post(cx.env(), client, &format!("/release?{}", cx.effect_key_in(KeyForm::Uuid)), cx.undo_key())
         .send(cx)
         .await

@@ -1,7 +1,7 @@
 //! The same faults reach a step that calls a fake through the `World`.
 
 use saga_core::simulate::{Counterexample, Fault, Summary, World, explore};
-use saga_core::{CheckResult, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{CheckResult, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Mistake {

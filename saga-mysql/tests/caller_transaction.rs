@@ -257,7 +257,8 @@ async fn a_start_sees_a_cancel_in_its_own_transaction() {
         assert!(!run.was_cancelled(), "{key}");
         assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelResult::Accepted);
         assert!(shop.place(&mut tx, key).await.unwrap().was_cancelled(), "{key}");
-        let moved = shop.engine.start(order(1, vec![])).key(key).after(days(1)).in_transaction(&shop.store, &mut tx).await;
+        let moved =
+            shop.engine.start(order(1, vec![])).key(key).after(days(1)).in_transaction(&shop.store, &mut tx).await;
         assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");
     }
 }

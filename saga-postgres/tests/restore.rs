@@ -4,7 +4,7 @@ use crate::common;
 use saga_cluster::{Cluster, Replicated};
 use saga_core::decide::State;
 use saga_core::time::days;
-use saga_core::{Engine, Failure, CheckResult, Handle, Saga, Signal, StepCx, StepError, saga, signal, step};
+use saga_core::{CheckResult, Engine, Failure, Handle, Saga, Signal, StepCx, StepError, saga, signal, step};
 use saga_faults::wait_until;
 use saga_postgres::PgStore;
 use serde::{Deserialize, Serialize};

@@ -16,7 +16,7 @@ use super::reduction;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult};
-use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, CheckResult};
+use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError, FailureReport};
 use saga_model::contract::{Class, DEFAULT_MEMORY, Idempotency, StepContract};
 use saga_model::decide::{Outcome, RetryDefaults};
 use saga_model::journal::Phase;

@@ -8,7 +8,7 @@ use super::network::real_io::{self, BlockingThreads};
 use super::network::{fake, handling};
 use super::world::World;
 use saga_engine::authoring::step_table::{AnyStep, AttemptInput, AttemptResult, UNRECORDABLE};
-use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, CheckResult};
+use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError, FailureReport};
 use saga_engine::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, Idempotency, Reversibility, StepContract};

@@ -5,7 +5,7 @@
 
 use super::context::Context;
 use super::record::{Call, Killed};
-use saga_engine::authoring::{FailureReport, CheckResult, StepErrorRecord};
+use saga_engine::authoring::{CheckResult, FailureReport, StepErrorRecord};
 use saga_model::decide::Outcome;
 use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::journal::{

@@ -5,7 +5,7 @@ use saga_core::shards::ShardTable;
 use saga_core::store::audit::ActorKind;
 use saga_core::store::conformance::{Fresh, MinimalStore, suite};
 use saga_core::store::{MemoryStore, OperatorStore};
-use saga_core::{Engine, KeyForm, StepOutput, Saga, StepCx, StepError, UndoCx, continue_as_new, saga, step};
+use saga_core::{Engine, KeyForm, Saga, StepCx, StepError, StepOutput, UndoCx, continue_as_new, saga, step};
 use saga_faults::{Act, FakeRemote, RemoteError, person, wait_for, wait_until};
 use saga_sqlite::SqliteOptions;
 use std::sync::Arc;

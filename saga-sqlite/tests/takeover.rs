@@ -6,7 +6,7 @@
 use crate::common::{TestStore, accepted, child_process, child_store_path, definition, new_run};
 use saga_core::store::{Claim, Claimed, ManualClock, NewRun, Store, TenantLimits, WorkerId, Write};
 use saga_core::{
-    CancelResult, Client, Engine, CheckResult, Handle, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step,
+    CancelResult, CheckResult, Client, Engine, Handle, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step,
 };
 use saga_faults::kills::{WorkerProcess, ended};
 use saga_faults::wait_until;

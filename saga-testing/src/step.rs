@@ -4,7 +4,9 @@ use crate::attempt::{Failed, Request, Success, TestRun};
 use crate::fail;
 use saga_engine::authoring::step_table::bind_step;
 use saga_engine::authoring::test_hooks::{self, TestAttempt};
-use saga_engine::authoring::{AttemptCx, Call, Done, FindsEnvironment, CheckResult, StepOutput, Provides, Step, StepCx, UndoCx};
+use saga_engine::authoring::{
+    AttemptCx, Call, CheckResult, Done, FindsEnvironment, Provides, Step, StepCx, StepOutput, UndoCx,
+};
 use saga_engine::key_of;
 use saga_model::contract::DEFAULT_TIMEOUT;
 use saga_model::exchange::{Exchange, Saga};
@@ -272,7 +274,9 @@ impl<S: Step> TestCall<S> {
             }
             StepOutput::Known(output) => Some(serialize::<S>(output)),
             StepOutput::Unknown if S::CONTRACT.undo_is_safe_when_absent() => None,
-            StepOutput::Unknown => fail(format_args!("`{name}` declares `needs = output`: pass `StepOutput::Known(&output)`")),
+            StepOutput::Unknown => {
+                fail(format_args!("`{name}` declares `needs = output`: pass `StepOutput::Known(&output)`"))
+            }
         };
         self.send(Phase::Undo, made.as_ref()).await.map(drop)
     }

@@ -8,8 +8,8 @@ use saga_core::operator::{Operator, OperatorClient, Principal, Report, Reported,
 use saga_core::store::audit::{ActorKind, AuditFilter};
 use saga_core::store::{Page, ReviewFilter};
 use saga_core::{
-    CancelResult, Engine, Failure, Handle, StepOutput, RunOutcome, Saga, Settings, StepCx, StepError, Timestamp, UndoCx,
-    saga, step,
+    CancelResult, Engine, Failure, Handle, RunOutcome, Saga, Settings, StepCx, StepError, StepOutput, Timestamp,
+    UndoCx, saga, step,
 };
 use saga_faults::{person, wait_for, wait_until};
 use saga_webhook::{Receiver, Signatures};

@@ -3,7 +3,7 @@
 
 use super::sagas::time::days;
 use super::sagas::{
-    Done, Environment, Failure, CheckResult, Saga, Signal, StepCx, StepError, child, join, saga, signal, sleep, step,
+    CheckResult, Done, Environment, Failure, Saga, Signal, StepCx, StepError, child, join, saga, signal, sleep, step,
 };
 use serde::{Deserialize, Serialize};
 

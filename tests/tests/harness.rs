@@ -5,7 +5,7 @@ use crate::fixtures::{FakeRemote, RemoteError, settings, virtual_store};
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, ReviewView, Role};
 use saga_core::store::audit::{ActorKind, AuditFilter};
 use saga_core::store::{MemoryStore, OperatorStore, Page, ReviewFilter};
-use saga_core::{Engine, EngineBuilder, StepOutput, RunId, Signal, StepCx, StepError, UndoCx, step};
+use saga_core::{Engine, EngineBuilder, RunId, Signal, StepCx, StepError, StepOutput, UndoCx, step};
 use saga_faults::{person, wait_for};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -97,8 +97,8 @@ pub mod review;
 pub use macros::{Environment, Failure, Signal, main, part, saga, step};
 #[doc(inline)]
 pub use saga_core::__private::documented::{
-    Failure, Signal, continue_as_new, answer_request, child, new_uuid, now, request, publish_state, signal, since, sleep,
-    sleep_until, start_detached, undo,
+    Failure, Signal, answer_request, child, continue_as_new, new_uuid, now, publish_state, request, signal, since,
+    sleep, sleep_until, start_detached, undo,
 };
 #[doc(inline)]
 pub use saga_core::contract::Retry;
@@ -108,10 +108,10 @@ pub use saga_core::decide::State as RunState;
 pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 #[doc(inline)]
 pub use saga_core::{
-    BuildError, Classify, Client, ClientError, Done, Engine, EngineBuilder, CheckResult, Handle, Label, Limit, StepOutput,
+    BuildError, CheckResult, Classify, Client, ClientError, Done, Engine, EngineBuilder, Handle, Label, Limit,
     NameClash, OutcomeOrReview, PayloadCodec, PlainFailure, RunId, RunOutcome, RunProgress, Saga, Settings, SignalWait,
-    Start, StartRun, Status, StepCx, StepError, Timestamp, UndoCx, all, blobs, contract, first, inside, join, operator,
-    outbox, participant, replay, shards, store, time, trace, undo_on_error,
+    Start, StartRun, Status, StepCx, StepError, StepOutput, Timestamp, UndoCx, all, blobs, contract, first, inside,
+    join, operator, outbox, participant, replay, shards, store, time, trace, undo_on_error,
 };
 #[doc(inline)]
 pub use saga_core::{ChildrenRunOn, EngineHealth, HealthProblem, Registrar, StepPolicy};
@@ -187,7 +187,7 @@ pub use markers::*;
 
 mod markers {
     pub use saga_core::{
-        continue_as_new, answer_request, child, new_uuid, now, request, publish_state, signal, since, sleep, sleep_until,
-        start_detached, undo,
+        answer_request, child, continue_as_new, new_uuid, now, publish_state, request, signal, since, sleep,
+        sleep_until, start_detached, undo,
     };
 }

@@ -19,9 +19,9 @@ pub use crate::SqliteStore;
 pub use crate::time::{days, hours, millis, minutes, seconds};
 #[doc(no_inline)]
 pub use crate::{
-    Classify, Client, ClientError, Done, Engine, Environment, Failure, Handle, MemoryStore,
-    OutcomeOrReview, PlainFailure, Retry, RunId, RunOutcome, RunState, Saga, Signal, StepCx, StepError, Timestamp,
-    UndoCx, all, child, first, join, new_uuid, now, part, saga, signal, sleep, sleep_until, step, undo, undo_on_error,
+    Classify, Client, ClientError, Done, Engine, Environment, Failure, Handle, MemoryStore, OutcomeOrReview,
+    PlainFailure, Retry, RunId, RunOutcome, RunState, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, all, child,
+    first, join, new_uuid, now, part, saga, signal, sleep, sleep_until, step, undo, undo_on_error,
 };
 
 // Former names.

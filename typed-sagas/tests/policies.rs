@@ -5,9 +5,9 @@ use std::error::Error;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use typed_sagas::blobs::{Blobs, MemoryBlobs};
-use typed_sagas::{CheckResult, StepOutput, prelude::*};
 use typed_sagas::store::VirtualClock;
 use typed_sagas::{BuildError, CodecError, EngineBuilder, PayloadCodec, Settings, UndoReason, contract};
+use typed_sagas::{CheckResult, StepOutput, prelude::*};
 
 type TestResult = Result<(), Box<dyn Error>>;
 

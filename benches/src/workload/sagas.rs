@@ -7,8 +7,8 @@ use crate::Result;
 use crate::harness::closed_loop::{self, Measurement};
 use saga_core::store::Store;
 use saga_core::{
-    Done, Engine, Failure, CheckResult, RunOutcome, RunsOn, Saga, Settings, Signal, Start, StepCx, StepError, saga, signal,
-    sleep, step,
+    CheckResult, Done, Engine, Failure, RunOutcome, RunsOn, Saga, Settings, Signal, Start, StepCx, StepError, saga,
+    signal, sleep, step,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt::Debug;

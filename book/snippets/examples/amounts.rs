@@ -4,7 +4,7 @@ use book_snippets::{Act, Gateway, GatewayError, operator, settings, wait_for_sta
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, StepOutput, Saga, StepCx, StepError, UndoCx,
+    Engine, Saga, StepCx, StepError, StepOutput, UndoCx,
     decide::State,
     journal::Decision,
     operator::{Answer, Role},

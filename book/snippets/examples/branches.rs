@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, StepOutput, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx, all, join, saga, signal, step,
+    Engine, RunOutcome, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, all, join, saga, signal, step,
     store::MemoryStore, time::days,
 };
 

@@ -4,7 +4,9 @@ use book_snippets::{Act, Gateway, GatewayError, settings};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::{Engine, StepOutput, RunOutcome, Saga, StepCx, StepError, UndoCx, child, saga, step, store::MemoryStore};
+use typed_sagas::{
+    Engine, RunOutcome, Saga, StepCx, StepError, StepOutput, UndoCx, child, saga, step, store::MemoryStore,
+};
 
 #[step(compensable(undo = refund), idempotent(key))]
 pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {

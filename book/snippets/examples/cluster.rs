@@ -13,7 +13,7 @@ use typed_sagas::store::{Page, RunFilter};
 use typed_sagas::{Client, Engine, PgOptions, Settings};
 // ANCHOR_END: imports
 
-use typed_sagas::{StepOutput, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{RunOutcome, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 
 #[step(compensable(undo = refund), idempotent(key))]
 pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {

@@ -8,7 +8,7 @@ use std::error::Error;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 use typed_sagas::{
-    console::{Console, Users, ConsoleServer, fresh_token},
+    console::{Console, ConsoleServer, Users, fresh_token},
     operator::{OperatorClient, Principal, Role},
     store::audit::{Actor, ActorKind},
     store::{MemoryStore, OperatorStore},

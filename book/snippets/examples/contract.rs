@@ -3,7 +3,7 @@
 use book_snippets::{Gateway, GatewayError};
 use std::error::Error;
 use typed_sagas::{
-    Environment, CheckResult, StepOutput, Step, StepCx, UndoCx,
+    CheckResult, Environment, Step, StepCx, StepOutput, UndoCx,
     contract::{DEFAULT_TIMEOUT, OnUnknown, Retry, Reversibility},
     step,
     time::{millis, minutes, seconds},

@@ -2,7 +2,7 @@
 
 use book_snippets::{Act, Gateway, GatewayError, run_scripted};
 use std::error::Error;
-use typed_sagas::{Done, StepOutput, Saga, StepCx, StepError, UndoCx, decide::State, saga, step};
+use typed_sagas::{Done, Saga, StepCx, StepError, StepOutput, UndoCx, decide::State, saga, step};
 
 // ANCHOR: once
 #[step(compensable(undo = refund), idempotent(key), once(payment = invoice))]

@@ -2,7 +2,7 @@
 
 use book_snippets::{Gateway, GatewayError};
 use typed_sagas::{
-    Done, StepOutput, Saga, StepCx, StepError, Timestamp, UndoCx, UndoReason, saga, sleep_until, start_detached, step,
+    Done, Saga, StepCx, StepError, StepOutput, Timestamp, UndoCx, UndoReason, saga, sleep_until, start_detached, step,
 };
 
 // ANCHOR: sagas

@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{StepOutput, Saga, Signal, StepCx, StepError, UndoCx, continue_as_new, saga, signal, step};
+use typed_sagas::{Saga, Signal, StepCx, StepError, StepOutput, UndoCx, continue_as_new, saga, signal, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Quit;

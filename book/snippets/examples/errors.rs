@@ -3,7 +3,9 @@
 use book_snippets::{Act, Gateway, GatewayError, run_scripted};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
-use typed_sagas::{Failure, StepOutput, Saga, StepCx, StepError, UndoCx, contract::Class, decide::State, saga, step, undo};
+use typed_sagas::{
+    Failure, Saga, StepCx, StepError, StepOutput, UndoCx, contract::Class, decide::State, saga, step, undo,
+};
 
 #[step(compensable(undo = cancel_first), idempotent(key), retry(max_attempts = 2, initial_interval = "1ms"))]
 pub async fn first_choice(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {

@@ -3,7 +3,7 @@
 use book_snippets::{Gateway, GatewayError, run_scripted};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
-use typed_sagas::{Done, CheckResult, StepOutput, Saga, StepCx, StepError, UndoCx, decide::State, saga, step};
+use typed_sagas::{CheckResult, Done, Saga, StepCx, StepError, StepOutput, UndoCx, decide::State, saga, step};
 
 #[step(compensable(undo = release), idempotent(key))]
 pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {

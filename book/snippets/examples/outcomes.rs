@@ -4,7 +4,7 @@ use book_snippets::Act::{Apply, Busy, Hang, LoseReply, LoseRequest, Refuse};
 use book_snippets::{Act, Gateway, GatewayError, run_scripted};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
-use typed_sagas::{CheckResult, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{CheckResult, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 #[error(transparent)]

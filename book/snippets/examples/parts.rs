@@ -3,7 +3,9 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::{days, seconds};
-use typed_sagas::{Done, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, contract::Retry, part, saga, signal, step};
+use typed_sagas::{
+    Done, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, contract::Retry, part, saga, signal, step,
+};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Confirmed;

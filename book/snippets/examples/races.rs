@@ -3,7 +3,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{StepOutput, Saga, Signal, StepCx, StepError, UndoCx, all, first, saga, signal, sleep, step};
+use typed_sagas::{Saga, Signal, StepCx, StepError, StepOutput, UndoCx, all, first, saga, signal, sleep, step};
 
 // ANCHOR: saga
 #[derive(Debug, Serialize, Deserialize, Signal)]

@@ -3,7 +3,9 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{StepOutput, Saga, Signal, StepCx, StepError, UndoCx, answer_request, request, saga, publish_state, step};
+use typed_sagas::{
+    Saga, Signal, StepCx, StepError, StepOutput, UndoCx, answer_request, publish_state, request, saga, step,
+};
 
 // ANCHOR: saga
 #[derive(Debug, PartialEq, Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, StepOutput, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx,
+    Engine, RunOutcome, Saga, Signal, StepCx, StepError, StepOutput, UndoCx,
     decide::{Plan, State},
     operator::Role,
     saga, signal, step,

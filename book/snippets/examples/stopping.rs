@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    CancelResult, Engine, Handle, StepOutput, RunOutcome, Saga, SagaType, StepCx, StepError, UndoCx,
+    CancelResult, Engine, Handle, RunOutcome, Saga, SagaType, StepCx, StepError, StepOutput, UndoCx,
     decide::State,
     saga, sleep, step,
     store::MemoryStore,

@@ -4,7 +4,7 @@ use book_snippets::{Gateway, GatewayError};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, StepOutput, RunOutcome, Saga, Settings, StepCx, StepError, UndoCx, saga, step,
+    Engine, RunOutcome, Saga, Settings, StepCx, StepError, StepOutput, UndoCx, saga, step,
     store::{MemoryStore, TenantLimits},
 };
 

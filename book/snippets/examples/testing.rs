@@ -4,8 +4,8 @@ use super::first_saga::payments::{Payment, Payments};
 use super::first_saga::provider;
 use serde_json::json;
 use typed_sagas::http::{HttpFailure, segment};
-use typed_sagas::{StepOutput, prelude::*};
 use typed_sagas::simulate::explore;
+use typed_sagas::{StepOutput, prelude::*};
 
 #[step(compensable(undo = void), idempotent(key))]
 async fn authorize(cx: &StepCx<Payments>) -> Result<Payment, HttpFailure> {

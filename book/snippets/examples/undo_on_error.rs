@@ -1,7 +1,7 @@
 //! `undo_on_error!`: a trip by air fails partway, and the saga books a train instead.
 
 use book_snippets::{Gateway, GatewayError};
-use typed_sagas::{StepOutput, Saga, StepCx, StepError, UndoCx, part, saga, step, undo_on_error};
+use typed_sagas::{Saga, StepCx, StepError, StepOutput, UndoCx, part, saga, step, undo_on_error};
 
 // ANCHOR: saga
 #[part]

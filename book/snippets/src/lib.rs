@@ -9,7 +9,9 @@ pub use harness::{RunReport, run_scripted, settings, wait_for_state};
 pub use operators::operator;
 
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Done, CheckResult, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step, time::days};
+use typed_sagas::{
+    CheckResult, Done, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, saga, signal, step, time::days,
+};
 
 /// An article that an author wants published.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

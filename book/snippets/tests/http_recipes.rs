@@ -11,8 +11,8 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 use typed_sagas::http::{Class, HttpContext, HttpFailure, Remote, RemoteBuilder, Request, Response, item_key};
-use typed_sagas::{StepOutput, prelude::*};
 use typed_sagas::testing::TestCx;
+use typed_sagas::{StepOutput, prelude::*};
 
 // ANCHOR: settings
 fn venue(url: &str) -> RemoteBuilder {

@@ -5,7 +5,7 @@ use crate::gateway::{Gateway, GatewayError};
 use crate::model::{Publication, Slot, Submission};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-use typed_sagas::{Done, CheckResult, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+use typed_sagas::{CheckResult, Done, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, saga, signal, step};
 
 /// Should this submission be published?
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Signal)]

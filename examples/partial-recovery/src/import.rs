@@ -1,7 +1,7 @@
 //! The saga that imports one record: it creates an order, registers the customer, and notifies them.
 
 use crate::services::{Record, ServiceError, Services};
-use typed_sagas::{Done, CheckResult, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{CheckResult, Done, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 
 /// Creates the customer's order.
 #[step(compensable(undo = cancel_order, retry(max_attempts = 2, initial_interval = "10ms")), idempotent, retry(max_attempts = 3, initial_interval = "10ms"), owner = "warehouse")]
@@ -14,7 +14,11 @@ pub async fn create_order(cx: &StepCx<Services>, record: &Record) -> Result<Stri
 ///
 /// # Errors
 /// Fails if the order is already packed.
-pub async fn cancel_order(cx: &UndoCx<Services>, record: &Record, _made: StepOutput<'_, String>) -> Result<(), ServiceError> {
+pub async fn cancel_order(
+    cx: &UndoCx<Services>,
+    record: &Record,
+    _made: StepOutput<'_, String>,
+) -> Result<(), ServiceError> {
     cx.env().cancel_order(record)
 }
 

@@ -5,7 +5,7 @@
 use super::db::{DbStore, DbTransaction, query};
 use super::payments::{Charge, PaymentError, Payments};
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Environment, Failure, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{Environment, Failure, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 
 /// The environment of the steps.
 #[derive(Debug, Clone, Environment)]

@@ -6,7 +6,7 @@ use crate::escape::escape_controls;
 use crate::exit::Exit;
 use crate::files;
 use crate::screen::{Format, Screen};
-use saga_console::{LoginConfigError, Oidc, Users, PeopleFile, Person, ProxyLogin, ConsoleServer, fresh_token};
+use saga_console::{ConsoleServer, LoginConfigError, Oidc, PeopleFile, Person, ProxyLogin, Users, fresh_token};
 use saga_core::operator::{Access, Role};
 use serde::Serialize;
 use std::collections::BTreeSet;

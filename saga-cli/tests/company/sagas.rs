@@ -1,6 +1,8 @@
 //! The sagas of the company.
 
-use saga_core::{Saga, Signal, StepCx, StepError, UndoCx, continue_as_new, answer_request, child, request, saga, signal, step};
+use saga_core::{
+    Saga, Signal, StepCx, StepError, UndoCx, answer_request, child, continue_as_new, request, saga, signal, step,
+};
 use saga_faults::{FakeRemote, RemoteError};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde::{Deserialize, Serialize};

@@ -17,7 +17,7 @@ mod sessions;
 pub use mapping::LoginConfigError;
 #[cfg(feature = "oidc")]
 pub use oidc::Oidc;
-pub use people::{ParseUsersError, Users, Person, fresh_token};
+pub use people::{ParseUsersError, Person, Users, fresh_token};
 pub use people_file::{PeopleFile, PeopleFileError};
 pub use proxy::{NotAProxy, Proxy, client_address};
 pub use proxy_login::ProxyLogin;

@@ -5,8 +5,8 @@ use saga_core::operator::{Operator, OperatorClient, Role};
 use saga_core::store::{Clock, SystemClock};
 use saga_core::time::{days, millis};
 use saga_core::{
-    Engine, RunId, Saga, Settings, Signal, StepCx, StepError, Timestamp, UndoCx, continue_as_new, all, child, first, join, now,
-    part, saga, signal, since, step, undo, undo_on_error,
+    Engine, RunId, Saga, Settings, Signal, StepCx, StepError, Timestamp, UndoCx, all, child, continue_as_new, first,
+    join, now, part, saga, signal, since, step, undo, undo_on_error,
 };
 use saga_faults::wait_until;
 use saga_sqlite::{SqliteOptions, SqliteStore};

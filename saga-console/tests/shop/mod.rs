@@ -11,7 +11,8 @@ use saga_core::store::audit::{Actor, ActorKind, AuditFilter, Recorded};
 use saga_core::store::{OperatorStore, Page, ReviewFilter};
 use saga_core::time::days;
 use saga_core::{
-    Done, Engine, Failure, CheckResult, RunId, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, sleep, step,
+    CheckResult, Done, Engine, Failure, RunId, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, sleep,
+    step,
 };
 use saga_faults::wait_for;
 pub use saga_faults::{Act, FakeRemote, RemoteError};

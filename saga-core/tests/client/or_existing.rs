@@ -3,7 +3,9 @@
 use crate::{Go, Reversed, let_workers_run};
 use saga_core::store::{MemoryStore, Refused};
 use saga_core::time::days;
-use saga_core::{Client, ClientError, Engine, Handle, PlainFailure, RunOutcome, Saga, SagaType, continue_as_new, saga, signal};
+use saga_core::{
+    Client, ClientError, Engine, Handle, PlainFailure, RunOutcome, Saga, SagaType, continue_as_new, saga, signal,
+};
 use std::sync::Arc;
 
 #[saga(version = 1, owner = "shop")]

@@ -5,8 +5,8 @@ use saga_core::blobs::{Blobs, MemoryBlobs};
 use saga_core::decide::State;
 use saga_core::store::MemoryStore;
 use saga_core::{
-    Client, ClientError, Engine, PlainFailure, RunProgress, Saga, Signal, StepCx, continue_as_new, all, child, saga, publish_state,
-    signal, step,
+    Client, ClientError, Engine, PlainFailure, RunProgress, Saga, Signal, StepCx, all, child, continue_as_new,
+    publish_state, saga, signal, step,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -109,7 +109,10 @@ async fn large_tree_counts_what_it_omits() {
     let progress = run.progress().await.unwrap();
     assert_eq!((progress.children.len(), progress.omitted_children), (RunProgress::MAX_RUNS - 1, 6));
     assert_eq!((progress.steps.len(), progress.omitted_steps), (RunProgress::MAX_STEPS, 105));
-    assert_eq!(progress.children[198].published_state::<shipment, _>().unwrap(), Some(Stage::Packing("198".to_owned())));
+    assert_eq!(
+        progress.children[198].published_state::<shipment, _>().unwrap(),
+        Some(Stage::Packing("198".to_owned()))
+    );
 }
 
 #[tokio::test(start_paused = true)]

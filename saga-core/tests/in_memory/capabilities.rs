@@ -4,8 +4,8 @@ use crate::Go;
 use crate::custom_store::{CustomStore, UnusualStore};
 use saga_core::store::{Capability, MemoryStore, Store};
 use saga_core::{
-    BuildError, Engine, EngineBuilder, Limit, PlainFailure, Saga, StepCx, continue_as_new, child, saga, signal, start_detached,
-    step,
+    BuildError, Engine, EngineBuilder, Limit, PlainFailure, Saga, StepCx, child, continue_as_new, saga, signal,
+    start_detached, step,
 };
 use std::sync::Arc;
 

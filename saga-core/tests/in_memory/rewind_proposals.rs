@@ -6,7 +6,7 @@ use saga_core::operator::{Answer, Operator, OperatorAction, RewindPreview};
 use saga_core::shards::{ShardTable, Shards};
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{MemoryStore, OperatorStore, ReviewFilter};
-use saga_core::{CallNumber, Engine, StepOutput, PlainFailure, RunId, Saga, StepCx, UndoCx, saga, signal, step};
+use saga_core::{CallNumber, Engine, PlainFailure, RunId, Saga, StepCx, StepOutput, UndoCx, saga, signal, step};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;

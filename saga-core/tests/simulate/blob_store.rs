@@ -2,7 +2,7 @@
 
 use saga_core::blobs::{Blob, BlobError};
 use saga_core::simulate::{World, explore};
-use saga_core::{PlainFailure, Saga, StepCx, StepError, continue_as_new, child, saga, step};
+use saga_core::{PlainFailure, Saga, StepCx, StepError, child, continue_as_new, saga, step};
 
 #[step(read_only, idempotent, retry(max_attempts = 2))]
 pub async fn load(cx: &StepCx) -> Result<(), BlobError> {

@@ -3,7 +3,7 @@
 
 use super::RemoteError;
 use saga_core::simulate::{Explore, World, explore};
-use saga_core::{Failure, CheckResult, RunsOn, Saga, SagaType, Signal, StepCx, StepError, saga, signal, step};
+use saga_core::{CheckResult, Failure, RunsOn, Saga, SagaType, Signal, StepCx, StepError, saga, signal, step};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

@@ -2,7 +2,7 @@
 
 use super::RemoteError;
 use saga_core::simulate::{Explore, World, explore};
-use saga_core::{CheckResult, KeyForm, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CheckResult, KeyForm, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 
 /// The simulated world, and the key forms used by the step, its check and its undo, in that order.
 pub struct Provider(World, [KeyForm; 3]);
@@ -14,7 +14,11 @@ pub async fn pay(cx: &StepCx<Provider>) -> Result<u64, RemoteError> {
 }
 
 pub async fn find(cx: &StepCx<Provider>) -> Result<CheckResult<u64>, RemoteError> {
-    Ok(if cx.env().0.holds(&cx.effect_key_in(cx.env().1[1])) { CheckResult::Applied(1) } else { CheckResult::NotApplied })
+    Ok(if cx.env().0.holds(&cx.effect_key_in(cx.env().1[1])) {
+        CheckResult::Applied(1)
+    } else {
+        CheckResult::NotApplied
+    })
 }
 
 pub async fn refund(cx: &UndoCx<Provider>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {

@@ -20,7 +20,7 @@ mod starts;
 mod unproven;
 
 use saga_core::simulate::{World, explore};
-use saga_core::{Done, Failure, CheckResult, Saga, Signal, StepCx, StepError, saga, signal, step};
+use saga_core::{CheckResult, Done, Failure, Saga, Signal, StepCx, StepError, saga, signal, step};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

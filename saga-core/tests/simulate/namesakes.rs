@@ -1,7 +1,7 @@
 //! A parent and its child have different steps of one name.
 
 use saga_core::simulate::{World, explore};
-use saga_core::{StepOutput, PlainFailure, Saga, StepCx, UndoCx, child, saga, step};
+use saga_core::{PlainFailure, Saga, StepCx, StepOutput, UndoCx, child, saga, step};
 
 #[step(compensable(undo = release), idempotent(key))]
 pub async fn reserve(cx: &StepCx<World>) -> Result<(), PlainFailure> {
@@ -15,7 +15,7 @@ pub async fn release(cx: &UndoCx<World>, _made: StepOutput<'_, ()>) -> Result<()
 }
 
 pub mod wallet {
-    use saga_core::{StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+    use saga_core::{PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step};
 
     #[step(compensable(undo = release), idempotent)]
     pub async fn reserve(_cx: &StepCx) -> Result<u64, PlainFailure> {

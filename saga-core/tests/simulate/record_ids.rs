@@ -2,7 +2,8 @@
 
 use saga_core::simulate::{Explore, World, explore};
 use saga_core::{
-    Classify, CheckResult, StepOutput, PlainFailure, Saga, SagaType, Start, StepCx, UndoCx, child, join, new_uuid, saga, step, undo,
+    CheckResult, Classify, PlainFailure, Saga, SagaType, Start, StepCx, StepOutput, UndoCx, child, join, new_uuid,
+    saga, step, undo,
 };
 
 type Reply<T = ()> = Result<T, PlainFailure>;

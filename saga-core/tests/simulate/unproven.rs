@@ -3,7 +3,10 @@
 use saga_core::decide::State;
 use saga_core::simulate::{Counterexample, End, Summary, World, explore};
 use saga_core::time::{minutes, seconds};
-use saga_core::{Classify, CheckResult, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, first, saga, sleep, step};
+use saga_core::{
+    CheckResult, Classify, PlainFailure, Saga, StepCx, StepOutput, UndoCx, child, continue_as_new, first, saga, sleep,
+    step,
+};
 use std::collections::BTreeSet;
 
 pub type Replayed = Result<Summary, Box<Counterexample>>;

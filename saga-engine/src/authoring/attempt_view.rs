@@ -4,7 +4,7 @@ use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{FailureReport, CheckResult, cut};
+use saga_model::exchange::{CheckResult, FailureReport, cut};
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget};
 use saga_store::StoreError;
 use std::collections::BTreeMap;

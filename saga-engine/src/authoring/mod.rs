@@ -42,12 +42,12 @@ pub use attempt_view::{AttemptView, KeyedWrite, RequestLog, SharedLog};
 pub use await_point::{NotAStep, Site, SiteOn, fallback};
 #[doc(hidden)]
 pub use await_point::{
-    continue_as_new, answer_request, child, new_uuid, now, request, publish_state, signal, since, sleep, sleep_until,
+    answer_request, child, continue_as_new, new_uuid, now, publish_state, request, signal, since, sleep, sleep_until,
     start_detached, undo,
 };
 pub use call::Call;
 pub use compound::Compound;
-pub use context::{AttemptCx, CheckContext, Fence, StepOutput, StepCx, UndoContext, UndoCx, UndoOutput};
+pub use context::{AttemptCx, CheckContext, Fence, StepCx, StepOutput, UndoContext, UndoCx, UndoOutput};
 pub(crate) use context::{CancelFlag, EnvironmentOf};
 pub use definition::{Machine, More, Order, Reading, Steps, StepsOn, nodes};
 pub use environment::{FindsEnvironment, NoEnvironment, ProvidedEnvironment, Provides};
@@ -61,15 +61,17 @@ pub use params::{consumed, items, lent, needed, owned, text};
 pub use part::{Part, WithParts, definition_of_part};
 pub use plain_failure::{Classify, Explicit, PlainFailure};
 pub use race::Race;
-pub use requests::{Answers, AskedOf, Reply, Request, Shows, answer_request, request, publish_state};
+pub use requests::{Answers, AskedOf, Reply, Request, Shows, answer_request, publish_state, request};
 pub(crate) use saga_inputs::saga_reader;
 pub use saga_type::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, SignalShape, Start, continued};
 pub(crate) use saga_type::{can_begin, check_sent_to, check_signal_type, identity_of, shapes};
 pub use signals::{Matching, Signal, SignalForm, compared};
 pub use step::{Attempt, Step, StoreFailure};
 pub use step_table::StepTable;
-pub use waits::{SignalWait, continue_as_new, child, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo};
+pub use waits::{
+    SignalWait, child, continue_as_new, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo,
+};
 
 pub use saga_model::exchange::{
-    DecodeError, EncodeError, Failure, FailureReport, CheckResult, Saga, StepError, StepErrorRecord, Unanswered,
+    CheckResult, DecodeError, EncodeError, Failure, FailureReport, Saga, StepError, StepErrorRecord, Unanswered,
 };

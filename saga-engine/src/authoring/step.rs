@@ -8,7 +8,7 @@ use super::inputs::{Input, InputReader};
 use saga_model::contract::{Class, StepContract, StepName};
 use saga_model::decide::Outcome;
 use saga_model::definition::outline::Chain;
-use saga_model::exchange::{DecodeError, Failure, FailureReport, CheckResult, catch_panic};
+use saga_model::exchange::{CheckResult, DecodeError, Failure, FailureReport, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_store::{Append, Refused, StoreFuture, Written};
@@ -129,7 +129,9 @@ pub(crate) fn adapt_check<'a, S: Step, E: Failure>(
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         Ok(AttemptResult::from(match attempt.await {
-            Ok(CheckResult::Applied(output)) => serialize_output(&output, |output| Outcome::Found(CheckResult::Applied(output))),
+            Ok(CheckResult::Applied(output)) => {
+                serialize_output(&output, |output| Outcome::Found(CheckResult::Applied(output)))
+            }
             Ok(CheckResult::NotApplied) => Outcome::Found(CheckResult::NotApplied),
             Ok(CheckResult::Pending) => Outcome::Found(CheckResult::Pending),
             Ok(CheckResult::CannotTell) => Outcome::Found(CheckResult::CannotTell),

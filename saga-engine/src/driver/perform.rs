@@ -17,7 +17,7 @@ use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::{AttemptStart, Outcome, outcome};
-use saga_model::exchange::{FailureReport, CheckResult};
+use saga_model::exchange::{CheckResult, FailureReport};
 use saga_model::journal::{Entry, Phase, Reason};
 use saga_model::run::Timestamp;
 use saga_store::{LeaseAction, Refused};

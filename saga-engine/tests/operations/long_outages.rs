@@ -4,7 +4,7 @@ use saga_core::contract::Retry;
 use saga_core::journal::{Decision, Reason};
 use saga_core::store::{MemoryStore, Page};
 use saga_core::time::{days, hours, minutes, seconds};
-use saga_core::{Engine, CheckResult, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{CheckResult, Engine, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -41,7 +41,9 @@ impl RetryFlaw {
             RetryFlaw::Base => {
                 "the `initial_interval` of this policy is zero\nhelp: set it above zero, so that there is a pause between attempts"
             }
-            RetryFlaw::Cap => "the `max_interval` of this policy is shorter than its `initial_interval`\nhelp: set `max_interval` too",
+            RetryFlaw::Cap => {
+                "the `max_interval` of this policy is shorter than its `initial_interval`\nhelp: set `max_interval` too"
+            }
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::blob_store;
 use super::failures::last_failure;
 use crate::contract::{Class, Retry, StepContract};
-use crate::exchange::{FailureReport, CheckResult, KEY_REUSED};
+use crate::exchange::{CheckResult, FailureReport, KEY_REUSED};
 use crate::journal::{By, Entry, Look, Phase, Run, StepState};
 use crate::key::{Conflict, UsedForms};
 use crate::payload::Payload;

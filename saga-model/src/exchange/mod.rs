@@ -9,8 +9,8 @@ mod inputs;
 mod part_stubs;
 
 pub use failure::{
-    BLOB_STORE_FAILED, Failure, FailureReport, CheckResult, KEY_MISMATCH, KEY_REUSED, StepError, StepErrorRecord, Unanswered,
-    catch_panic, cut, display_safely,
+    BLOB_STORE_FAILED, CheckResult, Failure, FailureReport, KEY_MISMATCH, KEY_REUSED, StepError, StepErrorRecord,
+    Unanswered, catch_panic, cut, display_safely,
 };
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
 pub use part_stubs::PartStubs;

@@ -4,8 +4,8 @@ use crate::gateway::{GatewayError, add_fee, authorize, capture, charge};
 use saga_core::testing::{BodyOutcome, body};
 use saga_core::time::{days, hours, minutes, seconds};
 use saga_core::{
-    CheckResult, StepOutput, PlainFailure, Saga, Signal, StepCx, Timestamp, UndoCx, continue_as_new, all, answer_request, child, first,
-    new_uuid, now, part, request, saga, publish_state, signal, sleep, start_detached, step,
+    CheckResult, PlainFailure, Saga, Signal, StepCx, StepOutput, Timestamp, UndoCx, all, answer_request, child,
+    continue_as_new, first, new_uuid, now, part, publish_state, request, saga, signal, sleep, start_detached, step,
 };
 use serde::{Deserialize, Serialize};
 

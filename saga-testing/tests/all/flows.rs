@@ -5,7 +5,7 @@ use saga_core::contract::Retry;
 use saga_core::testing::{BodyOutcome, body};
 use saga_core::time::{hours, minutes, seconds};
 use saga_core::{
-    Done, CheckResult, Limit, PlainFailure, Saga, Signal, StepCx, all, child, join, part, saga, signal, since,
+    CheckResult, Done, Limit, PlainFailure, Saga, Signal, StepCx, all, child, join, part, saga, signal, since,
     start_detached, step, undo, undo_on_error,
 };
 use serde::{Deserialize, Serialize};
@@ -79,7 +79,8 @@ async fn payment(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[test]
 fn a_check_waits_for_settle_before_the_step_is_sent_again() {
     let mut results = vec![Ok(1), Err(GatewayError::Lost)];
-    let test = body(payment()).stub(authorize, |_| results.pop().unwrap()).check(authorize, |_| CheckResult::NotApplied);
+    let test =
+        body(payment()).stub(authorize, |_| results.pop().unwrap()).check(authorize, |_| CheckResult::NotApplied);
     let run = test.stub(capture, |_| Ok(())).run();
     assert!(run.elapsed() >= seconds(3) && run.outcome == BodyOutcome::Completed(()), "{run:?}");
 }

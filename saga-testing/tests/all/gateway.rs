@@ -1,6 +1,6 @@
 //! A fake payment service with optional flaws, and the steps that call it.
 
-use saga_core::{Done, Failure, CheckResult, StepOutput, StepCx, UndoCx, step, time::seconds};
+use saga_core::{CheckResult, Done, Failure, StepCx, StepOutput, UndoCx, step, time::seconds};
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -105,7 +105,9 @@ impl Gateway {
                 && charge.at.elapsed() >= lag
                 && !self.has(Flaw::LookupFindsNothing)
         });
-        found.map_or(CheckResult::NotApplied, |id| CheckResult::Applied(id + usize::from(self.has(Flaw::LookupReturnsAnotherId))))
+        found.map_or(CheckResult::NotApplied, |id| {
+            CheckResult::Applied(id + usize::from(self.has(Flaw::LookupReturnsAnotherId)))
+        })
     }
 
     fn refund(&self, key: &str, id: Option<usize>) -> Result<(), GatewayError> {

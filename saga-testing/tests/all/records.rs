@@ -5,7 +5,7 @@ use saga_core::testing::Experiment::*;
 use saga_core::testing::Verdict::*;
 use saga_core::testing::{ContractReport, contract, contract_with};
 use saga_core::time::seconds;
-use saga_core::{CheckResult, KeyForm, StepOutput, PlainFailure, StepCx, UndoCx, step};
+use saga_core::{CheckResult, KeyForm, PlainFailure, StepCx, StepOutput, UndoCx, step};
 use std::error::Error;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -5,7 +5,7 @@ use saga_core::blobs::{Blob, BlobError};
 use saga_core::http::step_headers;
 use saga_core::testing::TestCx;
 use saga_core::time::seconds;
-use saga_core::{Environment, CheckResult, KeyForm, StepOutput, PlainFailure, StepCx, UndoCx, step};
+use saga_core::{CheckResult, Environment, KeyForm, PlainFailure, StepCx, StepOutput, UndoCx, step};
 
 #[tokio::test]
 async fn a_step_its_check_and_its_undo_share_a_key() {

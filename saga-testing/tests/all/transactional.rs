@@ -3,7 +3,7 @@
 use crate::gateway::{Gateway, charge};
 use saga_core::simulate::explore;
 use saga_core::testing::{BodyOutcome, TestCx, body, without_store};
-use saga_core::{Client, Environment, StepOutput, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Client, Environment, PlainFailure, Saga, StepCx, StepOutput, UndoCx, saga, step};
 use saga_sqlite::{SqliteOptions, SqliteStore, SqliteTransaction};
 use std::sync::Arc;
 

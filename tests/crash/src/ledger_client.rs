@@ -2,7 +2,7 @@
 
 use crate::kill_points::{Boundary, KillPoints};
 use crate::ledger::{Ledger, Remote, Request, Response, UndoTarget};
-use saga_core::{Failure, CheckResult, StepCx};
+use saga_core::{CheckResult, Failure, StepCx};
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -109,7 +109,11 @@ impl LedgerClient {
     ///
     /// # Errors
     /// Returns an error if the fence is stale or the ledger fails.
-    pub async fn look_up(&self, cx: &StepCx<LedgerClient>, step: &'static str) -> Result<CheckResult<u64>, LedgerError> {
+    pub async fn look_up(
+        &self,
+        cx: &StepCx<LedgerClient>,
+        step: &'static str,
+    ) -> Result<CheckResult<u64>, LedgerError> {
         let request = request(cx, step, cx.effect_key());
         match self
             .call((Boundary::BeforeCheck, Boundary::AfterCheck), request, |ledger, request| ledger.look_up(request))

@@ -3,7 +3,7 @@
 
 use crate::ledger::{Remote, UndoTarget};
 use crate::ledger_client::{LedgerClient, LedgerError};
-use saga_core::{Done, CheckResult, StepCx, step};
+use saga_core::{CheckResult, Done, StepCx, step};
 
 #[step(compensable(undo = unreserve, retry(max_attempts = 8, initial_interval = "20ms")), idempotent(key), timeout = "20s")]
 pub async fn reserve(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {

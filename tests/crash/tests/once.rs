@@ -8,7 +8,7 @@ use saga_core::decide::State;
 use saga_core::journal::{Decision, QUARANTINE_REVIEW, Reason};
 use saga_core::store::{Page, Store};
 use saga_core::time::millis;
-use saga_core::{Client, Engine, StepOutput, PlainFailure, RunId, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Client, Engine, PlainFailure, RunId, Saga, StepCx, StepOutput, UndoCx, saga, step};
 use saga_crash::store::Address;
 use saga_faults::kills::{WORKER_STORE, WorkerProcess, short_leases};
 use saga_faults::{skip_unless, wait_until};
@@ -33,7 +33,13 @@ pub async fn charge(cx: &StepCx, bank: &str, invoice: usize, is_declined: bool) 
     Ok(())
 }
 
-pub async fn refund(cx: &UndoCx, bank: &str, invoice: usize, _: bool, _made: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
+pub async fn refund(
+    cx: &UndoCx,
+    bank: &str,
+    invoice: usize,
+    _: bool,
+    _made: StepOutput<'_, ()>,
+) -> Result<(), PlainFailure> {
     drop(fs::remove_file(payment(bank, invoice, cx.effect_key())));
     Ok(())
 }

@@ -2,7 +2,7 @@
 //!
 //! By convention an undo is named after its step: `unreserve` undoes the effect of `reserve` in the same call.
 
-use saga_core::{Failure, CheckResult};
+use saga_core::{CheckResult, Failure};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

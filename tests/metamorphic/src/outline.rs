@@ -268,7 +268,9 @@ impl Visit<'_> for Walker<'_> {
         match expr {
             Expr::Path(path) => match last_name(&path.path).as_str() {
                 // Only a saga has turns and a state type.
-                "continue_as_new" | "publish_state" | "again" | "show_state" => self.constrain(range(expr), Constraint::Pinned),
+                "continue_as_new" | "publish_state" | "again" | "show_state" => {
+                    self.constrain(range(expr), Constraint::Pinned)
+                }
                 // If a saga started itself as a child through a part, the generated constants would form a cycle, and
                 // rustc would abort.
                 name if self.saga == name => self.constrain(range(expr), Constraint::Pinned),

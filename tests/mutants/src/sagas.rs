@@ -4,7 +4,7 @@
 #![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
 use saga_core::simulate::World;
-use saga_core::{Done, Failure, CheckResult, Saga, Signal, StepCx, StepError, child, join, saga, signal, step};
+use saga_core::{CheckResult, Done, Failure, Saga, Signal, StepCx, StepError, child, join, saga, signal, step};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! The complete approval example.
 
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Done, Failure, CheckResult, Saga, Signal, StepCx, StepError, saga, signal, step, time::days};
+use typed_sagas::{CheckResult, Done, Failure, Saga, Signal, StepCx, StepError, saga, signal, step, time::days};
 
 pub struct Gateway;
 impl Gateway {

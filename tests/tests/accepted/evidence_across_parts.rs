@@ -1,7 +1,7 @@
 //! The checks track evidence into and out of parts, out of a race, and from one list into another.
 
 use saga_tests::prelude::*;
-use typed_sagas::{PlainFailure, continue_as_new, child, first, part, undo};
+use typed_sagas::{PlainFailure, child, continue_as_new, first, part, undo};
 
 #[step(compensable(undo = unpack), idempotent)]
 pub async fn pack(_cx: &StepCx<Gateway>) -> Result<(), Refused> {

@@ -2,7 +2,7 @@
 //! into `join!`.
 
 use saga_tests::prelude::*;
-use typed_sagas::{Reply, answer_request, first, join, part, request, publish_state};
+use typed_sagas::{Reply, answer_request, first, join, part, publish_state, request};
 
 #[derive(Serialize, Deserialize, Signal)]
 #[signal(answer = bool)]

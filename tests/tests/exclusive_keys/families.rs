@@ -5,8 +5,8 @@ use crate::harness::{Failed, Go, Harness, assert_done, let_workers_run, outcome,
 use saga_core::store::Store;
 use saga_core::time::seconds;
 use saga_core::{
-    Engine, StepOutput, PlainFailure, RunOutcome, Saga, Settings, StepCx, UndoCx, all, child, first, join, saga, signal,
-    sleep, step,
+    Engine, PlainFailure, RunOutcome, Saga, Settings, StepCx, StepOutput, UndoCx, all, child, first, join, saga,
+    signal, sleep, step,
 };
 
 /// Takes one second, and logs `name(` at its start and `)` at its end.

@@ -6,7 +6,8 @@ use saga_core::journal::{Decision, Reason};
 use saga_core::store::Store;
 use saga_core::time::{millis, seconds};
 use saga_core::{
-    CancelResult, Client, PlainFailure, RunOutcome, Saga, StepCx, continue_as_new, saga, signal, sleep, start_detached, step,
+    CancelResult, Client, PlainFailure, RunOutcome, Saga, StepCx, continue_as_new, saga, signal, sleep, start_detached,
+    step,
 };
 
 #[step(no_undo, idempotent)]

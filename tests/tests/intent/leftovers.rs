@@ -4,7 +4,7 @@ use super::steps::{capture, charge, hold, mark_applied};
 use crate::fixtures::Act;
 use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship, to_refusal};
 use saga_core::journal::{Decision, Reason};
-use saga_core::{PlainFailure, RunOutcome, Saga, continue_as_new, child, saga, signal, undo};
+use saga_core::{PlainFailure, RunOutcome, Saga, child, continue_as_new, saga, signal, undo};
 
 const LEFT_OVER: &str = "effect_left_over";
 

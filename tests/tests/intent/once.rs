@@ -7,7 +7,9 @@ use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Answer, Role};
 use saga_core::store::{Page, RegisterStore, ReviewFilter, Store, StoreError, StoreFuture, Write};
 use saga_core::time::{minutes, seconds};
-use saga_core::{Engine, PlainFailure, RunOutcome, Saga, StepCx, continue_as_new, all, child, first, saga, sleep, step, undo};
+use saga_core::{
+    Engine, PlainFailure, RunOutcome, Saga, StepCx, all, child, continue_as_new, first, saga, sleep, step, undo,
+};
 use saga_faults::intercept::{CommitFuture, FallbackCommits, InterceptedStore, Interceptor};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

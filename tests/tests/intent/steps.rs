@@ -4,7 +4,7 @@ use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Harness, assert_done, let_workers_run};
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::ReviewView;
-use saga_core::{Done, StepOutput, Payload, RunId, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Done, Payload, RunId, Saga, StepCx, StepOutput, UndoCx, saga, step};
 
 #[step(compensable(undo = void), idempotent(key), provisional)]
 pub async fn hold(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {

@@ -6,7 +6,8 @@ use saga_core::operator::Role;
 use saga_core::store::{Store, TenantLimits};
 use saga_core::time::{millis, seconds};
 use saga_core::{
-    Engine, EngineBuilder, Limit, StepOutput, RunId, RunOutcome, Saga, StepCx, UndoCx, first, join, saga, signal, sleep, step,
+    Engine, EngineBuilder, Limit, RunId, RunOutcome, Saga, StepCx, StepOutput, UndoCx, first, join, saga, signal,
+    sleep, step,
 };
 use saga_faults::wait_until;
 use tokio::time::Instant;

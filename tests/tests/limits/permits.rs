@@ -3,7 +3,7 @@
 use crate::fixtures::{Act, FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, assert_done, let_workers_run, outcome};
 use saga_core::time::{millis, seconds};
-use saga_core::{Client, Engine, Limit, StepOutput, RunOutcome, Saga, StepCx, UndoCx, all, saga, signal, step};
+use saga_core::{Client, Engine, Limit, RunOutcome, Saga, StepCx, StepOutput, UndoCx, all, saga, signal, step};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::Instant;

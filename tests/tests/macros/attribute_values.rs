@@ -5,7 +5,9 @@ use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, let_workers_run, outcome};
 use saga_core::contract::StepContract;
 use saga_core::time::{days, hours, seconds};
-use saga_core::{CheckResult, RunOutcome, Saga, SagaType, Signal, Step, StepCx, UndoCx, saga, signal, since, sleep, step};
+use saga_core::{
+    CheckResult, RunOutcome, Saga, SagaType, Signal, Step, StepCx, UndoCx, saga, signal, since, sleep, step,
+};
 use std::time::Duration;
 
 async fn void(_cx: &UndoCx<FakeRemote>) -> Result<(), RemoteError> {

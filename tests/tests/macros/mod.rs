@@ -3,8 +3,8 @@
 pub mod attribute_values;
 pub mod constants;
 pub mod derive_failure;
-pub mod generic_parts;
 pub mod former_names;
+pub mod generic_parts;
 mod goldens;
 pub mod other_attributes;
 pub mod rustdoc;

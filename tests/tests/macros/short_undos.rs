@@ -2,13 +2,13 @@
 
 use crate::fixtures::{Act, FakeRemote, RemoteError};
 use crate::harness::{Failed, Harness, outcome, ship};
-use saga_core::{Failure, StepOutput, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{Failure, RunOutcome, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde::{Deserialize, Serialize};
 
 mod elsewhere {
     use super::{FakeRemote, RemoteError};
-    use saga_core::{CheckResult, StepOutput, StepCx, UndoCx};
+    use saga_core::{CheckResult, StepCx, StepOutput, UndoCx};
 
     pub(super) async fn void(cx: &UndoCx<FakeRemote>) -> Result<(), RemoteError> {
         cx.env().act("void", cx.undo_key(), -1).await.map(drop)

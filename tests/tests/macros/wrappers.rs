@@ -8,7 +8,7 @@ use saga_core::{Done, Engine, Environment, Limit, RunOutcome, Saga, Step, StepCx
 
 pub mod payments {
     use super::{FakeRemote, RemoteError};
-    use saga_core::{Done, CheckResult, StepCx, UndoCx, step};
+    use saga_core::{CheckResult, Done, StepCx, UndoCx, step};
 
     #[step(compensable(undo = void), idempotent(key, ttl = "1h"), amount(value = cents, currency = "EUR"), redact(output))]
     pub async fn authorize(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteError> {

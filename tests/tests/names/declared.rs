@@ -3,7 +3,7 @@
 use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, Harness, let_workers_run, outcome, ship, to_refusal};
 use saga_core::time::{days, hours, seconds};
-use saga_core::{KeyForm, PlainFailure, RunOutcome, Saga, StepCx, continue_as_new, child, saga, signal, sleep, step};
+use saga_core::{KeyForm, PlainFailure, RunOutcome, Saga, StepCx, child, continue_as_new, saga, signal, sleep, step};
 
 macro_rules! library {
     ($library:ident, $step:literal, $saga:literal) => {

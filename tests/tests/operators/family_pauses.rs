@@ -9,7 +9,7 @@ use saga_core::journal::{Decision, Discrepancy};
 use saga_core::operator::{Report, Role};
 use saga_core::time::seconds;
 use saga_core::{Engine, Handle, PlainFailure, RunId, RunOutcome, Saga, SagaType, StepCx};
-use saga_core::{continue_as_new, child, join, saga, signal, step};
+use saga_core::{child, continue_as_new, join, saga, signal, step};
 use saga_faults::wait_until;
 
 #[saga(version = 1, owner = "payments")]
@@ -88,8 +88,7 @@ async fn a_missing_payment_pauses_the_family_until_any_member_is_resumed() {
         let_workers_run().await;
         assert_eq!(harness.remote.count("ship"), 0);
 
-        let (resumed, review) =
-            ([run.id(), paid.id(), shipping.id()][resumed], harness.review(paid.id()).await.review);
+        let (resumed, review) = ([run.id(), paid.id(), shipping.id()][resumed], harness.review(paid.id()).await.review);
         assert_refused(anna.resume_run(resumed, "").await.unwrap(), "settle the review about it");
         assert_done(anna.decide(paid.id(), review, Decision::MarkUndone, "paid by transfer", None).await.unwrap());
         assert_done(anna.resume_run(resumed, "").await.unwrap());

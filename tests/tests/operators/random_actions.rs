@@ -11,7 +11,7 @@ use saga_core::store::audit::ActorKind;
 use saga_core::store::{Page, ReviewFilter, RunFilter, Store};
 use saga_core::time::{millis, seconds};
 use saga_core::{
-    Engine, Limit, StepOutput, RunId, Saga, Signal, StepCx, UndoCx, child, first, join, saga, signal, sleep, step,
+    Engine, Limit, RunId, Saga, Signal, StepCx, StepOutput, UndoCx, child, first, join, saga, signal, sleep, step,
 };
 use saga_faults::person;
 use serde::{Deserialize, Serialize};

@@ -8,8 +8,8 @@ use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Answer, RewindPreview, Role};
 use saga_core::time::{hours, seconds};
 use saga_core::{
-    CallNumber, Done, Engine, CheckResult, StepOutput, PlainFailure, RunId, Saga, StepCx, UndoCx, child, first, saga, publish_state,
-    signal, sleep, start_detached, step, undo,
+    CallNumber, CheckResult, Done, Engine, PlainFailure, RunId, Saga, StepCx, StepOutput, UndoCx, child, first,
+    publish_state, saga, signal, sleep, start_detached, step, undo,
 };
 
 #[step(compensable(undo = unwrap), idempotent(key))]
@@ -17,7 +17,11 @@ pub async fn wrap(cx: &StepCx<FakeRemote>, _slot: Done<reserve>) -> Result<u64, 
     cx.env().act("wrap", cx.key(), 1).await
 }
 
-pub async fn unwrap(cx: &UndoCx<FakeRemote>, _slot: Done<reserve>, _made: StepOutput<'_, u64>) -> Result<(), RemoteError> {
+pub async fn unwrap(
+    cx: &UndoCx<FakeRemote>,
+    _slot: Done<reserve>,
+    _made: StepOutput<'_, u64>,
+) -> Result<(), RemoteError> {
     cx.env().act("unwrap", cx.undo_key(), -1).await.map(drop)
 }
 

@@ -6,7 +6,7 @@ use saga_core::store::{MemoryStore, Store, StoreError, StoreFuture};
 use saga_core::time::seconds;
 use saga_core::{
     Client, CodecError, Engine, PayloadCodec, PlainFailure, RunId, RunOutcome, Saga, Signal, StepCx, StepError,
-    Timestamp, continue_as_new, child, saga, signal, step,
+    Timestamp, child, continue_as_new, saga, signal, step,
 };
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};

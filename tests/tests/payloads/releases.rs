@@ -4,7 +4,8 @@ use crate::fixtures::{settings, virtual_store};
 use crate::harness::Go;
 use saga_core::store::MemoryStore;
 use saga_core::{
-    Done, Engine, EngineBuilder, CheckResult, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, signal, step,
+    CheckResult, Done, Engine, EngineBuilder, PlainFailure, Saga, StepCx, UndoCx, child, continue_as_new, saga, signal,
+    step,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashSet};
@@ -42,7 +43,11 @@ impl Service {
 
     fn find(&self, key: &str) -> CheckResult<()> {
         let requests = self.0.lock().unwrap();
-        if requests.is_empty || requests.keys["announce"] != key { CheckResult::NotApplied } else { CheckResult::Applied(()) }
+        if requests.is_empty || requests.keys["announce"] != key {
+            CheckResult::NotApplied
+        } else {
+            CheckResult::Applied(())
+        }
     }
 
     fn send(&self, name: &'static str, key: &str, body: &impl Serialize) -> Result<(), PlainFailure> {

@@ -7,7 +7,9 @@ use saga_core::journal::{Decision, Discrepancy, Reason};
 use saga_core::operator::{Report, Reported, Role};
 use saga_core::store::Store;
 use saga_core::time::seconds;
-use saga_core::{Engine, Handle, StepOutput, RunOutcome, Saga, StepCx, Timestamp, UndoCx, continue_as_new, saga, signal, step};
+use saga_core::{
+    Engine, Handle, RunOutcome, Saga, StepCx, StepOutput, Timestamp, UndoCx, continue_as_new, saga, signal, step,
+};
 use saga_faults::wait_for;
 
 #[step(compensable(undo = credit), not_idempotent, unknown = review, retry(max_attempts = 3, initial_interval = "1m", max_interval = "1m", jitter = false))]
@@ -68,10 +70,7 @@ async fn the_failure_of_an_earlier_attempt_does_not_settle_a_later_one() {
     assert_eq!(harness.review(run.id()).await.reason, Reason::UnknownOutcome);
 
     let now = harness.store.now().await.unwrap();
-    assert_eq!(
-        report(&harness, Report::not_applied::<debit>(&key).at(now)).await,
-        Reported::Settles { run: run.id() }
-    );
+    assert_eq!(report(&harness, Report::not_applied::<debit>(&key).at(now)).await, Reported::Settles { run: run.id() });
     assert!(matches!(outcome!(run), RunOutcome::Refused(_)));
 }
 

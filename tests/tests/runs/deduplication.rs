@@ -8,7 +8,7 @@ use saga_core::store::{MemoryStore, Refused};
 use saga_core::time::{hours, seconds};
 use saga_core::{
     Client, ClientError, CodecError, Engine, PayloadCodec, PlainFailure, RunId, RunOutcome, Saga, Signal, StepCx,
-    continue_as_new, answer_request, child, request, saga, signal, step,
+    answer_request, child, continue_as_new, request, saga, signal, step,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -6,8 +6,8 @@ use saga_core::operator::{Operator, OperatorClient, Role};
 use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery, Store};
 use saga_core::time::seconds;
 use saga_core::{
-    Engine, PlainFailure, RunOutcome, Saga, Signal, StepCx, StepError, continue_as_new, child, saga, publish_state, signal,
-    start_detached, step,
+    Engine, PlainFailure, RunOutcome, Saga, Signal, StepCx, StepError, child, continue_as_new, publish_state, saga,
+    signal, start_detached, step,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -68,9 +68,7 @@ async fn a_signal_resent_during_a_pending_rewind_is_not_deduplicated() {
     run.send_once("paid", Go).await.unwrap();
     let_workers_run().await;
     engine.stop(seconds(1)).await;
-    assert_done(
-        anna.rewind(&anna.preview_rewind(run.id(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap(),
-    );
+    assert_done(anna.rewind(&anna.preview_rewind(run.id(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap());
     let error = run.send_once("paid", Go).await.unwrap_err().to_string();
     assert!(error.contains("send it again"), "{error}");
 
@@ -106,9 +104,7 @@ async fn a_signal_is_not_dropped_if_a_rewind_starts_concurrently() {
     let run = client.start(season(1)).await.unwrap();
     run.send_once("paid", Go).await.unwrap();
     engine.stop(seconds(1)).await;
-    assert_done(
-        anna.rewind(&anna.preview_rewind(run.id(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap(),
-    );
+    assert_done(anna.rewind(&anna.preview_rewind(run.id(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap());
     let worker = async {
         tokio::time::sleep(seconds(1)).await;
         harness.worker().saga::<season>().start().await.unwrap()

@@ -3,7 +3,7 @@
 use saga_faults::wait_until;
 use std::sync::{Arc, Mutex};
 use typed_sagas::{
-    Done, Engine, StepOutput, MemoryStore, PlainFailure, RunOutcome, Saga, StepCx, UndoCx, decide::State, join,
+    Done, Engine, MemoryStore, PlainFailure, RunOutcome, Saga, StepCx, StepOutput, UndoCx, decide::State, join,
     journal::Decision, saga, step, undo,
 };
 

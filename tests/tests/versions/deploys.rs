@@ -6,7 +6,7 @@ use saga_core::journal::Reason;
 use saga_core::operator::{Report, Role};
 use saga_core::time::{hours, seconds};
 use saga_core::{
-    Client, StepOutput, PlainFailure, RunOutcome, Saga, Signal, StepCx, UndoCx, child, first, saga, signal, sleep, step,
+    Client, PlainFailure, RunOutcome, Saga, Signal, StepCx, StepOutput, UndoCx, child, first, saga, signal, sleep, step,
 };
 use serde::{Deserialize, Serialize};
 
@@ -208,10 +208,7 @@ async fn an_undoable_child_never_passes_a_pivot_added_by_a_deploy() {
     let child_run = client.find::<v1::stock>(&format!("{}:0:stock", run.id())).await.unwrap().unwrap();
     child_run.send(Go).await.unwrap();
     let_workers_run().await;
-    assert_eq!(
-        (harness.remote.count("ship"), harness.review(child_run.id()).await.reason),
-        (0, Reason::JournalBroken)
-    );
+    assert_eq!((harness.remote.count("ship"), harness.review(child_run.id()).await.reason), (0, Reason::JournalBroken));
 }
 
 #[tokio::test(start_paused = true)]

@@ -2,7 +2,9 @@
 
 use crate::fixtures::{FakeRemote, RemoteError};
 use crate::harness::{Failed, Go, charge, ship};
-use saga_core::{Done, CheckResult, StepOutput, Saga, StepCx, StepError, UndoCx, part, saga, signal, since, step, undo_on_error};
+use saga_core::{
+    CheckResult, Done, Saga, StepCx, StepError, StepOutput, UndoCx, part, saga, signal, since, step, undo_on_error,
+};
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize)]

@@ -8,8 +8,8 @@ use saga_core::journal::Reason;
 use saga_core::store::{QuarantineRequest, Store};
 use saga_core::time::{days, hours, minutes, seconds};
 use saga_core::{
-    BuildError, Client, EngineBuilder, CheckResult, Limit, StepOutput, Notice, Notifier, NotifyError, PlainFailure, RunOutcome,
-    Saga, Signal, StepCx, StepPolicy, UndoCx, continue_as_new, child, part, saga, signal, step,
+    BuildError, CheckResult, Client, EngineBuilder, Limit, Notice, Notifier, NotifyError, PlainFailure, RunOutcome,
+    Saga, Signal, StepCx, StepOutput, StepPolicy, UndoCx, child, continue_as_new, part, saga, signal, step,
 };
 use saga_faults::{Look, wait_for};
 use serde::{Deserialize, Serialize};

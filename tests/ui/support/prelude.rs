@@ -3,8 +3,8 @@
 pub use serde::{Deserialize, Serialize};
 pub use typed_sagas::time::{days, seconds};
 pub use typed_sagas::{
-    Done, Environment, Failure, CheckResult, Saga, Signal, StepCx, StepError, all, child, join, new_uuid, now, saga, signal,
-    sleep, step,
+    CheckResult, Done, Environment, Failure, Saga, Signal, StepCx, StepError, all, child, join, new_uuid, now, saga,
+    signal, sleep, step,
 };
 
 /// The remote service.

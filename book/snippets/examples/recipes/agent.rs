@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{Saga, Signal, StepCx, StepError, saga, publish_state, signal, step};
+use typed_sagas::{Saga, Signal, StepCx, StepError, publish_state, saga, signal, step};
 
 /// The next action that the model has chosen.
 #[derive(Debug, Serialize, Deserialize)]

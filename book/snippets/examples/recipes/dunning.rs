@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-use typed_sagas::{CheckResult, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+use typed_sagas::{CheckResult, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, saga, signal, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Paid;
@@ -41,7 +41,11 @@ pub async fn open_access(cx: &StepCx<Gateway>, _customer: &str) -> Result<u64, G
     cx.env().apply("open access", cx.key()).await
 }
 
-pub async fn close_access(cx: &UndoCx<Gateway>, _customer: &str, _opened: StepOutput<'_, u64>) -> Result<(), GatewayError> {
+pub async fn close_access(
+    cx: &UndoCx<Gateway>,
+    _customer: &str,
+    _opened: StepOutput<'_, u64>,
+) -> Result<(), GatewayError> {
     cx.env().revert("close access", cx.effect_key()).await
 }
 

@@ -2,7 +2,7 @@
 
 // ANCHOR: saga
 use book_snippets::{Gateway, GatewayError};
-use typed_sagas::{Done, StepOutput, Saga, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{Done, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
 
 #[saga(version = 1, owner = "platform")]
 pub async fn migration(cx: &mut Saga, database: String) -> Result<(), StepError<GatewayError>> {
@@ -20,7 +20,11 @@ pub async fn lock(cx: &StepCx<Gateway>, _database: &str) -> Result<String, Gatew
 }
 
 /// Releases the lock if the run is undone.
-pub async fn release(cx: &UndoCx<Gateway>, _database: &str, _token: StepOutput<'_, String>) -> Result<(), GatewayError> {
+pub async fn release(
+    cx: &UndoCx<Gateway>,
+    _database: &str,
+    _token: StepOutput<'_, String>,
+) -> Result<(), GatewayError> {
     cx.env().revert("unlock", cx.effect_key()).await
 }
 

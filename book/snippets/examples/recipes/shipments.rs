@@ -3,7 +3,7 @@
 // ANCHOR: saga
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
-use typed_sagas::{Done, StepOutput, Saga, StepCx, StepError, UndoCx, all, child, saga, step};
+use typed_sagas::{Done, Saga, StepCx, StepError, StepOutput, UndoCx, all, child, saga, step};
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Parcel {

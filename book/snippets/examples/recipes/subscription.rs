@@ -4,8 +4,8 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
-use typed_sagas::{StepOutput, Reply, Saga, Signal, StepCx, UndoCx, part, saga, step};
-use typed_sagas::{continue_as_new, answer_request, first, now, request, signal, sleep, sleep_until};
+use typed_sagas::{Reply, Saga, Signal, StepCx, StepOutput, UndoCx, part, saga, step};
+use typed_sagas::{answer_request, continue_as_new, first, now, request, signal, sleep, sleep_until};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Transfer;

@@ -4,7 +4,8 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::{
-    Done, StepOutput, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, now, saga, signal, sleep_until, step, time::days,
+    Done, Saga, Signal, StepCx, StepError, StepOutput, Timestamp, UndoCx, now, saga, signal, sleep_until, step,
+    time::days,
 };
 
 #[derive(Debug, Serialize, Deserialize, Signal)]

@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, time::Duration};
-use typed_sagas::{Done, StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+use typed_sagas::{Done, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, saga, signal, step};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Vote {

@@ -6,11 +6,11 @@ use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::{StepOutput, prelude::*};
 use typed_sagas::store::backend::{Kernel, UNREADABLE_RETRY};
 use typed_sagas::store::conformance::requests::{definition, new_run};
 use typed_sagas::store::conformance::{self, Fresh};
 use typed_sagas::store::{Claim, ManualClock, Page, Refused, Store, SystemClock, WorkerId, Write, Written};
+use typed_sagas::{StepOutput, prelude::*};
 
 // ANCHOR: suite
 #[tokio::test(flavor = "multi_thread")]

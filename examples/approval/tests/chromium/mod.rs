@@ -4,7 +4,7 @@
 mod launch;
 
 use launch::{Launched, launch};
-use saga_console::{Users, Person, ConsoleServer, fresh_token};
+use saga_console::{ConsoleServer, Person, Users, fresh_token};
 use saga_faults::wait_until;
 use serde_json::{Value, json};
 use std::collections::HashMap;

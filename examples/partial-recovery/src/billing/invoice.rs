@@ -3,7 +3,7 @@
 use super::provider::Provider;
 use crate::services::ServiceError;
 use serde::{Deserialize, Serialize};
-use typed_sagas::{StepOutput, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+use typed_sagas::{Saga, Signal, StepCx, StepError, StepOutput, UndoCx, saga, signal, step};
 
 /// An amount that a customer owes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

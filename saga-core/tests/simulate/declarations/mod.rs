@@ -5,7 +5,9 @@ mod once;
 
 use saga_core::simulate::{Counterexample, Summary, explore};
 use saga_core::time::hours;
-use saga_core::{Done, StepOutput, PlainFailure, Saga, StepCx, UndoCx, continue_as_new, child, saga, sleep, step, undo};
+use saga_core::{
+    Done, PlainFailure, Saga, StepCx, StepOutput, UndoCx, child, continue_as_new, saga, sleep, step, undo,
+};
 
 #[track_caller]
 fn assert_opens(result: Result<Summary, Box<Counterexample>>, saga: &str, code: &str) -> Box<Counterexample> {

@@ -4,7 +4,7 @@ use super::*;
 use saga_core::decide::State;
 use saga_core::simulate::explore;
 use saga_core::time::{hours, seconds};
-use saga_core::{Limit, continue_as_new, all, first, join, sleep, start_detached};
+use saga_core::{Limit, all, continue_as_new, first, join, sleep, start_detached};
 
 #[saga(version = 1, owner = "payments", exclusive(account))]
 pub async fn deposit(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {

@@ -15,7 +15,7 @@ mod signals;
 mod takeovers;
 
 use saga_core::simulate::Summary;
-use saga_core::{StepOutput, PlainFailure, Saga, Signal, StepCx, UndoCx, child, saga, signal, step};
+use saga_core::{PlainFailure, Saga, Signal, StepCx, StepOutput, UndoCx, child, saga, signal, step};
 use serde::{Deserialize, Serialize};
 
 #[track_caller]

@@ -2,7 +2,7 @@
 
 use super::*;
 use saga_core::simulate::explore;
-use saga_core::{Done, CheckResult, answer_request, request, publish_state, start_detached, undo};
+use saga_core::{CheckResult, Done, answer_request, publish_state, request, start_detached, undo};
 
 #[saga(version = 1, owner = "shop")]
 pub async fn booking(cx: &mut Saga) -> Result<(), PlainFailure> {

@@ -3,7 +3,7 @@
 use super::competition::deposit;
 use super::*;
 use saga_core::simulate::{Counterexample, End, explore};
-use saga_core::{Limit, continue_as_new, all};
+use saga_core::{Limit, all, continue_as_new};
 
 fn fail(_: &End) -> bool {
     false

@@ -135,7 +135,9 @@ impl Walk {
                 }
             }
             Phase::Check => match choice {
-                0..=3 if self.effects.contains_key(&call) => Outcome::Found(CheckResult::Applied(Payload::from_bytes(*b"1"))),
+                0..=3 if self.effects.contains_key(&call) => {
+                    Outcome::Found(CheckResult::Applied(Payload::from_bytes(*b"1")))
+                }
                 0..=3 => Outcome::Found(CheckResult::NotApplied),
                 4 => Outcome::Found(CheckResult::Pending),
                 5 => Outcome::Found(CheckResult::CannotTell),

@@ -1,7 +1,7 @@
 //! Steps for Stripe's API, declared both for Stripe's documented behaviour and for what localstripe does.
 
 use saga_core::http::{HttpFailure, Remote, segment};
-use saga_core::{Done, CheckResult, KeyForm, StepOutput, StepCx, UndoCx, step};
+use saga_core::{CheckResult, Done, KeyForm, StepCx, StepOutput, UndoCx, step};
 use serde::Deserialize;
 use std::collections::HashMap;
 

@@ -9,7 +9,7 @@ use crate::steps::*;
 use saga_core::journal::{Action, Decision};
 use saga_core::store::{Page, Refused, RunFilter};
 use saga_core::{
-    CallNumber, ClientError, EngineBuilder, CheckResult, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step,
+    CallNumber, CheckResult, ClientError, EngineBuilder, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, HashMap};

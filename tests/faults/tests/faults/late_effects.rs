@@ -3,7 +3,7 @@
 use crate::harness::{on_all_stores, until_sent};
 use crate::registry::{Fault, here};
 use crate::steps::*;
-use saga_core::{CancelResult, EngineBuilder, CheckResult, RunOutcome, Saga, StepCx, StepError, saga, step};
+use saga_core::{CancelResult, CheckResult, EngineBuilder, RunOutcome, Saga, StepCx, StepError, saga, step};
 use std::time::Duration;
 
 pub(crate) const FAULTS: &[Fault] = &[

@@ -4,7 +4,7 @@ use crate::harness::{count_entries, on_all_stores, row, until_ended, until_revie
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::journal::{Action, Reason};
-use saga_core::{EngineBuilder, CheckResult, RunOutcome, Saga, StepCx, StepError, saga, step};
+use saga_core::{CheckResult, EngineBuilder, RunOutcome, Saga, StepCx, StepError, saga, step};
 use serde::ser::Error;
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt;

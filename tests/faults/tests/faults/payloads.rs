@@ -7,7 +7,7 @@ use saga_core::journal::Reason;
 use saga_core::store::{Page, RunFilter};
 use saga_core::time::seconds;
 use saga_core::{
-    CancelResult, ClientError, EngineBuilder, Failure, CheckResult, LARGEST_PAYLOAD, RunOutcome, Saga, Signal, StepCx,
+    CancelResult, CheckResult, ClientError, EngineBuilder, Failure, LARGEST_PAYLOAD, RunOutcome, Saga, Signal, StepCx,
     StepError, saga, signal, step,
 };
 use serde::{Deserialize, Serialize};

@@ -6,7 +6,10 @@ use saga_cluster::shared;
 use saga_core::simulate::{Counterexample, Summary, explore};
 use saga_core::store::{Clock, ManualClock, MemoryStore, OperatorStore, StoreFuture};
 use saga_core::time::{hours, seconds};
-use saga_core::{Limit, StepOutput, PlainFailure, Saga, Signal, StepCx, Timestamp, UndoCx, continue_as_new, child, saga, signal, step};
+use saga_core::{
+    Limit, PlainFailure, Saga, Signal, StepCx, StepOutput, Timestamp, UndoCx, child, continue_as_new, saga, signal,
+    step,
+};
 use saga_faults::skip_unless;
 use saga_mysql::MySqlOptions;
 use saga_postgres::PgOptions;

@@ -3,7 +3,7 @@
 use crate::harness::{TestStore, row, until, until_ended, until_sent, with_one_worker};
 use crate::steps::*;
 use saga_core::time::{millis, seconds};
-use saga_core::{EngineBuilder, CheckResult, Saga, SagaType, Start, StepCx, StepError, child, join, saga, sleep, step};
+use saga_core::{CheckResult, EngineBuilder, Saga, SagaType, Start, StepCx, StepError, child, join, saga, sleep, step};
 
 /// Well within the timeout of each step here.
 const LATE: Act = Act::Late(millis(700));

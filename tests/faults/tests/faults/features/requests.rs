@@ -2,7 +2,9 @@
 
 use crate::harness::{on_all_stores, until_sent, with_one_worker};
 use crate::steps::{Act, Failed, book};
-use saga_core::{ClientError, Saga, Signal, continue_as_new, answer_request, first, request, saga, publish_state, signal};
+use saga_core::{
+    ClientError, Saga, Signal, answer_request, continue_as_new, first, publish_state, request, saga, signal,
+};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 

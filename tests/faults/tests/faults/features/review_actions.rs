@@ -10,7 +10,7 @@ use saga_core::operator::{OperatorClient, Principal, Report, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{MemoryStore, ReviewRow};
 use saga_core::time::{hours, minutes};
-use saga_core::{Client, Engine, CheckResult, RunId, Saga, StepCx, all, join, saga, sleep, step};
+use saga_core::{CheckResult, Client, Engine, RunId, Saga, StepCx, all, join, saga, sleep, step};
 
 /// Waits for the run's review with this number, and decides it.
 async fn decide(client: &Client, run: RunId, number: u32, decision: Decision) -> ReviewRow {
