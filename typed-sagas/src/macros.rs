@@ -163,12 +163,12 @@
 ///
 /// # Retries and timeouts
 ///
-/// `retry(times, base, factor, cap, jitter)` retries transient failures with exponential backoff. The defaults are 5
-/// attempts, a base of 200 ms, a factor of 2.0, a cap of 30 s, and jitter, which last 3 seconds at most.
-/// `retry = CONSTANT` names a [`Retry`](crate::Retry), such as `Retry::PATIENT`, which outlasts an outage of an hour. A
-/// step without `retry` uses the [engine's default](crate::EngineBuilder::default_retry). `timeout` limits one attempt (default: 30 s), and
-/// `total_timeout` is the time from the first attempt until retries stop. A `retriable` step never returns `Err` to a saga:
-/// the engine retries it until it succeeds or a person decides.
+/// `retry(max_attempts, initial_interval, factor, max_interval, jitter)` retries transient failures with exponential
+/// backoff. The defaults are 5 attempts, 200 ms doubling up to 30 s, and jitter, which last 3 seconds at most. `retry =
+/// CONSTANT` names a [`Retry`](crate::Retry), such as `Retry::PATIENT`, which outlasts an outage of an hour. A step
+/// without `retry` uses the [engine's default](crate::EngineBuilder::default_retry). `timeout` limits one attempt
+/// (default: 30 s), and `total_timeout` is the time from the first attempt until retries stop. A `retriable` step never
+/// returns `Err` to a saga: the engine retries it until it succeeds or a person decides.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(
@@ -269,8 +269,9 @@ pub use saga_macros::typed_step as step;
 /// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps,
 /// [`signal`](crate::signal()), [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()),
 /// [`child`](crate::child()), [`undo`](crate::undo()), [`sleep_until`](crate::sleep_until()),
-/// [`start_detached`](crate::start_detached()), [`continue_as_new`](crate::continue_as_new()), [`request`](crate::request()),
-/// [`answer_request`](crate::answer_request()), [`join!`](crate::join), [`all!`](crate::all), [`first!`](crate::first),
+/// [`start_detached`](crate::start_detached()), [`continue_as_new`](crate::continue_as_new()),
+/// [`request`](crate::request()), [`answer_request`](crate::answer_request()),
+/// [`join!`](crate::join), [`all!`](crate::all), [`first!`](crate::first),
 /// [`publish_state`](crate::publish_state()), [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and
 /// [parts](macro@part), and nothing else. If the body returns `Err`, the engine undoes the completed steps in reverse
 /// order. Calling the function from ordinary code returns a [`Start`](crate::Start) for

@@ -171,7 +171,7 @@ const DOCTESTS: Stage = Stage {
 const COMPAT: Stage = Stage {
     name: "compat",
     description: "the public items, programs and stored runs of earlier releases still work",
-    remedy: "keep the old name as a deprecated alias, or write a migration: see tests/compat/README.md; alone: `cargo xtask compat`",
+    remedy: "keep the old name as a hidden alias, or write a migration: see tests/compat/README.md; alone: `cargo xtask compat`",
     overlap: Overlap::Prebuild(compat::build_commands),
     run: compat::check,
 };

@@ -181,7 +181,7 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
         properties.join(", ")
     );
     if class == Class::Compensable {
-        let made = if needs_output { "&u64" } else { "Made<'_, u64>" };
+        let made = if needs_output { "&u64" } else { "StepOutput<'_, u64>" };
         source += &format!(
             "pub async fn undo_{name}(cx: &UndoCx{context}, {inputs}, made: {made}) -> Result<(), Declined> {{ {undo} }}\n"
         );
