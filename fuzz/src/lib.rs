@@ -13,6 +13,9 @@ mod paths;
 mod policy;
 
 // The parser of `#[step(..)]` and `#[saga(..)]` is included as source, so that the real code is fuzzed.
+#[path = "../../saga-macros/src/constant.rs"]
+#[allow(dead_code, reason = "the parser uses only some of these items")]
+mod constant;
 #[path = "../../saga-macros/src/errors.rs"]
 #[allow(dead_code, reason = "the parser uses only some of these items")]
 mod errors;
@@ -25,6 +28,9 @@ mod messages;
 #[path = "../../saga-macros/src/parse/mod.rs"]
 #[allow(dead_code, unused_imports, reason = "only attribute parsing is fuzzed")]
 mod parse;
+#[path = "../../saga-macros/src/syntax/mod.rs"]
+#[allow(dead_code, unused_imports, reason = "the parser uses only some of these items")]
+mod syntax;
 #[path = "../../saga-macros/src/table.rs"]
 #[allow(dead_code, reason = "the parser uses only some of these items")]
 mod table;

@@ -5,7 +5,7 @@
 
 use crate::bytes::Bytes;
 use crate::errors::Errors;
-use crate::parse::{Settings, read};
+use crate::parse::{Settings, Value as Parsed, read};
 use crate::table::{self, Place, Takes};
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
@@ -57,7 +57,10 @@ fn duration(text: &str) {
     let literal = Literal::string(text);
     let mut errors = Errors::default();
     let settings = read(Place::Retry, quote!(initial_interval = #literal), &mut errors);
-    let by_macro = settings.micros("initial_interval").copied();
+    let by_macro = match literal_of(&settings, "initial_interval") {
+        Some(Value::Micros(micros)) => Some(micros),
+        _ => None,
+    };
     assert_eq!(by_macro.is_some(), errors.is_empty(), "{text:?} must give either a value or an error");
     let messages = errors.into_tokens().to_string();
     match reference_parse(text) {
@@ -139,7 +142,7 @@ fn properties(bytes: &mut Bytes<'_>) {
         assert!(errors.is_empty(), "{} is refused: {}", text.join(", "), errors.into_tokens());
         for (name, text, value) in &declared {
             assert!(settings.get(name).is_some(), "`{name}{text}` is lost");
-            value.iter().for_each(|value| assert_parsed(&settings, name, value));
+            value.iter().for_each(|value| assert_eq!(literal_of(&settings, name).as_ref(), Some(value)));
         }
     } else {
         let count = errors.count();
@@ -160,6 +163,7 @@ fn pick_name(bytes: &mut Bytes<'_>, place: Place) -> String {
 }
 
 /// The value that the parser is expected to return.
+#[derive(Debug, PartialEq)]
 enum Value {
     Micros(u64),
     Number(u32),
@@ -245,21 +249,26 @@ fn noise(bytes: &mut Bytes<'_>) -> String {
     (0..bytes.below(6)).map(|_| if bytes.rarely(8) { bytes.text() } else { bytes.pick(&PIECES).to_owned() }).collect()
 }
 
-fn assert_parsed(settings: &Settings, name: &str, value: &Value) {
-    match value {
-        Value::Micros(micros) => assert_eq!(settings.micros(name), Some(micros)),
-        Value::Number(number) => assert_eq!(settings.number(name), Some(number)),
-        Value::Factor(factor) => assert_eq!(settings.factor(name), Some(factor)),
-        Value::Switch(on) => assert_eq!(settings.switch(name), Some(on)),
-        Value::Text(text) => assert_eq!(settings.text(name).map(syn::LitStr::value).as_ref(), Some(text)),
-    }
+/// Returns the parsed value of a property, if it is a simple one.
+fn literal_of(settings: &Settings, name: &str) -> Option<Value> {
+    Some(match settings.all().find(|(property, _)| *property == name)?.1 {
+        Parsed::Micros(micros) => Value::Micros(*micros),
+        Parsed::Number(number) => Value::Number(*number),
+        Parsed::Factor(factor) => Value::Factor(*factor),
+        Parsed::Switch(on) => Value::Switch(*on),
+        Parsed::Text(text) => Value::Text(text.value()),
+        _ => return None,
+    })
 }
 
 fn assert_in_bounds(settings: &Settings, place: Place, name: &str) {
     let may_be_zero = table::find(place, name).is_some_and(|property| property.takes == Takes::MaybeNoTime);
     let durations = u128::from(!may_be_zero)..=LONGEST.as_micros();
-    assert!(settings.micros(name).is_none_or(|micros| durations.contains(&u128::from(*micros))));
-    assert!(settings.number(name).is_none_or(|number| *number > 0));
-    assert!(settings.factor(name).is_none_or(|factor| (1.0..=1_000.0).contains(factor)));
-    assert!(settings.text(name).is_none_or(|text| !text.value().trim().is_empty()));
+    match literal_of(settings, name) {
+        Some(Value::Micros(micros)) => assert!(durations.contains(&u128::from(micros))),
+        Some(Value::Number(number)) => assert!(number > 0),
+        Some(Value::Factor(factor)) => assert!((1.0..=1_000.0).contains(&factor)),
+        Some(Value::Text(text)) => assert!(!text.trim().is_empty()),
+        Some(Value::Switch(_)) | None => {}
+    }
 }
