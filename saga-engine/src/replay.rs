@@ -130,7 +130,7 @@ impl<S: SagaType> Replay<'_, S> {
                 _ => {
                     let open =
                         requests.iter().filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
-                    open.into_iter().try_for_each(|(request, known)| check_open_call(&run, request, known))?;
+                    open.into_iter().try_for_each(|(request, known)| check_open_call(run, request, known))?;
                     break;
                 }
             }
