@@ -10,7 +10,7 @@ pub mod provider;
 use payments::{Payment, Payments, authorize, capture};
 use std::sync::Arc;
 use typed_sagas::http::{HttpFailure, Remote};
-use typed_sagas::prelude::*;
+use typed_sagas::{CheckResult, prelude::*};
 
 #[saga(version = 1, owner = "payments")]
 async fn checkout(cx: &mut Saga, id: String, card: String) -> Result<Payment, StepError<HttpFailure>> {
@@ -66,7 +66,8 @@ async fn an_order_can_be_paid_after_a_refusal_but_not_twice() {
 #[tokio::test]
 async fn the_check_trusts_only_the_providers_own_404() {
     // A router without routes answers with an empty 404, as some proxies do.
-    for (router, expected) in [(provider::router(Arc::default()), Some(Found::NotApplied)), (axum::Router::new(), None)]
+    for (router, expected) in
+        [(provider::router(Arc::default()), Some(CheckResult::NotApplied)), (axum::Router::new(), None)]
     {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let payments = Payments::new(&format!("http://{}", listener.local_addr().unwrap()), "test").unwrap();

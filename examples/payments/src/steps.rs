@@ -6,7 +6,7 @@ use crate::types::Payment;
 use serde_json::json;
 use std::time::Duration;
 use typed_sagas::http::segment;
-use typed_sagas::prelude::*;
+use typed_sagas::{CheckResult, prelude::*};
 
 // ANCHOR: authorize
 pub(crate) const TIMEOUT: Duration = seconds(30);
@@ -31,10 +31,10 @@ async fn void(cx: &UndoCx<Payments>) -> Result<(), PaymentError> {
     Ok(())
 }
 
-async fn find_hold(cx: &StepCx<Payments>) -> Result<Found<Payment>, PaymentError> {
+async fn find_hold(cx: &StepCx<Payments>) -> Result<CheckResult<Payment>, PaymentError> {
     match cx.env().0.get(format!("/holds/{}", segment(cx.effect_key()))).send_optional(cx).await? {
-        Some(response) => Ok(Found::Applied(response.json()?)),
-        None => Ok(Found::NotApplied),
+        Some(response) => Ok(CheckResult::Applied(response.json()?)),
+        None => Ok(CheckResult::NotApplied),
     }
 }
 

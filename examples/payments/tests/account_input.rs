@@ -5,8 +5,8 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use typed_sagas::http::{Remote, segment};
-use typed_sagas::prelude::*;
 use typed_sagas::simulate::explore;
+use typed_sagas::{StepOutput, prelude::*};
 
 struct Accounts(BTreeMap<&'static str, Remote>);
 
@@ -23,7 +23,12 @@ async fn authorize(cx: &StepCx<Accounts>, account: &str, order_id: &str) -> Resu
     Ok(())
 }
 
-async fn void(cx: &UndoCx<Accounts>, account: &str, _order_id: &str, _: Made<'_, ()>) -> Result<(), PlainFailure> {
+async fn void(
+    cx: &UndoCx<Accounts>,
+    account: &str,
+    _order_id: &str,
+    _: StepOutput<'_, ()>,
+) -> Result<(), PlainFailure> {
     cx.env().get(account)?.delete(format!("/holds/{}", segment(cx.effect_key()))).send(cx).await?;
     Ok(())
 }

@@ -11,7 +11,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use typed_sagas::{CancelAnswer, RunProgress, RunState};
+use typed_sagas::{CancelResult, RunProgress, RunState};
 
 const MAX_ITEMS: usize = 20;
 
@@ -76,7 +76,7 @@ async fn create(app: &App, new: &NewOrder, parcels: Vec<Parcel>) -> Result<bool,
     let mut tx = app.pool.begin().await?;
     let start = app.engine.start(order(new.id.clone(), new.card.clone(), parcels));
     // Without `or_existing`, a concurrent duplicate would fail if a price had changed meanwhile.
-    let run = start.key(&new.id).or_existing().inside(&app.store, &mut tx).await?;
+    let run = start.key(&new.id).or_existing().in_transaction(&app.store, &mut tx).await?;
     // The row decides, because it remains after an old run is purged.
     if !db::insert_order(&mut tx, &new.id, &new.card, &new.items).await? {
         tx.rollback().await?;
@@ -122,8 +122,8 @@ async fn cancel_order(State(app): State<App>, Path(id): Path<String>) -> Result<
     // ANCHOR: cancel
     let run = app.engine.find::<order>(&id).await?.ok_or_else(too_late)?;
     match run.cancel("the customer", "cancelled through the API").await? {
-        CancelAnswer::Accepted | CancelAnswer::AlreadyUnwinding => Ok(StatusCode::ACCEPTED),
-        CancelAnswer::AlreadyEnded(RunState::Cancelled | RunState::Refused) => Ok(StatusCode::OK),
+        CancelResult::Accepted | CancelResult::AlreadyUnwinding => Ok(StatusCode::ACCEPTED),
+        CancelResult::AlreadyEnded(RunState::Cancelled | RunState::Refused) => Ok(StatusCode::OK),
         _ => Err(too_late()),
     }
     // ANCHOR_END: cancel

@@ -6,7 +6,7 @@ use payments::Payments;
 use sqlx::postgres::PgConnectOptions;
 use std::net::SocketAddr;
 use std::time::Duration;
-use typed_sagas::console::People;
+use typed_sagas::console::Users;
 use typed_sagas::webhook::Signatures;
 
 /// The validated configuration. It holds secrets, so it does not implement `Debug`.
@@ -18,7 +18,7 @@ pub struct Config {
     pub(crate) authorize_timeout: Duration,
     pub(crate) webhook_signatures: Signatures,
     pub(crate) carrier: Carrier,
-    pub(crate) console_users: People,
+    pub(crate) console_users: Users,
     pub(crate) lease: Duration,
 }
 
@@ -48,7 +48,7 @@ impl Config {
                 .context("PAYMENTS_WEBHOOK_SECRETS is invalid")?,
             carrier: Carrier::new(&required("CARRIER_URL")?, &required("CARRIER_API_KEY")?)
                 .context("CARRIER_URL or CARRIER_API_KEY is invalid")?,
-            console_users: People::read(&required("CONSOLE_USERS")?)
+            console_users: Users::read(&required("CONSOLE_USERS")?)
                 .context("CONSOLE_USERS: expected a JSON array of the objects that `saga token` prints")?,
             lease: duration("LEASE_SECONDS", "15")?,
         })

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use tokio::net::TcpListener;
 // ANCHOR: imports
 use typed_sagas::prelude::*;
-use typed_sagas::{EngineBuilder, Settings, console::Served, operator::OperatorClient, postgres::PgOptions};
+use typed_sagas::{EngineBuilder, Settings, console::ConsoleServer, operator::OperatorClient, postgres::PgOptions};
 // ANCHOR_END: imports
 
 // ANCHOR: register
@@ -48,7 +48,7 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
 
     // ANCHOR: routes
     let address = listener.local_addr()?;
-    let console = Served::new(OperatorClient::new(Arc::new(store.clone())), config.console_users);
+    let console = ConsoleServer::new(OperatorClient::new(Arc::new(store.clone())), config.console_users);
     let requires_tls = !address.ip().is_loopback();
     let router = api::routes()
         .route("/webhooks/payments", post(webhook::receive))

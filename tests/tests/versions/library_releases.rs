@@ -234,7 +234,7 @@ async fn a_step_in_place_of_an_open_wait_quarantines_the_run() {
     let _engine = harness.worker().saga::<low_threshold>().start().await.unwrap();
     run.send(Go).await.unwrap();
     let_workers_run().await;
-    let quarantine = harness.store.run(run.run()).await.unwrap().unwrap().quarantined;
+    let quarantine = harness.store.run(run.id()).await.unwrap().unwrap().quarantined;
     assert!(format!("{quarantine:?}").contains("but the body asks for `charge`"), "{quarantine:?}");
 }
 
