@@ -9,11 +9,10 @@ use saga_engine::authoring::{
 };
 use saga_engine::key_of;
 use saga_model::contract::DEFAULT_TIMEOUT;
-use saga_model::exchange::{Exchange, Saga};
+use saga_model::exchange::{Exchange, Reread, Saga};
 use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
-use saga_model::value_tree::Reread;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;

@@ -4,10 +4,11 @@ use super::evidence::{Done, recorded};
 use super::inputs::{InputReader, InputWriter};
 use super::step::{Attempt, Operation, Step};
 use saga_model::decide::StepReader;
-use saga_model::exchange::{Answer, BodyFault, Callee, RequestKind, Saga, StepError, StepErrorRecord, Unanswered};
+use saga_model::exchange::{
+    Answer, BodyFault, Callee, RequestKind, Reread, Saga, StepError, StepErrorRecord, Unanswered, ValueReader,
+};
 use saga_model::journaled::Journaled;
 use saga_model::run::CallNumber;
-use saga_model::value_tree::{Reread, ValueReader};
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};

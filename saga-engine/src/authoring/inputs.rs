@@ -3,12 +3,12 @@
 //! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
 use crate::sync::Mutex;
-use saga_model::exchange::{DecodeError, EncodeError, WrittenInputs, catch_panic};
+use saga_model::exchange::{DecodeError, EncodeError, Evidence, Reread, WrittenInputs, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError, encoded, unreadable};
 use saga_model::run::{CallNumber, RunId};
 use saga_model::shape::JsonShape;
-use saga_model::value_tree::{Evidence, Reread, ValueTree};
+use saga_model::value_tree::ValueTree;
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::value::RawValue;
 use std::any::Any;

@@ -2,8 +2,7 @@
 
 use super::inputs::InputReader;
 use super::saga_type::SagaType;
-use saga_model::exchange::{Exchange, Saga};
-use saga_model::value_tree::ValueReader;
+use saga_model::exchange::{Exchange, Saga, ValueReader};
 
 pub(crate) const fn saga_reader<S: SagaType>() -> ValueReader {
     ValueReader(|inputs, evidence| {

@@ -7,9 +7,9 @@ use crate::authoring::Signal;
 use crate::storage::codec;
 use crate::storage::encoding::Encoding;
 use saga_model::decide::Command;
+use saga_model::exchange::Reread;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
-use saga_model::value_tree::Reread;
 use saga_store::{InboxItem, Refused};
 
 /// A signal or a request that the codec has not encoded yet.

@@ -10,10 +10,10 @@ use crate::storage::codec::{self, LoadError};
 use crate::storage::encoding::Encoding;
 use saga_model::contract::duration::LONGEST;
 use saga_model::definition::Definition;
+use saga_model::exchange::{Reread, ValueReader};
 use saga_model::journal::{Broken, Delay, Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
-use saga_model::value_tree::{Reread, ValueReader};
 use saga_store::{Refused, RunRow, StoredEntry};
 
 /// The compared fields of a start request, besides its saga and key.

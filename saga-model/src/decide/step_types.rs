@@ -1,9 +1,9 @@
 //! How the current types of the steps convert the values that other code has recorded.
 
+use crate::exchange::{Reread, ValueReader};
 use crate::journal::{By, ConvertedValues, Phase, Run, StepState, StepStatus};
 use crate::payload::{Payload, hex};
 use crate::run::CallNumber;
-use crate::value_tree::{Reread, ValueReader};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 

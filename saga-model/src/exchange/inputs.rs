@@ -1,8 +1,8 @@
 //! The serialized inputs of a call, and the errors from serializing and deserializing them.
 
+use super::reread::ValueReader;
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId};
-use crate::value_tree::ValueReader;
 use std::any::{TypeId, type_name};
 
 /// An error from serializing the inputs of a call.

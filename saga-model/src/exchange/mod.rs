@@ -7,6 +7,7 @@
 mod failure;
 mod inputs;
 mod part_stubs;
+mod reread;
 
 pub use failure::{
     BLOB_STORE_FAILED, CheckResult, Failure, FailureReport, KEY_MISMATCH, KEY_REUSED, StepError, StepErrorRecord,
@@ -14,6 +15,7 @@ pub use failure::{
 };
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
 pub use part_stubs::PartStubs;
+pub use reread::{Evidence, Reread, ValueReader};
 
 use crate::definition::PartVersions;
 use crate::payload::{Payload, PayloadError};

@@ -3,12 +3,8 @@
 //! A value is deserialized and serialized into a [`ValueTree`]. That fills in defaults, resolves aliases and drops
 //! unknown fields. Unlike JSON, the tree tells a hash set from a list, and the name of a field from the key of a map.
 
-mod reread;
 mod serializer;
-#[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "test code")]
-mod tests;
 mod tree;
 
-pub use reread::{Evidence, Reread, ValueReader};
 pub use tree::ValueTree;
+pub(crate) use tree::{Key, trimmed};

@@ -31,13 +31,13 @@ pub enum Key {
 
 impl Key {
     /// Returns the key as a segment of a path.
-    pub(super) fn segment(self, name: &str) -> String {
+    pub(crate) fn segment(self, name: &str) -> String {
         format!(".{}", if self == Key::Field { name } else { "*" })
     }
 }
 
 /// Tidies a path that was joined from segments.
-pub(super) fn trimmed(path: &str) -> String {
+pub(crate) fn trimmed(path: &str) -> String {
     path.trim_end_matches(".*").trim_start_matches('.').to_owned()
 }
 
@@ -47,7 +47,7 @@ impl ValueTree {
         ValueTree::parse(&String::from_utf8_lossy(json), Key::Data, 0)
     }
 
-    pub(super) fn parse(json: &str, keys: Key, depth: usize) -> ValueTree {
+    pub(crate) fn parse(json: &str, keys: Key, depth: usize) -> ValueTree {
         let (json, inner) = (json.trim(), |raw: &RawValue| ValueTree::parse(raw.get(), keys, depth + 1));
         let parsed = match json.as_bytes().first().filter(|_| depth < MAX_DEPTH) {
             Some(b'{') => serde_json::from_str(json).ok().map(|members: BTreeMap<String, &RawValue>| {

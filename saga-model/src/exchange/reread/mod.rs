@@ -1,10 +1,14 @@
 //! A journaled value beside the value that the current type reads from it.
 
-use super::tree::{Key, ValueTree, trimmed};
-use crate::exchange::catch_panic;
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "test code")]
+mod tests;
+
+use super::failure::catch_panic;
 use crate::journaled::Journaled;
 use crate::payload::Payload;
 use crate::run::CallNumber;
+use crate::value_tree::{Key, ValueTree, trimmed};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
