@@ -1,10 +1,9 @@
 //! Checks that this release continues the open runs of earlier ones.
 
 use payments::mock::{self, Provider};
-use payments::{FraudCheck, Payments, payment, refund, secure};
+use payments::{FraudCheck, Payment, Payments, payment, refund, secure};
 use std::sync::Arc;
 use typed_sagas::http::Remote;
-use typed_sagas::prelude::*;
 use typed_sagas::testing::{BodyOutcome, body, lock_file};
 
 // ANCHOR: lock
