@@ -74,7 +74,7 @@ impl Reread {
         self.current.difference(&self.recorded)
     }
 
-    /// Returns whether the current type at most renames fields, and adds or drops empty ones.
+    /// Returns whether the current type at most renames fields, adds empty ones, and drops those that are `null`.
     pub(crate) fn keeps_values(&self) -> bool {
         self.has_same_values(&EMPTY) && self.dropped_field().is_none()
     }
@@ -139,8 +139,8 @@ impl<'a> Contents<'a> {
         }
     }
 
-    /// Returns the scalars that `other` does not have at their path, except for empty fields that it omits. An empty
-    /// scalar counts if its whole parent is missing, because its key may then be data.
+    /// Returns the scalars that `other` does not have at their path, except for `null` fields that it omits. A `null`
+    /// counts if its whole parent is missing, because its key may then be data.
     fn missing_in(&self, other: &Contents<'a>) -> impl Iterator<Item = &(Path<'a>, &'a str)> {
         let theirs = BTreeSet::from_iter(&other.scalars);
         let is_omitted = |path: &Path<'a>| match path.split_last() {
@@ -151,7 +151,7 @@ impl<'a> Contents<'a> {
         };
         self.scalars
             .iter()
-            .filter(move |scalar| !(theirs.contains(scalar) || EMPTY.contains(&scalar.1) && is_omitted(&scalar.0)))
+            .filter(move |scalar| !(theirs.contains(scalar) || scalar.1 == "null" && is_omitted(&scalar.0)))
     }
 
     fn values(&self, ignored: &[&str]) -> Vec<&'a str> {
