@@ -3,7 +3,7 @@
 use super::registry::RegisteredSaga;
 use crate::authoring::generated::PartOn;
 use crate::authoring::step_table::{PayloadShapes, Types};
-use crate::authoring::{Part, SignalShape, SiteOn, Step, StepTable, definition_of_part};
+use crate::authoring::{Extras, Part, SignalShape, SiteOn, Step, StepTable, definition_of_part};
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{Definition, Edge, Node, NodeKind, On, Revision};
 use saga_model::shape::JsonShape;
@@ -20,15 +20,19 @@ pub struct Snapshot {
     pub revision: Revision,
     /// The shapes of the stored values, by a title such as "the output of `hold`".
     pub payloads: BTreeMap<String, JsonShape>,
+    /// The names of the `once` and `exclusive` keys, by a title such as "the `once` key of `hold`".
+    pub keys: BTreeMap<String, String>,
     /// The parts that it calls, each with its path.
     pub parts: Vec<(&'static str, &'static Definition)>,
 }
 
 impl Snapshot {
     pub(crate) fn of_saga(saga: &RegisteredSaga) -> Snapshot {
-        let mut snapshot = Snapshot::new(saga.definition, saga.revision(), &saga.types, &saga.signals);
+        let mut snapshot =
+            Snapshot::new(saga.definition, saga.revision(), &saga.types, &saga.steps.extras, &saga.signals);
         let (inputs, output, error) = ((saga.input_shapes)(), (saga.output_shape)(), (saga.error_shape)());
         snapshot.add("the saga", PayloadShapes { inputs, output, error });
+        snapshot.keys.extend(saga.exclusive.map(|(name, _)| ("the `exclusive` key".to_owned(), name.to_owned())));
         Snapshot { version: saga.row.version, ..snapshot }
     }
 
@@ -37,7 +41,7 @@ impl Snapshot {
         let mut table = StepTable::<P>::new();
         T::register(&mut table);
         let definition = definition_of_part::<T>();
-        Snapshot::new(definition, Revision::of(definition, &T::SINCE), &table.types, &T::signals())
+        Snapshot::new(definition, Revision::of(definition, &T::SINCE), &table.types, &table.extras, &T::signals())
     }
 
     /// Returns the snapshot of a step, as that of a part which only calls it.
@@ -48,10 +52,18 @@ impl Snapshot {
             const { &[Node { kind: NodeKind::Start, first: 0, edges: 1 }, Node { kind: S::NODE, first: 1, edges: 0 }] };
         let edges = &[Edge { to: 1, on: On::Any, label: "" }];
         let caller = Definition { name: S::CONTRACT.name, version: 1, owner: "", deadline: None, nodes, edges };
-        Snapshot::new(&caller, Revision::of(&caller, &SinceCalls::NONE), &table.types, &[])
+        Snapshot::new(&caller, Revision::of(&caller, &SinceCalls::NONE), &table.types, &table.extras, &[])
     }
 
-    fn new(definition: &Definition, revision: Revision, types: &Types, signals: &[SignalShape]) -> Snapshot {
+    fn new(
+        definition: &Definition,
+        revision: Revision,
+        types: &Types,
+        extras: &BTreeMap<&str, Extras>,
+        signals: &[SignalShape],
+    ) -> Snapshot {
+        let once =
+            |(step, extras): (_, &Extras)| Some((format!("the `once` key of `{step}`"), extras.once?.name.to_owned()));
         let mut snapshot = Snapshot {
             name: definition.name,
             version: definition.version,
@@ -60,6 +72,7 @@ impl Snapshot {
                 .iter()
                 .map(|signal| (format!("the signal `{}`", signal.name), (signal.shape)()))
                 .collect(),
+            keys: extras.iter().filter_map(once).collect(),
             parts: types.parts_by_path().collect(),
         };
         types.shapes.iter().for_each(|(step, shapes)| snapshot.add(&format!("`{step}`"), shapes()));

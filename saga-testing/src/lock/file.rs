@@ -33,6 +33,8 @@ impl fmt::Display for Item {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Entry {
     pub(super) item: Item,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) keys: BTreeMap<String, String>,
     pub(super) revision: Revision,
     pub(super) shapes: BTreeMap<String, JsonShape>,
 }
@@ -47,6 +49,7 @@ impl Entries {
     pub(super) fn of(snapshots: &BTreeMap<Item, Snapshot>) -> Entries {
         let items = snapshots.iter().map(|(item, snapshot)| Entry {
             item: item.clone(),
+            keys: snapshot.keys.clone(),
             revision: snapshot.revision.clone(),
             shapes: snapshot.payloads.clone(),
         });

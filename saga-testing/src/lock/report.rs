@@ -41,7 +41,7 @@ impl LockReport {
         self.changes.is_empty()
     }
 
-    /// Returns whether open runs would keep an engine from starting, or be quarantined.
+    /// Returns whether open runs would keep an engine from starting or be quarantined, or their keys would be ignored.
     pub fn is_breaking(&self) -> bool {
         self.changes.values().flatten().any(|change| matches!(change, Change::Breaking(_)))
     }
@@ -76,7 +76,12 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
     if changes.is_empty() && new.revision != old.revision {
         changes.push(Change::Compatible("the control flow has changed, but it makes the same calls".to_owned()));
     }
-    let mut added = Vec::new();
+    for (title, name) in old.keys.iter().filter(|(title, name)| new.keys.get(*title) != Some(name)) {
+        changes.push(Change::Breaking(format!(
+            "{title} is no longer `{name}`, so earlier runs do not block new ones: restore it"
+        )));
+    }
+    let mut added = Vec::from_iter(new.keys.keys().filter(|title| !old.keys.contains_key(*title)).map(String::as_str));
     for (title, shape) in &new.payloads {
         match old.shapes.get(title) {
             Some(stored) if stored != shape => changes.extend(compare_shapes(title, stored, shape)),

@@ -153,6 +153,10 @@ releases! {
         }
         part_with!(secure, hold);
     }
+    mod adds_a_business_key {
+        declare_hold!(hold(cents) -> Hold, void, once(payment = cents));
+        part_with!(secure, hold);
+    }
     mod appends_a_step {
         use super::first::hold;
         #[part(version = 2)]
@@ -228,6 +232,10 @@ releases! {
     }
     mod forgets_the_parameter_name {
         declare_hold!(hold(amount) -> Hold, void);
+        part_with!(secure, hold);
+    }
+    mod renames_the_business_key {
+        declare_hold!(hold(cents) -> Hold, void, once(charge = cents));
         part_with!(secure, hold);
     }
     mod changes_a_contract {

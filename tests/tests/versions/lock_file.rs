@@ -43,6 +43,7 @@ verdicts! {
     validates_an_input: false, "";
     extracts_a_part: false, "";
     adds_a_check: false, "";
+    adds_a_business_key: false, "the `once` key of `hold`";
     appends_a_step: false, "the part `secure` has version 2";
     inserts_a_step: false, "also stores the error of `screen`, the input";
     replaces_a_step: false, "the part `secure` has version 3";
@@ -73,6 +74,15 @@ fn an_exported_step_is_locked_without_a_caller() {
     assert!(!is_breaking(LockFile::step::<library::renames_a_step::place_hold>));
     assert!(is_breaking(LockFile::step::<library::changes_a_contract::hold>));
     assert!(is_breaking(LockFile::step::<library::forgets_the_default::hold>));
+}
+
+#[test]
+fn a_business_key_keeps_its_name() {
+    let report = compare(
+        LockFile::saga::<library::adds_a_business_key::order>,
+        LockFile::saga::<library::renames_the_business_key::order>,
+    );
+    assert!(report.is_breaking() && report.to_string().contains("no longer `payment`"), "{report}");
 }
 
 #[test]
