@@ -11,7 +11,7 @@ pub struct Loss {
     pub remedy: Option<&'static str>,
 }
 
-const ALIAS: &str = "keep the old name with `#[serde(rename)]` or `#[serde(alias)]`";
+const ALIAS: &str = "keep the old name with `#[serde(rename)]` or `#[serde(alias)]`, or with `#[name]` on a parameter";
 
 impl JsonShape {
     /// Returns what a type of this shape loses of the values of `stored`. An unknown shape is assumed to read itself.
@@ -97,7 +97,7 @@ impl Losses {
         }
         for member in added.iter().filter(|member| member.presence != Presence::Optional) {
             let change = format!("the field `{}` is required, but not stored", join(path, &member.name));
-            self.add(change, Some("put it in a struct, as an `Option` or with `#[serde(default)]`"));
+            self.add(change, Some("make it a field of a stored struct that is an `Option` or has `#[serde(default)]`"));
         }
     }
 }

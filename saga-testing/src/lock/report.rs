@@ -103,7 +103,13 @@ fn compare_shapes(title: &str, old: &JsonShape, new: &JsonShape) -> Vec<Change> 
             let consequence = if loss.remedy.is_some() { ", so new runs may be quarantined" } else { "" };
             format!(". After a rollback, {}{consequence}", loss.change)
         });
-        changes.insert(0, Change::Compatible(format!("{title} has changed{}", String::from_iter(rollback))));
+        changes.insert(
+            0,
+            Change::Compatible(format!(
+                "{title} has changed, so calls in doubt may need a review{}",
+                String::from_iter(rollback)
+            )),
+        );
     }
     changes
 }
