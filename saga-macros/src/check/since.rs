@@ -47,8 +47,10 @@ pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
 }
 
 pub(super) fn check_part(part: &SagaModel, errors: &mut Errors) {
-    let Some((_, version)) = part.part_version() else { return };
+    // Only a part with its own versions needs a name. Its `since` would silently refer to the caller's version.
+    let first = (part.settings.has("name") && !part.settings.mentioned("version")).then_some(1);
+    let Some(version) = part.part_version().map(|(_, version)| version).or(first) else { return };
     for (_, at) in part.graph.since.iter().filter(|(since, _)| !(2..=version).contains(since)) {
-        errors.push(syn::Error::new(*at, messages::SINCE_OUT_OF_RANGE.replace("this saga", "this part")));
+        errors.push(syn::Error::new(*at, messages::SINCE_OUT_OF_PART_RANGE));
     }
 }

@@ -17,6 +17,8 @@ pub(crate) const BAD_CURRENCY: &str =
 pub(crate) const OUTPUT_CHANGED: &str = "the earlier version has a different output type\nnote: the parents and clients of its open runs expect the old type\nhelp: write the same type in both versions, or remove `continues` and register both";
 pub(crate) const SINCE_OUT_OF_RANGE: &str = "`since` takes a number from 2 to the `version` of this saga\nhelp: the version that added the calls inside its `if`";
 
+pub(crate) const SINCE_OUT_OF_PART_RANGE: &str = "`since` takes a number from 2 to the `version` of this part\nhelp: declare the number of its latest change, as in `#[part(version = 2)]`";
+
 pub(crate) fn amount_is_redacted(name: &str) -> String {
     format!(
         "this step redacts `{name}`, but an amount is stored and shown in clear text\nhelp: compute the amount from another input"

@@ -1,9 +1,9 @@
 use saga_tests::prelude::*;
 use typed_sagas::{part, since};
 
-#[part(version = 2)]
+#[part(name = "rooms.book")]
 pub async fn book(cx: &mut Saga) -> Result<u64, Refusal> {
-    if since(cx, 3).await {
+    if since(cx, 2).await {
         thank(cx).await?;
     }
     Ok(*reserve(cx, 1).await?)
