@@ -4,8 +4,9 @@ use super::{inputs, outline};
 use crate::messages::written;
 use crate::model::{Parameter, SagaModel, StepModel};
 use crate::parse::{FunctionItem, Settings, Value, duration};
+use crate::syntax::typed_inputs;
 use quote::ToTokens;
-use syn::{Expr, ExprLit, Lit, Path, parse_quote};
+use syn::{Expr, ExprLit, Lit, Path, ReturnType, parse_quote};
 
 /// The properties that a step's table explains, each with its row and its meaning.
 const GUARANTEES: &[(&str, &str, &str)] = &[
@@ -37,12 +38,14 @@ pub(crate) fn document_step(step: &mut StepModel) {
         }
     }
     table.properties(settings);
+    table.list("context", typed_inputs(&step.item.signature).take(1).map(|context| written(&context.ty)));
+    table.result(&step.item);
     table.append_to(&mut step.item, "Step");
 }
 
 pub(crate) fn document_saga(saga: &mut SagaModel) {
     let (settings, graph) = (&saga.settings, &saga.graph);
-    let mut table = if saga.is_part { Table::default() } else { Table::named(&saga.item, settings, &saga.inputs) };
+    let mut table = Table::named(&saga.item, settings, &saga.inputs);
     if saga.is_part {
         table.row("use", &format!("list it in the caller's `parts({})`", saga.item.signature.ident));
     }
@@ -54,6 +57,7 @@ pub(crate) fn document_saga(saga: &mut SagaModel) {
         table.list(row, waits.flat_map(|(_, site)| &site.generics).map(|signal| written(&signal.args)));
     }
     table.list("published state", graph.state.iter().map(|state| written(&state.args)));
+    table.result(&saga.item);
     table.append_to(&mut saga.item, if saga.is_part { "Part" } else { "Saga" });
 }
 
@@ -67,6 +71,13 @@ impl Table {
         table.list("name", [inputs::item_name(&item.signature.ident, settings)]);
         table.list("inputs", inputs.iter().map(|input| input.journal_name.clone()));
         table
+    }
+
+    /// Adds the result as it was written. The generated function returns another type.
+    fn result(&mut self, item: &FunctionItem) {
+        if let ReturnType::Type(_, result) = &item.signature.output {
+            self.list("result", [written(result)]);
+        }
     }
 
     fn row(&mut self, name: &str, value: &str) {
