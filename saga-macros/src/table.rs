@@ -140,11 +140,6 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Amount, "currency", Takes::Expression, "currency = \"EUR\""),
     row(Place::Approval, "above", Takes::Amount, "above = 100_000"),
     row(Place::Once, "ttl", Takes::Duration, "ttl = \"400d\""),
-    row(Place::Part, "version", Takes::Number, "version = 2"),
-    row(Place::Part, "name", Takes::Text, "name = \"payments.secure\""),
-    row(Place::Part, "parts", Takes::Paths, "parts(pay)"),
-    row(Place::Part, "allow", Takes::Names, "allow(half_done)"),
-    row(Place::Part, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Saga, "version", Takes::Number, "version = 1"),
     row(Place::Saga, "owner", Takes::Text, "owner = \"editors\""),
     row(Place::Saga, "name", Takes::Text, "name = \"payments.checkout\""),
@@ -157,6 +152,11 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Saga, "allow", Takes::Names, "allow(half_done)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
+    row(Place::Part, "version", Takes::Number, "version = 2"),
+    row(Place::Part, "name", Takes::Text, "name = \"payments.secure\""),
+    row(Place::Part, "parts", Takes::Paths, "parts(pay)"),
+    row(Place::Part, "allow", Takes::Names, "allow(half_done)"),
+    row(Place::Part, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];
 
 /// The properties that a step with `wraps` may declare. It inherits all others, which describe the wrapped code.

@@ -8,8 +8,12 @@ use proc_macro2::Ident;
 /// Returns the source of `impl ChildrenRunOn` for a saga or part.
 pub(super) fn implementation(name: &Ident, graph: &Graph) -> String {
     const TRAIT: &str = "::saga_core::ChildrenRunOn<P>";
+    // Without `for<..>`, a child that is not a saga would get a second error here.
     let children = graph.sites().filter_map(|(_, site)| site.child).map(|saga| {
-        (format!("__s{saga}: ::saga_core::RunsOn<P> + {TRAIT},"), format!("__builder.add_descendant::<__s{saga}>();"))
+        (
+            format!("for<'a> __s{saga}: ::saga_core::RunsOn<P> + {TRAIT},"),
+            format!("__builder.add_descendant::<__s{saga}>();"),
+        )
     });
     let parts = graph
         .parts()

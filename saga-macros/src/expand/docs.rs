@@ -38,7 +38,7 @@ pub(crate) fn document_step(step: &mut StepModel) {
         }
     }
     table.properties(settings);
-    table.list("context", typed_inputs(&step.item.signature).take(1).map(|context| written(&context.ty)));
+    table.list("context", typed_inputs(&step.item.signature).take(1).map(|context| type_text(&context.ty)));
     table.result(&step.item);
     table.append_to(&mut step.item, "Step");
 }
@@ -76,7 +76,7 @@ impl Table {
     /// Adds the result as it was written. The generated function returns another type.
     fn result(&mut self, item: &FunctionItem) {
         if let ReturnType::Type(_, result) = &item.signature.output {
-            self.list("result", [written(result)]);
+            self.list("result", [type_text(result)]);
         }
     }
 
@@ -174,6 +174,11 @@ fn describe(value: &Value) -> String {
             joined([name + &source(&key.value)].into_iter().chain(nested(&key.settings)))
         }
     }
+}
+
+fn type_text(ty: &syn::Type) -> String {
+    let spaces = [(" :: ", "::"), (" <", "<"), ("< ", "<"), (" >", ">"), ("& ", "&"), (" ,", ",")];
+    spaces.iter().fold(ty.to_token_stream().to_string(), |text, (spaced, tight)| text.replace(spaced, tight))
 }
 
 fn source(expression: &Expr) -> String {

@@ -1,6 +1,6 @@
 use saga_tests::prelude::*;
 
-#[step(no_undo, no_undo, idempotent)]
+#[step(no_undo, may_stay, idempotent)]
 pub async fn pay(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }
