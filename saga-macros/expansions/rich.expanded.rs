@@ -140,7 +140,9 @@ const __pay__declaration: () = {
  | `total_timeout` | `2m` |
  | `requires` | `inventory::reserve` |
  | `owner` | `payments` |
- | `redact` | `card` |*/
+ | `redact` | `card` |
+ | context | `&StepCx<Bank>` |
+ | result | `Result<Payment, BankError>` |*/
 pub(crate) fn pay<'saga>(
     cx: &'saga mut ::saga_core::Saga,
     card: &str,
@@ -176,7 +178,8 @@ pub enum order {}
  | `owner` | `sales` |
  | `deadline` | `7d` |
  | calls | `reserve`, `check_stock`, `pay`, `shipping::ship`, `notify` |
- | signals | `Decision` |*/
+ | signals | `Decision` |
+ | result | `Result<Receipt, Refusal>` |*/
 pub fn order(order: Order, rush: bool) -> ::saga_core::Start<order> {
     ::saga_core::__private::generated::start2(
         ::saga_core::__private::owned::<Order>("order"),
@@ -301,6 +304,8 @@ const _: () = {
             )
             .with_lines(&[0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
         impl ::saga_core::Awaits<Decision> for order {}
+        #[doc(hidden)]
+        impl<P> ::saga_core::ChildrenRunOn<P> for order {}
         #[allow(unused_imports)]
         use {
             reserve as __s0, check_stock as __s1, pay as __s2, signal as __s3,

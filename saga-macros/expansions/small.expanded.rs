@@ -22,7 +22,7 @@ impl ::saga_core::Step for look {
 }
 #[cfg_attr(
     doc,
-    doc = "\n\n# Step contract\n\n| property | value |\n| --- | --- |\n| name | `look` |\n| reversibility | `read_only`: the step has no effect |\n| idempotency | `idempotent`: the step may be sent again after an unknown outcome |"
+    doc = "\n\n# Step contract\n\n| property | value |\n| --- | --- |\n| name | `look` |\n| reversibility | `read_only`: the step has no effect |\n| idempotency | `idempotent`: the step may be sent again after an unknown outcome |\n| context | `&StepCx<Gateway>` |\n| result | `Result<bool, Refused>` |"
 )]
 pub fn look<'saga>(cx: &'saga mut ::saga_core::Saga) -> ::saga_core::Call<'saga, look> {
     ::saga_core::__private::generated::call0(cx)
@@ -32,7 +32,7 @@ pub fn look<'saga>(cx: &'saga mut ::saga_core::Saga) -> ::saga_core::Call<'saga,
 pub enum glance {}
 #[cfg_attr(
     doc,
-    doc = "\n\n# Saga contract\n\n| property | value |\n| --- | --- |\n| name | `glance` |\n| `version` | `1` |\n| `owner` | `me` |\n| calls | `look` |"
+    doc = "\n\n# Saga contract\n\n| property | value |\n| --- | --- |\n| name | `glance` |\n| `version` | `1` |\n| `owner` | `me` |\n| calls | `look` |\n| result | `Result<bool, StepError<Refused>>` |"
 )]
 pub fn glance() -> ::saga_core::Start<glance> {
     ::saga_core::__private::generated::start0()
@@ -85,6 +85,8 @@ const _: () = {
                 },
             )
             .with_lines(&[0, 0, 0, 0]);
+        #[doc(hidden)]
+        impl<P> ::saga_core::ChildrenRunOn<P> for glance {}
         #[allow(unused_imports)]
         use look as __s0;
         {

@@ -51,6 +51,7 @@ fn each_item_has_one_page_with_its_contract_and_links_resolve() {
     for (page, expected) in [
         ("index", &["title=\"fn payments::authorize\"><code>authorize</code></a>"][..]),
         ("fn.authorize", &["<td><code>compensable</code>", "idempotent(key, ttl = 2d)", "max_attempts = 3"]),
+        ("fn.authorize", &["<td>result</td><td><code>Result&lt;String, PlainFailure&gt;</code>"]),
         ("fn.secure", &["<td>calls</td><td><code>authorize</code></td>"]),
         ("fn.payment", &["<code>version</code></td><td><code>3</code>", "<code>exclusive</code>"]),
     ] {

@@ -37,7 +37,9 @@ fn uses(spellings: &[impl AsRef<str>]) -> Vec<String> {
             if line.starts_with("```") {
                 is_output = line == "```text" && path.starts_with(root.join("book/src/compiler"));
             }
-            let used = spellings.iter().map(AsRef::as_ref).filter(|it| !is_output && has_spelling(line, it));
+            // One compiler case gives a property under both of its names.
+            let is_exempt = is_output || line.contains("no_undo, may_stay");
+            let used = spellings.iter().map(AsRef::as_ref).filter(|it| !is_exempt && has_spelling(line, it));
             found.extend(used.map(|spelling| format!("{}:{}: {spelling}", path.display(), index + 1)));
         }
     }
