@@ -68,6 +68,22 @@ pub const CONSOLE: &[&str] = &[
     "+GET /audit.jsonl",
     "GET /rights",
     "GET /assets/console.css",
+    // The former routes.
+    "+GET /questions?settled=yes",
+    "+GET /questions.csv",
+    "+GET /runs/<rewinding>/back?to=0",
+    "POST /runs/<rewinding>/back to=0&seen=2&why=r&confirm=go+back",
+    "+GET /runs/<ended>/again",
+    "POST /runs/<ended>/again why=r&inputs=%7B%22customer%22:%22x%22,%22cents%22:1%7D",
+    "+GET /runs/<doubtful>/questions/1",
+    "POST /runs/<asking>/questions/1000001/answer value=Ship&why=r",
+    "POST /runs/<doubtful>/questions/1/decide action=retry",
+    "POST /runs/<proposed>/questions/1/approve confirm=agree&proposed=1",
+    "POST /runs/<proposed>/questions/1/withdraw why=r",
+    "POST /runs/<doubtful>/questions/1/assign to=sam",
+    "POST /runs/<doubtful>/questions/1/note why=r",
+    "+GET /record",
+    "+GET /record.jsonl",
 ];
 
 pub const API: &[&str] = &[
