@@ -90,7 +90,7 @@ fn a_value_that_its_own_type_wrote_is_unchanged() {
 fn only_a_field_with_a_value_and_without_a_new_name_counts_as_dropped() {
     for (json, dropped) in [
         (r#"{"cents":5,"coupon":null,"notes":[]}"#, None),
-        (r#"{"total":5,"shard":0}"#, Some("shard")),
+        (r#"{"total":5,"gift":false}"#, Some("gift")),
         (r#"{"payment":{"Credit":{"digits":1}}}"#, None),
         (r#"{"total":5,"tip":5}"#, Some("tip")),
         (r#"{"cents":5,"tip":5}"#, Some("tip")),
