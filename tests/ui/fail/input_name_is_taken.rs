@@ -1,7 +1,7 @@
 use saga_tests::prelude::*;
 
 #[step(irreversible, idempotent)]
-pub async fn pay(_cx: &StepCx<Gateway>, _cents: u64, #[name = "_cents"] _fee: u64) -> Result<(), Refused> {
+pub async fn pay(_cx: &StepCx<Gateway>, #[name = "_cents"] _net: u64, #[name = "_cents"] _fee: u64) -> Result<(), Refused> {
     Ok(())
 }
 
