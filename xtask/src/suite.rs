@@ -195,7 +195,7 @@ const FUZZ: Stage = Stage {
 const MUTANTS: Stage = Stage {
     name: "mutants",
     description: "the simulator finds every bug that is injected into the library",
-    remedy: "a missed mutant is a gap in the simulator: add the missing invariant or saga; see book/src/contributing.md",
+    remedy: "a missed mutant is a gap in the simulator: add the missing invariant or saga; see book/src/searching-for-bugs.md",
     overlap: Overlap::Prebuild(|workspace| mutants::build_command(workspace).into_iter().collect()),
     run: |workspace| mutants::check(workspace).map(|passed| Count { passed, failed: 0 }).map_err(Failed::from),
 };

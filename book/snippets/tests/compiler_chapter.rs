@@ -52,8 +52,7 @@ fn the_table_of_warnings_lists_every_name() {
     let declared: BTreeSet<&str> = list.lines().filter_map(|line| line.split('"').nth(1)).collect();
     assert!(declared.contains("half_done"), "the list of warnings was not found");
 
-    let index = std::fs::read_to_string(book().join("compiler/index.md")).unwrap();
-    let (_, section) = index.split_once("\n## Warnings\n").unwrap();
-    let listed: BTreeSet<&str> = section.lines().filter_map(|row| row.strip_prefix("| `")?.split('`').next()).collect();
+    let page = std::fs::read_to_string(book().join("compiler/warnings.md")).unwrap();
+    let listed: BTreeSet<&str> = page.lines().filter_map(|row| row.strip_prefix("| `")?.split('`').next()).collect();
     assert_eq!(listed, declared);
 }

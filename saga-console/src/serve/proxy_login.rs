@@ -50,7 +50,7 @@ struct Config {
 }
 
 impl ProxyLogin {
-    /// Parses a JSON configuration. The book's chapter on logins lists its fields.
+    /// Parses a JSON configuration. "Single sign-on" in the book lists its fields.
     ///
     /// # Errors
     /// Returns an error that says what was expected, if the configuration is invalid.

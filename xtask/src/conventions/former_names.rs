@@ -28,12 +28,12 @@ fn uses(spellings: &[impl AsRef<str>]) -> Vec<String> {
     let mut found = Vec::new();
     for path in files.concat() {
         // The page about the macros shows generated code.
-        if !path.extension().is_some_and(|it| it == "md" || it == "rs") || path.ends_with("src/macros.md") {
+        if !path.extension().is_some_and(|it| it == "md" || it == "rs") || path.ends_with("a-saga-through-the-macros.md") {
             continue;
         }
         let text = std::fs::read_to_string(&path).unwrap();
         let mut is_output = false;
-        for (index, line) in text.lines().take_while(|line| *line != "## Former names").enumerate() {
+        for (index, line) in text.lines().take_while(|line| *line != "# Former names").enumerate() {
             if line.starts_with("```") {
                 is_output = line == "```text" && path.starts_with(root.join("book/src/compiler"));
             }
@@ -56,7 +56,7 @@ fn exported_types(source: &str, hidden: bool) -> BTreeSet<&str> {
 #[test]
 fn the_book_and_the_examples_use_no_former_name() {
     let found = uses(FORMER);
-    assert!(found.is_empty(), "see the former names in book/src/attributes.md:\n{}", found.join("\n"));
+    assert!(found.is_empty(), "see book/src/former-names.md:\n{}", found.join("\n"));
 }
 
 #[test]

@@ -120,7 +120,7 @@ fn parse_url(field: &str, text: &str) -> Result<Url, LoginConfigError> {
 }
 
 impl Oidc {
-    /// Parses a JSON configuration, without contacting the provider. The book's chapter on logins lists its fields.
+    /// Parses a JSON configuration, without contacting the provider. "Single sign-on" in the book lists its fields.
     ///
     /// # Errors
     /// Returns an error that says what was expected, if the configuration is invalid.

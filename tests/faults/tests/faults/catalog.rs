@@ -148,7 +148,7 @@ fn chapter() -> String {
 
 #[test]
 fn the_book_shows_this_list() {
-    let path = root().join("book/src/faults.md");
+    let path = root().join("book/src/faults-seen-in-production.md");
     if std::env::var_os("UPDATE_GOLDENS").is_some() {
         std::fs::write(&path, chapter()).unwrap();
     }
