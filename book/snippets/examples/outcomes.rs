@@ -78,7 +78,6 @@ pub async fn notifying(cx: &mut Saga) -> Result<(), Refusal> {
 /// The gateway's script, the requests that the step under test causes, and the final state.
 type Row = (&'static [Act], &'static [&'static str], &'static str);
 
-// ANCHOR: rows
 const RESERVE: &[Row] = &[
     (&[Apply], &["send"], "completed"),
     (&[Busy, Apply], &["send", "send"], "completed"),
@@ -105,7 +104,8 @@ const NOTIFY: &[Row] = &[
     (&[Refuse], &["send"], "review"),
     (&[LoseReply, LoseReply, LoseReply], &["send", "send", "send", "find"], "completed"),
 ];
-// ANCHOR_END: rows
+
+const TABLES: [(&str, &[Row]); 4] = [("reserve", RESERVE), ("charge", CHARGE), ("print", PRINT), ("notify", NOTIFY)];
 
 async fn check_row(saga: &str, (acts, sent, state): Row) -> Result<(), Box<dyn Error>> {
     let script = &[("send", acts)];
@@ -125,7 +125,7 @@ async fn check_row(saga: &str, (acts, sent, state): Row) -> Result<(), Box<dyn E
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    for (saga, rows) in [("reserve", RESERVE), ("charge", CHARGE), ("print", PRINT), ("notify", NOTIFY)] {
+    for (saga, rows) in TABLES {
         for row in rows {
             check_row(saga, *row).await?;
         }
@@ -136,4 +136,25 @@ async fn main() -> Result<(), Box<dyn Error>> {
 #[test]
 fn each_row_ends_as_listed() -> Result<(), Box<dyn Error>> {
     main()
+}
+
+#[test]
+fn the_book_shows_these_rows() {
+    let describe = |act: &Act| match act {
+        Apply => "succeeds",
+        Busy => "busy",
+        Refuse => "refused",
+        LoseRequest => "request lost",
+        LoseReply => "reply lost",
+        Hang => "times out",
+    };
+    let mut lines = Vec::new();
+    for (step, rows) in TABLES {
+        for (acts, sent, state) in rows {
+            let attempts: Vec<&str> = acts.iter().map(describe).collect();
+            lines.push(format!("| `{step}` | {} | {} | `{state}` |", attempts.join(", "), sent.join(", ")));
+        }
+    }
+    let table = format!("| --- |\n{}\n\n", lines.join("\n"));
+    assert!(include_str!("../../src/when-a-step-fails.md").contains(&table), "{table}");
 }
