@@ -5,7 +5,6 @@ use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::{
     Done, Saga, Signal, StepCx, StepError, StepOutput, Timestamp, UndoCx, now, saga, signal, sleep_until, step,
-    time::days,
 };
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -51,9 +50,9 @@ pub async fn statement(cx: &mut Saga) -> Result<u64, StepError<GatewayError>> {
 
 /// Returns the start of the next month, in UTC.
 fn end_of_month(from: Timestamp) -> Timestamp {
-    let midnight = Timestamp(from.0 - from.0.rem_euclid(86_400_000_000)); // microseconds
-    let mut next = (1..=31).map(|day| midnight.plus(days(day)));
-    next.find(|day| day.to_string().contains("-01T")).unwrap_or(Timestamp::LATEST)
+    let today = jiff::Timestamp::from(from).to_zoned_datetime(jiff::tz::TimeZone::UTC);
+    let midnight = today.last_of_month().and_then(|last| last.tomorrow()?.start_of_day());
+    midnight.map_or(Timestamp::LATEST, Timestamp::from) // fails only at the end of the year 9999
 }
 
 #[step(irreversible, idempotent(key))]
