@@ -28,7 +28,9 @@ fn uses(spellings: &[impl AsRef<str>]) -> Vec<String> {
     let mut found = Vec::new();
     for path in files.concat() {
         // The page about the macros shows generated code.
-        if !path.extension().is_some_and(|it| it == "md" || it == "rs") || path.ends_with("a-saga-through-the-macros.md") {
+        if !path.extension().is_some_and(|it| it == "md" || it == "rs")
+            || path.ends_with("a-saga-through-the-macros.md")
+        {
             continue;
         }
         let text = std::fs::read_to_string(&path).unwrap();
