@@ -71,7 +71,8 @@ fn visit_pages(
     for path in pages {
         let name = path.strip_prefix(&workspace.root).unwrap_or(&path).display().to_string();
         let page = read(&path)?;
-        let updated = page::update(&page, |origin| source::lines(workspace, origin));
+        let is_tutorial = path.starts_with(book.join("tutorial"));
+        let updated = page::update(&page, is_tutorial, |origin| source::lines(workspace, origin));
         problems.extend(updated.problems.into_iter().map(|(line, message)| format!("{name}:{line}: {message}")));
         for (line, link) in links::links(&page) {
             let problem = links::check_link(&path, link, &book, |target| std::fs::read_to_string(target).ok());

@@ -34,8 +34,9 @@ struct Fence {
     from_file: bool,
 }
 
-/// Replaces the contents of each snippet with the text that `source` returns.
-pub(super) fn update(page: &str, source: impl Fn(Origin<'_>) -> Result<String, String>) -> Updated {
+/// Replaces the contents of each snippet with the text that `source` returns. Only the tutorial may have other Rust
+/// blocks, because `cargo xtask tutorial` compiles them.
+pub(super) fn update(page: &str, is_tutorial: bool, source: impl Fn(Origin<'_>) -> Result<String, String>) -> Updated {
     let mut text = String::with_capacity(page.len());
     let mut problems = Vec::new();
     let mut named: Option<&str> = None;
@@ -74,7 +75,7 @@ pub(super) fn update(page: &str, source: impl Fn(Origin<'_>) -> Result<String, S
             }
             Some(open) if open.from_file => {}
             Some(open) => {
-                if open.rust && !trimmed.is_empty() {
+                if open.rust && !is_tutorial && !trimmed.is_empty() {
                     problems
                         .push((number, "a Rust block must name the compiled file that it is copied from".to_owned()));
                 }
@@ -118,15 +119,15 @@ mod tests {
     }
 
     fn lines(page: &str) -> Vec<usize> {
-        update(page, fake_source).problems.into_iter().map(|(line, _)| line).collect()
+        update(page, false, fake_source).problems.into_iter().map(|(line, _)| line).collect()
     }
 
     #[test]
     fn a_snippet_is_replaced_by_its_source() {
         let page = "words\n<!-- from a.rs#one -->\n```rust\nold\n\nolder\n```\n<!-- from a.txt -->\n```text\n```\n";
         let expected = "words\n<!-- from a.rs#one -->\n```rust\na.rs \"one\"\n```\n<!-- from a.txt -->\n```text\na.txt \"whole\"\n```\n";
-        assert_eq!(update(page, fake_source), Updated { text: expected.to_owned(), problems: Vec::new() });
-        assert_eq!(update(expected, fake_source).text, expected);
+        assert_eq!(update(page, false, fake_source), Updated { text: expected.to_owned(), problems: Vec::new() });
+        assert_eq!(update(expected, false, fake_source).text, expected);
     }
 
     #[test]
@@ -134,8 +135,9 @@ mod tests {
         assert_eq!(lines("```rust,ignore\nfn free() {}\n```\n"), [2]);
         assert_eq!(lines("```text\nfn free() {}\n```\n"), [0usize; 0]);
         assert_eq!(lines("```\nfn hidden() {}\n```\n"), [1]);
+        assert_eq!(update("```rust\nfn in_the_tutorial() {}\n```\n", true, fake_source).problems, []);
         let missing = "<!-- from gone -->\n```rust\nold\n```\n";
-        assert_eq!((lines(missing), update(missing, fake_source).text.as_str()), (vec![2], missing));
+        assert_eq!((lines(missing), update(missing, false, fake_source).text.as_str()), (vec![2], missing));
     }
 
     #[test]
