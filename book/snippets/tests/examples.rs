@@ -28,8 +28,6 @@ pub mod endless;
 pub mod errors;
 #[path = "../examples/evidence.rs"]
 pub mod evidence;
-#[path = "../examples/first_saga.rs"]
-pub mod first_saga;
 #[path = "../examples/labels.rs"]
 pub mod labels;
 #[path = "../examples/operator_actions.rs"]
@@ -64,8 +62,6 @@ pub mod stopping;
 pub mod stores;
 #[path = "../examples/tenants.rs"]
 pub mod tenants;
-#[path = "../examples/testing.rs"]
-pub mod testing;
 #[path = "../examples/transactional.rs"]
 pub mod transactional;
 #[path = "../examples/tuning.rs"]

@@ -5,7 +5,6 @@ use shop::config::Config;
 use tokio::net::TcpListener;
 use tracing_subscriber::EnvFilter;
 
-// ANCHOR: main
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new("info,sqlx=warn"));
@@ -15,4 +14,3 @@ async fn main() -> anyhow::Result<()> {
     let listener = TcpListener::bind(config.listen_address).await.context("cannot listen on LISTEN_ADDRESS")?;
     shop::server::run(config, listener).await
 }
-// ANCHOR_END: main

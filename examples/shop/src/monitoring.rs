@@ -3,9 +3,8 @@
 use crate::state::App;
 use axum::extract::State;
 use axum::http::StatusCode;
-use std::time::Duration;
-// ANCHOR: monitoring
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
+use std::time::Duration;
 
 pub(crate) async fn live(State(app): State<App>) -> StatusCode {
     if app.engine.health().is_live() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }
@@ -30,4 +29,3 @@ pub(crate) fn install_metrics() -> Result<PrometheusHandle, BuildError> {
     });
     Ok(metrics)
 }
-// ANCHOR_END: monitoring

@@ -1,6 +1,5 @@
 //! The order saga: take the payment, ship the parcels, and record the result.
 
-// ANCHOR: types
 use crate::db::{OrderStatus, set_status};
 use crate::shipping::shipment;
 use payments::{FraudCheck, PaymentError, authorize, capture, refund};
@@ -15,7 +14,6 @@ pub struct Parcel {
     /// Its price when the order was placed.
     pub cents: i64,
 }
-// ANCHOR_END: types
 
 // ANCHOR: saga
 /// Fulfils an order. A parcel that cannot be shipped is refunded.

@@ -12,10 +12,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpListener;
-// ANCHOR: imports
 use typed_sagas::prelude::*;
 use typed_sagas::{EngineBuilder, Settings, console::ConsoleServer, operator::OperatorClient, postgres::PgOptions};
-// ANCHOR_END: imports
 
 // ANCHOR: register
 /// Registers the order saga, and the sagas that it starts.

@@ -6,7 +6,6 @@ use shop::db::{OrderStatus, set_status};
 use shop::order::{OrderError, Parcel, close_order, order};
 use shop::shipping::{Label, shipment};
 use std::sync::Arc;
-// ANCHOR: step
 use typed_sagas::http::{HttpFailure, Remote};
 use typed_sagas::prelude::*;
 use typed_sagas::testing::{BodyOutcome, TestCx, body};
@@ -18,7 +17,6 @@ async fn a_declined_card_is_a_refusal() {
     let failure = test.call(|cx| authorize(cx, "order-1", "declined", 1500)).run().await.unwrap_err();
     assert!(failure.is_refusal());
 }
-// ANCHOR_END: step
 
 // ANCHOR: lock
 #[test]
@@ -36,7 +34,6 @@ fn payment() -> Payment {
     Payment::new("pay_1")
 }
 
-// ANCHOR: body
 #[test]
 fn a_parcel_that_cannot_be_shipped_is_refunded() {
     let run = body(book_and_piano())
@@ -54,7 +51,6 @@ fn a_parcel_that_cannot_be_shipped_is_refunded() {
     assert_eq!(run.outcome, BodyOutcome::Completed(OrderStatus::PartlyShipped));
     assert_eq!(run.inputs(refund), [(&payment(), 250_000)]);
 }
-// ANCHOR_END: body
 
 #[test]
 fn the_hold_is_released_if_no_fraud_check_arrives_within_a_day() {
