@@ -41,6 +41,7 @@ usage: cargo xtask <task>
       --only TEXT        run only the cases whose names contain this text
   compat                 check that the public items, programs and stored runs of earlier releases still work
   book                   update the code snippets in the book and the README from their source files
+  tutorial               follow the book's tutorial in an empty folder, and compare the output
   install-check          install the library outside the checkout, from packages and from git, and run the README's program
   bless                  update the goldens (compiler messages and macro expansions); review the diff before committing
   bench compile [..]     measure what #[step] and #[saga] add to `cargo check`, compared with plain async fns
@@ -77,6 +78,8 @@ pub(crate) enum Task {
     Compat,
     /// Update the book's code snippets.
     Book,
+    /// Follow the tutorial.
+    Tutorial,
     /// Install the library as a new user would.
     InstallCheck,
     /// Update the goldens.
@@ -102,6 +105,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, lexopt::Error> {
         Arg::Value(name) if name == "conformance" => forward(&mut parser, Task::Conformance)?,
         Arg::Value(name) if name == "compat" => Task::Compat,
         Arg::Value(name) if name == "book" => Task::Book,
+        Arg::Value(name) if name == "tutorial" => Task::Tutorial,
         Arg::Value(name) if name == "install-check" => Task::InstallCheck,
         Arg::Value(name) if name == "bless" => Task::Bless,
         Arg::Value(name) if name == "bench" => return parse_bench(parser),

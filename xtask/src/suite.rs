@@ -228,6 +228,14 @@ const BOOK: Stage = Stage {
     run: |workspace| as_one_check(book::check(workspace).and_then(|()| book::build(workspace))),
 };
 
+const TUTORIAL: Stage = Stage {
+    name: "tutorial",
+    description: "every page of the tutorial works as written, and prints what it shows",
+    remedy: "run `cargo xtask tutorial`, and fix the page or the library; see book/src/editing-the-book.md",
+    overlap: Overlap::None,
+    run: |workspace| as_one_check(book::follow_tutorial(workspace)),
+};
+
 const EXAMPLE: Stage = Stage {
     name: "example",
     description: "the README's main example runs unattended",
@@ -248,7 +256,8 @@ pub(crate) enum Scope {
 }
 
 /// The stages of CI, which must finish in 22 minutes from a clean clone on two cores.
-const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, BUILD, TESTS, DEFAULT_FEATURES, COMPAT, DOCTESTS, EXAMPLE, BOOK];
+const DEFAULT: &[Stage] =
+    &[FORMAT, DEPENDENCIES, BUILD, TESTS, DEFAULT_FEATURES, COMPAT, DOCTESTS, EXAMPLE, BOOK, TUTORIAL];
 
 /// Stages that take long, or that rebuild the library with other features or flags.
 const FULL_ONLY: &[Stage] = &[

@@ -91,6 +91,8 @@ type Program = (&'static str, fn() -> bool);
 const POSTGRES: Program = ("postgresql", has_postgres);
 const MARIADB: [Program; 2] =
     [("mariadb-server-core", || has_server("mariadbd")), ("mariadb-client-core", || is_on_path("mariadb"))];
+const CHROMIUM: Program = ("chromium", || is_on_path("chromium"));
+const CHROMEDRIVER: Program = ("chromium-driver", || is_on_path("chromedriver"));
 const FAKETIME: Program = ("faketime", has_faketime);
 
 /// Installs the missing servers, browser and other programs that the tests start. A check of one crate installs only
@@ -110,8 +112,8 @@ pub(crate) fn programs(workspace: &Workspace) -> Result<()> {
         (is_checked("saga-nats"), ("nats-server", || has_server("nats-server"))),
         (is_checked("saga-crash"), FAKETIME),
         (is_checked("book-snippets"), ("prometheus", || is_on_path("promtool"))),
-        (starts_browser, ("chromium", || is_on_path("chromium"))),
-        (starts_browser, ("chromium-driver", || is_on_path("chromedriver"))),
+        (starts_browser, CHROMIUM),
+        (starts_browser, CHROMEDRIVER),
     ];
     install(&programs.into_iter().filter_map(|(needed, program)| needed.then_some(program)).collect::<Vec<_>>())?;
     if is_checked("saga-console") || is_checked("saga-cli") {
@@ -204,6 +206,11 @@ fn conda_program(package: &str, prefix: &Path, program: &str) -> Result<PathBuf>
         run_command(conda_command(package, prefix).ok_or_else(missing)?)?;
     }
     Ok(path)
+}
+
+/// Installs the missing programs that the tutorial uses.
+pub(crate) fn tutorial() -> Result<()> {
+    install(&[POSTGRES, CHROMIUM, CHROMEDRIVER, ("curl", || is_on_path("curl"))])
 }
 
 /// Installs PostgreSQL if it is missing.

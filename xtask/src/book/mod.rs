@@ -20,6 +20,14 @@ pub(crate) fn build(workspace: &Workspace) -> Result<()> {
     run_command(mdbook)
 }
 
+/// Follows the tutorial as a reader would. Its project has a target folder of its own, because its features differ.
+pub(crate) fn follow_tutorial(workspace: &Workspace) -> Result<()> {
+    tools::tutorial()?;
+    let mut reader = workspace.cargo(&["run", "-p", "saga-tutorial", "--"]);
+    reader.arg(&workspace.root).arg(workspace.target.join("tutorial"));
+    run_command(reader)
+}
+
 /// Updates the snippets from their source files.
 pub(crate) fn write(workspace: &Workspace) -> Result<()> {
     let problems = visit_pages(workspace, |path, old, new| {
