@@ -41,7 +41,7 @@ pub(super) fn check_link(
     (!has_heading).then(|| format!("`{link}`: there is no such heading"))
 }
 
-/// Resolves `..` lexically. This is correct because the folders exist and are not symbolic links.
+/// Resolves `..` lexically. This is correct because the folders are not symbolic links.
 fn normalize(path: &Path) -> PathBuf {
     let mut normalize = PathBuf::new();
     for part in path.components() {
@@ -54,7 +54,7 @@ fn normalize(path: &Path) -> PathBuf {
 }
 
 /// Returns the anchor that git hosts and mdBook generate for a heading.
-fn slug(heading: &str) -> String {
+pub(super) fn slug(heading: &str) -> String {
     let text = heading.trim_start_matches('#').trim().to_lowercase();
     text.chars().filter(|c| c.is_alphanumeric() || " -_".contains(*c)).collect::<String>().replace(' ', "-")
 }

@@ -3,8 +3,10 @@
 //! Code snippets are copied into the pages, so that the pages also read well on a git host. Each snippet comes from a
 //! file that is compiled.
 
+mod contents;
 mod links;
 mod page;
+mod redirects;
 mod source;
 
 use crate::Result;
@@ -42,7 +44,7 @@ pub(crate) fn write(workspace: &Workspace) -> Result<()> {
 
 /// Checks every page, and reports all problems together.
 pub(crate) fn check(workspace: &Workspace) -> Result<()> {
-    let mut problems =
+    let problems =
         visit_pages(workspace, |_, old, new| match old.lines().zip(new.lines()).position(|(a, b)| a != b) {
             Some(line) => Err(format!("line {} differs from its source file: run `cargo xtask book`", line + 1)),
             None if old.len() != new.len() => {
@@ -50,14 +52,6 @@ pub(crate) fn check(workspace: &Workspace) -> Result<()> {
             }
             None => Ok(()),
         })?;
-    let source = workspace.root.join("book/src");
-    let summary = read(&source.join("SUMMARY.md"))?;
-    for chapter in chapters(&source)? {
-        let relative = chapter.strip_prefix(&source).unwrap_or(&chapter).to_string_lossy().into_owned();
-        if relative != "SUMMARY.md" && !summary.contains(&format!("({relative})")) {
-            problems.push(format!("{relative} is not listed in SUMMARY.md"));
-        }
-    }
     fail_if_any(&problems)
 }
 
@@ -75,7 +69,7 @@ fn visit_pages(
     pages.extend(
         ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "saga-sqlite/SCHEMA.md"].map(|page| workspace.root.join(page)),
     );
-    let mut problems = Vec::new();
+    let mut problems = check_layout(&book)?;
     for path in pages {
         let name = path.strip_prefix(&workspace.root).unwrap_or(&path).display().to_string();
         let page = read(&path)?;
@@ -87,6 +81,19 @@ fn visit_pages(
             problems.extend(problem.map(|message| format!("{name}:{line}: {message}")));
         }
         problems.extend(visit(&path, &page, &updated.text).err().map(|message| format!("{name}: {message}")));
+    }
+    Ok(problems)
+}
+
+/// Returns the problems with the names of the pages, and with the redirects from their former names.
+fn check_layout(book: &Path) -> Result<Vec<String>> {
+    let summary = read(&book.join("SUMMARY.md"))?;
+    let mut problems = redirects::check(&read(&book.with_file_name("book.toml"))?, book);
+    for chapter in chapters(book)? {
+        let relative = chapter.strip_prefix(book).unwrap_or(&chapter).to_string_lossy();
+        if relative != "SUMMARY.md" {
+            problems.extend(contents::check_name(&relative, &read(&chapter)?, &summary));
+        }
     }
     Ok(problems)
 }
