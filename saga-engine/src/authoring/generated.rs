@@ -17,7 +17,7 @@ use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
 pub use super::definition::PartOn;
-pub use super::part_call::{PartCall, part_call};
+pub use super::part_call::{PartCall, pack_stub, part_call, unpack_stub};
 pub use super::probes::{IsACell, IsNotACell, ProbeOfValue, never, output_of, probe};
 pub use super::saga_type::Versions;
 pub use super::signature::{complete_check, complete_undo};

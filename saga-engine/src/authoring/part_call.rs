@@ -9,30 +9,46 @@ use std::marker::PhantomData;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-type StubFuture = Pin<Box<dyn Future<Output = Option<Box<dyn Any + Send>>> + Send + Sync>>;
+type Stubbed = Box<dyn Any + Send>;
+type StubFuture = Pin<Box<dyn Future<Output = Option<Stubbed>> + Send + Sync>>;
 
 /// A call of the part `P`, whose body is `F`. It does nothing until it is awaited.
 #[must_use = "a part that is not awaited does not run: add `.await`"]
-pub struct PartCall<P, F> {
+pub struct PartCall<P, F: Future> {
     stub: Option<StubFuture>,
+    unpack: fn(Stubbed) -> F::Output,
     body: Pin<Box<F>>,
     part: PhantomData<fn() -> P>,
 }
 
 /// Prepares a call of the part `P`, and returns the function that adds its body. Used by generated code.
-pub fn part_call<P: 'static, F>(saga: &Saga) -> impl FnOnce(F) -> PartCall<P, F> + use<P, F> {
+pub fn part_call<P: 'static, F: Future>(
+    saga: &Saga,
+    unpack: fn(Stubbed) -> F::Output,
+) -> impl FnOnce(F) -> PartCall<P, F> + use<P, F> {
     let stub = if cfg!(feature = "testing") { stub_of(&saga.exchange, TypeId::of::<P>()) } else { None };
-    |body| PartCall { stub, body: Box::pin(body), part: PhantomData }
+    move |body| PartCall { stub, unpack, body: Box::pin(body), part: PhantomData }
 }
 
-impl<P, F: Future<Output: 'static>> Future for PartCall<P, F> {
+/// Erases the type of a stub's result.
+pub fn pack_stub<T: Send + 'static>(result: T) -> Stubbed {
+    Box::<Box<dyn Send + FnOnce(&()) -> T>>::new(Box::new(|()| result))
+}
+
+/// Reverses [`pack_stub`]. Generated code passes `dyn Send + FnOnce(&()) -> T` with the part's result as it is written.
+///
+/// A macro cannot see whether `T` hides a lifetime. The `&()` binds it, so the function's type is always `'static`.
+#[allow(clippy::expect_used, reason = "only a body test has stubs, and a panic fails it")]
+pub fn unpack_stub<Function: ?Sized + 'static>(stubbed: Stubbed) -> Box<Function> {
+    *stubbed.downcast().expect("a part with a borrowed result cannot be stubbed: stub its steps")
+}
+
+impl<P, F: Future> Future for PartCall<P, F> {
     type Output = F::Output;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let Some(stub) = &mut self.stub else { return self.body.as_mut().poll(context) };
-        // The stub has the part's own result type, so the downcast cannot fail.
-        let result = ready!(stub.as_mut().poll(context)).and_then(|result| result.downcast().ok());
-        result.map_or(Poll::Pending, |result| Poll::Ready(*result))
+        ready!(stub.as_mut().poll(context)).map(self.unpack).map_or(Poll::Pending, Poll::Ready)
     }
 }
 

@@ -89,8 +89,8 @@ fn facts(part: &SagaModel) -> TokenStream {
 /// Generates the condition under which the part only reads or waits, and its output is not a unit.
 fn is_answer(krate: &syn::Path, output: &Type) -> Option<TokenStream> {
     let tokens = output.to_token_stream();
-    // A dropped `Reply` has its own warning. A type with a lifetime or `impl` cannot be named in a constant.
-    let is_skipped = mentions_any(&tokens, &["Reply", "impl"]) || tokens.to_string().contains(['&', '\'']);
+    // A dropped `Reply` has its own warning. A constant cannot name a lifetime or `impl`, which a macro may hide.
+    let is_skipped = mentions_any(&tokens, &["Reply", "impl"]) || tokens.to_string().contains(['&', '\'', '!']);
     let summary = quote!(<Self as #krate::__private::Part>::SUMMARY);
     let has_no_effect = quote!(#summary.only_reads || #summary.awaits_a_signal && !#summary.has_an_effect);
     (!is_skipped).then(|| quote!(::core::mem::size_of::<#output>() > 0 && (#has_no_effect)))

@@ -17,14 +17,17 @@ pub(super) fn stubbable(part: &SagaModel) -> Option<TokenStream> {
     }));
     // A stub's result is passed as `Any`, so it must be one type that borrows nothing.
     let is_generic = generics.iter().any(|name| mentions_any(result, &[&name.to_string()]));
-    if is_generic || mentions_any(result, &["impl", "Cow"]) || may_borrow(result) {
+    if is_generic || mentions_any(result, &["impl"]) || may_borrow(result) || has_macro_or_never(result) {
         return None;
     }
     let mut arguments = Vec::new();
     for (position, input) in signature.inputs.iter_mut().enumerate() {
         let FnArg::Typed(input) = input else { return None };
         // Only an `async fn` may elide a lifetime inside `impl Trait`, and a `cfg` could remove the parameter.
-        if mentions_any(&input.ty, &["impl"]) && may_borrow(&input.ty) || !input.attrs.is_empty() {
+        if mentions_any(&input.ty, &["impl"]) && may_borrow(&input.ty)
+            || has_macro_or_never(&input.ty)
+            || !input.attrs.is_empty()
+        {
             return None;
         }
         let name = match &*input.pat {
@@ -48,11 +51,20 @@ pub(super) fn stubbable(part: &SagaModel) -> Option<TokenStream> {
     Some(quote! {
         #(#shown)* #(#everywhere)* #visibility #signature {
             #written
-            #krate::__private::generated::part_call(#saga)(#name::<#(#generics),*>(#(#arguments),*))
+            #krate::__private::generated::part_call(#saga, |stubbed_| {
+                #krate::__private::generated::unpack_stub::<
+                    dyn ::core::marker::Send + ::core::ops::FnOnce(&()) -> #result
+                >(stubbed_)(&())
+            })(#name::<#(#generics),*>(#(#arguments),*))
         }
     })
 }
 
 fn may_borrow(ty: &impl ToTokens) -> bool {
     ty.to_token_stream().to_string().contains(['&', '\''])
+}
+
+/// A macro may expand to any type, and `!` cannot be written as the output of a future.
+fn has_macro_or_never(ty: &impl ToTokens) -> bool {
+    ty.to_token_stream().to_string().contains('!')
 }

@@ -6,7 +6,7 @@
 
 use super::part::StubbedPart;
 use super::target::Target;
-use saga_engine::authoring::generated::PartCall;
+use saga_engine::authoring::generated::{PartCall, pack_stub};
 use saga_engine::authoring::{Call, Done, SagaType, Start, Step, test_hooks};
 use saga_model::decide::Outcome;
 use saga_model::exchange::Saga;
@@ -224,7 +224,7 @@ macro_rules! callable {
             }
 
             fn respond<'a>(mut stub: impl FnMut(StubbedPart) -> Result<T, Error> + 'a) -> Respond<'a> {
-                Respond::Part(Box::new(move |part| Box::new(stub(part))))
+                Respond::Part(Box::new(move |part| pack_stub(stub(part))))
             }
         }
     )*};
