@@ -1,6 +1,6 @@
 //! Appends a table of the contract to the documentation of a step, part or saga.
 
-use super::{inputs, outline};
+use super::outline;
 use crate::messages::written;
 use crate::model::{Parameter, SagaModel, StepModel};
 use crate::parse::{FunctionItem, Settings, Value, duration};
@@ -68,7 +68,7 @@ struct Table(Vec<String>);
 impl Table {
     fn named(item: &FunctionItem, settings: &Settings, inputs: &[Parameter]) -> Table {
         let mut table = Table::default();
-        table.list("name", [inputs::item_name(&item.signature.ident, settings)]);
+        table.list("name", [settings.item_name(&item.signature.ident)]);
         table.list("inputs", inputs.iter().map(|input| input.journal_name.clone()));
         table
     }

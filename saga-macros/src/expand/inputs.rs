@@ -68,11 +68,6 @@ pub(super) fn parameters(inputs: &[Parameter]) -> (Vec<&Ident>, Vec<&Type>) {
     inputs.iter().map(|input| (&input.name, &input.ty)).unzip()
 }
 
-/// Returns the name of a step or saga in the journal.
-pub(super) fn item_name(function: &Ident, settings: &Settings) -> String {
-    settings.text("name").map_or_else(|| journal_name(function), syn::LitStr::value)
-}
-
 /// Generates the Rust path of a step or saga that declares another name.
 pub(super) fn renamed_path(function: &Ident, settings: &Settings) -> Option<TokenStream> {
     let function = journal_name(function);

@@ -1,7 +1,6 @@
 //! Encodes a saga's name, settings and graph as the compact `OUTLINE` string that `saga_core::__private::outline`
 //! parses.
 
-use super::inputs::item_name;
 use crate::constant::Number;
 use crate::model::{Graph, Kind, On, Returned, SagaModel};
 use crate::parse::LONGEST_NAME;
@@ -35,7 +34,7 @@ pub(super) fn encode(saga: &SagaModel, graph: &Graph) -> TokenStream {
 }
 
 fn of_literals(saga: &SagaModel, graph: &Graph) -> String {
-    let name = item_name(&saga.item.signature.ident, &saga.settings);
+    let name = saga.settings.item_name(&saga.item.signature.ident);
     let literal = |name| if let Some(Number::Now(number)) = saga.settings.number(name) { Some(number) } else { None };
     let version = literal("version").unwrap_or(1);
     let deadline = literal("deadline").map(|micros| micros.to_string()).unwrap_or_default();

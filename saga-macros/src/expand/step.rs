@@ -348,7 +348,7 @@ pub(super) fn outline(step: &StepModel) -> String {
         Some(_) => 'u',
         None => '-',
     };
-    let name = inputs::item_name(&step.item.signature.ident, settings);
+    let name = settings.item_name(&step.item.signature.ident);
     let classes: String = classes.into_iter().chain([requires]).chain(name_hash(&name)).collect();
     let inputs: Vec<&str> = step.inputs.iter().map(|input| input.journal_name.as_str()).collect();
     let inputs = inputs.join(" ");

@@ -16,7 +16,6 @@ use crate::syntax::{Nodes, mentions, mentions_any, prepend};
 use crate::table::Place;
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
-use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::visit_mut::VisitMut;
 use syn::{Block, FnArg, Ident, Pat, Path, ReturnType, Token, Type, parse_quote, parse_quote_spanned};
@@ -166,8 +165,7 @@ impl SagaModel {
     /// Returns the name and version of a part that declares its own `version`.
     pub(crate) fn part_version(&self) -> Option<(String, u32)> {
         let Number::Now(version) = self.settings.number("version").filter(|_| self.is_part)? else { return None };
-        let function = || self.item.signature.ident.unraw().to_string();
-        Some((self.settings.text("name").map_or_else(function, syn::LitStr::value), version.try_into().ok()?))
+        Some((self.settings.item_name(&self.item.signature.ident), version.try_into().ok()?))
     }
 
     /// Gives the body of a part with a `version` a context whose `since` refers to that version.

@@ -153,6 +153,11 @@ impl Default for Settings {
 }
 
 impl Settings {
+    /// Returns the name of a step, saga or part in the store.
+    pub(crate) fn item_name(&self, function: &Ident) -> String {
+        self.text("name").map_or_else(|| function.unraw().to_string(), LitStr::value)
+    }
+
     pub(crate) fn with_library(self, library: &'static str) -> Settings {
         Settings { library, ..self }
     }
