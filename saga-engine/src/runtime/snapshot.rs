@@ -27,6 +27,9 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
+    /// The start of the title of a `once` key.
+    pub const ONCE_KEY: &str = "the `once` key of";
+
     pub(crate) fn of_saga(saga: &RegisteredSaga) -> Snapshot {
         let mut snapshot =
             Snapshot::new(saga.definition, saga.revision(), &saga.types, &saga.steps.extras, &saga.signals);
@@ -62,8 +65,9 @@ impl Snapshot {
         extras: &BTreeMap<&str, Extras>,
         signals: &[SignalShape],
     ) -> Snapshot {
-        let once =
-            |(step, extras): (_, &Extras)| Some((format!("the `once` key of `{step}`"), extras.once?.name.to_owned()));
+        let once = |(step, extras): (_, &Extras)| {
+            Some((format!("{} `{step}`", Snapshot::ONCE_KEY), extras.once?.name.to_owned()))
+        };
         let mut snapshot = Snapshot {
             name: definition.name,
             version: definition.version,

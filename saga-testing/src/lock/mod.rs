@@ -100,6 +100,12 @@ impl<P: Send + Sync + 'static> LockFile<P> {
         let report = self.compare()?;
         let advice = if report.is_empty() {
             return Ok(());
+        } else if report.ignores_claims() {
+            format!(
+                "A new run could repeat the effect of an earlier one, even of one that has ended. Restore the name: \
+                 `once(old_name = ..)`. Use `{VARIABLE}=force` only if no run is open, and no new run can ask for an \
+                 effect that the key has covered."
+            )
         } else if report.is_breaking() {
             format!("Open runs would not survive. If there can be none, run this test with `{VARIABLE}=force`.")
         } else if may_update {

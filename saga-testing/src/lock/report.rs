@@ -16,6 +16,8 @@ pub struct LockReport {
 enum Change {
     Compatible(String),
     Breaking(String),
+    /// Breaking even without open runs, because the claims of a `once` key outlive their runs.
+    IgnoresClaims(String),
 }
 
 impl LockReport {
@@ -26,10 +28,11 @@ impl LockReport {
             added.keys().map(|item| (item.clone(), vec![Change::Compatible("it is new".to_owned())])),
         );
         for entry in &locked.items {
-            let found = match code.get(&entry.item) {
+            let mut found = match code.get(&entry.item) {
                 Some(snapshot) => compare(entry, snapshot),
                 None => vec![removal(entry, &added)],
             };
+            found.extend(lost_keys(entry, code, &added));
             changes.insert(entry.item.clone(), found);
         }
         changes.retain(|_, found| !found.is_empty());
@@ -43,8 +46,38 @@ impl LockReport {
 
     /// Returns whether open runs would keep an engine from starting or be quarantined, or their keys would be ignored.
     pub fn is_breaking(&self) -> bool {
-        self.changes.values().flatten().any(|change| matches!(change, Change::Breaking(_)))
+        self.changes.values().flatten().any(|change| !matches!(change, Change::Compatible(_)))
     }
+
+    pub(super) fn ignores_claims(&self) -> bool {
+        self.changes.values().flatten().any(|change| matches!(change, Change::IgnoresClaims(_)))
+    }
+}
+
+/// Finds the keys that the item, or a new version of it, no longer has. Those of a removed item may be anywhere.
+fn lost_keys(old: &Entry, code: &BTreeMap<Item, Snapshot>, added: &BTreeMap<Item, Snapshot>) -> Vec<Change> {
+    let is_later = |item: &Item| match (item, &old.item) {
+        (Item::Saga { name, .. }, Item::Saga { name: own, .. }) => name == own && *item > old.item,
+        _ => false,
+    };
+    let is_once = |title: &str| title.starts_with(Snapshot::ONCE_KEY);
+    let lost = old.keys.iter().filter(|&(title, name)| {
+        let has_key = |new: &Snapshot| match new.keys.get(title) {
+            Some(key) => key == name,
+            // It may have moved to a step of another name.
+            None => new
+                .keys
+                .iter()
+                .any(|(other, key)| key == name && is_once(other) == is_once(title) && !old.keys.contains_key(other)),
+        };
+        let is_kept = code.get(&old.item).map_or_else(|| code.values().any(has_key), has_key);
+        !is_kept || added.iter().any(|(item, new)| is_later(item) && !has_key(new))
+    });
+    let change = |(title, name): (&String, _)| {
+        let text = format!("{title} is no longer `{name}`, so earlier runs do not block new ones: restore it");
+        if is_once(title) { Change::IgnoresClaims(text) } else { Change::Breaking(text) }
+    };
+    lost.map(change).collect()
 }
 
 fn removal(entry: &Entry, added: &BTreeMap<Item, Snapshot>) -> Change {
@@ -53,7 +86,8 @@ fn removal(entry: &Entry, added: &BTreeMap<Item, Snapshot>) -> Change {
                     declare the old name with `name = \"..\"`";
         return Change::Breaking(text.to_owned());
     }
-    match added.iter().find(|(item, snapshot)| matches!(item, Item::Part(_)) && compare(entry, snapshot).is_empty()) {
+    let is_same = |new: &Snapshot| new.keys == entry.keys && compare(entry, new).is_empty();
+    match added.iter().find(|(item, snapshot)| matches!(item, Item::Part(_)) && is_same(snapshot)) {
         Some((item, _)) => Change::Compatible(format!("it is now {item}")),
         None => Change::Breaking("it is gone: after a rename, declare the old name with `name = \"..\"`".to_owned()),
     }
@@ -75,11 +109,6 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
     }
     if changes.is_empty() && new.revision != old.revision {
         changes.push(Change::Compatible("the control flow has changed, but it makes the same calls".to_owned()));
-    }
-    for (title, name) in old.keys.iter().filter(|(title, name)| new.keys.get(*title) != Some(name)) {
-        changes.push(Change::Breaking(format!(
-            "{title} is no longer `{name}`, so earlier runs do not block new ones: restore it"
-        )));
     }
     let mut added = Vec::from_iter(new.keys.keys().filter(|title| !old.keys.contains_key(*title)).map(String::as_str));
     for (title, shape) in &new.payloads {
@@ -121,7 +150,7 @@ impl fmt::Display for LockReport {
             for change in changes {
                 match change {
                     Change::Compatible(text) => writeln!(f, "  compatible: {text}")?,
-                    Change::Breaking(text) => writeln!(f, "  BREAKING: {text}")?,
+                    Change::Breaking(text) | Change::IgnoresClaims(text) => writeln!(f, "  BREAKING: {text}")?,
                 }
             }
         }

@@ -238,6 +238,14 @@ releases! {
         declare_hold!(hold(cents) -> Hold, void, once(charge = cents));
         part_with!(secure, hold);
     }
+    mod renames_the_key_and_the_step {
+        declare_hold!(place_hold(amount) -> Hold, void, once(amount));
+        part_with!(secure, place_hold);
+    }
+    mod restores_the_key {
+        declare_hold!(place_hold(amount) -> Hold, void, once(payment = amount));
+        part_with!(secure, place_hold);
+    }
     mod changes_a_contract {
         declare_hold!(hold(cents) -> Hold, void, retriable);
         part_with!(secure, hold);

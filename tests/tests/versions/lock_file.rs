@@ -3,9 +3,10 @@
 use super::library::{self, first};
 use super::library_releases::v2;
 use crate::fixtures::FakeRemote;
-use crate::harness::Failed;
+use crate::harness::{Failed, Go, Harness, outcome};
 use saga_core::testing::{LockFile, LockReport, lock_file};
-use saga_core::{Saga, StepError, child, part, saga};
+use saga_core::time::seconds;
+use saga_core::{RunOutcome, Saga, StepError, child, part, saga};
 use std::process::Command;
 
 type Listing = fn(LockFile<FakeRemote>) -> LockFile<FakeRemote>;
@@ -76,13 +77,36 @@ fn an_exported_step_is_locked_without_a_caller() {
     assert!(is_breaking(LockFile::step::<library::forgets_the_default::hold>));
 }
 
+#[saga(version = 2, owner = "shop", name = "order", parts(library::renames_the_business_key::secure))]
+pub async fn with_another_key(cx: &mut Saga) -> Result<(), Failed> {
+    library::renames_the_business_key::secure(cx, 500).await
+}
+
 #[test]
 fn a_business_key_keeps_its_name() {
-    let report = compare(
-        LockFile::saga::<library::adds_a_business_key::order>,
-        LockFile::saga::<library::renames_the_business_key::order>,
-    );
-    assert!(report.is_breaking() && report.to_string().contains("no longer `payment`"), "{report}");
+    for new in [
+        LockFile::saga::<library::renames_the_business_key::order> as Listing,
+        LockFile::saga::<library::renames_the_key_and_the_step::order>,
+        LockFile::saga::<with_another_key>,
+        |file| file.saga::<library::adds_a_business_key::order>().saga::<with_another_key>(),
+    ] {
+        let report = compare(LockFile::saga::<library::adds_a_business_key::order>, new);
+        assert!(report.is_breaking() && report.to_string().contains("no longer `payment`"), "{report}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_restored_key_covers_the_effect_of_a_run_that_has_ended() {
+    use library::{adds_a_business_key, restores_the_key};
+    let harness = Harness::new();
+    let old = harness.worker().saga::<adds_a_business_key::order>().start().await.unwrap();
+    let run = old.start(adds_a_business_key::order()).await.unwrap();
+    run.send(Go).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    assert!(old.stop(seconds(1)).await);
+    let new = harness.worker().saga::<restores_the_key::order>().start().await.unwrap();
+    harness.review(new.start(restores_the_key::order()).await.unwrap().id()).await;
+    assert_eq!(harness.remote.sent(), ["hold", "ship"]);
 }
 
 #[test]
@@ -136,6 +160,9 @@ fn the_variable_updates_the_file_unless_the_change_is_breaking() {
     match std::env::var("RELEASE").as_deref() {
         Ok("first") => return file.saga::<first::order>().assert(),
         Ok("breaking") => return file.saga::<library::forgets_the_default::order>().assert(),
+        Ok("keyed") => return file.saga::<library::adds_a_business_key::order>().assert(),
+        Ok("renamed") => return file.saga::<library::renames_the_key_and_the_step::order>().assert(),
+        Ok("restored") => return file.saga::<library::restores_the_key::order>().assert(),
         _ => {}
     }
     let folder = tempfile::tempdir().unwrap();
@@ -148,6 +175,9 @@ fn the_variable_updates_the_file_unless_the_change_is_breaking() {
         ("breaking", "", "BREAKING"),
         ("breaking", "force", "1 passed"),
         ("breaking", "", "1 passed"),
+        ("keyed", "force", "1 passed"),
+        ("renamed", "update", "even of one that has ended. Restore the name"),
+        ("restored", "update", "If there can be none"),
     ];
     for (release, mode, expected) in steps {
         let mut test = Command::new(std::env::current_exe().unwrap());
