@@ -442,7 +442,7 @@ pub trait Store: Any + Send + Sync {
     /// Returns the stored descriptions, which a starting worker compares with its own sagas.
     ///
     /// The default finds only those with open runs or a live worker. A run that a client starts later, with another
-    /// revision of a saga, then waits until a worker restarts.
+    /// revision of a saga, then waits until a worker next counts the open runs.
     fn descriptions(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
         Box::pin(async move {
             let deployed = self.workers().await?.into_iter().flat_map(|worker| worker.definitions);

@@ -15,7 +15,7 @@ use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limit_queue::Queue;
-use crate::runtime::overrides::{Overrides, Rejected};
+use crate::runtime::overrides::{Overrides, Rejected, inherit_timeouts};
 use crate::runtime::random::Random;
 use crate::runtime::registry::{RegisteredSaga, Registry, describe};
 use crate::runtime::settings::Settings;
@@ -219,6 +219,11 @@ impl EngineBuilder<()> {
                 return Err(BuildError::NameInUse { saga: saga.definition.name, path: saga.identity.path(), other });
             }
             self.registry.warn_of_unrelated_versions(&stored);
+            let now = reader.now().await?;
+            for row in &stored {
+                let Some(saga) = self.registry.sagas.get_mut(&row.definition) else { continue };
+                inherit_timeouts(saga, &row.machine, now);
+            }
         }
         let (worker, rows) = (WorkerId::fresh(&self.settings.name), self.registry.rows());
         let other_fingerprints = self.store.enroll(&worker, rows, self.settings.lease).await?;
@@ -253,7 +258,6 @@ impl EngineBuilder<()> {
         let worker = self.enroll().await?;
         // Descriptions let tools display a saga without its code. The simulator renders and stores them once itself.
         if !self.random.is_simulated() {
-            self.registry.inherit_timeouts(&*self.store).await?;
             describe(&*self.store, self.registry.described(self.encoding.has_codec())).await?;
         }
         let now = self.store.now().await?;

@@ -37,7 +37,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
     #[doc(hidden)]
     pub async fn begin(&self, prepared: PreparedRun) -> Result<CreateResult, StoreError> {
         let missing = || StoreError::Unavailable("this worker is at capacity, or does not have the saga".to_owned());
-        let registered = self.worker.shared.registry.get(&prepared.new.definition).cloned().ok_or_else(missing)?;
+        let registered = self.worker.shared.registry.get(&prepared.new.definition).ok_or_else(missing)?;
         let slot = self.worker.shared.slots.acquire_for_start().ok_or_else(missing)?;
         spawn_driver(&self.worker, prepared, registered, slot).await
     }
@@ -136,7 +136,7 @@ impl<'a> UntypedEngine<'a> {
             || !shared.can_renew()
             || shared.paused.has(definition);
         let slot = if must_enqueue { None } else { shared.slots.acquire_for_start() };
-        let registered = shared.registry.get(definition).cloned();
+        let registered = shared.registry.get(definition);
         if registered.is_none() {
             info!(saga = definition.saga, "this engine does not run the saga: the run waits for a worker that does");
             crate::telemetry::terminal::print_unregistered_saga(&definition.saga, start.identity.in_code());

@@ -42,7 +42,7 @@ impl Registry {
         stored: &[DescriptionRow],
     ) -> Result<Option<(&RegisteredSaga, String)>, StoreError> {
         for DescriptionRow { definition: row, machine, .. } in stored {
-            let Some(saga) = self.get(row) else { continue };
+            let Some(saga) = self.sagas.get(row) else { continue };
             let Some(other) = Values::read(machine).and_then(|values| values.origin) else { continue };
             let own = self.origin(saga);
             if has_same_path(&own, &other) {

@@ -8,6 +8,7 @@ use crate::authoring::{
     self, AfterUndo, Exclusive, Extras, Identity, Labels, RunsOn, SagaType, SignalShape, can_begin, identity_of,
 };
 use crate::storage::new_run;
+use crate::sync::Mutex;
 use saga_model::contract::{Keep, KeyMemory, Limit, RaisedTimeout, SettleWindow};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::notes::SinceCalls;
@@ -33,8 +34,8 @@ pub(crate) struct RegisteredSaga {
     pub(crate) steps: BoundSteps,
     pub(crate) after_undo: Option<AfterUndo>,
     pub(crate) labels: Option<Labels>,
-    label_names: &'static [&'static str],
-    input_uses: InputUses,
+    pub(super) label_names: &'static [&'static str],
+    pub(super) input_uses: InputUses,
     pub(crate) has_parts: bool,
     pub(crate) keeps: &'static [Keep],
     pub(crate) exclusive: Option<Exclusive>,
@@ -186,6 +187,8 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
 #[derive(Default)]
 pub(crate) struct Registry {
     pub(crate) sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
+    /// The revisions that the worker has taken over since its start. Only `get` and `rows` include them.
+    pub(super) taken_over: Mutex<HashMap<DefinitionRow, Arc<RegisteredSaga>>>,
     /// The retry policies for the steps, undos and checks that declare none.
     pub(crate) retries: RetryDefaults,
     /// The paths that were passed to `EngineBuilder::moved_from`.
@@ -214,12 +217,6 @@ impl Registry {
         self.sagas.insert(row.clone(), Arc::new(registered));
         self.inherit_exclusive(definition.name);
         other
-    }
-
-    /// Lets a saga also execute the runs of `row`, which has another fingerprint.
-    pub(super) fn add_revision(&mut self, saga: &RegisteredSaga, row: DefinitionRow, revision: Revision) {
-        self.sagas
-            .insert(row.clone(), Arc::new(RegisteredSaga { row, stored_revision: Some(revision), ..saga.clone() }));
     }
 
     /// Copies a later version's `exclusive` to the versions that predate it, so that their open runs hold the key too.
@@ -268,16 +265,21 @@ impl Registry {
         let wrapped =
             |saga: &RegisteredSaga| Arc::new(RegisteredSaga { steps: saga.steps.wrapped(wrap), ..saga.clone() });
         let sagas = self.sagas.iter().map(|(row, saga)| (row.clone(), wrapped(saga))).collect();
-        Registry { sagas, retries: self.retries, earlier_paths: self.earlier_paths.clone() }
+        Registry {
+            sagas,
+            taken_over: Mutex::default(),
+            retries: self.retries,
+            earlier_paths: self.earlier_paths.clone(),
+        }
     }
 
-    pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<RegisteredSaga>> {
-        self.sagas.get(row)
+    pub(crate) fn get(&self, row: &DefinitionRow) -> Option<Arc<RegisteredSaga>> {
+        self.sagas.get(row).cloned().or_else(|| self.taken_over.lock().get(row).cloned())
     }
 
     /// Returns the saga that executes the runs of a definition: its own, or a later version that continues it.
     pub(crate) fn serving(&self, definition: &'static Definition) -> Option<&RegisteredSaga> {
-        self.get(&new_run::row_of(definition)).map(Arc::as_ref)
+        self.sagas.get(&new_run::row_of(definition)).map(Arc::as_ref)
     }
 
     /// Returns all sagas, ordered by name and version.
@@ -334,11 +336,12 @@ impl Registry {
 
     /// Returns the description of each definition, for tools that do not have the saga's code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
-        let text = |saga: &RegisteredSaga| {
-            let definition = StoredDefinition { version: saga.row.version, ..StoredDefinition::of(saga.definition) };
-            Values { is_coded, ..self.values(saga) }.beside(&definition)
-        };
-        self.sagas.iter().filter_map(|(row, saga)| Some((row.clone(), text(saga)?))).collect()
+        self.sagas.values().filter_map(|saga| self.description(saga, is_coded)).collect()
+    }
+
+    pub(super) fn description(&self, saga: &RegisteredSaga, is_coded: bool) -> Option<(DefinitionRow, String)> {
+        let definition = StoredDefinition { version: saga.row.version, ..StoredDefinition::of(saga.definition) };
+        Some((saga.row.clone(), Values { is_coded, ..self.values(saga) }.beside(&definition)?))
     }
 
     /// Returns the shapes and declarations that a description adds to the graph.
@@ -425,6 +428,6 @@ impl Registry {
     }
 
     pub(crate) fn rows(&self) -> Vec<DefinitionRow> {
-        self.sorted().map(|saga| saga.row.clone()).collect()
+        self.sorted().map(|saga| saga.row.clone()).chain(self.taken_over.lock().keys().cloned()).collect()
     }
 }

@@ -1,11 +1,14 @@
 //! Takes over the runs that have a registered saga's name and version, but another fingerprint.
 
 use super::names::is_same_saga;
-use super::registry::{RegisteredSaga, Registry};
+use super::overrides::inherit_timeouts;
+use super::registry::{RegisteredSaga, Registry, describe};
+use super::shared::Shared;
 use saga_model::definition::{Revision, Values};
 use saga_model::run::Timestamp;
 use saga_store::{DefinitionRow, DescriptionRow, Store, StoreError};
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 /// A version whose open runs keep the worker from starting.
 pub(crate) struct Conflict {
@@ -34,25 +37,28 @@ impl Registry {
     pub(crate) fn continue_revisions(&mut self, stored: &[DescriptionRow]) -> OtherRevisions {
         let mut others = OtherRevisions::default();
         for DescriptionRow { definition: row, machine, .. } in stored {
-            let Some(saga) = self.with_other_fingerprint(row).cloned() else { continue };
-            let Some(Values { revision: Some(revision), origin: Some(origin), .. }) = Values::read(machine) else {
-                continue;
-            };
-            let unserved = compare(&saga, &revision).or_else(|| {
-                (!is_same_saga(&self.origin(&saga), &origin)).then(|| {
-                    Unserved::Incompatible(format!(
-                        "the runs belong to `{0}`, which acts on other environments: give one of the sagas another \
-                         `name`, or, if it has only moved, add `.moved_from(\"{0}\")`",
-                        origin.path
-                    ))
-                })
-            });
-            match unserved {
-                Some(unserved) => drop(others.0.insert(row.clone(), unserved)),
-                None => self.add_revision(&saga, row.clone(), revision),
+            match self.continuing(row, machine) {
+                Some(Ok(saga)) => drop(self.sagas.insert(row.clone(), saga)),
+                Some(Err(unserved)) => drop(others.0.insert(row.clone(), unserved)),
+                None => {}
             }
         }
         others
+    }
+
+    /// Returns an entry that executes the runs of `row`, or `None` if there is nothing to compare.
+    fn continuing(&self, row: &DefinitionRow, description: &str) -> Option<Result<Arc<RegisteredSaga>, Unserved>> {
+        let (saga, stored) = (self.with_other_fingerprint(row)?, Values::read(description)?);
+        let (revision, origin) = (stored.revision?, stored.origin?);
+        Some(match compare(saga, &revision) {
+            Some(unserved) => Err(unserved),
+            None if !is_same_saga(&self.origin(saga), &origin) => Err(Unserved::Incompatible(format!(
+                "the runs belong to `{0}`, which acts on other environments: give one of the sagas another `name`, or, \
+                 if it has only moved, add `.moved_from(\"{0}\")`",
+                origin.path
+            ))),
+            None => Ok(Arc::new(RegisteredSaga { row: row.clone(), stored_revision: Some(revision), ..saga.clone() })),
+        })
     }
 
     /// Returns the registered saga of this name and version, unless the worker already executes the runs of `row`.
@@ -60,9 +66,31 @@ impl Registry {
         if self.get(row).is_some() {
             return None;
         }
-        self.sorted()
-            .find(|saga| saga.row.saga == row.saga && saga.row.version == row.version && saga.stored_revision.is_none())
+        let declared = self.sagas.values().map(Arc::as_ref).filter(|saga| saga.stored_revision.is_none());
+        let matching = declared.filter(|saga| saga.row.saga == row.saga && saga.row.version == row.version);
+        matching.min_by_key(|saga| saga.row.fingerprint)
     }
+}
+
+/// Lets a running worker execute the runs of a revision that has lost its workers. Returns whether it can.
+pub(crate) async fn take_over(shared: &Shared, row: &DefinitionRow) -> Result<bool, StoreError> {
+    let (registry, store) = (&shared.registry, &*shared.store);
+    if registry.with_other_fingerprint(row).is_none() {
+        return Ok(false);
+    }
+    let Some(stored) = store.described(row).await? else { return Ok(false) };
+    let Some(Ok(mut saga)) = registry.continuing(row, &stored) else { return Ok(false) };
+    inherit_timeouts(&mut saga, &stored, shared.clock.now());
+    describe(store, Vec::from_iter(registry.description(&saga, shared.encoding.has_codec()))).await?;
+    if shared.is_stopping() {
+        return Ok(false);
+    }
+    // Before enrolling: the store does not report the runs of an enrolled definition, even if nobody claims them.
+    registry.taken_over.lock().insert(row.clone(), saga);
+    info!(saga = row.saga, version = row.version, "this worker continues a revision that has lost its workers");
+    store.enroll(&shared.worker, registry.rows(), shared.settings.lease).await?;
+    shared.due.notify_one();
+    Ok(true)
 }
 
 fn compare(saga: &RegisteredSaga, stored: &Revision) -> Option<Unserved> {

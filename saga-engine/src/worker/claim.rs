@@ -31,7 +31,6 @@ const MAX_DELAY: Duration = Duration::from_secs(10);
 /// Claims due runs until a stop is requested.
 pub(crate) async fn claim_loop(worker: Worker) {
     let shared = &worker.shared;
-    let definitions = shared.registry.rows();
     // The tenant that was served last.
     let mut after = String::new();
     let mut clocks = ClockMonitor::new();
@@ -74,7 +73,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
             worker: shared.worker.clone(),
             lease: shared.settings.lease,
             limit: u32::try_from(limit).unwrap_or(1),
-            definitions: definitions.iter().filter(|definition| !shared.paused.has(definition)).cloned().collect(),
+            definitions: shared.registry.rows().into_iter().filter(|row| !shared.paused.has(row)).collect(),
             after: after.clone(),
             limits: shared.settings.tenants.clone(),
         };

@@ -1,5 +1,8 @@
 //! Counts the open runs of the store, for the gauges and the health report. Ended runs are never read.
+//!
+//! The count also finds the revisions that have lost their workers, which this worker then tries to take over.
 
+use crate::runtime::revisions::take_over;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use metrics::{Gauge, gauge};
@@ -115,7 +118,10 @@ async fn count(shared: &Shared) -> Result<HashMap<Series, u64>, StoreError> {
         add(Series::Open(definition.saga.clone(), state), open);
         // The runs of a paused saga wait on purpose.
         add(Series::Overdue(definition.saga.clone()), if shared.paused.has(&definition) { 0 } else { overdue });
-        if is_foreign(&definition) && !workers.iter().any(|worker| worker.definitions.contains(&definition)) {
+        if is_foreign(&definition)
+            && !workers.iter().any(|worker| worker.definitions.contains(&definition))
+            && !take_over(shared, &definition).await?
+        {
             add(Series::WithoutWorker(definition.saga, definition.version), open);
         }
     }

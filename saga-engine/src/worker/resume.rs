@@ -135,7 +135,7 @@ async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Bo
         None => shared.slots.next_slot().await,
     };
     slot.into_iter().for_each(|slot| lease.hold_slot(slot));
-    let loaded = match (shared.registry.get(&row.definition).cloned(), cached) {
+    let loaded = match (shared.registry.get(&row.definition), cached) {
         (None, _) => {
             let cause = format!("this worker has not registered {} v{}", row.definition.saga, row.definition.version);
             Err((Reason::DefinitionMissing, cause))

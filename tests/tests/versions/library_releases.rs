@@ -110,6 +110,23 @@ async fn after_a_rollback_the_runs_of_a_later_part_wait_and_a_person_is_told() {
     assert_eq!(outcome!(new), RunOutcome::Completed(()));
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_running_worker_continues_a_withdrawn_canary_only_if_it_makes_the_same_calls() {
+    use library::adds_a_check;
+    assert_ne!(first::order::DEFINITION.fingerprint(), adds_a_check::order::DEFINITION.fingerprint());
+    let harness = Harness::new();
+    let _stable = harness.worker().saga::<first::order>().start().await.unwrap();
+    let same = open(&harness, adds_a_check::order()).await;
+    let later = open(&harness, inserts_a_step::order()).await;
+    same.send(Go).await.unwrap();
+    later.send(Go).await.unwrap();
+    tokio::time::sleep(minutes(5)).await;
+    assert_eq!(harness.remote.sent(), ["hold", "screen", "hold", "ship"]);
+    assert_eq!(outcome!(same), RunOutcome::Completed(()));
+    assert!(harness.store.run(later.id()).await.unwrap().unwrap().quarantined.is_some());
+    assert_eq!(harness.store.workers().await.unwrap()[0].definitions.len(), 2);
+}
+
 pub mod v2 {
     use super::*;
 

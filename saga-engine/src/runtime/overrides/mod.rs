@@ -6,6 +6,7 @@ mod interned;
 mod rewrite;
 mod target;
 
+pub(crate) use earlier_timeouts::inherit_timeouts;
 pub(crate) use target::{Rejected, Target};
 
 use super::registry::{RegisteredSaga, Registry, asked};
