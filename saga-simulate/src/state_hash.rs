@@ -4,7 +4,7 @@
 //! IDs, absolute times and the history of settled steps.
 
 use super::context::Context;
-use super::record::{Call, Killed};
+use super::record::{Call, Killed, Rollout};
 use saga_engine::authoring::{CheckResult, FailureReport, StepErrorRecord};
 use saga_model::decide::Outcome;
 use saga_model::decide::once::{self, ClaimRecord};
@@ -190,7 +190,12 @@ impl StateHasher<'_> {
         unread.filter(|item| !run.inbox_taken.contains(&item.number)).for_each(|item| self.text(&item.body));
         run.held.iter().for_each(|held| self.payload(held));
         self.add((run.released, run.paused().is_some()));
-        if run.turn > 1 {
+        // The code that started a run determines its inputs, the answers of `since`, and the workers that can claim it.
+        let depends_on_starter = self.context.record().rollout != Rollout::None && run.ended().is_none();
+        if depends_on_starter {
+            self.add((run.version, run.fingerprint));
+        }
+        if run.turn > 1 || depends_on_starter {
             self.payload(&run.inputs);
         }
         if let Some(review) = run.open_review() {
