@@ -124,7 +124,7 @@ impl<'a> Fleet<'a> {
         let builder = builder.default_retry(self.setup.retries.of(saga_model::journal::Phase::Forward));
         let engine =
             builder.simulating_events(context.has_events).with_plain_store(context.store.clone()).start().await;
-        let engine = Arc::new(engine.map_err(|error| describe_build_error(&error))?);
+        let engine = Arc::new(engine.map_err(|error| describe_build_error(&error, generation))?);
         if context.has_events {
             let described = self.setup.described[generation as usize].get_or_init(|| engine.described());
             describe(&*context.store, described.clone()).await.map_err(|error| error.to_string())?;
@@ -135,9 +135,14 @@ impl<'a> Fleet<'a> {
     }
 }
 
-fn describe_build_error(error: &BuildError) -> String {
+fn describe_build_error(error: &BuildError, generation: Generation) -> String {
     // Users' tests compare the engine's advice, so it must stay.
     let advice = match error {
+        BuildError::ChildMissing { .. } if generation == Generation::Old => {
+            " to an engine. A simulation's old workers need a parent and a child of the same release: name them with \
+             `.deploy_from(..)` and `.old_child::<..>()`"
+                .to_owned()
+        }
         BuildError::ChildMissing { parent, child, version } => {
             let child = BuildError::type_of_child(parent, child, *version);
             format!(" to an engine, and `.child::<{child}>()` to a simulation")

@@ -453,11 +453,14 @@ impl Store for SimulatedStore {
                 self.context.chooser.wake_driver.notify_one();
             } else if request.reason != Reason::CrashLoop && matches!(result, Ok(Ok(()))) {
                 // Only a crash loop may quarantine a run: all journals are readable, and all sagas are registered.
+                let other_cause = match self.context.record().rollout {
+                    Rollout::None | Rollout::Before => "",
+                    _ => "; or the deploy has changed a call or a type that open runs depend on",
+                };
                 self.context.chooser.report_violation(match request.cause.split_once(": run the code that fits") {
-                    // The code has not changed, so the body must be nondeterministic.
                     Some((difference, _)) => format!(
                         "the run was quarantined, because its body behaved differently on replay: {difference}. The \
-                         body reads something that changes, like a counter or a setting: read that in a step"
+                         body reads something that changes, like a counter or a setting: read that in a step{other_cause}"
                     ),
                     None => format!("the run was quarantined: {}", request.cause),
                 });
