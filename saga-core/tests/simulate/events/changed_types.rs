@@ -1,12 +1,11 @@
 //! Deploys and rollbacks that change the type of a step's input and output.
 
-use saga_core::journal::Run;
-use saga_core::simulate::{World, explore};
-use saga_core::{PlainFailure, Saga, StepCx, UndoCx, saga, sleep, step, time::hours};
+use super::observe;
+use saga_core::simulate::{End, Explore, World, explore};
+use saga_core::{PlainFailure, RunsOn, Saga, StepCx, UndoCx, child, continue_as_new, saga, sleep, step, time::hours};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
 /// The distinct bodies that the service has received under each key.
 type Bodies = Mutex<BTreeMap<String, BTreeSet<String>>>;
@@ -43,6 +42,27 @@ macro_rules! release {
                 sleep(cx, hours(1)).await;
                 Err(PlainFailure::refused("sold out"))
             }
+
+            #[saga(version = 1, owner = "shop")]
+            pub async fn reservation(cx: &mut Saga, cart: Cart) -> Result<Cart, PlainFailure> {
+                Ok(hold(cx, &cart).await?.into_inner())
+            }
+
+            #[saga(version = 1, owner = "shop")]
+            pub async fn checkout(cx: &mut Saga) -> Result<(), PlainFailure> {
+                child(cx, reservation(Cart::default())).await?;
+                Err(PlainFailure::refused("sold out"))
+            }
+
+            #[saga(version = 1, owner = "shop")]
+            pub async fn preorder(cx: &mut Saga, cart: Cart, is_due: bool) -> Result<(), PlainFailure> {
+                if is_due {
+                    hold(cx, &cart).await?;
+                    return Err(PlainFailure::refused("sold out"));
+                }
+                sleep(cx, hours(1)).await;
+                continue_as_new(cx, preorder(cart, true)).await
+            }
         }
     };
 }
@@ -50,23 +70,37 @@ macro_rules! release {
 release!(old { cents: u64 });
 release!(new { cents: u64, coupon: Option<String> });
 
-fn has_warned(run: &Run) -> bool {
-    run.reviews.iter().any(|review| review.last.code.as_deref() == Some("type_changed"))
+/// Returns the saga and turn of the first run with a `type_changed` review, and the review's reason.
+fn warning(end: &End) -> Option<(String, u64, &'static str)> {
+    let review = end.run.reviews.iter().find(|review| review.last.code.as_deref() == Some("type_changed"));
+    let own = review.map(|review| (end.run.saga.to_string(), end.run.turn, review.reason.name()));
+    own.or_else(|| end.children.iter().find_map(warning))
+}
+
+/// Also asserts that a deploy came between two attempts of this run's step, and between two of its undo.
+#[track_caller]
+fn assert_no_silent_change<S: RunsOn<World>>(deploy: Explore<S, World>, saga: &str, turn: u64) {
+    let deploy = deploy.faults(1).check("a key has one request", |end| {
+        warning(end).is_some() || end.world.state::<Bodies>().lock().unwrap().values().all(|sent| sent.len() == 1)
+    });
+    let expected = ["unknown_outcome", "undo_failed"].map(|reason| (saga.to_owned(), turn, reason));
+    assert_eq!(observe(deploy, warning).1, expected.into());
 }
 
 #[test]
 fn no_deploy_changes_a_request_under_its_key_unless_an_operator_was_warned() {
-    let was_held = Arc::new(AtomicBool::new(false));
-    let seen = was_held.clone();
-    explore(|| new::order(new::Cart::default()))
-        .environment(World::clone)
-        .deploy_from(|| old::order(old::Cart::default()))
-        .faults(1)
-        .check("a key has one request", move |end| {
-            seen.fetch_or(has_warned(&end.run), Ordering::Relaxed);
-            has_warned(&end.run) || end.world.state::<Bodies>().lock().unwrap().values().all(|sent| sent.len() == 1)
-        })
-        .run()
-        .unwrap_or_else(|found| panic!("{found}"));
-    assert!(was_held.load(Ordering::Relaxed), "no deploy came between two attempts");
+    let order = explore(|| new::order(new::Cart::default())).environment(World::clone);
+    assert_no_silent_change(order.deploy_from(|| old::order(old::Cart::default())), "order", 1);
+}
+
+#[test]
+fn no_deploy_silently_changes_a_request_of_a_child() {
+    let checkout = explore(new::checkout).environment(World::clone).child::<new::reservation>().events(0);
+    assert_no_silent_change(checkout.deploy_from(old::checkout).old_child::<old::reservation>(), "reservation", 1);
+}
+
+#[test]
+fn no_deploy_silently_changes_a_request_of_a_later_turn() {
+    let preorder = explore(|| new::preorder(new::Cart::default(), false)).environment(World::clone).events(0);
+    assert_no_silent_change(preorder.deploy_from(|| old::preorder(old::Cart::default(), false)), "preorder", 2);
 }

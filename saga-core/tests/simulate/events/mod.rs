@@ -6,7 +6,9 @@ mod changed_types;
 mod competition;
 mod deploys;
 mod disconnects;
+mod divergences;
 mod exploration;
+mod part_releases;
 mod pauses;
 mod reports;
 mod rewinds;
@@ -14,9 +16,21 @@ mod shortcuts;
 mod signals;
 mod takeovers;
 
-use saga_core::simulate::Summary;
-use saga_core::{PlainFailure, Saga, Signal, StepCx, StepOutput, UndoCx, child, saga, signal, step};
+use saga_core::simulate::{End, Explore, Summary, World};
+use saga_core::{PlainFailure, RunsOn, Saga, Signal, StepCx, StepOutput, UndoCx, child, saga, signal, step};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// Runs a simulation that must pass, and collects the values that `read` finds at the ends of its schedules.
+#[track_caller]
+fn observe<S: RunsOn<World>, T: Ord + Send + 'static>(
+    simulation: Explore<S, World>,
+    read: impl Fn(&End) -> Option<T> + Send + Sync + 'static,
+) -> (Summary, BTreeSet<T>) {
+    let (sender, receiver) = std::sync::mpsc::channel();
+    let summary = simulation.check("the end is observed", move |end| sender.send(read(end)).is_ok()).prove();
+    (summary, receiver.try_iter().flatten().collect())
+}
 
 #[track_caller]
 fn assert_simulated(summary: &Summary, events: &[&str]) {
