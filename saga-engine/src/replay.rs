@@ -7,8 +7,10 @@ use crate::storage::codec;
 use crate::storage::encoding::{Encoding, PayloadCodec};
 use saga_model::decide::{BodyState, Next, check_open_call, recorded_answer};
 use saga_model::definition::PartVersions;
+use saga_model::definition::notes::SinceCalls;
 use saga_model::journal::Run;
 use saga_store::ExportedRun;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::marker::PhantomData;
 
@@ -97,7 +99,8 @@ impl<S: SagaType> Replay<'_, S> {
         if known.version != run.version || known.fingerprint() == run.fingerprint {
             return replayed;
         }
-        if !combinations(current).into_iter().any(|parts| Self::replay_with(&run, parts).is_ok()) {
+        let explains = |parts| Self::replay_with(&run, parts).is_ok();
+        if replayed.is_err() && !earlier_combinations(current, &S::SINCE).into_iter().any(explains) {
             return replayed;
         }
         if run.version == S::DEFINITION.version && !self.allows_revisions {
@@ -144,13 +147,26 @@ impl<S: SagaType> Replay<'_, S> {
     }
 }
 
-/// Returns every choice of versions up to these.
-fn combinations(highest: PartVersions) -> Vec<PartVersions> {
-    let mut all = vec![PartVersions::new()];
-    for (part, highest) in highest {
-        let extend =
-            |others: &PartVersions, version| others.clone().into_iter().chain([(part.clone(), version)]).collect();
-        all = (1..=highest).flat_map(|version| all.iter().map(move |others| extend(others, version))).collect();
+/// Returns one choice of versions below `current` for each other way in which the body's `since` calls can be answered.
+fn earlier_combinations(current: PartVersions, body: &SinceCalls) -> Vec<PartVersions> {
+    let mut all = vec![current.clone()];
+    for (part, highest) in current {
+        let others = all.clone();
+        for added_in in since_numbers(body, &part, false).into_iter().filter(|number| (2..=highest).contains(number)) {
+            let lowered =
+                |parts: &PartVersions| parts.clone().into_iter().chain([(part.clone(), added_in - 1)]).collect();
+            all.extend(others.iter().map(lowered));
+        }
     }
-    all
+    all.split_off(1)
+}
+
+/// Returns the numbers that `since` compares with the version of `part`. Unlike the guards of a revision, they include
+/// those that only choose a value.
+fn since_numbers(body: &SinceCalls, part: &str, is_inside: bool) -> BTreeSet<u32> {
+    if let Some((name, _, body)) = body.versioned {
+        return since_numbers(body, part, name == part);
+    }
+    let nested = body.parts.iter().flat_map(|nested| since_numbers(nested, part, is_inside));
+    body.own.iter().copied().filter(|_| is_inside).chain(nested).collect()
 }

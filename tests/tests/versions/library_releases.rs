@@ -2,16 +2,19 @@
 
 use super::library::{self, first, inserts_a_step, replaces_a_step};
 use crate::fixtures::FakeRemote;
-use crate::harness::{Failed, Go, Harness, charge, let_workers_run, outcome, ship};
+use crate::harness::{Failed, Go, Harness, assert_done, charge, let_workers_run, outcome, ship};
 use saga_core::operator::Role;
 use saga_core::simulate::explore;
 use saga_core::store::{RunFilter, Store};
 use saga_core::testing::body;
 use saga_core::time::{millis, minutes, seconds};
-use saga_core::{Awaits, Client, Handle, RunOutcome, RunsOn, Saga, SagaType, Start, replay, saga, signal};
+use saga_core::{
+    Awaits, CallNumber, Client, Handle, RunOutcome, RunsOn, Saga, SagaType, Start, part, replay, saga, signal, since,
+};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Leaves a run of this code waiting inside the part.
-async fn open<S: RunsOn<FakeRemote>>(harness: &Harness, start: Start<S>) -> Handle<S> {
+pub(super) async fn open<S: RunsOn<FakeRemote>>(harness: &Harness, start: Start<S>) -> Handle<S> {
     let engine = harness.worker().saga::<S>().start().await.unwrap();
     let run = engine.start(start).await.unwrap();
     let_workers_run().await;
@@ -19,7 +22,7 @@ async fn open<S: RunsOn<FakeRemote>>(harness: &Harness, start: Start<S>) -> Hand
     run
 }
 
-async fn finish<S: SagaType<Output = (), Error = Failed> + Awaits<Go>>(run: &Handle<S>) {
+pub(super) async fn finish<S: SagaType<Output = (), Error = Failed> + Awaits<Go>>(run: &Handle<S>) {
     run.send(Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }
@@ -72,6 +75,21 @@ async fn each_run_keeps_its_version_of_the_part_over_three_releases() {
     let _engine = harness.worker().saga::<replaces_a_step::order>().start().await.unwrap();
     tokio::join!(finish(&one), finish(&two), finish(&three));
     assert_eq!(harness.remote.sent(), ["hold", "screen", "hold", "screen", "charge", "ship", "ship", "ship"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rewound_run_repeats_the_calls_of_its_own_release() {
+    let harness = Harness::new();
+    let (one, two) = (open(&harness, first::order()).await, open(&harness, inserts_a_step::order()).await);
+    let _engine = harness.worker().saga::<replaces_a_step::order>().start().await.unwrap();
+    for (run, expected) in [(one.id(), &["void", "hold"][..]), (two.id(), &["void", "screen", "hold"])] {
+        let before = harness.remote.sent().len();
+        let preview = harness.anna().preview_rewind(run, CallNumber(0)).await.unwrap();
+        assert_done(harness.anna().rewind(&preview, "the wrong card").await.unwrap());
+        let_workers_run().await;
+        assert_eq!(harness.remote.sent()[before..], *expected);
+    }
+    tokio::join!(finish(&one), finish(&two));
 }
 
 #[tokio::test(start_paused = true)]
@@ -208,16 +226,47 @@ fn the_simulator_plays_the_deploy_and_the_rollback_of_a_release() {
     simulation.signal(Go).faults(0).events(2).prove();
 }
 
+async fn export(harness: &Harness) -> String {
+    let admin = harness.person("ada", Role::Admin);
+    let runs = admin.export(RunFilter::default(), "before a deploy").await.unwrap().unwrap().next(9).await.unwrap();
+    runs.iter().map(|run| run.to_line().unwrap() + "\n").collect()
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_replay_covers_the_runs_of_earlier_releases() {
     let harness = Harness::new();
     let _runs = (open(&harness, first::order()).await, open(&harness, inserts_a_step::order()).await);
-    let admin = harness.person("ada", Role::Admin);
-    let runs = admin.export(RunFilter::default(), "before a deploy").await.unwrap().unwrap().next(9).await.unwrap();
-    let lines: String = runs.iter().map(|run| run.to_line().unwrap() + "\n").collect();
+    let lines = export(&harness).await;
     assert!(replay::<replaces_a_step::order>(&lines).run().unwrap_err().to_string().contains("`.other_revisions()`"));
     assert_eq!(replay::<replaces_a_step::order>(&lines).other_revisions().run(), Ok(2));
     assert_eq!(replay::<first::order>(&lines).other_revisions().run().unwrap_err().misfits.len(), 1);
+}
+
+static REPLAYS: AtomicUsize = AtomicUsize::new(0);
+
+fn count_replay() {
+    REPLAYS.fetch_add(1, Ordering::Relaxed);
+}
+
+#[part(version = 90, parts(inserts_a_step::secure))]
+async fn surcharge(cx: &mut Saga) -> Result<(), Failed> {
+    let is_raised = since(cx, 40).await;
+    inserts_a_step::secure(cx, if is_raised { 600 } else { 500 }).await
+}
+
+#[saga(version = 1, owner = "shop", name = "order", parts(surcharge))]
+pub async fn counted(cx: &mut Saga) -> Result<(), Failed> {
+    count_replay();
+    surcharge(cx).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replay_tries_each_combination_of_answers_once() {
+    let harness = Harness::new();
+    let _runs = (open(&harness, first::order()).await, open(&harness, replaces_a_step::order()).await);
+    // The first run needs the last of the four combinations, and none explains the second.
+    let error = replay::<counted>(&export(&harness).await).other_revisions().run().unwrap_err();
+    assert_eq!((error.misfits.len(), REPLAYS.load(Ordering::Relaxed)), (1, 8), "{error}");
 }
 
 #[test]
