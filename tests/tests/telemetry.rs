@@ -114,6 +114,56 @@ async fn spans_contain_ids_and_errors_but_no_payloads() {
     assert!(!charging.contains("otel.name"), "{charging}");
 }
 
+macro_rules! report {
+    ($module:ident, $version:literal, $source:item) => {
+        pub mod $module {
+            use saga_core::{PlainFailure, Saga, StepCx, saga, sleep, step, time::days};
+
+            $source
+
+            #[step(read_only, idempotent)]
+            pub async fn read(_cx: &StepCx<Source>) -> Result<(), PlainFailure> {
+                Ok(())
+            }
+
+            #[saga(version = $version, owner = "checkout")]
+            pub async fn report(cx: &mut Saga) -> Result<(), PlainFailure> {
+                sleep(cx, days(1)).await;
+                read(cx).await?;
+                Ok(())
+            }
+        }
+    };
+}
+report!(sales, 1, pub struct Source;);
+report!(later_sales, 2, use super::sales::Source;);
+report!(stock, 3, pub struct Source;);
+
+#[derive(saga_core::Environment)]
+struct Sources {
+    sales: sales::Source,
+    stock: stock::Source,
+}
+
+#[tokio::test]
+async fn versions_that_act_on_different_environments_log_a_warning() {
+    let (log, store) = (&*LOG, Arc::new(MemoryStore::default()));
+    let worker = || Engine::builder(store.clone(), Sources { sales: sales::Source, stock: stock::Source });
+    let is_warning = |line: &&str| line.contains("WARN") && line.contains("count as versions of one saga");
+    let warnings = || Vec::from_iter(log.text().lines().filter(is_warning).map(str::to_owned));
+
+    let related = worker().saga::<sales::report>().saga::<later_sales::report>().start().await.unwrap();
+    related.start(sales::report()).await.unwrap();
+    worker().saga::<stock::report>().moved_from(concat!(module_path!(), "::sales::report")).start().await.unwrap();
+    assert_eq!(warnings(), [""; 0]);
+
+    // The first worker finds the other version in the store, and the second has both.
+    worker().saga::<stock::report>().start().await.unwrap();
+    worker().saga::<stock::report>().saga::<sales::report>().start().await.unwrap();
+    let names_both = |line: &String| line.contains("::stock::report") && line.contains("::sales::report");
+    assert_eq!(Vec::from_iter(warnings().iter().map(names_both)), [true; 2], "{:?}", warnings());
+}
+
 macro_rules! mailing {
     ($module:ident, $($once:tt)*) => {
         pub mod $module {

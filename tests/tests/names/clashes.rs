@@ -159,3 +159,36 @@ async fn a_later_version_continues_only_its_own_predecessor() {
     assert_names(worker(&harness).saga::<us::payment>().start().await, PAYMENTS);
     engine.start(eu::payment()).await.unwrap();
 }
+
+/// Makes the calls of `eu::payment`, but has another fingerprint and another environment.
+#[saga(version = 1, owner = "payments", name = "payment", parts(us::approval))]
+pub async fn revised(cx: &mut Saga) -> Result<String, PlainFailure> {
+    us::approval(cx).await?;
+    let region = us::charge(cx).await?.into_inner();
+    if region.is_empty() {
+        return Ok("unknown".to_owned());
+    }
+    Ok(region)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_revision_with_other_environments_takes_over_only_if_it_has_moved() {
+    let harness = Harness::new();
+    let old = worker(&harness).saga::<eu::payment>().start().await.unwrap();
+    let run = old.start(eu::payment()).await.unwrap();
+    let_workers_run().await;
+    assert!(old.stop(seconds(1)).await);
+    let path = concat!(module_path!(), "::eu::payment");
+    let refused = worker(&harness).saga::<revised>().start().await.unwrap_err().to_string();
+    assert!(refused.contains("other environments") && refused.contains(&format!(".moved_from({path:?})")), "{refused}");
+
+    let new = worker(&harness).saga::<revised>().moved_from(path).start().await.unwrap();
+    let later = new.start(revised()).await.unwrap();
+    run.send(eu::Approved).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed("us".to_owned()));
+    assert!(new.stop(seconds(1)).await);
+
+    let _rolled_back = worker(&harness).saga::<eu::payment>().start().await.unwrap();
+    later.send(us::Approved).await.unwrap();
+    assert_eq!(outcome!(later), RunOutcome::Completed("eu".to_owned()));
+}

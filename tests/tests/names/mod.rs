@@ -2,3 +2,4 @@
 
 pub mod clashes;
 pub mod declared;
+pub mod operators;
