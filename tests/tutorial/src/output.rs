@@ -38,6 +38,7 @@ fn matches(shown: &str, printed: &str) -> bool {
 pub(crate) fn is_progress(line: &str) -> bool {
     let verbs = ["Blocking", "Compiling", "Downloaded", "Downloading", "Finished", "Running", "Updating"];
     verbs.iter().any(|verb| line.starts_with(&format!("{verb:>12} ")))
+        || line.ends_with("has been running for over 60 seconds")
 }
 
 #[cfg(test)]
