@@ -19,6 +19,7 @@ pub(crate) struct Browser {
 impl Browser {
     pub(crate) async fn open() -> Result<Browser> {
         let (driver, launched) = launch().await;
+        driver.cdp().send_raw("Emulation.setScrollbarsHidden", json!({"hidden": true})).await?;
         let browser = Browser { driver, _launched: launched };
         browser.set_height(900).await?;
         Ok(browser)

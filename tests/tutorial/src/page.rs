@@ -91,7 +91,7 @@ fn captioned<'a>(
 fn gesture(item: &str) -> Option<Gesture<'_>> {
     if let Some(url) = between(item, "Open <", ">.") {
         Some(Gesture::Open { url })
-    } else if let Some(label) = between(item, "Click **", "**.") {
+    } else if let Some((label, _)) = item.strip_prefix("Click **").and_then(|rest| rest.split_once("**")) {
         Some(Gesture::Click { label })
     } else if let Some(text) = between(item, "Check that the page shows **", "**.") {
         Some(Gesture::See { text })
