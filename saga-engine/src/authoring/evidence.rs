@@ -2,8 +2,7 @@
 
 use super::inputs::{InputReader, InputWriter};
 use super::step::Step;
-use saga_model::exchange::{DecodeError, EncodeError};
-use saga_model::journaled::Journaled;
+use saga_model::exchange::{DecodeError, EncodeError, Reread};
 use saga_model::payload::decoded;
 use saga_model::run::{CallNumber, RunId};
 use serde::{Deserialize, Serialize};
@@ -124,7 +123,7 @@ impl InputReader<'_> {
         let (_, payload) =
             self.evidence.iter().find(|(known, _)| *known == call).ok_or(DecodeError::NoEvidence { name, call })?;
         let output = payload.read::<S::Output>().map_err(|source| DecodeError::Input { name, source })?;
-        self.note(name, payload.bytes(), &|| output.value_tree());
+        self.note(name, &|| Reread::of::<S::Output>(payload));
         Ok(recorded(self.run, call, output))
     }
 }

@@ -155,41 +155,36 @@ impl<'a> InputReader<'a> {
         // A `&str`, or a parameter that only another version has, is compared as JSON.
         for Member { name, text, .. } in &reader.members {
             if values.iter().all(|(typed, _)| typed != name) {
-                let json = text.get().as_bytes();
-                values.push((name.to_string(), Reread::new(json, ValueTree::untyped(json))));
+                let untyped = Reread::new(text.get().as_bytes(), |json| Some(ValueTree::untyped(json)))?;
+                values.push((name.to_string(), untyped));
             }
         }
         Some(Reread::named(values))
     }
 
-    /// Passes on a deserialized input, and collects its tree during [`InputReader::reread`].
-    fn noted<T>(&self, name: &'static str, value: T, tree: fn(&T) -> Option<ValueTree>) -> T {
-        if self.values.is_some()
-            && let Ok(member) = self.member(name)
-        {
-            self.note(name, member.text.get().as_bytes(), &|| tree(&value));
+    /// Collects an input during [`InputReader::reread`].
+    pub(super) fn note(&self, name: &str, reread: &dyn Fn() -> Option<Reread>) {
+        if let Some(values) = self.values {
+            values.lock().extend(reread().map(|value| (name.to_owned(), value)));
         }
-        value
     }
 
-    /// Collects the tree of the value that was deserialized from `json`, during [`InputReader::reread`].
-    pub(super) fn note(&self, name: &str, json: &[u8], tree: &dyn Fn() -> Option<ValueTree>) {
-        if let Some(values) = self.values
-            && let Some(tree) = tree()
-        {
-            values.lock().push((name.to_owned(), Reread::new(json, tree)));
-        }
+    fn note_member(&self, name: &'static str, read: fn(&[u8]) -> Option<ValueTree>) {
+        self.note(name, &|| Reread::new(self.member(name).ok()?.text.get().as_bytes(), read));
     }
 
     /// Deserializes an input that is one value.
     pub(super) fn value<T: Journaled>(&self, name: &'static str) -> Result<T, DecodeError> {
-        Ok(self.noted(name, self.deserialize(name, T::recall)?, T::value_tree))
+        self.note_member(name, |json| T::recall(json).ok()?.value_tree());
+        self.deserialize(name, T::recall)
     }
 
     /// Deserializes an input that is a slice.
     pub(super) fn items<T: Journaled>(&self, name: &'static str) -> Result<Vec<T>, DecodeError> {
-        let tree = |items: &Vec<T>| items.iter().map(T::value_tree).collect::<Option<_>>().map(ValueTree::List);
-        Ok(self.noted(name, self.deserialize(name, T::recall_items)?, tree))
+        self.note_member(name, |json| {
+            T::recall_items(json).ok()?.iter().map(T::value_tree).collect::<Option<_>>().map(ValueTree::List)
+        });
+        self.deserialize(name, T::recall_items)
     }
 
     fn member(&self, name: &'static str) -> Result<&Member<'a>, DecodeError> {

@@ -2,7 +2,7 @@
 
 use super::codec::cipher;
 use super::releases::{
-    Service, Site, defaulted, first, random, regional, renamed, reversing, seated, second, skipping, strict,
+    Service, Site, defaulted, first, random, regional, renamed, reversing, seated, second, skipping, strict, zoned,
 };
 use crate::harness::{Go, Harness, assert_done, let_workers_run};
 use saga_core::blobs::{Blobs, MemoryBlobs};
@@ -369,4 +369,20 @@ async fn an_undo_waits_for_a_person_if_a_variant_or_a_map_key_is_lost() {
         let _ = order.run.cancel("anna", "test").await.unwrap();
         order.review(Reason::UndoFailed, field).await;
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_dropped_value_that_equals_a_new_default_is_not_taken_for_a_rename() {
+    let mut order = Deployment::start(zoned::worker, zoned::order(zoned::Cart::default()), "").await;
+    order.deploy(defaulted::worker).await;
+    let _ = order.run.cancel("anna", "test").await.unwrap();
+    order.review(Reason::UndoFailed, "drops the recorded value of `cart.zone`").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_effect_is_undone_if_the_service_refuses_a_set_in_another_order() {
+    let order = Deployment::start(second::worker, second::order(with_set()), "hold").await;
+    order.site.service.compare_bodies();
+    order.assert_state(State::Refused).await;
+    assert_eq!((order.sent("hold"), order.sent("unhold")), (1, 1));
 }

@@ -20,6 +20,7 @@ struct Requests {
     unanswered: Option<&'static str>,
     keys: BTreeMap<&'static str, String>,
     is_empty: bool,
+    compares_bodies: bool,
 }
 
 impl Service {
@@ -31,6 +32,11 @@ impl Service {
     /// Sets whether lookups find nothing.
     pub fn set_empty(&self, is_empty: bool) {
         self.0.lock().unwrap().is_empty = is_empty;
+    }
+
+    /// Refuses a repeated request that has another body, as Stripe does.
+    pub fn compare_bodies(&self) {
+        self.0.lock().unwrap().compares_bodies = true;
     }
 
     pub fn bodies(&self, name: &str) -> Vec<String> {
@@ -53,7 +59,11 @@ impl Service {
     fn send(&self, name: &'static str, key: &str, body: &impl Serialize) -> Result<(), PlainFailure> {
         let mut requests = self.0.lock().unwrap();
         requests.keys.insert(name, key.to_owned());
-        requests.seen.push((name, serde_json::to_string(body).unwrap()));
+        let body = serde_json::to_string(body).unwrap();
+        if requests.compares_bodies && requests.seen.iter().any(|seen| seen.0 == name && seen.1 != body) {
+            return Err(PlainFailure::refused("the key was used with another body"));
+        }
+        requests.seen.push((name, body));
         requests.unanswered.take_if(|lost| *lost == name).map_or(Ok(()), |_| Err(PlainFailure::unknown("no reply")))
     }
 }
@@ -170,6 +180,7 @@ fn prepared<T: std::any::Any>(mut cart: T) -> T {
 }
 
 release!(defaulted { pub cents: u64, pub lines: Vec<u8>, #[serde(default)] pub shard: u8 });
+release!(zoned { pub cents: u64, pub lines: Vec<u8>, pub zone: u8 });
 release!(random { pub cents: u64, pub lines: Vec<u8>, #[serde(default = "fresh_id")] pub id: String });
 release!(seated { pub cents: u64, pub lines: Vec<u8>, pub seats: BTreeMap<String, Option<u8>>, pub region: String });
 release!(regional { pub cents: u64, pub lines: Vec<u8>, pub region: Region });

@@ -1,5 +1,6 @@
 //! A journaled value beside the value that the current type reads from it.
 
+mod ignored;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "test code")]
 mod tests;
@@ -34,6 +35,8 @@ pub struct Reread {
     recorded: ValueTree,
     /// The value that the user's code receives.
     pub(crate) current: ValueTree,
+    /// The paths of recorded fields that the current type is known to ignore.
+    ignored: Vec<Vec<String>>,
 }
 
 impl fmt::Debug for Reread {
@@ -44,24 +47,34 @@ impl fmt::Debug for Reread {
 }
 
 impl Reread {
-    /// Pairs JSON with the value that was deserialized from it.
-    pub fn new(recorded: &[u8], current: ValueTree) -> Reread {
+    /// Pairs JSON with the value that `read` deserializes from it, if any.
+    pub fn new(json: &[u8], read: fn(&[u8]) -> Option<ValueTree>) -> Option<Reread> {
+        let read = |json: &[u8]| catch_panic(|| read(json))?;
         // A key that the type has dropped was a field: a map keeps all its keys.
-        Reread { recorded: ValueTree::parse(&String::from_utf8_lossy(recorded), Key::Field, 0), current }
+        let (recorded, current) = (ValueTree::parse(&String::from_utf8_lossy(json), Key::Field, 0), read(json)?);
+        let mut ignored = Vec::new();
+        if current.difference(&recorded).is_some() {
+            let known = Contents::of(&current).keys;
+            let missing = Contents::of(&recorded).keys.into_keys().filter(|path| !known.contains_key(path));
+            ignored = ignored::fields(&recorded, missing.collect(), |json| read(json).as_ref() == Some(&current));
+        }
+        Some(Reread { recorded, current, ignored })
     }
 
     /// Reads a payload as a `T`, if it is one.
     pub fn of<T: Journaled>(payload: &Payload) -> Option<Reread> {
-        Some(Reread::new(payload.bytes(), catch_panic(|| payload.read::<T>().ok()?.value_tree())??))
+        Reread::new(payload.plain().ok()?, |json| T::recall(json).ok()?.value_tree())
     }
 
     /// Combines named values, such as the inputs of a call.
     pub fn named(values: impl IntoIterator<Item = (String, Reread)>) -> Reread {
-        let split = |(name, value): (String, Reread)| {
-            ((name.clone(), (Key::Field, value.recorded)), (name, (Key::Field, value.current)))
-        };
-        let (recorded, current) = values.into_iter().map(split).unzip();
-        Reread { recorded: ValueTree::Object(recorded), current: ValueTree::Object(current) }
+        let (mut recorded, mut current, mut ignored) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+        for (name, value) in values {
+            ignored.extend(value.ignored.into_iter().map(|path| [vec![name.clone()], path].concat()));
+            recorded.insert(name.clone(), (Key::Field, value.recorded));
+            current.insert(name, (Key::Field, value.current));
+        }
+        Reread { recorded: ValueTree::Object(recorded), current: ValueTree::Object(current), ignored }
     }
 
     /// Returns whether two payloads are equal, or `read` reads the same value from both.
@@ -94,7 +107,11 @@ impl Reread {
         let mut renamed: BTreeMap<&str, usize> = BTreeMap::new();
         current.missing_in(&recorded).for_each(|(_, value)| *renamed.entry(value).or_default() += 1);
         let mut take_renamed = |value| renamed.get_mut(value).filter(|left| **left > 0).map(|left| *left -= 1);
-        let (path, _) = recorded.missing_in(&current).find(|(_, value)| take_renamed(*value).is_none())?;
+        let is_ignored = |path: &[&str]| {
+            self.ignored.iter().any(|field| path.get(..field.len()).is_some_and(|start| field == start))
+        };
+        let (path, _) =
+            recorded.missing_in(&current).find(|(path, value)| is_ignored(path) || take_renamed(*value).is_none())?;
         let mut text = String::new();
         for (index, name) in path.iter().enumerate() {
             let key = current.keys.get(&path[..=index]);

@@ -43,6 +43,10 @@ fn read<T: Journaled>(json: &str) -> Reread {
     Reread::of::<T>(&Payload::from_bytes(json.as_bytes())).unwrap()
 }
 
+fn round_trip<T: Journaled>(value: &T) -> Reread {
+    Reread::of::<T>(&value.journal().unwrap()).unwrap()
+}
+
 fn difference(left: &str, right: &str) -> Option<String> {
     read::<Cart>(left).current.difference(&read::<Cart>(right).current)
 }
@@ -82,7 +86,7 @@ fn a_value_that_its_own_type_wrote_is_unchanged() {
         Cart { routes: (0..9).map(|stop| vec![9, stop]).collect(), ..Cart::default() },
         RawValue::from_string(r#"{ "a": "\u00e9" }"#.to_owned()).unwrap(),
     );
-    let reread = Reread::new(value.journal().unwrap().bytes(), value.value_tree().unwrap());
+    let reread = round_trip(&value);
     assert_eq!((reread.changed_field(), reread.dropped_field()), (None, None));
 }
 
@@ -92,6 +96,10 @@ fn only_a_field_with_a_value_and_without_a_new_name_counts_as_dropped() {
         (r#"{"cents":5,"coupon":null,"notes":[]}"#, None),
         (r#"{"total":5,"gift":false}"#, Some("gift")),
         (r#"{"payment":{"Credit":{"digits":1}}}"#, None),
+        (r#"{"cents":0}"#, None),
+        (r#"{"shard":0}"#, Some("shard")),
+        (r#"{"lines":[{"count":1},{"shard":0}]}"#, Some("lines.shard")),
+        (r#"{"by_card":{"a\"":{"origin":{"shard":0}}}}"#, Some("by_card.*.origin")),
         (r#"{"total":5,"tip":5}"#, Some("tip")),
         (r#"{"cents":5,"tip":5}"#, Some("tip")),
         (r#"{"by_card":{"4242":{"limits":{"anna":1}}}}"#, Some("by_card.*.limits")),

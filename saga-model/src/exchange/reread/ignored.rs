@@ -1,0 +1,43 @@
+//! Tells a field that a type ignores from one that it reads under another name.
+//!
+//! The values cannot show that: a removed `false` beside a new field that defaults to `false` looks like a rename. So
+//! the field gets another value, and is ignored if the result stays the same. Unlike a deserializer that reports unknown
+//! fields, this also works through `flatten` and tagged enums.
+
+use crate::value_tree::ValueTree;
+
+/// Each probe deserializes the whole value, and a large map has a path for each of its entries.
+const MAX_PROBES: usize = 64;
+
+/// JSON that a type either rejects, or reads as another value.
+const REPLACEMENT: &str = r#"[[{"":0}]]"#;
+
+/// Returns the candidates whose value does not matter to `reads_same`. The outermost ones are tried first.
+pub(super) fn fields(
+    recorded: &ValueTree,
+    mut candidates: Vec<Vec<&str>>,
+    reads_same: impl Fn(&[u8]) -> bool,
+) -> Vec<Vec<String>> {
+    candidates.sort_by_key(Vec::len);
+    candidates.truncate(MAX_PROBES);
+    candidates.retain(|path| reads_same(json(recorded, Some(path)).as_bytes()));
+    candidates.into_iter().map(|path| path.into_iter().map(str::to_owned).collect()).collect()
+}
+
+/// Serializes the tree, with the replacement at the given path in every list item.
+fn json(tree: &ValueTree, replaced: Option<&[&str]>) -> String {
+    match tree {
+        _ if matches!(replaced, Some([])) => REPLACEMENT.to_owned(),
+        ValueTree::Scalar(text) => text.clone(),
+        ValueTree::List(items) | ValueTree::Set(items) => {
+            format!("[{}]", Vec::from_iter(items.iter().map(|item| json(item, replaced))).join(","))
+        }
+        ValueTree::Object(members) => {
+            let members = members.iter().map(|(name, (_, value))| {
+                let inner = replaced.and_then(|path| path.strip_prefix(&[name.as_str()]));
+                format!("{}:{}", serde_json::Value::from(name.as_str()), json(value, inner))
+            });
+            format!("{{{}}}", Vec::from_iter(members).join(","))
+        }
+    }
+}
