@@ -72,6 +72,44 @@ async fn declaring_an_ambiguous_schedule_logs_a_warning() {
     assert!(log.text().lines().any(is_warning), "{}", log.text());
 }
 
+macro_rules! checkout {
+    ($release:ident { $($fields:tt)* }) => {
+        pub mod $release {
+            use super::*;
+
+            #[derive(Debug, Serialize, Deserialize)]
+            pub struct Cart { $($fields)* }
+
+            #[step(read_only, idempotent)]
+            pub async fn price(_cx: &StepCx, cart: Cart) -> Result<Cart, CardError> {
+                Ok(cart)
+            }
+
+            #[saga(version = 1, owner = "checkout")]
+            pub async fn checkout(cx: &mut Saga, cart: Cart) -> Result<(), StepError<CardError>> {
+                let _ = price(cx, cart).await?;
+                saga_core::sleep(cx, saga_core::time::seconds(2)).await;
+                Ok(())
+            }
+        }
+    };
+}
+
+checkout!(with_coupon { pub coupon: u32 });
+checkout!(without_coupon {});
+
+#[tokio::test]
+async fn a_run_that_continues_without_a_recorded_value_logs_its_field() {
+    let (log, store) = (&*LOG, Arc::new(MemoryStore::default()));
+    let engine = Engine::builder(store.clone(), ()).saga::<with_coupon::checkout>().start().await.unwrap();
+    let run = engine.start(with_coupon::checkout(with_coupon::Cart { coupon: 7 })).await.unwrap();
+    engine.stop(saga_core::time::seconds(10)).await;
+    let _engine = Engine::builder(store, ()).saga::<without_coupon::checkout>().start().await.unwrap();
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
+    let is_warning = |line: &str| ["WARN", "cart.coupon", &run.id().to_string()].iter().all(|part| line.contains(part));
+    assert!(log.text().lines().any(is_warning), "{}", log.text());
+}
+
 #[tokio::test]
 async fn spans_contain_ids_and_errors_but_no_payloads() {
     let log = &*LOG;
