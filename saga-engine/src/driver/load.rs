@@ -7,6 +7,7 @@ use super::inbox::Inbox;
 use super::journal_buffer::JournalBuffer;
 use super::{PendingCreate, RunDriver, Stop};
 use crate::runtime::leases::HeldLease;
+use crate::runtime::overrides::inherit_timeouts;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
@@ -94,6 +95,17 @@ impl RunDriver {
             // until its lease ends.
             _ => shared.store.workers().await?.into_iter().find(|row| row.worker.0 == sender).map(|row| row.until),
         };
+        Ok(())
+    }
+
+    /// Allows for the timeouts of the workers that started after this one, if they may have sent an unanswered attempt.
+    pub(crate) async fn note_raised_timeouts(&mut self, shared: &Shared) -> Result<(), LoadError> {
+        if (self.run.is_attempting() || self.run.unanswered().next().is_some())
+            && !shared.random.is_simulated()
+            && let Some(description) = shared.store.described(&self.registered.row).await?
+        {
+            inherit_timeouts(&mut self.registered, &description, shared.clock.now());
+        }
         Ok(())
     }
 

@@ -189,6 +189,21 @@ async fn a_removed_timeout_counts_until_its_requests_have_ended() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_running_worker_allows_for_a_timeout_that_a_later_worker_has_raised() {
+    let harness = Harness::new();
+    harness.remote.script("pay", &[Act::Late(minutes(4)), Act::LoseRequest]);
+    let _old = worker(&harness).start().await.unwrap();
+    let new = worker(&harness).step_policy::<pay>(|policy| policy.timeout(minutes(5))).start().await.unwrap();
+    new.start(plan(0)).key("plan").await.unwrap();
+    wait_for!(harness.remote.keys("pay").pop());
+    new.stop(seconds(1)).await;
+    sleep(minutes(10)).await;
+    // The payment was found, so the next turn has begun.
+    let turn = harness.store.find("", "plan").await.unwrap().unwrap();
+    assert!(!turn.state.is_terminal(), "{:?}", turn.state);
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_invalid_override_is_rejected_and_its_remedy_works() {
     let plain = || worker(&Harness::new());
     let step = |name: &str, policy: fn(StepPolicy) -> StepPolicy| plain().step_policy_named(name, policy);
