@@ -77,9 +77,14 @@ fn of_literals(saga: &SagaModel, graph: &Graph) -> String {
                 On::Done => '+',
                 On::Refused => '-',
             });
-            if !edge.label.is_empty() {
+            let label = match node.kind {
+                // The fingerprint covers this label: see `PART_VERSION` in `saga-model`.
+                Kind::Start if saga.is_part && version > 1 => format!("part version {version}"),
+                _ => one_line(&edge.label),
+            };
+            if !label.is_empty() {
                 transitions.push('\'');
-                labels.push(one_line(&edge.label));
+                labels.push(label);
             }
         }
     }

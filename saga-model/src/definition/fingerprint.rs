@@ -4,10 +4,15 @@
 //! replayed against them. It does not cover settings that may be tuned while runs are open: timeouts, retry policies
 //! and owners.
 
+use super::const_str::starts_with;
 use super::{Definition, Edge, NodeKind, Returned};
 use crate::contract::{Idempotency, Needs, Reversibility};
 use core::fmt;
 use serde::{Deserialize, Serialize};
+
+/// The start of the only label that is hashed: that of the edge into a part with a `version`. The fingerprint is all that
+/// a run records about its parts, so two versions must differ even if their graphs are equal.
+const PART_VERSION: &str = "part version ";
 
 /// A 64-bit hash of a definition, printed as 16 hexadecimal digits. It uses FNV-1a, so it guards against mistakes, not
 /// against an adversary.
@@ -101,6 +106,9 @@ const fn node(mut hash: u64, kind: &NodeKind, next: &[Edge]) -> u64 {
     let mut edge = 0;
     while edge < next.len() {
         hash = byte(byte(hash, next[edge].to as u8), (next[edge].to >> 8) as u8);
+        if starts_with(next[edge].label, PART_VERSION) {
+            hash = text(hash, next[edge].label);
+        }
         edge += 1;
     }
     byte(hash, 0xfe)

@@ -54,6 +54,38 @@ async fn a_nested_part_takes_the_version_that_would_rescope_a_since() {
     assert_eq!(harness.remote.sent(), ["screen", "hold", "ship", "screen", "hold", "charge", "ship"]);
 }
 
+macro_rules! priced {
+    ($name:ident, $version:tt, $old:literal, $new:literal) => {
+        pub mod $name {
+            use super::*;
+
+            #[part(version = $version)]
+            async fn price(cx: &mut Saga) -> Result<u64, Failed> {
+                signal::<Go>(cx).forever().await;
+                Ok(if since(cx, $version).await { $new } else { $old })
+            }
+
+            #[saga(version = 1, owner = "shop", parts(price))]
+            pub async fn order(cx: &mut Saga) -> Result<u64, Failed> {
+                price(cx).await
+            }
+        }
+    };
+}
+priced!(second_price, 2, 5, 6);
+priced!(third_price, 3, 6, 7);
+
+#[tokio::test(start_paused = true)]
+async fn a_run_keeps_its_part_version_if_a_release_has_the_same_graph() {
+    let harness = Harness::new();
+    let old = open(&harness, second_price::order()).await;
+    let engine = harness.worker().saga::<third_price::order>().start().await.unwrap();
+    let new = engine.start(third_price::order()).await.unwrap();
+    old.send(Go).await.unwrap();
+    new.send(Go).await.unwrap();
+    assert_eq!((outcome!(old), outcome!(new)), (RunOutcome::Completed(6), RunOutcome::Completed(7)));
+}
+
 #[tokio::test(start_paused = true)]
 async fn the_engine_of_a_second_account_needs_its_own_store() {
     for (is_shared, by_sales, by_fees) in [(false, 1, 1), (true, 0, 2)] {
