@@ -97,7 +97,7 @@ fn assert_second_run_keeps_its_release<S: RunsOn<World>>(deploy: Explore<S, Worl
 
 #[test]
 fn a_child_keeps_the_release_that_started_it() {
-    let checkout = explore(new::checkout).environment(World::clone).child::<new::screening>();
+    let checkout = explore(new::checkout).environment(World::clone).with_children();
     assert_second_run_keeps_its_release(checkout.deploy_from(old::checkout).old_child::<old::screening>());
 }
 

@@ -7,7 +7,8 @@ use crate::runtime::overrides::Rejected;
 use crate::runtime::registry::RegisteredSaga;
 #[cfg(feature = "testing")]
 use crate::runtime::snapshot::Snapshot;
-use saga_model::definition::Definition;
+use crate::storage::new_run::row_of;
+use saga_store::DefinitionRow;
 
 /// The builder of an engine, a simulation or a lock file, with the environment `P`.
 ///
@@ -106,14 +107,14 @@ impl EngineBuilder<()> {
     pub(super) fn register_descendants(&mut self) {
         let mut unserved = std::mem::take(&mut self.descendants);
         unserved.retain(|saga| self.registry.get(&saga.row).is_none());
-        while let Some(index) = unserved.iter().position(|saga| self.starts(saga.definition)) {
+        while let Some(index) = unserved.iter().position(|saga| self.starts(&saga.row)) {
             self.add(unserved.remove(index));
         }
     }
 
-    fn starts(&self, saga: &Definition) -> bool {
+    fn starts(&self, saga: &DefinitionRow) -> bool {
         let mut children = self.registry.sagas.values().flat_map(|parent| parent.definition.children());
-        children.any(|child| (child.name, child.version) == (saga.name, saga.version))
+        children.any(|child| row_of(child) == *saga)
     }
 }
 
@@ -128,7 +129,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Registers the sagas that a part starts, and their descendants.
     pub fn children_of_part<T: crate::authoring::Part + ChildrenRunOn<P>>(mut self) -> Self {
         T::add_children(&mut self);
-        for row in crate::authoring::definition_of_part::<T>().children().map(crate::storage::new_run::row_of) {
+        for row in crate::authoring::definition_of_part::<T>().children().map(row_of) {
             if let Some(child) = self.descendants.iter().find(|saga| saga.row == row) {
                 self.add(child.clone());
             }
