@@ -378,7 +378,11 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
                  tested: add `.signal(..)`"
             );
         }
-        self.run().unwrap_or_else(|counterexample| panic!("{counterexample}"))
+        // A closure would not report the caller's location.
+        match self.run() {
+            Ok(summary) => summary,
+            Err(counterexample) => panic!("{counterexample}"),
+        }
     }
 
     /// Runs a single schedule, such as [`Counterexample::schedule`].
