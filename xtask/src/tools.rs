@@ -120,7 +120,7 @@ pub(crate) fn programs(workspace: &Workspace) -> Result<()> {
         npm_packages(workspace)?;
     }
     if is_checked("saga-testing") {
-        python_packages(workspace, "localstripe", "saga-testing/tests/all/localstripe", "localstripe")?;
+        python_packages(workspace, "localstripe", "saga-core/testing/tests/all/localstripe", "localstripe")?;
     }
     Ok(())
 }

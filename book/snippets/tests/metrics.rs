@@ -25,10 +25,11 @@ fn every_metric_is_in_the_book() {
     let named: BTreeSet<String> =
         table.flat_map(|line| line.split('`')).filter(|part| part.starts_with("saga_")).map(str::to_owned).collect();
     let mut found = BTreeSet::new();
-    // Scans every `saga-*` crate, so that a metric in a new crate is not missed.
-    for entry in fs::read_dir("../..").unwrap() {
-        let entry = entry.unwrap();
-        if entry.file_name().to_string_lossy().starts_with("saga-") {
+    // Scans every library crate, so that a metric in a new crate is not missed.
+    let top = fs::read_dir("../..").unwrap().map(Result::unwrap);
+    let top = top.filter(|entry| entry.file_name().to_string_lossy().starts_with("saga-"));
+    for entry in top.chain(fs::read_dir("../../saga-core").unwrap().map(Result::unwrap)) {
+        if entry.path().join("Cargo.toml").exists() {
             collect_metrics(&entry.path().join("src"), &mut found);
         }
     }

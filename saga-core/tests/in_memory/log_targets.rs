@@ -59,7 +59,7 @@ fn assert_explicit_targets(path: &Path) {
 
 #[test]
 fn no_internal_crate_logs_under_its_own_name() {
-    for name in ["saga-engine", "saga-operator", "saga-simulate", "saga-store"] {
-        assert_explicit_targets(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name).join("src"));
+    for name in ["engine", "operator", "simulate", "store"] {
+        assert_explicit_targets(&Path::new(env!("CARGO_MANIFEST_DIR")).join(name).join("src"));
     }
 }

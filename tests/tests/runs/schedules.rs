@@ -206,7 +206,7 @@ async fn a_schedule_with_warnings_is_declared_and_runs() {
 
 #[test]
 fn the_macro_has_the_same_rules_for_dialects() {
-    let core = include_str!("../../../saga-model/src/schedule/dialects.rs");
+    let core = include_str!("../../../saga-core/model/src/schedule/dialects.rs");
     assert!(core == include_str!("../../../saga-macros/src/cron/dialects.rs"), "copy the file that you have changed");
     assert_eq!(parse("0 9 */2 * +MON", "UTC"), Ok(cron!("0 9 */2 * +MON", "UTC")));
 }

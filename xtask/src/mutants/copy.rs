@@ -10,8 +10,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Returns the members of the copy: the library and the simulated sagas. The macros come from the checkout.
-fn members() -> Vec<&'static str> {
-    [INTERNAL_CRATES, &["saga-core", "tests/mutants"]].concat()
+fn members() -> Vec<String> {
+    internal_folders().chain(["saga-core", "tests/mutants"].map(str::to_owned)).collect()
+}
+
+fn internal_folders() -> impl Iterator<Item = String> {
+    INTERNAL_CRATES.iter().map(|name| name.replace("saga-", "saga-core/"))
 }
 
 /// The module that is added to each copied crate, to switch a mutation on.
@@ -30,7 +34,7 @@ pub(crate) fn is(name: &str) -> bool {
 pub(super) fn create(workspace: &Workspace, mutants: &[Mutant]) -> Result<PathBuf> {
     let copy = workspace.target.join("mutants");
     let mut texts = BTreeMap::new();
-    for member in members() {
+    for member in &members() {
         let manifest = Path::new(member).join("Cargo.toml");
         texts.insert(manifest.clone(), without_tests(&read(&workspace.root.join(manifest))?));
         read_all(&workspace.root, &Path::new(member).join("src"), &mut texts)?;
@@ -43,8 +47,8 @@ pub(super) fn create(workspace: &Workspace, mutants: &[Mutant]) -> Result<PathBu
         let text = texts.entry(mutant.file.into()).or_default();
         *text = mutate(text, mutant)?;
     }
-    for name in INTERNAL_CRATES {
-        let source = Path::new(name).join("src");
+    for folder in internal_folders() {
+        let source = Path::new(&folder).join("src");
         let root = texts.entry(source.join("lib.rs")).or_default();
         *root = format!("#![allow(warnings)]\n{root}\nmod mutant;\n");
         texts.insert(source.join("mutant.rs"), SWITCH.to_owned());

@@ -66,7 +66,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     step's check or opens a review. It never retries blindly, even at an operator's request.",
         tests: &[
             here![expired_key_is_checked_or_reviewed_but_not_retried],
-            elsewhere!["saga-model/src/decide/tests.rs": a_key_that_may_be_forgotten_is_not_sent_again],
+            elsewhere!["saga-core/model/src/decide/tests.rs": a_key_that_may_be_forgotten_is_not_sent_again],
         ],
         needs: None,
     },

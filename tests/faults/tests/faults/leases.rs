@@ -63,7 +63,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "No duration is computed from two different clocks, and a negative duration counts as zero.",
         tests: &[
             here![only_the_store_clock_counts],
-            elsewhere!["saga-model/src/run.rs": timestamps_print_as_rfc_3339_and_saturate],
+            elsewhere!["saga-core/model/src/run.rs": timestamps_print_as_rfc_3339_and_saturate],
         ],
         needs: None,
     },
@@ -107,7 +107,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[
             here![clock_jump_takes_no_run_from_its_worker],
             elsewhere![
-                "saga-store/src/clock_jumps.rs": a_forward_jump_is_ignored_for_one_lease
+                "saga-core/store/src/clock_jumps.rs": a_forward_jump_is_ignored_for_one_lease
             ],
         ],
         needs: None,

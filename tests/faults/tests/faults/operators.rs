@@ -216,8 +216,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Input that the saga cannot deserialize is rejected when it is entered, and the error gives the \
                     field's name and an example. A step result that an operator enters is validated in the same way.",
         tests: &[elsewhere![
-            "saga-model/src/shape/tests.rs": a_shape_never_rejects_what_the_type_accepts,
-            "saga-model/src/shape/tests.rs": errors_name_the_field_and_the_expected_value,
+            "saga-core/model/src/shape/tests.rs": a_shape_never_rejects_what_the_type_accepts,
+            "saga-core/model/src/shape/tests.rs": errors_name_the_field_and_the_expected_value,
             "saga-cli/tests/command/input.rs": invalid_inputs_and_results_are_rejected_immediately,
             "tests/tests/operators/client.rs": an_output_of_the_wrong_type_is_rejected_before_approval,
             "tests/tests/operators/client.rs": start_again_validates_the_input_and_creates_a_new_run,

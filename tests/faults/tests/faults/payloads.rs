@@ -30,7 +30,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Text is truncated at a character boundary, and marked as truncated.",
         tests: &[
             here![long_message_is_truncated_at_a_character_boundary],
-            elsewhere!["saga-model/src/exchange/failure.rs": truncates_on_a_character_boundary_and_appends_a_marker],
+            elsewhere!["saga-core/model/src/exchange/failure.rs": truncates_on_a_character_boundary_and_appends_a_marker],
         ],
         needs: None,
     },
@@ -62,7 +62,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "No state change depends on whether free text fits. Long text is truncated and marked.",
         tests: &[
             here![failure_with_a_huge_message_is_stored],
-            elsewhere!["saga-model/src/exchange/failure.rs": a_cyclic_source_chain_is_truncated],
+            elsewhere!["saga-core/model/src/exchange/failure.rs": a_cyclic_source_chain_is_truncated],
         ],
         needs: None,
     },

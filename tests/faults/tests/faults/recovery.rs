@@ -34,7 +34,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Recovery accepts every prefix of any journal that the engine can write, and the run continues \
                     until it ends.",
         tests: &[
-            elsewhere!["saga-model/src/decide/tests.rs": every_prefix_is_accepted_and_goes_on_to_an_end],
+            elsewhere!["saga-core/model/src/decide/tests.rs": every_prefix_is_accepted_and_goes_on_to_an_end],
             here![run_recovers_from_a_join_that_never_completed],
         ],
         needs: None,
@@ -68,7 +68,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     crashed.",
         tests: &[
             here![crash_loop_opens_a_review_only_for_the_culprit],
-            elsewhere!["saga-engine/src/runtime/crash_throttle.rs": more_losses_allow_fewer_concurrent_attempts],
+            elsewhere!["saga-core/engine/src/runtime/crash_throttle.rs": more_losses_allow_fewer_concurrent_attempts],
         ],
         needs: None,
     },

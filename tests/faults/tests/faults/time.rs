@@ -24,7 +24,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "The backoff saturates at its cap. It is never zero or negative, and never panics.",
         tests: &[
             here![backoff_stays_within_bounds_and_never_panics],
-            elsewhere!["saga-model/src/contract/retry.rs": delay_grows_and_stays_between_base_and_cap],
+            elsewhere!["saga-core/model/src/contract/retry.rs": delay_grows_and_stays_between_base_and_cap],
         ],
         needs: None,
     },
