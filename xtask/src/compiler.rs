@@ -17,6 +17,9 @@ pub(crate) const FROZEN_PROGRAMS: &str = "tests/compat";
 /// The program that lists the public items of a crate.
 pub(crate) const ITEMS_TOOL: &str = "saga-items";
 
+/// The program that follows the tutorial.
+pub(crate) const TUTORIAL_TOOL: &str = "saga-tutorial";
+
 /// The folder for rustdoc's JSON, a sibling of the compiler's output folder.
 const DOCUMENTATION: &str = "doc";
 
@@ -56,7 +59,7 @@ pub(crate) fn cargo(workspace: &Workspace, arguments: &[&str]) -> Result<Command
 pub(crate) fn build(workspace: &Workspace) -> Result<()> {
     let mut build = cargo(workspace, &["build", "--profile", "test", "--workspace", "--all-features"])?;
     // `--all-targets` would also build each target with `test = false` a second time, as a benchmark.
-    build.args(["--lib", "--tests", "--examples", "--keep-going", "--bin", ITEMS_TOOL]);
+    build.args(["--lib", "--tests", "--examples", "--keep-going", "--bin", ITEMS_TOOL, "--bin", TUTORIAL_TOOL]);
     // Add only the binaries without tests. The other binaries are compiled, linted and documented by their test builds.
     let metadata = metadata(&workspace.root, &["--no-deps"])?;
     let untested =

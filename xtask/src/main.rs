@@ -67,7 +67,7 @@ fn run_task(task: &Task) -> Result<()> {
         Task::Conformance(forwarded) => databases::conformance(&Workspace::find()?, forwarded),
         Task::Compat => compat::run(&Workspace { incremental: true, ..Workspace::find()? }),
         Task::Book => book::write(&Workspace::find()?),
-        Task::Tutorial => book::follow_tutorial(&Workspace::find()?),
+        Task::Tutorial => book::follow_tutorial(&Workspace { incremental: true, ..Workspace::find()? }),
         Task::InstallCheck => install::check(&Workspace::find()?, install::Installations::All),
         Task::Bless => bless::run(&Workspace { incremental: true, ..Workspace::find()? }),
         Task::BenchCompile(options) => compile_bench::run(&Workspace::find()?, options),

@@ -255,7 +255,7 @@ pub(crate) enum Scope {
     Package(String),
 }
 
-/// The stages of CI, which must finish in 22 minutes from a clean clone on two cores.
+/// The stages of CI.
 const DEFAULT: &[Stage] =
     &[FORMAT, DEPENDENCIES, BUILD, TESTS, DEFAULT_FEATURES, COMPAT, DOCTESTS, EXAMPLE, BOOK, TUTORIAL];
 

@@ -11,9 +11,11 @@ mod source;
 
 use crate::Result;
 use crate::command::run_command;
+use crate::compiler::{self, TUTORIAL_TOOL};
 use crate::tools;
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Builds the book.
 pub(crate) fn build(workspace: &Workspace) -> Result<()> {
@@ -25,7 +27,12 @@ pub(crate) fn build(workspace: &Workspace) -> Result<()> {
 /// Follows the tutorial as a reader would. Its project has a target folder of its own, because its features differ.
 pub(crate) fn follow_tutorial(workspace: &Workspace) -> Result<()> {
     tools::tutorial()?;
-    let mut reader = workspace.cargo(&["run", "-p", "saga-tutorial", "--"]);
+    let mut reader = if workspace.incremental {
+        workspace.cargo(&["run", "-p", TUTORIAL_TOOL, "--"])
+    } else {
+        compiler::build(workspace)?;
+        Command::new(workspace.target.join("debug").join(TUTORIAL_TOOL))
+    };
     reader.arg(&workspace.root).arg(workspace.target.join("tutorial"));
     run_command(reader)
 }
