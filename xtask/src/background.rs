@@ -78,15 +78,27 @@ fn kill(mut child: Child) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::time::Instant;
 
     #[test]
     fn drop_kills_a_running_command() {
-        let mut sleep = Command::new("sleep");
-        sleep.arg("120");
-        let started = Instant::now();
-        drop(Background::start(vec![(0, sleep)]));
-        assert!(started.elapsed() < Duration::from_secs(100));
+        let file = std::env::temp_dir().join(format!("saga-background-pid-{}", std::process::id()));
+        let mut sleep = Command::new("sh");
+        sleep.args(["-c", r#"echo $$ > "$0" && exec sleep 3600"#]).arg(&file);
+        let background = Background::start(vec![(1, sleep)]);
+        // Ends the start delay.
+        background.cancel_through(0);
+        let pid = loop {
+            match std::fs::read_to_string(&file) {
+                Ok(pid) if pid.ends_with('\n') => break pid,
+                _ => std::thread::sleep(Duration::from_millis(10)),
+            }
+        };
+        std::fs::remove_file(file).unwrap();
+        let is_running =
+            || Command::new("sh").args(["-c", &format!("kill -0 {pid}")]).output().unwrap().status.success();
+        assert!(is_running());
+        drop(background);
+        assert!(!is_running());
     }
 
     #[test]
