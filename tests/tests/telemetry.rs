@@ -105,7 +105,7 @@ async fn a_run_that_continues_without_a_recorded_value_logs_its_field() {
     let run = engine.start(with_coupon::checkout(with_coupon::Cart { coupon: 7 })).await.unwrap();
     engine.stop(saga_core::time::seconds(10)).await;
     let _engine = Engine::builder(store, ()).saga::<without_coupon::checkout>().start().await.unwrap();
-    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
+    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(())));
     let is_warning = |line: &str| ["WARN", "cart.coupon", &run.id().to_string()].iter().all(|part| line.contains(part));
     assert!(log.text().lines().any(is_warning), "{}", log.text());
 }
