@@ -5,6 +5,7 @@
 //! fields, this also works through `flatten` and tagged enums.
 
 use crate::value_tree::ValueTree;
+use std::collections::BTreeMap;
 
 /// Each probe deserializes the whole value, and a large map has a path for each of its entries.
 const MAX_PROBES: usize = 64;
@@ -19,8 +20,17 @@ pub(super) fn fields(
     reads_same: impl Fn(&[u8]) -> bool,
 ) -> Vec<Vec<String>> {
     candidates.sort_by_key(Vec::len);
-    candidates.truncate(MAX_PROBES);
-    candidates.retain(|path| reads_same(json(recorded, Some(path)).as_bytes()));
+    let (mut probes, mut by_name) = (0..MAX_PROBES, BTreeMap::new());
+    candidates.retain(|path| {
+        let name = (path.len(), path.last().copied());
+        if probes.next().is_none() {
+            // The entries of a map have the same fields. Without such evidence, assume the loss.
+            return by_name.get(&name).copied().unwrap_or(true);
+        }
+        let is_ignored = reads_same(json(recorded, Some(path)).as_bytes());
+        *by_name.entry(name).or_insert(false) |= is_ignored;
+        is_ignored
+    });
     candidates.into_iter().map(|path| path.into_iter().map(str::to_owned).collect()).collect()
 }
 

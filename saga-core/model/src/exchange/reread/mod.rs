@@ -10,7 +10,7 @@ use crate::journaled::Journaled;
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use crate::value_tree::{Key, ValueTree, trimmed};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// The scalars that stand for the absence of a value.
@@ -35,7 +35,7 @@ pub struct Reread {
     recorded: ValueTree,
     /// The value that the user's code receives.
     pub(crate) current: ValueTree,
-    /// The paths of recorded fields that the current type is known to ignore.
+    /// The paths of recorded fields that the current type ignores.
     ignored: Vec<Vec<String>>,
 }
 
@@ -104,14 +104,12 @@ impl Reread {
     /// Returns the path of a recorded field whose value the current type has under no name.
     pub(crate) fn dropped_field(&self) -> Option<String> {
         let (recorded, current) = (Contents::of(&self.recorded), Contents::of(&self.current));
-        let mut renamed: BTreeMap<&str, usize> = BTreeMap::new();
-        current.missing_in(&recorded).for_each(|(_, value)| *renamed.entry(value).or_default() += 1);
-        let mut take_renamed = |value| renamed.get_mut(value).filter(|left| **left > 0).map(|left| *left -= 1);
+        let mut take_renamed = multiset(current.missing_in(&recorded).map(|(_, value)| *value));
         let is_ignored = |path: &[&str]| {
             self.ignored.iter().any(|field| path.get(..field.len()).is_some_and(|start| field == start))
         };
         let (path, _) =
-            recorded.missing_in(&current).find(|(path, value)| is_ignored(path) || take_renamed(*value).is_none())?;
+            recorded.missing_in(&current).find(|(path, value)| is_ignored(path) || !take_renamed(*value))?;
         let mut text = String::new();
         for (index, name) in path.iter().enumerate() {
             let key = current.keys.get(&path[..=index]);
@@ -123,6 +121,13 @@ impl Reread {
         }
         Some(trimmed(&text))
     }
+}
+
+/// Returns a function that removes one occurrence of an item, and returns whether one was left.
+fn multiset<T: Ord>(items: impl IntoIterator<Item = T>) -> impl FnMut(T) -> bool {
+    let mut counts = BTreeMap::<T, usize>::new();
+    items.into_iter().for_each(|item| *counts.entry(item).or_default() += 1);
+    move |item| counts.get_mut(&item).filter(|left| **left > 0).map(|left| *left -= 1).is_some()
 }
 
 /// The keys from the root to a value. All items of a list or set have the same path.
@@ -158,17 +163,16 @@ impl<'a> Contents<'a> {
 
     /// Returns the scalars that `other` does not have at their path, except for `null` fields that it omits. A `null`
     /// counts if its whole parent is missing, because its key may then be data.
-    fn missing_in(&self, other: &Contents<'a>) -> impl Iterator<Item = &(Path<'a>, &'a str)> {
-        let theirs = BTreeSet::from_iter(&other.scalars);
+    fn missing_in<'b>(&'b self, other: &'b Contents<'a>) -> impl Iterator<Item = &'b (Path<'a>, &'a str)> {
+        // List items share a path, so one item must not stand in for another.
+        let mut take_theirs = multiset(&other.scalars);
         let is_omitted = |path: &Path<'a>| match path.split_last() {
             Some((_, parent)) => {
                 !other.keys.contains_key(path) && (parent.is_empty() || other.keys.contains_key(parent))
             }
             None => false,
         };
-        self.scalars
-            .iter()
-            .filter(move |scalar| !(theirs.contains(scalar) || scalar.1 == "null" && is_omitted(&scalar.0)))
+        self.scalars.iter().filter(move |scalar| !(take_theirs(*scalar) || scalar.1 == "null" && is_omitted(&scalar.0)))
     }
 
     fn values(&self, ignored: &[&str]) -> Vec<&'a str> {

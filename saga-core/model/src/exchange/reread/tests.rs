@@ -110,6 +110,27 @@ fn only_a_field_with_a_value_and_without_a_new_name_counts_as_dropped() {
 }
 
 #[test]
+fn another_item_does_not_hide_a_dropped_field() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "kind")]
+    enum Item {
+        Room { region: u8 },
+        Car,
+    }
+    let items = read::<Vec<Item>>(r#"[{"kind":"Room","region":7},{"kind":"Car","region":7}]"#);
+    assert_eq!(items.dropped_field().as_deref(), Some("region"));
+}
+
+#[test]
+fn the_last_entry_of_a_large_map_is_judged_like_the_first() {
+    let entries = String::from_iter((0..100).map(|key| format!(r#""{key}":{{"cents":5}},"#)));
+    for (last, dropped) in [(r#"{"cents":5}"#, None), (r#"{"shard":0}"#, Some("*.shard"))] {
+        let carts = read::<HashMap<String, Cart>>(&format!(r#"{{{entries}"last":{last}}}"#));
+        assert_eq!(carts.dropped_field().as_deref(), dropped);
+    }
+}
+
+#[test]
 fn the_stored_digest_is_stable() {
     assert_eq!(hex(&read::<Line>(r#"{"tags":[2,1]}"#).current.digest()[..8]), "930fec887e65bd47");
 }
