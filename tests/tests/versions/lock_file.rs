@@ -6,7 +6,7 @@ use crate::fixtures::FakeRemote;
 use crate::harness::{Failed, Go, Harness, outcome};
 use saga_core::testing::{LockFile, LockReport, lock_file};
 use saga_core::time::seconds;
-use saga_core::{RunOutcome, Saga, StepError, child, part, saga};
+use saga_core::{RunOutcome, Saga, StepError, child, part, saga, since};
 use std::process::Command;
 
 type Listing = fn(LockFile<FakeRemote>) -> LockFile<FakeRemote>;
@@ -93,6 +93,45 @@ fn a_business_key_keeps_its_name() {
         let report = compare(LockFile::saga::<library::adds_a_business_key::order>, new);
         assert!(report.is_breaking() && report.to_string().contains("no longer `payment`"), "{report}");
     }
+}
+
+macro_rules! replacing_with {
+    ($name:ident, $release:ident) => {
+        pub mod $name {
+            use super::*;
+
+            #[part(version = 2)]
+            async fn secure(cx: &mut Saga) -> Result<(), Failed> {
+                if since(cx, 2).await {
+                    library::$release::place_hold(cx, 5).await?;
+                } else {
+                    library::adds_a_business_key::hold(cx, 5).await?;
+                }
+                Ok(())
+            }
+
+            #[saga(version = 1, owner = "shop", parts(secure))]
+            pub async fn keyed_order(cx: &mut Saga) -> Result<(), Failed> {
+                secure(cx).await
+            }
+        }
+    };
+}
+replacing_with!(another_key, renames_the_key_and_the_step);
+replacing_with!(same_key, restores_the_key);
+
+#[saga(version = 1, owner = "shop")]
+pub async fn keyed_order(cx: &mut Saga) -> Result<(), Failed> {
+    library::adds_a_business_key::hold(cx, 5).await?;
+    Ok(())
+}
+
+#[test]
+fn a_step_that_replaces_another_keeps_its_business_key() {
+    let report = compare(LockFile::saga::<keyed_order>, LockFile::saga::<another_key::keyed_order>);
+    assert!(report.is_breaking() && report.to_string().contains("no longer `payment`"), "{report}");
+    let report = compare(LockFile::saga::<keyed_order>, LockFile::saga::<same_key::keyed_order>);
+    assert!(!report.is_breaking(), "{report}");
 }
 
 #[tokio::test(start_paused = true)]

@@ -31,12 +31,18 @@ impl Snapshot {
     pub const ONCE_KEY: &str = "the `once` key of";
 
     pub(crate) fn of_saga(saga: &RegisteredSaga) -> Snapshot {
-        let mut snapshot =
-            Snapshot::new(saga.definition, saga.revision(), &saga.types, &saga.steps.extras, &saga.signals);
+        let mut snapshot = Snapshot::new(
+            saga.definition,
+            Some(saga.row.version),
+            saga.revision(),
+            &saga.types,
+            &saga.steps.extras,
+            &saga.signals,
+        );
         let (inputs, output, error) = ((saga.input_shapes)(), (saga.output_shape)(), (saga.error_shape)());
         snapshot.add("the saga", PayloadShapes { inputs, output, error });
         snapshot.keys.extend(saga.exclusive.map(|(name, _)| ("the `exclusive` key".to_owned(), name.to_owned())));
-        Snapshot { version: saga.row.version, ..snapshot }
+        snapshot
     }
 
     /// Returns the snapshot of a part.
@@ -44,7 +50,7 @@ impl Snapshot {
         let mut table = StepTable::<P>::new();
         T::register(&mut table);
         let definition = definition_of_part::<T>();
-        Snapshot::new(definition, Revision::of(definition, &T::SINCE), &table.types, &table.extras, &T::signals())
+        Snapshot::new(definition, None, Revision::of(definition, &T::SINCE), &table.types, &table.extras, &T::signals())
     }
 
     /// Returns the snapshot of a step, as that of a part which only calls it.
@@ -55,11 +61,12 @@ impl Snapshot {
             const { &[Node { kind: NodeKind::Start, first: 0, edges: 1 }, Node { kind: S::NODE, first: 1, edges: 0 }] };
         let edges = &[Edge { to: 1, on: On::Any, label: "" }];
         let caller = Definition { name: S::CONTRACT.name, version: 1, owner: "", deadline: None, nodes, edges };
-        Snapshot::new(&caller, Revision::of(&caller, &SinceCalls::NONE), &table.types, &table.extras, &[])
+        Snapshot::new(&caller, None, Revision::of(&caller, &SinceCalls::NONE), &table.types, &table.extras, &[])
     }
 
     fn new(
         definition: &Definition,
+        saga_version: Option<u32>,
         revision: Revision,
         types: &Types,
         extras: &BTreeMap<&str, Extras>,
@@ -68,15 +75,18 @@ impl Snapshot {
         let once = |(step, extras): (_, &Extras)| {
             Some((format!("{} `{step}`", Snapshot::ONCE_KEY), extras.once?.name.to_owned()))
         };
+        // The key of a step that only open runs call protects no new run.
+        let keys =
+            extras.iter().filter(|(step, _)| !revision.is_retired(step, saga_version)).filter_map(once).collect();
         let mut snapshot = Snapshot {
             name: definition.name,
-            version: definition.version,
+            version: saga_version.unwrap_or(definition.version),
             revision,
             payloads: signals
                 .iter()
                 .map(|signal| (format!("the signal `{}`", signal.name), (signal.shape)()))
                 .collect(),
-            keys: extras.iter().filter_map(once).collect(),
+            keys,
             parts: types.parts_by_path().collect(),
         };
         types.shapes.iter().for_each(|(step, shapes)| snapshot.add(&format!("`{step}`"), shapes()));

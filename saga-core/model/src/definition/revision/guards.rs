@@ -14,6 +14,14 @@ pub(super) struct Guard {
     pub(super) answer: bool,
 }
 
+impl Guard {
+    /// Returns whether a run that started with these versions of the saga and its parts takes the edge.
+    pub(super) fn passes(&self, version: u32, parts: &BTreeMap<String, u32>) -> bool {
+        let started = self.part.as_ref().map_or(version, |part| parts.get(part).copied().unwrap_or(1));
+        self.answer == (started >= self.version)
+    }
+}
+
 /// The guards by the source and the target of their edges.
 pub(super) type Guards = BTreeMap<(usize, usize), Guard>;
 

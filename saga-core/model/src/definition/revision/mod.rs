@@ -69,6 +69,14 @@ impl Revision {
         self.newer_part(other).is_some() && self.can_continue(other, version).is_ok()
     }
 
+    /// Returns whether `since` keeps every new run from a step that earlier runs call. For a part, pass no `version`.
+    pub fn is_retired(&self, step: &str, version: Option<u32>) -> bool {
+        let passes = |guard: &Guard| guard.passes(version.unwrap_or(u32::MAX), &self.parts);
+        let has_step =
+            |calls: &CallGraph| calls.iter().any(|call| matches!(call, Call::Step { name, .. } if name == step));
+        has_step(&self.calls) && !has_step(&self.calls.resolved(passes))
+    }
+
     /// Returns a number that grows with each release of a part. `saga_start` computes it too.
     pub fn rank(&self) -> u64 {
         self.parts.values().copied().map(u64::from).sum()
@@ -82,10 +90,7 @@ impl Revision {
         if self.saga_conditions < old.saga_conditions && self.newer_part(old).is_some() {
             return Err(Difference::rescoped());
         }
-        let passes = |guard: &Guard| {
-            let started = guard.part.as_ref().map_or(version, |part| parts.get(part).copied().unwrap_or(1));
-            guard.answer == (started >= guard.version)
-        };
+        let passes = |guard: &Guard| guard.passes(version, parts);
         let (before, after) = (old.calls.resolved(passes), self.calls.resolved(passes));
         if let Some(removed) = before.first_missing_in(&after) {
             let is_namesake = |call: &&Call| call.name().is_some() && call.name() == removed.name();
