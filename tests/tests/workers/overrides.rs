@@ -203,6 +203,37 @@ async fn a_running_worker_allows_for_a_timeout_that_a_later_worker_has_raised() 
     assert!(!turn.state.is_terminal(), "{:?}", turn.state);
 }
 
+#[step(name = "bank.pay", irreversible, verifiable(check = find), idempotent(key), timeout = "5m", retry(max_attempts = 1))]
+async fn pay_slowly(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
+    cx.env().act("pay", cx.key(), 1).await
+}
+
+#[saga(name = "payment", version = 1, owner = "library")]
+async fn slow_payment(cx: &mut Saga) -> Result<u64, Failed> {
+    Ok(*pay_slowly(cx).await?)
+}
+
+#[saga(version = 1, owner = "library")]
+async fn payment(cx: &mut Saga) -> Result<u64, Failed> {
+    Ok(*pay(cx).await?)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_worker_allows_for_the_longer_timeout_of_another_release() {
+    for starts_first in [true, false] {
+        let harness = Harness::new();
+        harness.remote.script("pay", &[Act::Late(minutes(4)), Act::LoseRequest]);
+        let start = async || harness.worker().saga::<payment>().start().await.unwrap();
+        let _earlier = if starts_first { Some(start().await) } else { None };
+        let slow = harness.worker().saga::<slow_payment>().start().await.unwrap();
+        let run = slow.start(slow_payment()).await.unwrap();
+        wait_for!(harness.remote.keys("pay").pop());
+        slow.stop(seconds(1)).await;
+        let _later = if starts_first { None } else { Some(start().await) };
+        assert!(matches!(outcome!(run), RunOutcome::Completed(_)));
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn an_invalid_override_is_rejected_and_its_remedy_works() {
     let plain = || worker(&Harness::new());

@@ -28,6 +28,7 @@ use std::sync::Arc;
 pub(crate) struct RegisteredSaga {
     /// The definition with the application's overrides.
     pub(crate) definition: &'static Definition,
+    /// The longer timeouts of other workers.
     pub(crate) raised_timeouts: BTreeMap<String, RaisedTimeout>,
     pub(crate) has_configured_owner: bool,
     pub(crate) row: DefinitionRow,
@@ -401,7 +402,11 @@ impl Registry {
             signals: Some(signals.collect()),
             started: Entry::started_template(saga.definition, saga.row.version, saga.row.fingerprint),
             settle_windows: writes.clone().map(|step| (step.name.to_owned(), SettleWindow::of(step))).collect(),
-            raised_timeouts: saga.raised_timeouts.clone(),
+            raised_timeouts: writes
+                .clone()
+                .map(|step| (step.name.to_owned(), RaisedTimeout { timeout: step.longest_timeout(), lowered: None }))
+                .chain(saga.raised_timeouts.clone())
+                .collect(),
             keys: writes.filter_map(|step| Some((step.name.to_owned(), KeyMemory::of(step)?))).collect(),
         }
     }

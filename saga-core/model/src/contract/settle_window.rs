@@ -25,7 +25,7 @@ impl SettleWindow {
     }
 }
 
-/// A timeout above the declared one, which a worker was configured with. Its JSON is a stored format.
+/// A worker's timeout, which may exceed that of other workers. Its JSON is a stored format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RaisedTimeout {
     /// The timeout of one attempt.

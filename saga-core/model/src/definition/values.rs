@@ -30,7 +30,7 @@ pub struct Values {
     /// The settle windows of the steps that have an effect, by name.
     #[serde(default)]
     pub settle_windows: BTreeMap<String, SettleWindow>,
-    /// The configured timeouts that exceed the declared ones, by step name.
+    /// The longest timeout under which each step with an effect may have been sent, by step name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub raised_timeouts: BTreeMap<String, RaisedTimeout>,
     /// Whether the saga has an `exclusive` key; `None` if an older version of this library wrote the metadata.

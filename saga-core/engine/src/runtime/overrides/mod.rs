@@ -11,7 +11,7 @@ pub(crate) use target::{Rejected, Target};
 
 use super::registry::{RegisteredSaga, Registry, asked};
 use rewrite::Rewrite;
-use saga_model::contract::{Limit, RaisedTimeout, StepContract, StepPolicy};
+use saga_model::contract::{Limit, StepContract, StepPolicy};
 use saga_model::definition::Definition;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -65,10 +65,6 @@ impl Overrides {
             for step in steps_of(saga.definition) {
                 if let Some(limit) = self.limit_of(saga, step) {
                     saga.steps.extras.entry(step.name).or_default().limit = Some(limit);
-                }
-                let timeout = self.contract_of(step).timeout;
-                if timeout > step.timeout {
-                    saga.raised_timeouts.insert(step.name.to_owned(), RaisedTimeout { timeout, lowered: None });
                 }
             }
             saga.limited = saga.steps.names_with(|extras| extras.limit.is_some());
