@@ -108,8 +108,7 @@ impl Reread {
         let is_ignored = |path: &[&str]| {
             self.ignored.iter().any(|field| path.get(..field.len()).is_some_and(|start| field == start))
         };
-        let (path, _) =
-            recorded.missing_in(&current).find(|(path, value)| is_ignored(path) || !take_renamed(*value))?;
+        let (path, _) = recorded.missing_in(&current).find(|(path, value)| is_ignored(path) || !take_renamed(value))?;
         let mut text = String::new();
         for (index, name) in path.iter().enumerate() {
             let key = current.keys.get(&path[..=index]);
@@ -172,7 +171,7 @@ impl<'a> Contents<'a> {
             }
             None => false,
         };
-        self.scalars.iter().filter(move |scalar| !(take_theirs(*scalar) || scalar.1 == "null" && is_omitted(&scalar.0)))
+        self.scalars.iter().filter(move |scalar| !(take_theirs(scalar) || scalar.1 == "null" && is_omitted(&scalar.0)))
     }
 
     fn values(&self, ignored: &[&str]) -> Vec<&'a str> {
