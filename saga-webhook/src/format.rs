@@ -278,8 +278,11 @@ fn describe_discrepancy(code: &str) -> String {
         (Discrepancy::AmountDiffers, "The remote service has a different amount, or has the effect more than once"),
     ];
     let text = known.into_iter().find_map(|(kind, text)| (kind.name() == code).then_some(text));
-    let text = text
-        .or((code == "once_key_changed").then_some("A deploy has changed a `once` key, so effects may be repeated"));
+    let text = text.or(match code {
+        "once_key_changed" => Some("A deploy has changed a `once` key, so effects may be repeated"),
+        "name_reused" => Some("Two sagas have one name, so one may execute the runs of the other"),
+        _ => None,
+    });
     text.map_or_else(|| truncate(code, 300), str::to_owned)
 }
 

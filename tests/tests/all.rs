@@ -5,6 +5,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 pub mod accepted;
+#[path = "../src/bin/billing-worker/billing.rs"]
+mod billing;
 pub mod exclusive_keys;
 pub mod fixtures;
 pub mod harness;

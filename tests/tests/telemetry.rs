@@ -185,21 +185,20 @@ struct Sources {
 
 #[tokio::test]
 async fn versions_that_act_on_different_environments_log_a_warning() {
-    let (log, store) = (&*LOG, Arc::new(MemoryStore::default()));
-    let worker = || Engine::builder(store.clone(), Sources { sales: sales::Source, stock: stock::Source });
-    let is_warning = |line: &&str| line.contains("WARN") && line.contains("count as versions of one saga");
+    let worker =
+        || Engine::builder(Arc::new(MemoryStore::default()), Sources { sales: sales::Source, stock: stock::Source });
+    let log = &*LOG;
+    let is_warning = |line: &&str| line.contains("WARN") && line.contains("have one name");
     let warnings = || Vec::from_iter(log.text().lines().filter(is_warning).map(str::to_owned));
 
-    let related = worker().saga::<sales::report>().saga::<later_sales::report>().start().await.unwrap();
-    related.start(sales::report()).await.unwrap();
-    worker().saga::<stock::report>().moved_from(concat!(module_path!(), "::sales::report")).start().await.unwrap();
+    worker().saga::<sales::report>().saga::<later_sales::report>().start().await.unwrap();
+    let both = || worker().saga::<stock::report>().saga::<sales::report>();
+    both().moved_from(concat!(module_path!(), "::sales::report")).start().await.unwrap();
     assert_eq!(warnings(), [""; 0]);
 
-    // The first worker finds the other version in the store, and the second has both.
-    worker().saga::<stock::report>().start().await.unwrap();
-    worker().saga::<stock::report>().saga::<sales::report>().start().await.unwrap();
+    both().start().await.unwrap();
     let names_both = |line: &String| line.contains("::stock::report") && line.contains("::sales::report");
-    assert_eq!(Vec::from_iter(warnings().iter().map(names_both)), [true; 2], "{:?}", warnings());
+    assert_eq!(Vec::from_iter(warnings().iter().map(names_both)), [true], "{:?}", warnings());
 }
 
 macro_rules! mailing {

@@ -14,7 +14,13 @@ use syn::spanned::Spanned;
 pub(super) fn constants(saga: &SagaModel) -> TokenStream {
     let function = inputs::renamed_path(&saga.item.signature.ident, &saga.settings);
     let function = function.map(|path| quote!(const FUNCTION: &'static str = #path;));
-    [function, after_undo(saga), labels(saga), exclusive(saga), keeps(saga), input_uses::constant(saga)]
+    // Cargo sets this variable only while it compiles a binary.
+    let binary = std::env::var_os("CARGO_BIN_NAME").map(|_| {
+        quote!(
+            const IS_IN_BINARY: bool = true;
+        )
+    });
+    [function, binary, after_undo(saga), labels(saga), exclusive(saga), keeps(saga), input_uses::constant(saga)]
         .into_iter()
         .flatten()
         .collect()

@@ -3,3 +3,4 @@
 pub mod clashes;
 pub mod declared;
 pub mod operators;
+pub mod workers;

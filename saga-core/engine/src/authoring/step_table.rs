@@ -14,7 +14,7 @@ use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId};
 use saga_model::shape::JsonShape;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::panic::Location;
 use std::pin::Pin;
@@ -38,8 +38,6 @@ pub(crate) struct Types {
     pub(crate) children: Vec<(&'static Definition, Identity)>,
     /// The parts, including nested ones.
     pub(crate) parts: Vec<(&'static Definition, Identity)>,
-    /// The paths of the steps' environments.
-    pub(crate) environments: BTreeSet<&'static str>,
     /// Infers the shapes of each step's payloads, by step name.
     #[cfg(feature = "testing")]
     pub(crate) shapes: BTreeMap<&'static str, fn() -> PayloadShapes>,
@@ -120,7 +118,6 @@ impl<P> StepTable<P> {
             error: S::Error::shape(),
         });
         self.types.readers.push(super::call::step_reader::<S>());
-        self.types.environments.insert(std::any::type_name::<S::Env>());
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
     }
 

@@ -2,6 +2,7 @@
 
 pub mod amounts;
 mod deduplication;
+mod descriptions;
 mod directives;
 pub mod error;
 pub mod handle;
@@ -13,14 +14,13 @@ pub(crate) mod repeated_start;
 mod requests;
 #[cfg(feature = "schedules")]
 pub mod schedules;
-mod signal_shapes;
 pub mod start;
 pub mod status;
 pub mod step_view;
 pub mod untyped_handle;
 
+use self::descriptions::DescriptionCache;
 use self::error::ClientError;
-use self::signal_shapes::SignalShapeCache;
 use crate::authoring::Identity;
 use crate::runtime::completion::CompletionWaiters;
 use crate::runtime::leases::HeldLeases;
@@ -52,7 +52,7 @@ pub struct Client {
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,
     pub(crate) leases: Option<Arc<HeldLeases>>,
-    pub(crate) signal_shapes: Arc<SignalShapeCache>,
+    pub(crate) descriptions: Arc<DescriptionCache>,
     /// The sagas of the engine that this client belongs to, if any, each with its owner.
     pub(crate) local_sagas: Arc<Vec<(DefinitionRow, Identity, &'static str)>>,
     /// Public so that the simulator can replace it. All other code uses [`Client::encoding()`].
@@ -77,7 +77,7 @@ impl Client {
             due: Arc::default(),
             completions: Arc::default(),
             leases: None,
-            signal_shapes: Arc::default(),
+            descriptions: Arc::default(),
             local_sagas: Arc::default(),
             encoding: Encoding::default(),
         }

@@ -1,6 +1,7 @@
 //! Starts a run through the store, for any worker to claim.
 
 use super::Client;
+use super::descriptions::StartCheck;
 use super::error::{ClientError, ClientFuture};
 use super::handle::Handle;
 use super::repeated_start::StartRequest;
@@ -118,6 +119,9 @@ pub struct UntypedStart {
     pub(crate) saga: &'static Definition,
     pub(crate) row: DefinitionRow,
     pub(crate) identity: Identity,
+    is_in_binary: bool,
+    /// Set by [`UntypedStart::on`] if the client's engine does not have the saga.
+    pub(crate) check: Option<StartCheck>,
     owner: &'static str,
     labels: Option<Labels>,
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
@@ -134,6 +138,8 @@ impl UntypedStart {
             saga: definition_of::<S>(),
             row: row_of::<S>(),
             identity: identity_of::<S>(),
+            is_in_binary: S::IS_IN_BINARY,
+            check: None,
             owner: S::DEFINITION.owner,
             labels: S::LABELS,
             can_begin: can_begin::<S>,
@@ -156,8 +162,23 @@ impl UntypedStart {
         if let Some((_, registered, owner)) = candidates.find(|(row, ..)| *row == self.row) {
             self.identity.check_apart(*registered, "saga")?;
             self.owner = owner;
+        } else {
+            let UntypedStart { saga: definition, identity, is_in_binary, .. } = self;
+            let (cache, row) = (client.descriptions.clone(), self.row.clone());
+            self.check = Some(StartCheck { cache, row, definition, identity, is_in_binary });
         }
         Ok(self)
+    }
+
+    /// Builds the run that `client` stores for any worker, and the check that must pass first.
+    pub(crate) fn prepare_for(
+        self,
+        client: &Client,
+        options: StartOptions,
+    ) -> Result<(PreparedRun, Option<StartCheck>), ClientError> {
+        let mut start = self.on(client)?;
+        let check = start.check.take();
+        Ok((start.prepare(options, client.encoding(), Timestamp(0))?, check))
     }
 
     /// Validates the start and builds the run to store. `now` is provisional: the store assigns the real start time.
@@ -198,11 +219,16 @@ impl Client {
     #[doc(hidden)]
     pub fn untyped_start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
         let (saga, reader, delay, or_existing) = (start.saga, start.reader, options.delay, start.or_existing);
-        let prepared = start.on(&self).and_then(|start| start.prepare(options, self.encoding(), Timestamp(0)));
-        let prepared = prepared
-            .map(|PreparedRun { new, run, .. }| (new, StartRequest { inputs: run.inputs, reader, delay, or_existing }));
+        let prepared = start.prepare_for(&self, options).map(|(PreparedRun { new, run, .. }, check)| {
+            (new, check, StartRequest { inputs: run.inputs, reader, delay, or_existing })
+        });
         Box::pin(async move {
-            let (mut new, request) = prepared?;
+            let (mut new, check, request) = prepared?;
+            if let Some(check) = check
+                && let Some(owner) = check.run(|row| self.store.described(row)).await?
+            {
+                new.owner = owner;
+            }
             self.encoding().offload_run(&mut new).await?;
             let handle = UntypedHandle::of_new_run(self, saga, &new);
             let client = &handle.client;

@@ -4,6 +4,7 @@
 
 use super::Client;
 use super::deduplication::Message;
+use super::descriptions::check_signal;
 use super::error::{ClientError, ClientFuture};
 use super::status::Status;
 use super::step_view::{self, StepView};
@@ -294,7 +295,10 @@ impl UntypedHandle {
             let turn = if self.saga.is_endless() { Some(self.row().await?) } else { None };
             let (run, definition) =
                 turn.as_ref().map_or((self.run, &self.definition), |row| (row.run, &row.definition));
-            client.signal_shapes.check(&*client.store, definition, message.name, &message.payload).await?;
+            // Ignore a store error here: posting the signal reports it.
+            let read = || async { Ok(client.store.described(definition).await.unwrap_or_default()) };
+            let check = |values: &_| check_signal(values, definition, message.name, &message.payload);
+            client.descriptions.check(definition, read, check).await?;
             self.post_message(run, message, once).await
         })
     }

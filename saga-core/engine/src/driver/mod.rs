@@ -446,6 +446,7 @@ impl RunDriver {
         self.log_entry(&entry);
         if self.may_have_signal_reviews()
             || !self.registered.once.is_empty()
+            || self.registered.namesake.get().is_some()
             || matches!(entry, Entry::EffectReported { .. } | Entry::ClaimDenied { .. })
         {
             let changes = self.review_changes(&entry, &waits_with_reviews);

@@ -10,6 +10,7 @@ use crate::authoring::SignalShape;
 use crate::storage::reviews::{answer_wanted, discrepancy};
 use saga_model::contract::Class;
 use saga_model::decide::{effect_reports, once};
+use saga_model::definition::SuspectedNamesake;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::describe;
 use saga_model::journal::{
@@ -83,7 +84,7 @@ impl RunDriver {
         let settled = before.iter().filter(|call| !after.contains(call)).map(settle);
         let opened =
             after.iter().filter(|call| !before.contains(call)).filter_map(|call| self.open_signal_review(*call));
-        settled.chain(opened).chain(self.discrepancy_review(entry)).collect()
+        settled.chain(opened).chain(self.discrepancy_review(entry)).chain(self.namesake_review(entry)).collect()
     }
 
     fn open_signal_review(&self, call: CallNumber) -> Option<ReviewChange> {
@@ -115,12 +116,19 @@ impl RunDriver {
                 (Discrepancy::AmountDiffers, once::late_conflict(&self.run, call, *holder)?)
             }
             _ => {
-                let earlier = || self.registered.changed_keys.report(&step.step, (self.id(), call));
+                let earlier = || self.registered.changed_keys.get(step.step.as_str())?.report((self.id(), call));
                 let (review, message) = once::changed_key(&self.run, entry, &self.registered.once, earlier)?;
                 return self.open_discrepancy(call, review, message);
             }
         };
         self.open_discrepancy(call, kind.review(call), message)
+    }
+
+    fn namesake_review(&self, entry: &Entry) -> Option<ReviewChange> {
+        let call = SuspectedNamesake::reported_at(entry)?;
+        let namesake = self.registered.namesake.report((self.id(), call))?;
+        let (review, message) = namesake.review(self.registered.identity.path());
+        Some(discrepancy(&self.run, call, review, self.registered.definition.owner, message))
     }
 
     pub(super) fn open_discrepancy(

@@ -78,8 +78,9 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
 
     /// Declares that a registered saga was at this Rust path in the previous deploy, such as `shop::billing::payment`.
     ///
-    /// You need it only for a rolling deploy that moves a saga together with its environment type. Without it, the
-    /// saga looks like a namesake, and [`EngineBuilder::start`] fails with [`BuildError::NameInUse`].
+    /// You need it only for a deploy that moves a saga together with its environment type. Without it, the saga looks
+    /// like a namesake: [`EngineBuilder::start`] fails with [`BuildError::NameInUse`] while an old worker is live, and
+    /// otherwise the saga's owner gets a review.
     pub fn moved_from(mut self, path: impl Into<String>) -> Self {
         self.registry.earlier_paths.insert(path.into());
         self
@@ -215,11 +216,10 @@ impl EngineBuilder<()> {
         let stored = reader.descriptions().await?;
         let others = self.registry.continue_revisions(&stored);
         if !self.random.is_simulated() {
-            if let Some((saga, other)) = self.registry.namesake_in(reader, &stored).await? {
+            let now = reader.now().await?;
+            if let Some((saga, other)) = self.registry.find_namesakes(reader, &stored, now).await? {
                 return Err(BuildError::NameInUse { saga: saga.definition.name, path: saga.identity.path(), other });
             }
-            self.registry.warn_of_unrelated_versions(&stored);
-            let now = reader.now().await?;
             for row in &stored {
                 let Some(saga) = self.registry.sagas.get_mut(&row.definition) else { continue };
                 inherit_timeouts(saga, &row.machine, now);
@@ -300,7 +300,7 @@ impl EngineBuilder<()> {
             due: shared.due.clone(),
             completions: shared.completions.clone(),
             leases: Some(shared.leases.clone()),
-            signal_shapes: Arc::default(),
+            descriptions: Arc::default(),
             local_sagas: shared.registry.identities().into(),
             encoding: shared.encoding.clone(),
         };

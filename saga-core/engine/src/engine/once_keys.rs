@@ -7,11 +7,11 @@ use crate::authoring::InputReader;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
+use crate::storage::reviews::has_opened_since;
 use saga_model::decide::{State, once};
 use saga_model::journal::{Run, StepState};
 use saga_model::run::{CallNumber, RunId};
-use saga_store::limits::LONGEST_BATCH;
-use saga_store::{Page, ReviewRow, RunFilter, StoreError, after};
+use saga_store::{Page, ReviewRow, RunFilter, StoreError};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The size of each sample: a saga's latest runs, its latest completed runs, and the latest claims of a run.
@@ -45,7 +45,7 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
                 unchanged.remove(name);
                 if !is_reported(shared, &run, call, step).await? {
                     warn!(run = %id, step = name, "the step does not reproduce the `once` key that this run claimed");
-                    saga.changed_keys.add(name, id);
+                    saga.changed_keys.get(name).inspect(|changed| changed.set(id));
                 }
             }
         }
@@ -82,16 +82,7 @@ async fn is_reported(shared: &Shared, run: &Run, call: CallNumber, step: &StepSt
             && review.opened > step.intended
             && (review.run, review.call) != (run.id, Some(call))
     };
-    let mut last = (step.intended, RunId(uuid::Uuid::nil()), 0);
-    loop {
-        let reviews =
-            after(|page| shared.store.reviews(false, page), ReviewRow::sort_key, &last, LONGEST_BATCH).await?;
-        match reviews.last() {
-            None => return Ok(false),
-            Some(_) if reviews.iter().any(reports_it) => return Ok(true),
-            Some(review) => last = review.sort_key(),
-        }
-    }
+    has_opened_since(&*shared.store, step.intended, reports_it).await
 }
 
 /// Returns `None` if the step can no longer read the call's inputs.

@@ -2,14 +2,15 @@
 //! queues. `shared::Shared` bundles it.
 
 pub mod body;
-pub(crate) mod changed_keys;
 pub(crate) mod completion;
 pub(crate) mod crash_throttle;
+pub(crate) mod findings;
 mod input_uses;
 pub(crate) mod key_scans;
 pub(crate) mod leases;
 pub(crate) mod limit_queue;
 pub(crate) mod names;
+pub(crate) mod namesakes;
 pub(crate) mod overrides;
 pub(crate) mod paused_time;
 pub(crate) mod polling;

@@ -1,7 +1,7 @@
 //! The sagas that an engine has registered, possibly in several versions.
 
 use super::body::Body;
-use super::changed_keys::ChangedKeys;
+use super::findings::Finding;
 use super::input_uses::InputUses;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable, Types};
 use crate::authoring::{
@@ -12,7 +12,9 @@ use crate::sync::Mutex;
 use saga_model::contract::{Keep, KeyMemory, Limit, RaisedTimeout, SettleWindow};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::notes::SinceCalls;
-use saga_model::definition::{Definition, On, Revision, SignalNotes, StepNotes, StoredDefinition, Values};
+use saga_model::definition::{
+    Definition, On, Origin, Revision, SignalNotes, StepNotes, StoredDefinition, SuspectedNamesake, Values,
+};
 use saga_model::exchange::DecodeError;
 use saga_model::journal::{Entry, RulesVersion, Run};
 use saga_model::journaled::Journaled;
@@ -46,7 +48,10 @@ pub(crate) struct RegisteredSaga {
     pub(crate) limited: Vec<&'static str>,
     /// The names of its steps that declare `once`.
     pub(crate) once: Vec<&'static str>,
-    pub(crate) changed_keys: Arc<ChangedKeys>,
+    /// For each of those steps, a run that has claimed a key which the step no longer computes.
+    pub(crate) changed_keys: Arc<BTreeMap<&'static str, Finding<RunId>>>,
+    pub(crate) namesake: Arc<Finding<SuspectedNamesake>>,
+    pub(super) is_in_binary: bool,
     /// The signals that declare `ask`.
     pub(crate) asked: Vec<SignalShape>,
     pub(crate) build: fn(RunId, Payload) -> Body,
@@ -76,15 +81,17 @@ impl RegisteredSaga {
         S::register(&mut steps);
         let types = std::mem::take(&mut steps.types);
         let steps = steps.bind(environment);
-        let signals = signals_of::<S>();
+        let (signals, once) = (signals_of::<S>(), steps.names_with(|extras| extras.once.is_some()));
         RegisteredSaga {
             definition: definition_of::<S>(),
             raised_timeouts: BTreeMap::new(),
             has_configured_owner: false,
             row: row_of::<S>(),
-            changed_keys: Arc::default(),
+            changed_keys: Arc::new(once.iter().map(|step| (*step, Finding::default())).collect()),
+            namesake: Arc::default(),
+            is_in_binary: S::IS_IN_BINARY,
             limited: steps.names_with(|extras| extras.limit.is_some()),
-            once: steps.names_with(|extras| extras.once.is_some()),
+            once,
             steps,
             after_undo: S::AFTER_UNDO,
             labels: S::LABELS,
@@ -335,6 +342,11 @@ impl Registry {
         affected.map(|saga| (saga.row.clone(), saga.definition.version)).collect()
     }
 
+    pub(crate) fn origin(&self, saga: &RegisteredSaga) -> Origin {
+        let origin = Origin::of(saga.definition, saga.identity.path(), saga.is_in_binary);
+        Origin { earlier_paths: self.earlier_paths.clone(), ..origin }
+    }
+
     /// Returns the description of each definition, for tools that do not have the saga's code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
         self.sagas.values().filter_map(|saga| self.description(saga, is_coded)).collect()
@@ -378,6 +390,8 @@ impl Registry {
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             is_coded: false,
             origin: Some(self.origin(saga)),
+            suspected_namesake: saga.namesake.get(),
+            configured_owner: saga.has_configured_owner.then(|| saga.definition.owner.to_owned()),
             revision: Some(saga.revision()),
             is_exclusive: Some(saga.exclusive.is_some()),
             success_edges: (0..)

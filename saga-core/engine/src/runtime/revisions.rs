@@ -1,6 +1,5 @@
 //! Takes over the runs that have a registered saga's name and version, but another fingerprint.
 
-use super::names::is_same_saga;
 use super::overrides::inherit_timeouts;
 use super::registry::{RegisteredSaga, Registry, describe};
 use super::shared::Shared;
@@ -52,7 +51,7 @@ impl Registry {
         let (revision, origin) = (stored.revision?, stored.origin?);
         Some(match compare(saga, &revision) {
             Some(unserved) => Err(unserved),
-            None if !is_same_saga(&self.origin(saga), &origin) => Err(Unserved::Incompatible(format!(
+            None if !self.origin(saga).is_same_saga(&origin) => Err(Unserved::Incompatible(format!(
                 "the runs belong to `{0}`, which acts on other environments: give one of the sagas another `name`, or, \
                  if it has only moved, add `.moved_from(\"{0}\")`",
                 origin.path

@@ -2,8 +2,9 @@
 
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Action, Decision, Entry, Reason, ReviewKind, Run, Settlement};
-use saga_model::run::CallNumber;
-use saga_store::{ReviewChange, ReviewRow};
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{ReviewChange, ReviewRow, Store, StoreError, after};
 
 /// Opens the review about a discrepancy of a step.
 pub fn discrepancy(run: &Run, call: CallNumber, review: u32, owner: &str, last: FailureReport) -> ReviewChange {
@@ -68,5 +69,22 @@ pub(crate) fn review_change(entry: &Entry, run: &Run) -> Option<ReviewChange> {
         }
         Entry::DecisionRefused { review, .. } => Some(ReviewChange::Refuse { review: *review }),
         _ => None,
+    }
+}
+
+/// Returns whether the store has a matching review, open or settled, that was opened at `since` or later.
+pub(crate) async fn has_opened_since(
+    store: &dyn Store,
+    since: Timestamp,
+    matches: impl Fn(&ReviewRow) -> bool,
+) -> Result<bool, StoreError> {
+    let mut last = (since, RunId(uuid::Uuid::nil()), 0);
+    loop {
+        let reviews = after(|page| store.reviews(false, page), ReviewRow::sort_key, &last, LONGEST_BATCH).await?;
+        match reviews.last() {
+            None => return Ok(false),
+            Some(_) if reviews.iter().any(&matches) => return Ok(true),
+            Some(review) => last = review.sort_key(),
+        }
     }
 }

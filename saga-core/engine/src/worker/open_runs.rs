@@ -2,6 +2,7 @@
 //!
 //! The count also finds the revisions that have lost their workers, which this worker then tries to take over.
 
+use crate::runtime::namesakes::find_simultaneous;
 use crate::runtime::revisions::take_over;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
@@ -24,6 +25,9 @@ const MAX_PAUSE: Duration = Duration::from_secs(900);
 
 /// Within these bounds, the pause is this multiple of the count's duration, which limits the load on the store.
 const PAUSE_FACTOR: u32 = 100;
+
+/// The number of counts before which the worker looks for a namesake that started with it. The second finds a slow start.
+const NAMESAKE_COMPARISONS: u32 = 2;
 
 /// A run is overdue if no worker has claimed it this long after it became due.
 const OVERDUE_AFTER: Duration = Duration::from_secs(30);
@@ -71,9 +75,13 @@ impl Drop for Share {
 }
 
 pub(crate) async fn open_runs_loop(shared: Arc<Shared>) {
-    let (mut share, mut pause) = (Share::default(), FIRST_PAUSE);
+    let (mut share, mut pause, mut comparisons) = (Share::default(), FIRST_PAUSE, 0);
     loop {
         shared.paused_time.sleep(pause).await;
+        // The count reports an unavailable store.
+        if comparisons < NAMESAKE_COMPARISONS && find_simultaneous(&shared).await.is_ok() {
+            comparisons += 1;
+        }
         let started = Instant::now();
         let timed_out = |_| Err(StoreError::Unavailable(format!("no response within {MAX_PAUSE:?}")));
         pause = match tokio::time::timeout(MAX_PAUSE, count(&shared)).await.unwrap_or_else(timed_out) {

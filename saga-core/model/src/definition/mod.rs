@@ -16,6 +16,7 @@ mod node_set;
 #[doc(hidden)]
 pub mod notes;
 #[doc(hidden)]
+mod origin;
 pub mod outline;
 mod parts;
 mod revision;
@@ -32,10 +33,11 @@ pub use flow::DEADLINE;
 pub use flow::{Fault, Flow};
 pub use markers::{ANSWERS, SHOWS, SINCE};
 pub use node_set::LONGEST_BODY;
+pub use origin::{Origin, SuspectedNamesake};
 pub use parts::{Spliced, SplicedNotes, part_node};
 pub use revision::{Difference, PartVersions, Revision};
 pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};
-pub use values::{Origin, SignalNotes, StepNotes, Values};
+pub use values::{SignalNotes, StepNotes, Values};
 
 use crate::contract::{Reversibility, StepContract};
 use core::time::Duration;

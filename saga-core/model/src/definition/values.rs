@@ -3,7 +3,7 @@
 //!
 //! The metadata can change while the fingerprint stays the same, so a reader reloads it before rejecting any input.
 
-use super::{Lasting, Revision, StoredDefinition};
+use super::{Lasting, Origin, Revision, StoredDefinition, SuspectedNamesake};
 use crate::contract::{KeyMemory, RaisedTimeout, SettleWindow};
 use crate::shape::JsonShape;
 use crate::shape::basic::BasicShape;
@@ -75,22 +75,16 @@ pub struct Values {
     /// The code of the worker that wrote this metadata; `None` if an older version of this library wrote it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
+    /// A namesake that no review has reported yet, as far as that worker knew at its start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub suspected_namesake: Option<SuspectedNamesake>,
+    /// The owner with which the application has replaced the declared one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub configured_owner: Option<String>,
     /// The calls of the code that has this fingerprint, even if other code has written the rest of the metadata. `None`
     /// if an older version of this library wrote it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<Revision>,
-}
-
-/// The Rust paths of a saga's code. They tell two sagas apart that have the same name, version and fingerprint.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Origin {
-    /// The path of the saga.
-    pub path: String,
-    /// The paths of its steps' environment types.
-    pub environments: BTreeSet<String>,
-    /// The paths from which the worker's sagas have moved.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub earlier_paths: BTreeSet<String>,
 }
 
 /// The metadata of a signal type for operator tools.

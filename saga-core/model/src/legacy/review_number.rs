@@ -6,6 +6,7 @@
 //! | 1 to 999,999 | blocking, in the order of the journal |
 //! | 1,000,000 + 10 × call | asks a person for the signal that call number `call` is waiting for |
 //! | the same + 1, 2 or 3 | a discrepancy in step `call` |
+//! | 1,000,000,001 | a suspected namesake of the saga |
 //! | 1,000,000,011, 1,000,000,021 and so on | a discrepancy that recurred after its review was settled, or a changed `once` key |
 //!
 //! For a discrepancy, + 1 means that only the remote service has the effect, + 2 that only the journal has it, and + 3
@@ -25,6 +26,9 @@ const NUMBERS_PER_CALL: u32 = 10;
 const RECURRENCE_BASE: u32 = 1_000 * FIRST_NON_BLOCKING + 1;
 
 impl ReviewKind {
+    /// The number of the review about a suspected namesake.
+    pub(crate) const FOR_NAMESAKE: u32 = RECURRENCE_BASE;
+
     /// Returns the kind of the review with this number.
     pub fn of(number: u32) -> ReviewKind {
         match number.checked_sub(FIRST_NON_BLOCKING) {

@@ -16,7 +16,7 @@ use super::untyped_handle::{CancelResult, UntypedHandle};
 use crate::authoring::{SagaType, SentTo, Signal, saga_reader};
 use crate::runtime::registry::definition_of;
 use crate::storage::new_run::PreparedRun;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::RunId;
 use saga_store::InboxPost;
 use std::fmt;
 
@@ -39,17 +39,14 @@ impl<S: SagaType> StartRun<S> {
     ) -> Answer<'a, D, Uncommitted<S, D>> {
         let StartRun { client, start, options, or_existing } = self;
         let delay = options.delay;
-        let prepared = UntypedStart::of(start)
-            .or_existing(or_existing)
-            .on(&client)
-            .and_then(|start| start.prepare(options, client.encoding(), Timestamp(0)));
-        let operation = prepared.map(|PreparedRun { new, run, .. }| {
+        let prepared = UntypedStart::of(start).or_existing(or_existing).prepare_for(&client, options);
+        let operation = prepared.map(|(PreparedRun { new, run, .. }, check)| {
             let (encoding, request) = (
                 client.encoding().clone(),
                 StartRequest { inputs: run.inputs, reader: saga_reader::<S>(), delay, or_existing },
             );
             let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
-            Operation::Start { new: Box::new(new), request, encoding, then }
+            Operation::Start { new: Box::new(new), check, request, encoding, then }
         });
         store.perform_inside(tx, Request(operation))
     }

@@ -1,9 +1,9 @@
 //! The database-independent logic of requests inside the caller's transaction, for both blocking and async drivers.
 
 use crate::client::deduplication::Message;
+use crate::client::descriptions::{self, StartCheck};
 use crate::client::error::ClientError;
 use crate::client::repeated_start::StartRequest;
-use crate::client::signal_shapes;
 use crate::client::untyped_handle::{Ignored, Origin};
 use crate::storage::encoding::Encoding;
 use saga_model::run::RunId;
@@ -91,9 +91,22 @@ pub(super) type Located = (KnownRun, Origin, Ignored);
 type Then<A, T> = Box<dyn FnOnce(A) -> Result<T, ClientError> + Send>;
 
 pub(super) enum Operation<T> {
-    Start { new: Box<NewRun>, request: StartRequest, encoding: Encoding, then: Then<Located, T> },
-    Find { tenant: String, key: String, then: Then<Option<Located>, T> },
-    Post { item: Box<Item>, then: Then<Result<(), ClientError>, T> },
+    Start {
+        new: Box<NewRun>,
+        check: Option<StartCheck>,
+        request: StartRequest,
+        encoding: Encoding,
+        then: Then<Located, T>,
+    },
+    Find {
+        tenant: String,
+        key: String,
+        then: Then<Option<Located>, T>,
+    },
+    Post {
+        item: Box<Item>,
+        then: Then<Result<(), ClientError>, T>,
+    },
 }
 
 pub(super) struct Item {
@@ -116,7 +129,14 @@ impl<T> Request<T> {
     /// Executes the request. It awaits only the methods of `open`.
     pub async fn perform(self, open: &mut impl OpenTransaction) -> Result<T, ClientError> {
         match self.0? {
-            Operation::Start { new, request, encoding, then } => then(start(open, *new, &request, &encoding).await?),
+            Operation::Start { mut new, check, request, encoding, then } => {
+                if let Some(check) = check
+                    && let Some(owner) = check.run(|row| open.described(row)).await?
+                {
+                    new.owner = owner;
+                }
+                then(start(open, *new, &request, &encoding).await?)
+            }
             Operation::Find { tenant, key, then } => match open.find(&tenant, &key).await? {
                 Some((run, definition)) => {
                     then(Some(((run, definition), origin(open, run).await?, Ignored::default())))
@@ -156,8 +176,8 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
     let Item { tenant, key, definition, post, message, encoding } = item;
     limits::post(&post)?;
     if let Some(Message { name, payload, .. }) = &message {
-        let signals = signal_shapes::signals(open.described(&definition).await?);
-        signal_shapes::validate(&signals, &definition, name, payload)?;
+        let values = descriptions::parse(open.described(&definition).await?);
+        descriptions::check_signal(&values, &definition, name, payload)?;
     }
     let (run, once) = (post.run, post.once.clone());
     open.post(&tenant, &key, post).await?;

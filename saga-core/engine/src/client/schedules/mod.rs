@@ -7,6 +7,7 @@ pub use self::status::ScheduleStatus;
 
 use self::stored::{LoadedSchedule, existing, find, refusal, replace, running_versions, table};
 use super::Client;
+use super::descriptions::StartCheck;
 use super::error::ClientError;
 use super::start::UntypedStart;
 use crate::authoring::{SagaType, Start};
@@ -36,11 +37,13 @@ impl Client {
 
     #[doc(hidden)]
     pub fn untyped_schedule(&self, name: String, cron: Cron, start: UntypedStart) -> NewSchedule {
+        let mut check = None;
         let declared = || {
             if name.len() > MAX_NAME_LEN || limits::name("", &name).is_err() {
                 return Err(Refused::BadText { what: "the name of a schedule", limit: MAX_NAME_LEN }.into());
             }
             let start = start.on(self)?;
+            check = start.check;
             let mut inputs = start.inputs?;
             let any_time = cron.validated_calendar().map_err(|error| refusal(&name, error))?.time(Timestamp(0));
             for why in cron.warnings() {
@@ -50,7 +53,12 @@ impl Client {
             self.encoding().encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
             Ok(Declaration::new(start.saga.name, start.saga.version, inputs, cron))
         };
-        NewSchedule { declared: declared(), schedule: Schedule { client: self.clone(), name }, is_rollback: false }
+        NewSchedule {
+            declared: declared(),
+            check,
+            schedule: Schedule { client: self.clone(), name },
+            is_rollback: false,
+        }
     }
 
     /// Finds the schedule with this name.
@@ -105,6 +113,7 @@ impl Client {
 pub struct NewSchedule {
     schedule: Schedule,
     declared: Result<Declaration, ClientError>,
+    check: Option<StartCheck>,
     is_rollback: bool,
 }
 
@@ -161,6 +170,9 @@ impl NewSchedule {
         let (store, name, declared) = (&*self.schedule.client.store, &self.schedule.name, self.declared?);
         if declared.from > declared.until {
             return Err(refusal(name, "`not_before` is later than `not_after`"));
+        }
+        if let Some(check) = &self.check {
+            check.run(|row| store.described(row)).await?;
         }
         loop {
             let (before, now) = (find(store, name).await?, store.now().await?);

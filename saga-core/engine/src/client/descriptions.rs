@@ -1,0 +1,96 @@
+//! Checks starts and signals against the descriptions that workers have stored, so that a mismatch fails early.
+//!
+//! Nothing is rejected because of a cached description, or because there is none.
+
+use super::error::ClientError;
+use crate::authoring::Identity;
+use crate::sync::Mutex;
+use saga_model::definition::{Definition, Origin, Values};
+use saga_model::payload::Payload;
+use saga_store::{DefinitionRow, StoreError};
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long a cached description is trusted. It expires because workers can register other code at any time.
+const CACHE_TTL: Duration = Duration::from_secs(10);
+
+/// The descriptions of the definitions that this client has started or sent signals to.
+#[derive(Debug, Default)]
+pub(crate) struct DescriptionCache(Mutex<HashMap<DefinitionRow, (Instant, Arc<Values>)>>);
+
+impl DescriptionCache {
+    /// Calls `check` with the definition's description. Calls `read` unless a recent one passes.
+    pub(crate) async fn check<T, F: Future<Output = Result<Option<String>, StoreError>>>(
+        &self,
+        definition: &DefinitionRow,
+        read: impl FnOnce() -> F,
+        check: impl Fn(&Values) -> Result<T, ClientError>,
+    ) -> Result<T, ClientError> {
+        if let Some(Ok(passed)) = self.recent(definition).map(|values| check(&values)) {
+            return Ok(passed);
+        }
+        let values = Arc::new(parse(read().await?));
+        self.0.lock().insert(definition.clone(), (Instant::now(), values.clone()));
+        check(&values)
+    }
+
+    fn recent(&self, definition: &DefinitionRow) -> Option<Arc<Values>> {
+        let cache = self.0.lock();
+        cache.get(definition).filter(|(at, _)| at.elapsed() < CACHE_TTL).map(|(_, values)| values.clone())
+    }
+}
+
+/// Parses a description. Without one, the result is empty.
+pub(crate) fn parse(described: Option<String>) -> Values {
+    described.and_then(|text| Values::read(&text)).unwrap_or_default()
+}
+
+/// Fails if the workers are known to be unable to deserialize the signal.
+pub(crate) fn check_signal(
+    values: &Values,
+    definition: &DefinitionRow,
+    signal: &str,
+    payload: &Payload,
+) -> Result<(), ClientError> {
+    let Some(signals) = &values.signals else { return Ok(()) };
+    let DefinitionRow { saga, version, .. } = definition;
+    let why = match signals.get(signal) {
+        None => format!("the run uses `{saga}` version {version}, which does not wait for this signal"),
+        Some(shape) => {
+            let Some(reason) = payload.plain().ok().and_then(|json| shape.refusal(json, "it")) else { return Ok(()) };
+            format!("{reason}. The workers and this program were built with different versions of the signal's type")
+        }
+    };
+    Err(ClientError::Signal { signal: signal.to_owned(), why })
+}
+
+/// The comparison of a start with the saga that the workers of other processes execute.
+#[derive(Debug)]
+pub(crate) struct StartCheck {
+    pub(super) cache: Arc<DescriptionCache>,
+    pub(super) row: DefinitionRow,
+    pub(super) definition: &'static Definition,
+    pub(super) identity: Identity,
+    pub(super) is_in_binary: bool,
+}
+
+impl StartCheck {
+    /// Fails if the workers have a namesake of the saga. Returns the owner that they have configured, if any.
+    pub(crate) async fn run<'a, F: Future<Output = Result<Option<String>, StoreError>>>(
+        &'a self,
+        read: impl FnOnce(&'a DefinitionRow) -> F,
+    ) -> Result<Option<String>, ClientError> {
+        let (saga, path) = (self.definition.name, self.identity.path());
+        let check = |values: &Values| match &values.origin {
+            Some(other)
+                if other.path != path && Origin::of(self.definition, path, self.is_in_binary).clashes_with(other) =>
+            {
+                Err(ClientError::NameInUse { saga, path, other: other.path.clone() })
+            }
+            _ => Ok(values.configured_owner.clone()),
+        };
+        self.cache.check(&self.row, || read(&self.row), check).await
+    }
+}

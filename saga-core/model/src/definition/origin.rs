@@ -1,0 +1,103 @@
+//! Tells a saga that has moved from an unrelated saga of the same name, by the Rust paths that workers store.
+
+use super::{Definition, NodeKind};
+use crate::contract::Class;
+use crate::exchange::FailureReport;
+use crate::journal::{Entry, ReviewKind};
+use crate::run::{CallNumber, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// The Rust paths of a saga's code. They tell two sagas apart that have the same name, version and fingerprint.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Origin {
+    /// The path of the saga.
+    pub path: String,
+    /// The paths of its steps' environment types.
+    pub environments: BTreeSet<String>,
+    /// The paths from which the worker's sagas have moved.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub earlier_paths: BTreeSet<String>,
+    /// Whether the saga is declared in a binary crate, which no other program can import.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_binary: bool,
+}
+
+impl Origin {
+    /// Returns the origin of the saga at `path`.
+    pub fn of(definition: &Definition, path: &str, is_in_binary: bool) -> Origin {
+        let environments = definition.nodes.iter().filter_map(|node| match node.kind {
+            NodeKind::Step(step) => step.environment().map(str::to_owned),
+            _ => None,
+        });
+        let (path, environments) = (path.to_owned(), environments.collect());
+        Origin { path, environments, earlier_paths: BTreeSet::new(), is_in_binary }
+    }
+
+    /// Returns whether the paths are equal, or one saga declares that it has moved from the path of the other.
+    pub fn has_same_path(&self, other: &Origin) -> bool {
+        self.path == other.path || self.earlier_paths.contains(&other.path) || other.earlier_paths.contains(&self.path)
+    }
+
+    /// A saga that has moved has another path. It still acts on the same environments, or on further ones in a later
+    /// version, unless they moved with it.
+    pub fn is_same_saga(&self, other: &Origin) -> bool {
+        self.has_same_path(other) || self.has_related_environments(other)
+    }
+
+    /// Returns whether one saga acts on all the environments of the other.
+    pub fn has_related_environments(&self, other: &Origin) -> bool {
+        self.environments.is_subset(&other.environments) || self.environments.is_superset(&other.environments)
+    }
+
+    /// Returns whether the two sagas must not be used on one store at the same time.
+    ///
+    /// Two binaries that include one module have the same paths, except for the crate's name. They are not refused.
+    pub fn clashes_with(&self, other: &Origin) -> bool {
+        let may_share_source =
+            (self.is_in_binary || other.is_in_binary) && self.path_in_crate() == other.path_in_crate();
+        !self.is_same_saga(other) && !may_share_source
+    }
+
+    fn path_in_crate(&self) -> Option<&str> {
+        Some(self.path.split_once("::")?.1)
+    }
+}
+
+/// A saga whose runs, next turns or schedules another saga of its name may get, although their environments differ.
+///
+/// A saga that has moved together with its environment looks the same, so the worker starts, and asks the owner.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SuspectedNamesake {
+    /// The path of the other saga.
+    pub path: String,
+    /// The time at which a worker found it.
+    pub since: Timestamp,
+}
+
+impl SuspectedNamesake {
+    /// The code of the review.
+    pub const CODE: &str = "name_reused";
+
+    /// Returns the call for which `entry` can open the review.
+    ///
+    /// Not at the intent: a new run may still turn out to be a repeated start, and never be stored. If the first attempt
+    /// is left in doubt, another attempt or a blocking review follows.
+    pub fn reported_at(entry: &Entry) -> Option<CallNumber> {
+        match *entry {
+            Entry::StepDone { call, .. } | Entry::AttemptStarted { call, .. } => Some(call),
+            _ => None,
+        }
+    }
+
+    /// Returns the number and the report of the non-blocking review. `own` is the path of the saga that is executed.
+    pub fn review(&self, own: &str) -> (u32, FailureReport) {
+        let SuspectedNamesake { path, since } = self;
+        let message = format!(
+            "`{own}` and `{path}` have one name, but act on different environments. Since {since}, one may have executed \
+             the runs or schedules of the other. If the saga has only moved or been replaced, close this review. \
+             Otherwise give one of them another `name`, and check the effects of all runs of this name"
+        );
+        (ReviewKind::FOR_NAMESAKE, FailureReport::internal(Class::Unknown, Self::CODE, message))
+    }
+}
