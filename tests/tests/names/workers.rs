@@ -5,6 +5,7 @@ use saga_core::journal::Decision;
 use saga_core::operator::ReviewView;
 use saga_core::schedule::{Cron, Repeated, Skipped};
 use saga_core::store::{Page, ReviewFilter, StoreFuture};
+use saga_core::testing::lock_file;
 use saga_core::time::{days, minutes, seconds};
 use saga_core::{Client, ClientError, Engine, EngineBuilder, Environment, RunOutcome};
 use saga_faults::intercept::{InterceptedStore, Interceptor};
@@ -248,6 +249,22 @@ async fn a_start_in_a_transaction_is_compared_too_and_gets_the_configured_owner(
     for run in [run, client.start(eu::payment()).await.unwrap().id()] {
         assert_eq!(client.store().run(run).await.unwrap().unwrap().owner, "finance");
     }
+}
+
+#[test]
+fn a_lock_file_finds_a_saga_that_has_moved_with_its_environment() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = || lock_file::<Accounts>(folder.path().join("sagas.lock"));
+    file().saga::<us::payment>().write().unwrap();
+    assert!(file().saga::<moved::payment>().compare().unwrap().is_empty());
+
+    let report = file().saga::<eu::payment>().compare().unwrap();
+    assert!(report.is_breaking() && report.to_string().contains(&format!(".moved_from({US_PAYMENT:?})")), "{report}");
+    let declared = file().saga::<eu::payment>().configure(|builder| builder.moved_from(US_PAYMENT));
+    let report = declared.compare().unwrap();
+    assert!(!report.is_breaking() && !report.is_empty(), "{report}");
+    declared.write().unwrap();
+    assert!(file().saga::<eu::payment>().compare().unwrap().is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]

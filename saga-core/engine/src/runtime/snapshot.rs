@@ -5,7 +5,7 @@ use crate::authoring::generated::PartOn;
 use crate::authoring::step_table::{PayloadShapes, Types};
 use crate::authoring::{Extras, Part, SignalShape, SiteOn, Step, StepTable, definition_of_part};
 use saga_model::definition::notes::SinceCalls;
-use saga_model::definition::{Definition, Edge, Node, NodeKind, On, Revision};
+use saga_model::definition::{Definition, Edge, Node, NodeKind, On, Origin, Revision};
 use saga_model::shape::JsonShape;
 use std::collections::BTreeMap;
 
@@ -24,13 +24,15 @@ pub struct Snapshot {
     pub keys: BTreeMap<String, String>,
     /// The parts that it calls, each with its path.
     pub parts: Vec<(&'static str, &'static Definition)>,
+    /// The Rust paths of a saga. Workers do not compare those of parts and steps.
+    pub origin: Option<Origin>,
 }
 
 impl Snapshot {
     /// The start of the title of a `once` key.
     pub const ONCE_KEY: &str = "the `once` key of";
 
-    pub(crate) fn of_saga(saga: &RegisteredSaga) -> Snapshot {
+    pub(crate) fn of_saga(saga: &RegisteredSaga, origin: Origin) -> Snapshot {
         let mut snapshot = Snapshot::new(
             saga.definition,
             Some(saga.row.version),
@@ -42,7 +44,7 @@ impl Snapshot {
         let (inputs, output, error) = ((saga.input_shapes)(), (saga.output_shape)(), (saga.error_shape)());
         snapshot.add("the saga", PayloadShapes { inputs, output, error });
         snapshot.keys.extend(saga.exclusive.map(|(name, _)| ("the `exclusive` key".to_owned(), name.to_owned())));
-        snapshot
+        Snapshot { origin: Some(origin), ..snapshot }
     }
 
     /// Returns the snapshot of a part.
@@ -88,6 +90,7 @@ impl Snapshot {
                 .collect(),
             keys,
             parts: types.parts_by_path().collect(),
+            origin: None,
         };
         types.shapes.iter().for_each(|(step, shapes)| snapshot.add(&format!("`{step}`"), shapes()));
         snapshot

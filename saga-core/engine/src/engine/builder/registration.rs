@@ -142,6 +142,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     pub fn snapshots(self) -> Result<Vec<Snapshot>, BuildError> {
         let mut builder = self.without_environment().resolved();
         builder.check_registry()?;
-        Ok(builder.registry.sorted().map(Snapshot::of_saga).collect())
+        let registry = &builder.registry;
+        Ok(registry.sorted().map(|saga| Snapshot::of_saga(saga, registry.origin(saga))).collect())
     }
 }
