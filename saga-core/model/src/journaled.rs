@@ -80,6 +80,18 @@ impl Payload {
         value.journal()
     }
 
+    /// Serializes the value of a key, so that equal sets and maps have equal JSON.
+    ///
+    /// Stores keep the result, so any other value must keep its plain JSON.
+    #[doc(hidden)]
+    pub fn of_key<T: Serialize + ?Sized>(value: &T) -> Result<Payload, PayloadError> {
+        let plain = Payload::written(value)?;
+        let tree = plain.bytes().contains(&b',').then(|| ValueTree::of(value)).flatten();
+        Ok(tree
+            .filter(ValueTree::has_random_json)
+            .map_or(plain, |tree| Payload::from_bytes(tree.json(None).into_bytes())))
+    }
+
     /// Serializes a value, and verifies that it can be deserialized. Without this check, a lossy value, such as a NaN
     /// that is written as `null`, would cause no error until the replay after a crash.
     #[doc(hidden)]

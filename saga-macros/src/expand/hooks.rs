@@ -110,7 +110,7 @@ fn once(step: &StepModel) -> Option<TokenStream> {
     let used = step.inputs.iter().filter(|input| source.contains(&syn::ext::IdentExt::unraw(&input.name).to_string()));
     let (name, inputs) = (key_name(key, &step.inputs), read_inputs(krate, used));
     let (at, remembered) = (krate_span(krate, value.span()), option(settings.code("ttl")));
-    let value = quote_spanned!(value.span()=> #at::Payload::written(&(#value)));
+    let value = quote_spanned!(value.span()=> #at::Payload::of_key(&(#value)));
     Some(quote! {
         #krate::__private::Once { name: #name, value: |__inputs| { #inputs ::core::result::Result::Ok(#value) }, remembered: #remembered }
     })

@@ -5,6 +5,8 @@ use crate::harness::{Failed, Go, Harness, assert_done, let_workers_run, outcome}
 use saga_core::store::Store;
 use saga_core::time::{millis, seconds};
 use saga_core::{Client, RunOutcome, Saga, saga, signal};
+use serde::{Deserialize, Serialize};
+use std::collections::{HashMap, HashSet};
 
 #[saga(version = 1, owner = "support", exclusive(account))]
 pub async fn transfer(cx: &mut Saga, account: u32) -> Result<u32, Failed> {
@@ -95,4 +97,29 @@ async fn tenants_do_not_share_a_key() {
     }
     let_workers_run().await;
     assert_eq!(harness.remote.count("reserve"), 2);
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Accounts {
+    set: HashSet<u32>,
+    map: HashMap<u32, u32>,
+}
+
+#[saga(version = 1, owner = "support", exclusive(accounts))]
+pub async fn netting(cx: &mut Saga, accounts: Accounts) -> Result<usize, Failed> {
+    reserve(cx, "a").await?;
+    signal::<Go>(cx).forever().await;
+    Ok(accounts.set.len())
+}
+
+#[tokio::test(start_paused = true)]
+async fn equal_sets_and_maps_are_one_key() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<netting>().start().await.unwrap();
+    for (set, map) in [(9, 0), (9, 0), (0, 9), (0, 9), (8, 0)] {
+        let accounts = Accounts { set: (0..set).collect(), map: (0..map).zip(0..).collect() };
+        engine.start(netting(accounts)).await.unwrap();
+        let_workers_run().await;
+    }
+    assert_eq!(started_runs(&harness).len(), 3);
 }

@@ -11,6 +11,8 @@ use saga_core::{
     Engine, PlainFailure, RunOutcome, Saga, StepCx, all, child, continue_as_new, first, saga, sleep, step, undo,
 };
 use saga_faults::intercept::{CommitFuture, FallbackCommits, InterceptedStore, Interceptor};
+use serde::{Deserialize, Serialize};
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -220,8 +222,8 @@ async fn a_call_whose_key_panics_is_not_sent() {
     assert!(harness.review(run).await.last.message.contains("Nothing keeps another call from repeating"));
 }
 
-fn unordered(count: u32) -> std::collections::HashSet<u32> {
-    (0..count).collect()
+fn unordered(count: u32) -> Vec<u32> {
+    HashSet::<u32>::from_iter(0..count).into_iter().collect()
 }
 
 #[step(no_undo, idempotent, once(statement = unordered(count)))]
@@ -240,6 +242,28 @@ async fn a_call_whose_key_varies_is_not_sent() {
     let engine = harness.worker().saga::<statement>().start().await.unwrap();
     let review = harness.violation(engine.start(statement()).await.unwrap().id(), "body_stuck").await;
     assert!(review.last.message.contains("it varies for the same inputs"), "{review:?}");
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Seats(HashSet<u32>);
+
+#[step(irreversible, idempotent, once(booking = seats))]
+pub async fn book_seats(_cx: &StepCx<FakeRemote>, seats: &Seats) -> Result<usize, RemoteError> {
+    Ok(seats.0.len())
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn booking(cx: &mut Saga, seats: Seats) -> Result<usize, Failed> {
+    Ok(*book_seats(cx, &seats).await?)
+}
+
+#[tokio::test(start_paused = true)]
+async fn equal_sets_are_one_key() {
+    let harness = Harness::new();
+    let engine = harness.worker().saga::<booking>().start().await.unwrap();
+    let book = async |seats| engine.start(booking(Seats((0..seats).collect()))).await.unwrap();
+    assert_eq!([outcome!(book(9).await), outcome!(book(8).await)], [9, 8].map(RunOutcome::Completed));
+    harness.violation(book(9).await.id(), "once_conflict").await;
 }
 
 #[derive(Default)]

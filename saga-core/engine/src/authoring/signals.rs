@@ -1,6 +1,7 @@
 //! Signals: messages that a run can wait for.
 
 use saga_model::journaled::Journaled;
+use saga_model::payload::Payload;
 use serde::Serialize;
 use std::time::Duration;
 
@@ -62,7 +63,11 @@ pub trait Matching: Signal {
     type Field: Serialize;
 }
 
-/// Serializes a value to the form in which waits compare it.
+/// Serializes a value to the form in which waits and exclusive keys compare it.
 pub fn compared<T: Serialize + ?Sized>(value: &T) -> String {
-    serde_json::to_string(value).unwrap_or_else(|error| error.to_string())
+    match Payload::of_key(value) {
+        Ok(json) => String::from_utf8_lossy(json.bytes()).into_owned(),
+        // Journals may have serde's own message in the name of a wait.
+        Err(_) => serde_json::to_string(value).unwrap_or_else(|error| error.to_string()),
+    }
 }

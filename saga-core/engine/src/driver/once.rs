@@ -43,7 +43,7 @@ impl RunDriver {
         };
         let key = compute().and_then(|key| match (1..KEY_SAMPLES).all(|_| compute().as_ref() == Ok(&key)) {
             true => Ok(key),
-            false => Err("it varies for the same inputs, as the order of a `HashSet` does".to_owned()),
+            false => Err("it varies for the same inputs, as a list of the items of a `HashSet` does".to_owned()),
         });
         let request = key.map(|key| once::request(call, once.name, key, once.remembered));
         Some(request.map_err(|error| format!("cannot compute the `once` key of `{step}`: {error}")))

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 impl ValueTree {
     /// Serializes a value, if it can be serialized.
-    pub(crate) fn of<T: Serialize>(value: &T) -> Option<ValueTree> {
+    pub(crate) fn of<T: Serialize + ?Sized>(value: &T) -> Option<ValueTree> {
         value.serialize(TreeSerializer).ok()
     }
 }
@@ -19,7 +19,8 @@ impl ValueTree {
 /// missed match, a set is compared like a list, which can report a false difference but never hides one.
 fn is_hash_table(type_name: &str) -> bool {
     let collection = type_name.split('<').find(|path| !path.starts_with("core::iter::")).unwrap_or_default();
-    collection.ends_with("::HashSet") || collection.trim_start_matches('&').starts_with("std::collections::hash::")
+    ["::HashSet", "::HashMap"].iter().any(|name| collection.ends_with(name))
+        || collection.trim_start_matches('&').starts_with("std::collections::hash::")
 }
 
 fn in_variant(variant: Option<&str>, value: ValueTree) -> ValueTree {
@@ -110,6 +111,12 @@ impl ser::Serializer for TreeSerializer {
         Ok(if is_hash_table(type_name::<I>()) { ValueTree::set(items) } else { ValueTree::List(items) })
     }
 
+    fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(self, map: I) -> Result<ValueTree> {
+        let mut members = Members { is_hashed: is_hash_table(type_name::<I>()), ..Members::default() };
+        map.into_iter().try_for_each(|(key, value)| ser::SerializeMap::serialize_entry(&mut members, &key, &value))?;
+        ser::SerializeMap::end(members)
+    }
+
     fn serialize_seq(self, _: Option<usize>) -> Result<Items> {
         Ok(Items::default())
     }
@@ -173,6 +180,7 @@ struct Members {
     variant: Option<&'static str>,
     /// Whether the only member holds JSON text, which is how a `RawValue` and an exact number serialize themselves.
     is_raw: bool,
+    is_hashed: bool,
     members: BTreeMap<String, (Key, ValueTree)>,
     next: Option<(String, Key)>,
 }
@@ -191,7 +199,8 @@ impl ser::SerializeMap for Members {
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, name: &T) -> Result<()> {
         // A struct with a flattened field is serialized as a map. No real map can have unsized keys.
-        let key = if type_name::<T>() == "str" { Key::Field } else { Key::Data };
+        let data = if self.is_hashed { Key::Hashed } else { Key::Data };
+        let key = if type_name::<T>() == "str" { Key::Field } else { data };
         self.next = Some((unquoted(name.serialize(TreeSerializer)?)?, key));
         Ok(())
     }

@@ -27,12 +27,18 @@ pub enum Key {
     Field,
     /// The key of a map, or the name of a variant. It is part of the value, so no message may contain it.
     Data,
+    /// Like `Data`, in a map that lists its keys in a random order.
+    Hashed,
 }
 
 impl Key {
+    pub(crate) fn is_data(self) -> bool {
+        self != Key::Field
+    }
+
     /// Returns the key as a segment of a path.
     pub(crate) fn segment(self, name: &str) -> String {
-        format!(".{}", if self == Key::Field { name } else { "*" })
+        format!(".{}", if self.is_data() { "*" } else { name })
     }
 }
 
@@ -81,7 +87,7 @@ impl ValueTree {
                         others.get(name).map_or(Some(String::new()), |(_, other)| value.path_to_difference(other))?;
                     Some(key.segment(name) + &inner)
                 });
-                let has_data = || own.values().any(|(key, _)| *key == Key::Data);
+                let has_data = || own.values().any(|(key, _)| key.is_data());
                 changed.or_else(|| {
                     let (name, (key, _)) = others.iter().find(|(name, _)| !own.contains_key(*name))?;
                     Some(if has_data() { String::new() } else { key.segment(name) })
@@ -118,11 +124,41 @@ impl ValueTree {
 
     /// Returns whether the value has a set whose order can change each time that it is deserialized.
     pub(crate) fn has_random_order(&self) -> bool {
-        match self {
-            ValueTree::Scalar(_) => false,
-            ValueTree::Set(items) if items.len() > 1 => true,
-            ValueTree::List(items) | ValueTree::Set(items) => items.iter().any(ValueTree::has_random_order),
-            ValueTree::Object(members) => members.values().any(|(_, value)| value.has_random_order()),
+        self.contains(&|tree| matches!(tree, ValueTree::Set(items) if items.len() > 1))
+    }
+
+    /// Like `has_random_order`, but the order of an object's members counts too.
+    pub(crate) fn has_random_json(&self) -> bool {
+        let is_hashed =
+            |members: &BTreeMap<_, (Key, _)>| members.values().filter(|(key, _)| *key == Key::Hashed).count() > 1;
+        self.has_random_order()
+            || self.contains(&|tree| matches!(tree, ValueTree::Object(members) if is_hashed(members)))
+    }
+
+    fn contains(&self, matches: &impl Fn(&ValueTree) -> bool) -> bool {
+        matches(self)
+            || match self {
+                ValueTree::Scalar(_) => false,
+                ValueTree::List(items) | ValueTree::Set(items) => items.iter().any(|item| item.contains(matches)),
+                ValueTree::Object(members) => members.values().any(|(_, value)| value.contains(matches)),
+            }
+    }
+
+    /// Returns the JSON, with sorted sets and objects. `replaced` is a path in every list item, and the JSON to put there.
+    pub(crate) fn json(&self, replaced: Option<(&[&str], &str)>) -> String {
+        match (self, replaced) {
+            (_, Some(([], replacement))) => replacement.to_owned(),
+            (ValueTree::Scalar(text), _) => text.clone(),
+            (ValueTree::List(items) | ValueTree::Set(items), _) => {
+                format!("[{}]", Vec::from_iter(items.iter().map(|item| item.json(replaced))).join(","))
+            }
+            (ValueTree::Object(members), _) => {
+                let members = members.iter().map(|(name, (_, value))| {
+                    let inner = replaced.and_then(|(path, json)| Some((path.strip_prefix(&[name.as_str()])?, json)));
+                    format!("{}:{}", serde_json::Value::from(name.as_str()), value.json(inner))
+                });
+                format!("{{{}}}", Vec::from_iter(members).join(","))
+            }
         }
     }
 

@@ -27,27 +27,9 @@ pub(super) fn fields(
             // The entries of a map have the same fields. Without such evidence, assume the loss.
             return by_name.get(&name).copied().unwrap_or(true);
         }
-        let is_ignored = reads_same(json(recorded, Some(path)).as_bytes());
+        let is_ignored = reads_same(recorded.json(Some((path, REPLACEMENT))).as_bytes());
         *by_name.entry(name).or_insert(false) |= is_ignored;
         is_ignored
     });
     candidates.into_iter().map(|path| path.into_iter().map(str::to_owned).collect()).collect()
-}
-
-/// Serializes the tree, with the replacement at the given path in every list item.
-fn json(tree: &ValueTree, replaced: Option<&[&str]>) -> String {
-    match tree {
-        _ if matches!(replaced, Some([])) => REPLACEMENT.to_owned(),
-        ValueTree::Scalar(text) => text.clone(),
-        ValueTree::List(items) | ValueTree::Set(items) => {
-            format!("[{}]", Vec::from_iter(items.iter().map(|item| json(item, replaced))).join(","))
-        }
-        ValueTree::Object(members) => {
-            let members = members.iter().map(|(name, (_, value))| {
-                let inner = replaced.and_then(|path| path.strip_prefix(&[name.as_str()]));
-                format!("{}:{}", serde_json::Value::from(name.as_str()), json(value, inner))
-            });
-            format!("{{{}}}", Vec::from_iter(members).join(","))
-        }
-    }
 }
