@@ -2,7 +2,8 @@
 
 use super::codec::cipher;
 use super::releases::{
-    Service, Site, defaulted, first, random, regional, renamed, reversing, seated, second, skipping, strict, zoned,
+    Route, Service, Site, defaulted, first, merged, random, regional, renamed, reversing, routed, seated, second,
+    skipping, strict, zoned,
 };
 use crate::harness::{Go, Harness, assert_done, let_workers_run};
 use saga_core::blobs::{Blobs, MemoryBlobs};
@@ -368,6 +369,24 @@ async fn an_undo_waits_for_a_person_if_a_variant_or_a_map_key_is_lost() {
         order.deploy(regional::worker).await;
         let _ = order.run.cancel("anna", "test").await.unwrap();
         order.review(Reason::UndoFailed, field).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lost_name_counts_as_a_value_even_if_its_content_is_kept_or_empty() {
+    let in_the_uk = routed::Cart { route: Route::Uk(1), ..Default::default() };
+    let with_a_room = routed::Cart { rooms: [("12A".to_owned(), Vec::new())].into(), ..Default::default() };
+    for (cart, field) in [(in_the_uk, "`cart.route`"), (with_a_room, "`cart.rooms`")] {
+        let mut order = Deployment::start(routed::worker, routed::order(cart.clone()), "").await;
+        order.deploy(merged::worker).await;
+        let _ = order.run.cancel("anna", "test").await.unwrap();
+        order.review(Reason::UndoFailed, field).await;
+
+        let mut listing = Deployment::start(routed::worker, routed::listing(cart), "announce").await;
+        listing.site.service.set_empty(true);
+        listing.deploy(merged::worker).await;
+        listing.review(Reason::UnknownOutcome, field).await;
+        assert_eq!(listing.sent("announce"), 1);
     }
 }
 

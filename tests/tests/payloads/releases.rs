@@ -193,6 +193,24 @@ pub enum Region {
     Unknown,
 }
 
+release!(routed { pub cents: u64, pub lines: Vec<u8>, pub route: Route, pub rooms: BTreeMap<String, Vec<u8>> });
+release!(merged { pub cents: u64, pub lines: Vec<u8>, pub route: MergedRoute });
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub enum Route {
+    #[default]
+    Local,
+    Uk(u8),
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub enum MergedRoute {
+    #[default]
+    Local,
+    #[serde(alias = "Uk")]
+    Eu(u8),
+}
+
 fn fresh_id() -> String {
     saga_core::RunId::fresh().to_string()
 }

@@ -12,6 +12,7 @@ use crate::run::CallNumber;
 use crate::value_tree::{Key, ValueTree, trimmed};
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Bound;
 
 /// The scalars that stand for the absence of a value.
 const EMPTY: [&str; 5] = ["null", "false", "0", "0.0", "\"\""];
@@ -101,19 +102,24 @@ impl Reread {
         Contents::of(&self.recorded).values(ignored) == Contents::of(&self.current).values(ignored)
     }
 
-    /// Returns the path of a recorded field whose value the current type has under no name.
+    /// Returns the path of a recorded field whose value the current type has under no name. The name of a variant and
+    /// the key of a map are values too.
     pub(crate) fn dropped_field(&self) -> Option<String> {
         let (recorded, current) = (Contents::of(&self.recorded), Contents::of(&self.current));
         let mut take_renamed = multiset(current.missing_in(&recorded).map(|(_, value)| *value));
         let is_ignored = |path: &[&str]| {
             self.ignored.iter().any(|field| path.get(..field.len()).is_some_and(|start| field == start))
         };
-        let (path, _) = recorded.missing_in(&current).find(|(path, value)| is_ignored(path) || !take_renamed(value))?;
+        let scalar = recorded.missing_in(&current).find(|(path, value)| is_ignored(path) || !take_renamed(value));
+        // No type tells whether the keys inside an ignored field were data.
+        let inside_ignored = || recorded.keys.keys().find(|path| is_ignored(parent(path)));
+        let path = scalar.map(|(path, _)| path).or_else(inside_ignored).or_else(|| recorded.lost_data_key(&current))?;
         let mut text = String::new();
         for (index, name) in path.iter().enumerate() {
             let key = current.keys.get(&path[..=index]);
-            text += &key.unwrap_or(&Key::Field).segment(name);
-            // No type tells whether the keys below a dropped field are data.
+            let is_data = current.has_data_in(&path[..index]);
+            text += &key.unwrap_or(if is_data { &Key::Data } else { &Key::Field }).segment(name);
+            // The keys below a dropped field may be data too.
             if key.is_none() {
                 break;
             }
@@ -132,10 +138,16 @@ fn multiset<T: Ord>(items: impl IntoIterator<Item = T>) -> impl FnMut(T) -> bool
 /// The keys from the root to a value. All items of a list or set have the same path.
 type Path<'a> = Vec<&'a str>;
 
+fn parent<'a, 'b>(path: &'b [&'a str]) -> &'b [&'a str] {
+    path.split_last().map_or(path, |(_, parent)| parent)
+}
+
 /// A flattened tree.
 #[derive(Default)]
 struct Contents<'a> {
     keys: BTreeMap<Path<'a>, Key>,
+    /// The paths of `keys`, once for each list item that has them.
+    occurrences: Vec<Path<'a>>,
     scalars: Vec<(Path<'a>, &'a str)>,
 }
 
@@ -154,6 +166,7 @@ impl<'a> Contents<'a> {
                 for (name, (key, value)) in members {
                     let path = [path, &[name.as_str()]].concat();
                     self.add(&path, value);
+                    self.occurrences.push(path.clone());
                     self.keys.insert(path, *key);
                 }
             }
@@ -172,6 +185,34 @@ impl<'a> Contents<'a> {
             None => false,
         };
         self.scalars.iter().filter(move |scalar| !(take_theirs(scalar) || scalar.1 == "null" && is_omitted(&scalar.0)))
+    }
+
+    /// Returns the path of a recorded variant or map key that `current` lacks, or has under another name.
+    fn lost_data_key(&self, current: &Contents<'a>) -> Option<&Path<'a>> {
+        let (lost, gained) = (self.keys_missing_in(current), current.keys_missing_in(self));
+        // Without a type, a recorded key inside a renamed field may be of either kind.
+        let has_new_data = gained.iter().any(|path| current.keys.get(*path).is_some_and(|key| key.is_data()));
+        let is_data = |path: &&Path<'a>| current.has_data_in(parent(path));
+        lost.iter().copied().find(is_data).or_else(|| lost.first().copied().filter(|_| has_new_data))
+    }
+
+    /// Returns the keys that `other` has neither at their path, nor elsewhere, as it does inside a renamed field.
+    fn keys_missing_in(&self, other: &Contents<'a>) -> Vec<&Path<'a>> {
+        fn unmatched<'b, 'a>(own: &'b [Path<'a>], others: &'b [Path<'a>]) -> impl Iterator<Item = &'b Path<'a>> {
+            let mut take = multiset(others);
+            own.iter().filter(move |path| !take(path))
+        }
+        let mut take_moved =
+            multiset(unmatched(&other.occurrences, &self.occurrences).map(|path| path.last().copied()));
+        let missing = unmatched(&self.occurrences, &other.occurrences).filter(|path| !take_moved(path.last().copied()));
+        missing.filter_map(|path| Some(self.keys.get_key_value(path)?.0)).collect()
+    }
+
+    /// Returns whether the object at this path is a map or a variant. All its keys are of one kind, unless it has a
+    /// flattened map.
+    fn has_data_in(&self, object: &[&'a str]) -> bool {
+        let mut inside = self.keys.range((Bound::Excluded(object.to_vec()), Bound::Unbounded));
+        inside.next().is_some_and(|(path, key)| parent(path) == object && key.is_data())
     }
 
     fn values(&self, ignored: &[&str]) -> Vec<&'a str> {

@@ -15,6 +15,7 @@ struct Cart {
     lines: Vec<Line>,
     by_card: HashMap<String, Line>,
     routes: HashSet<Vec<u8>>,
+    #[serde(alias = "method")]
     payment: Option<Payment>,
     #[serde(flatten)]
     first: Line,
@@ -95,7 +96,12 @@ fn only_a_field_with_a_value_and_without_a_new_name_counts_as_dropped() {
     for (json, dropped) in [
         (r#"{"cents":5,"coupon":null,"notes":[]}"#, None),
         (r#"{"total":5,"gift":false}"#, Some("gift")),
-        (r#"{"payment":{"Credit":{"digits":1}}}"#, None),
+        (r#"{"payment":{"Card":{"digits":1}}}"#, None),
+        (r#"{"method":{"Card":{"digits":1}}}"#, None),
+        (r#"{"payment":{"Credit":{"digits":1}}}"#, Some("payment")),
+        (r#"{"method":{"Credit":{"digits":1}}}"#, Some("method")),
+        (r#"{"mode":{"Express":{}}}"#, Some("mode")),
+        (r#"{"rooms":{"berlin":[]}}"#, Some("rooms")),
         (r#"{"cents":0}"#, None),
         (r#"{"shard":0}"#, Some("shard")),
         (r#"{"lines":[{"count":1},{"shard":0}]}"#, Some("lines.shard")),
@@ -119,6 +125,20 @@ fn another_item_does_not_hide_a_dropped_field() {
     }
     let items = read::<Vec<Item>>(r#"[{"kind":"Room","region":7},{"kind":"Car","region":7}]"#);
     assert_eq!(items.dropped_field().as_deref(), Some("region"));
+}
+
+#[test]
+fn a_merged_map_key_or_variant_is_dropped_without_being_named() {
+    #[derive(Serialize, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+    enum City {
+        #[serde(alias = "Paris")]
+        Other,
+    }
+    for json in [r#"{"Paris":[3]}"#, r#"{"Other":[],"Paris":[]}"#] {
+        assert_eq!(read::<BTreeMap<City, Vec<u8>>>(json).dropped_field().as_deref(), Some(""), "{json}");
+    }
+    let payments = read::<Vec<Payment>>(r#"[{"Card":{"digits":1}},{"Credit":{"digits":1}}]"#);
+    assert_eq!(payments.dropped_field().as_deref(), Some(""));
 }
 
 #[test]
