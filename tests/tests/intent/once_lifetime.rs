@@ -109,6 +109,44 @@ pub mod with_a_memo {
     }
 }
 
+/// Replaces `wire` with a step of another name, as the book advises for a change of its parameters.
+macro_rules! replaced {
+    ($module:ident, $invoice:ident, $key:expr) => {
+        pub mod $module {
+            use crate::fixtures::{FakeRemote, RemoteError};
+            use crate::harness::Failed;
+            use saga_core::{Saga, StepCx, part, saga, since, step};
+
+            #[step(irreversible, idempotent(key), once(payment = $key))]
+            pub async fn transfer(cx: &StepCx<FakeRemote>, $invoice: &str) -> Result<u64, RemoteError> {
+                let _ = $invoice;
+                cx.env().act("wire", cx.key(), 1).await
+            }
+
+            #[part(version = 2)]
+            async fn settle(cx: &mut Saga, invoice: &str) -> Result<u64, Failed> {
+                if since(cx, 2).await {
+                    Ok(*transfer(cx, invoice).await?)
+                } else {
+                    Ok(*super::padded::wire(cx, invoice).await?)
+                }
+            }
+
+            #[saga(name = "pay_by_wire", version = 2, owner = "billing", parts(settle))]
+            pub async fn in_a_part(cx: &mut Saga, invoice: String) -> Result<u64, Failed> {
+                settle(cx, &invoice).await
+            }
+
+            #[saga(name = "pay_by_wire", version = 3, owner = "billing")]
+            pub async fn in_a_version(cx: &mut Saga, invoice: String) -> Result<u64, Failed> {
+                Ok(*transfer(cx, &invoice).await?)
+            }
+        }
+    };
+}
+replaced!(same_value, invoice, format!("{invoice:0>8}"));
+replaced!(other_value, invoice, (invoice, "EUR"));
+
 /// Starts a worker, and returns the failure code of the review that each payment opens, or `""`.
 macro_rules! deploy_and_pay {
     ($harness:ident, $saga:path, $invoices:expr) => {{
@@ -131,6 +169,23 @@ async fn a_deploy_that_changes_a_key_opens_one_review() {
     assert_eq!(deploy_and_pay!(harness, padded::pay_by_wire, ["4"]), [""]);
     // The restored key has its claims again, but not those of the other key.
     assert_eq!(deploy_and_pay!(harness, pay_by_wire, ["5", "2"]), ["once_key_changed", "once_conflict"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_that_replaces_another_must_reproduce_its_keys() {
+    macro_rules! check {
+        ($($saga:ident),*) => {$(
+            let harness = Harness::new();
+            assert_eq!(deploy_and_pay!(harness, padded::pay_by_wire, ["1"]), [""]);
+            assert_eq!(deploy_and_pay!(harness, same_value::$saga, ["2", "1"]), ["", "once_conflict"]);
+
+            let harness = Harness::new();
+            assert_eq!(deploy_and_pay!(harness, padded::pay_by_wire, ["1"]), [""]);
+            assert_eq!(deploy_and_pay!(harness, other_value::$saga, ["1", "2"]), ["once_key_changed", ""]);
+            assert_eq!(deploy_and_pay!(harness, other_value::$saga, ["3"]), [""]);
+        )*};
+    }
+    check!(in_a_part, in_a_version);
 }
 
 #[tokio::test(start_paused = true)]

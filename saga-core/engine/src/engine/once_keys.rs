@@ -31,6 +31,9 @@ pub(crate) async fn find_changes(shared: &Shared) {
 
 async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError> {
     let (mut unchanged, mut unclaimed) = (BTreeSet::from_iter(saga.once.iter().copied()), None);
+    let revision = saga.revision();
+    let current =
+        Vec::from_iter(saga.once.iter().copied().filter(|step| !revision.is_retired(step, Some(saga.row.version))));
     for id in latest_runs(shared, saga).await? {
         let run = match codec::load(&*shared.store, &shared.encoding, id).await {
             Ok(run) => run,
@@ -40,12 +43,13 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
         };
         let claimed = run.steps().rev().filter(|(call, _)| run.claim(*call).is_some() && !run.is_void(*call));
         for (call, step) in Vec::from_iter(claimed.take(SAMPLE as usize)) {
-            let name = step.step.as_str();
-            if unchanged.contains(name) && has_same_key(saga, &run, call, step) != Some(true) {
-                unchanged.remove(name);
-                if !is_reported(shared, &run, call, step).await? {
-                    warn!(run = %id, step = name, "the step does not reproduce the `once` key that this run claimed");
-                    saga.changed_keys.get(name).inspect(|changed| changed.set(id));
+            for name in successors(saga, &current, &run, call, step) {
+                if unchanged.contains(name) && has_same_key(saga, name, &run, call, step) != Some(true) {
+                    unchanged.remove(name);
+                    if !is_reported(shared, name, &run, call, step).await? {
+                        warn!(run = %id, step = name, "the step does not reproduce the `once` key that this run claimed");
+                        saga.changed_keys.get(name).inspect(|changed| changed.set(id));
+                    }
                 }
             }
         }
@@ -61,6 +65,27 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
     Ok(())
 }
 
+/// Returns the steps with which a new run makes a call like this one: its own step, or those that have replaced it.
+///
+/// `current` are the steps with `once` that a new run can call.
+fn successors(
+    saga: &RegisteredSaga,
+    current: &[&'static str],
+    run: &Run,
+    call: CallNumber,
+    step: &StepState,
+) -> Vec<&'static str> {
+    if let Some(own) = current.iter().find(|name| **name == step.step) {
+        return vec![own];
+    }
+    let key_name = |step: &str| Some(saga.steps.extras.get(step)?.once?.name);
+    current
+        .iter()
+        .copied()
+        .filter(|other| key_name(other) == run.claim(call).map(|claim| claim.name.as_str()))
+        .collect()
+}
+
 /// Returns the sample of runs, newest first.
 async fn latest_runs(shared: &Shared, saga: &RegisteredSaga) -> Result<Vec<RunId>, StoreError> {
     let mut runs = Vec::new();
@@ -74,20 +99,26 @@ async fn latest_runs(shared: &Shared, saga: &RegisteredSaga) -> Result<Vec<RunId
     Ok(runs)
 }
 
-/// Returns whether a later call has reported a change of the step's key.
-async fn is_reported(shared: &Shared, run: &Run, call: CallNumber, step: &StepState) -> Result<bool, StoreError> {
+/// Returns whether a later call of the step `name` has reported a change of its key.
+async fn is_reported(
+    shared: &Shared,
+    name: &str,
+    run: &Run,
+    call: CallNumber,
+    step: &StepState,
+) -> Result<bool, StoreError> {
     let reports_it = |review: &ReviewRow| {
         review.last.code.as_deref() == Some(once::KEY_CHANGED)
-            && (&review.saga, review.step.as_ref()) == (&run.saga, Some(&step.step))
+            && (&review.saga, review.step.as_deref()) == (&run.saga, Some(name))
             && review.opened > step.intended
             && (review.run, review.call) != (run.id, Some(call))
     };
     has_opened_since(&*shared.store, step.intended, reports_it).await
 }
 
-/// Returns `None` if the step can no longer read the call's inputs.
-fn has_same_key(saga: &RegisteredSaga, run: &Run, call: CallNumber, step: &StepState) -> Option<bool> {
-    let (claim, once) = (run.claim(call)?, saga.steps.extras.get(step.step.as_str())?.once?);
+/// Returns `None` if the step `name` cannot read the call's inputs.
+fn has_same_key(saga: &RegisteredSaga, name: &str, run: &Run, call: CallNumber, step: &StepState) -> Option<bool> {
+    let (claim, once) = (run.claim(call)?, saga.steps.extras.get(name)?.once?);
     let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
     let inputs = InputReader::new(run.id, &step.inputs, &evidence).ok()?;
     Some(once.key(&run.tenant, &inputs).ok()? == claim.key)

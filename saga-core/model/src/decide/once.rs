@@ -215,7 +215,7 @@ pub fn changed_key(
     let (index, _) = (0..).zip(steps.iter().rev()).find(|(_, name)| *name == step)?;
     let earlier = earlier()?;
     let message = format!(
-        "`{step}` does not reproduce the `once` key that it claimed in run {earlier}. Unless only an input was renamed, \
+        "`{step}` does not reproduce the `once` key that run {earlier} has claimed. Unless only an input was renamed, \
          calls can repeat earlier effects: restore the key's name and value, and look for duplicates since the deploy"
     );
     Some((ReviewKind::number_for_changed_key(index), FailureReport::internal(Class::Unknown, KEY_CHANGED, message)))
