@@ -196,12 +196,13 @@ pub fn unreadable(error: &serde_json::Error) -> String {
             if let Some(field) = field_after(error, "missing field `") {
                 return format!(
                     "it has no field `{field}`: remove `skip_serializing`, and serialize and deserialize the field \
-                     under the same name; if it is optional, add `#[serde(default)]`"
+                     under the same name; if it is new or optional, add `#[serde(default)]`"
                 );
             }
             if let Some(field) = field_after(error, "duplicate field `") {
                 return format!(
-                    "it has the field `{field}` twice: rename one, because `#[serde(flatten)]` puts both on the same level"
+                    "it has the field `{field}` twice: remove an `alias` that merges two fields, or rename one that \
+                     `#[serde(flatten)]` puts on the level of the other"
                 );
             }
             if error.to_string().starts_with(NO_SCHEDULE) {

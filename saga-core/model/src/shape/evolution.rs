@@ -20,6 +20,11 @@ impl JsonShape {
         losses.compare(self, stored, "");
         losses.0
     }
+
+    /// Returns whether inference could not look inside the type. A struct with `flatten` looks like a map of anything.
+    fn is_opaque(&self) -> bool {
+        *self == JsonShape::Any || *self == JsonShape::Map(Box::default(), Box::default())
+    }
 }
 
 struct Losses(Vec<Loss>);
@@ -30,7 +35,7 @@ impl Losses {
     }
 
     fn compare(&mut self, reader: &JsonShape, stored: &JsonShape, path: &str) {
-        use JsonShape::{Any, Formatted, Integer, List, Map, Maybe, Null, Number, Object, OneOf, Text, Tuple};
+        use JsonShape::{Formatted, Integer, List, Map, Maybe, Null, Number, Object, OneOf, Text, Tuple};
         let subject = if path.is_empty() { "the value".to_owned() } else { format!("`{path}`") };
         match (reader, stored) {
             _ if reader == stored => {}
@@ -61,7 +66,7 @@ impl Losses {
                     }
                 }
             }
-            (Any, _) | (_, Any) => self.add(
+            _ if reader.is_opaque() || stored.is_opaque() => self.add(
                 format!("{subject} has another type, and one of the two has no known shape"),
                 Some("restore the type, or test it with `replay` on the open runs"),
             ),
@@ -76,12 +81,16 @@ impl Losses {
         // Serde does not tell which of a field's names it writes, so any common name counts.
         let is_same = |one: &Member, other: &Member| one.names().any(|name| other.has_name(name));
         let mut added = Vec::from_iter(members.iter().filter(|member| !stored.iter().any(|old| is_same(member, old))));
-        for old in stored {
+        for (index, old) in stored.iter().enumerate() {
             let field = join(path, &old.name);
             match (
                 members.iter().find(|member| is_same(member, old)),
                 added.iter().position(|new| new.shape == old.shape),
             ) {
+                (Some(member), _) if stored[..index].iter().any(|other| is_same(member, other)) => self.add(
+                    format!("the field `{field}` is now another name of a stored field"),
+                    Some("remove the alias: serde rejects a value that has both names"),
+                ),
                 (Some(member), _) => {
                     self.compare(&member.shape, &old.shape, &field);
                     if let Some(name) = old.names().find(|name| !member.has_name(name)) {
@@ -96,8 +105,17 @@ impl Losses {
             }
         }
         for member in added.iter().filter(|member| member.presence != Presence::Optional) {
-            let change = format!("the field `{}` is required, but not stored", join(path, &member.name));
-            self.add(change, Some("make it a field of a stored struct that is an `Option` or has `#[serde(default)]`"));
+            let field = join(path, &member.name);
+            if member.is_required() {
+                let remedy = "make it a field of a stored struct that is an `Option` or has `#[serde(default)]`";
+                self.add(format!("the field `{field}` is required, but not stored"), Some(remedy));
+            } else {
+                let remedy = "make it an `Option`, or declare it first in its struct, with `#[serde(default)]`";
+                self.add(
+                    format!("the field `{field}` is not stored, and a field before it hides its default"),
+                    Some(remedy),
+                );
+            }
         }
     }
 }
@@ -139,10 +157,37 @@ mod tests {
         assert_eq!(breaking!(struct { a: Option<u8> } => { b: Option<u8> }), "the field `a` seems to be called `b`");
         assert_eq!(breaking!(struct { #[serde(alias = "a")] b: u8 } => { b: u8 }), "the field name `a` is unknown");
         assert_eq!(breaking!(struct { #[serde(default)] a: u8 } => { a: u8 }), "the field `a` has no default");
+        assert_eq!(
+            breaking!(struct { a: Option<u8>, b: Option<u8> } => { #[serde(alias = "b")] a: Option<u8> }),
+            "the field `b` is now another name of a stored field"
+        );
+        assert!(
+            breaking!(struct { a: u8 } => { #[serde(flatten)] a: BTreeMap<String, u8> }).contains("no known shape")
+        );
         assert_eq!(breaking!(enum { A, B } => { A }), "the variant `B` is unknown");
         assert_eq!(
             breaking!(enum { A { a: u8 } } => { A { a: u8, b: u8 } }),
             "the field `A.b` is required, but not stored"
         );
+    }
+
+    #[test]
+    fn a_default_after_a_validated_field_passes_once_it_is_moved() {
+        #[derive(Deserialize)]
+        #[serde(try_from = "String")]
+        struct Address;
+
+        impl TryFrom<String> for Address {
+            type Error = &'static str;
+
+            fn try_from(text: String) -> Result<Address, &'static str> {
+                if text.contains('@') { Ok(Address) } else { Err("expected an address") }
+            }
+        }
+        assert!(
+            breaking!(struct { a: Address } => { a: Address, #[serde(default)] b: u8 }).ends_with("hides its default")
+        );
+        assert_eq!(breaking!(struct { a: Address } => { #[serde(default)] b: u8, a: Address }), "");
+        assert_eq!(breaking!(struct { a: Address } => { a: Address, b: Option<u8> }), "");
     }
 }
