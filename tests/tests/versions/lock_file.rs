@@ -225,3 +225,57 @@ fn the_variable_updates_the_file_unless_the_change_is_breaking() {
         assert!(printed.contains(expected), "{release} {mode}: {printed}");
     }
 }
+
+macro_rules! evidence {
+    ($module:ident, $($reference:tt)?) => {
+        pub mod $module {
+            use crate::fixtures::{FakeRemote, RemoteError, reserve};
+            use crate::harness::Failed;
+            use saga_core::{Done, Saga, StepCx, part, step};
+
+            #[step(irreversible, idempotent)]
+            pub async fn confirm(_cx: &StepCx<FakeRemote>, slot: $($reference)? Done<reserve>) -> Result<(), RemoteError> {
+                let _ = slot;
+                Ok(())
+            }
+
+            #[part]
+            pub async fn booking(cx: &mut Saga) -> Result<(), Failed> {
+                let slot = reserve(cx, "a").await?;
+                confirm(cx, $($reference)? slot).await?;
+                Ok(())
+            }
+        }
+    };
+}
+evidence!(borrowing, &);
+evidence!(consuming,);
+
+#[test]
+fn a_step_keeps_borrowing_or_consuming_its_evidence() {
+    let [borrows, consumes]: [Listing; 2] =
+        [LockFile::part::<borrowing::booking>, LockFile::part::<consuming::booking>];
+    assert!(compare(consumes, consumes).is_empty());
+    for report in [compare(borrows, consumes), compare(consumes, borrows)] {
+        assert!(report.is_breaking() && report.to_string().contains("`confirm` consumes other evidence"), "{report}");
+    }
+}
+
+#[part(name = "secure", version = 2)]
+pub async fn starts_a_child(cx: &mut Saga) -> Result<(), StepError<Failed>> {
+    if since(cx, 2).await {
+        child(cx, first::order()).await?;
+    }
+    Ok(())
+}
+
+#[part(name = "secure")]
+pub async fn starts_no_child(_cx: &mut Saga) -> Result<(), StepError<Failed>> {
+    Ok(())
+}
+
+#[test]
+fn a_new_child_comes_with_advice_on_registering_it() {
+    let report = compare(LockFile::part::<starts_no_child>, LockFile::part::<starts_a_child>).to_string();
+    assert!(report.contains("it starts `order`") && report.contains("`saga_with_children`"), "{report}");
+}

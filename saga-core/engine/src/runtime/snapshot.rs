@@ -4,6 +4,7 @@ use super::registry::RegisteredSaga;
 use crate::authoring::generated::PartOn;
 use crate::authoring::step_table::{PayloadShapes, Types};
 use crate::authoring::{Extras, Part, SignalShape, SiteOn, Step, StepTable, definition_of_part};
+use saga_model::contract::StepContract;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{Definition, Edge, Node, NodeKind, On, Origin, Revision};
 use saga_model::shape::JsonShape;
@@ -22,6 +23,8 @@ pub struct Snapshot {
     pub payloads: BTreeMap<String, JsonShape>,
     /// The names of the `once` and `exclusive` keys, by a title such as "the `once` key of `hold`".
     pub keys: BTreeMap<String, String>,
+    /// The steps whose evidence each step consumes, by name. A step that consumes none is not listed.
+    pub consumes: BTreeMap<String, Vec<String>>,
     /// The parts that it calls, each with its path.
     pub parts: Vec<(&'static str, &'static Definition)>,
     /// The Rust paths of a saga. Workers do not compare those of parts and steps.
@@ -80,6 +83,10 @@ impl Snapshot {
         // The key of a step that only open runs call protects no new run.
         let keys =
             extras.iter().filter(|(step, _)| !revision.is_retired(step, saga_version)).filter_map(once).collect();
+        let consumed = |step: &StepContract| {
+            let steps = Vec::from_iter((0..).map_while(|index| step.consumed(index)).map(str::to_owned));
+            (!steps.is_empty()).then(|| (step.name.to_owned(), steps))
+        };
         let mut snapshot = Snapshot {
             name: definition.name,
             version: saga_version.unwrap_or(definition.version),
@@ -89,6 +96,7 @@ impl Snapshot {
                 .map(|signal| (format!("the signal `{}`", signal.name), (signal.shape)()))
                 .collect(),
             keys,
+            consumes: definition.steps().into_iter().filter_map(consumed).collect(),
             parts: types.parts_by_path().collect(),
             origin: None,
         };

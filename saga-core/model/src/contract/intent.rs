@@ -59,7 +59,8 @@ impl StepContract {
     }
 
     /// Returns the name of the step with this index among those whose evidence this step consumes.
-    pub(crate) const fn consumed(&self, index: usize) -> Option<&'static str> {
+    #[doc(hidden)]
+    pub const fn consumed(&self, index: usize) -> Option<&'static str> {
         let outlines = self.inputs.0.consumed;
         if index < outlines.len() { Some(StepContract::read(outlines[index]).name) } else { None }
     }

@@ -148,7 +148,7 @@ fn input_difference(run: &Run, step: &StepState, inputs: &WrittenInputs) -> Opti
         return None;
     }
     if (&step.needs, &step.consumes) != (&inputs.needs, &inputs.consumes) {
-        return Some("the evidence is from another call".to_owned());
+        return Some("the evidence is from another call, or only one of them consumes it".to_owned());
     }
     let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
     match [&step.inputs, &inputs.payload].map(|payload| inputs.callee?.inputs.0(payload, &evidence)) {

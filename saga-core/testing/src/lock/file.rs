@@ -33,6 +33,9 @@ impl fmt::Display for Item {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Entry {
     pub(super) item: Item,
+    /// `None` in a file that an earlier version of this library wrote.
+    #[serde(default)]
+    pub(super) consumes: Option<BTreeMap<String, Vec<String>>>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) keys: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -51,6 +54,7 @@ impl Entries {
     pub(super) fn of(snapshots: &BTreeMap<Item, Snapshot>) -> Entries {
         let items = snapshots.iter().map(|(item, snapshot)| Entry {
             item: item.clone(),
+            consumes: Some(snapshot.consumes.clone()),
             keys: snapshot.keys.clone(),
             // The earlier paths are those of all sagas, and matter only while the code declares them.
             origin: snapshot.origin.clone().map(|origin| Origin { earlier_paths: BTreeSet::new(), ..origin }),

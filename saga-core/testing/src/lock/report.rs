@@ -123,6 +123,20 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
     if changes.is_empty() && new.revision != old.revision {
         changes.push(Change::Compatible("the control flow has changed, but it makes the same calls".to_owned()));
     }
+    for saga in new.revision.started_sagas().difference(&old.revision.started_sagas()) {
+        changes.push(Change::Compatible(format!(
+            "it starts `{saga}`. An engine needs that saga too: it does not start unless it registers it, as \
+             `saga_with_children` does"
+        )));
+    }
+    for step in new.revision.steps().intersection(&old.revision.steps()) {
+        if old.consumes.as_ref().is_some_and(|consumes| consumes.get(*step) != new.consumes.get(*step)) {
+            changes.push(Change::Breaking(format!(
+                "the step `{step}` consumes other evidence: restore its `Done<..>` and `&Done<..>` parameters, or add a \
+                 step with a new name, and choose between the two with `since`"
+            )));
+        }
+    }
     let mut added = Vec::from_iter(new.keys.keys().filter(|title| !old.keys.contains_key(*title)).map(String::as_str));
     for (title, shape) in &new.payloads {
         match old.shapes.get(title) {

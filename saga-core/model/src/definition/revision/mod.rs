@@ -77,6 +77,17 @@ impl Revision {
         has_step(&self.calls) && !has_step(&self.calls.resolved(passes))
     }
 
+    /// Returns the names of the steps.
+    pub fn steps(&self) -> BTreeSet<&str> {
+        self.calls.iter().filter(|call| matches!(call, Call::Step { .. })).filter_map(Call::name).collect()
+    }
+
+    /// Returns the names of the children and of the detached sagas.
+    pub fn started_sagas(&self) -> BTreeSet<&str> {
+        let starts = self.calls.iter().filter(|call| matches!(call, Call::Child { .. } | Call::Detached(_)));
+        starts.filter_map(Call::name).collect()
+    }
+
     /// Returns a number that grows with each release of a part. `saga_start` computes it too.
     pub fn rank(&self) -> u64 {
         self.parts.values().copied().map(u64::from).sum()
