@@ -87,9 +87,7 @@ impl Payload {
     pub fn of_key<T: Serialize + ?Sized>(value: &T) -> Result<Payload, PayloadError> {
         let plain = Payload::written(value)?;
         let tree = plain.bytes().contains(&b',').then(|| ValueTree::of(value)).flatten();
-        Ok(tree
-            .filter(ValueTree::has_random_json)
-            .map_or(plain, |tree| Payload::from_bytes(tree.json(None).into_bytes())))
+        Ok(tree.and_then(|tree| tree.ordered_json()).map_or(plain, |json| Payload::from_bytes(json.into_bytes())))
     }
 
     /// Serializes a value, and verifies that it can be deserialized. Without this check, a lossy value, such as a NaN

@@ -200,7 +200,7 @@ impl ser::SerializeMap for Members {
     fn serialize_key<T: Serialize + ?Sized>(&mut self, name: &T) -> Result<()> {
         // A struct with a flattened field is serialized as a map. No real map can have unsized keys.
         let data = if self.is_hashed { Key::Hashed } else { Key::Data };
-        let key = if type_name::<T>() == "str" { Key::Field } else { data };
+        let key = if type_name::<T>() == "str" { Key::Flattened } else { data };
         self.next = Some((unquoted(name.serialize(TreeSerializer)?)?, key));
         Ok(())
     }

@@ -29,11 +29,13 @@ pub enum Key {
     Data,
     /// Like `Data`, in a map that lists its keys in a random order.
     Hashed,
+    /// The name of a field in a struct with `flatten`, or of a flattened variant. Serde does not tell them apart.
+    Flattened,
 }
 
 impl Key {
     pub(crate) fn is_data(self) -> bool {
-        self != Key::Field
+        matches!(self, Key::Data | Key::Hashed)
     }
 
     /// Returns the key as a segment of a path.
@@ -127,12 +129,20 @@ impl ValueTree {
         self.contains(&|tree| matches!(tree, ValueTree::Set(items) if items.len() > 1))
     }
 
-    /// Like `has_random_order`, but the order of an object's members counts too.
-    pub(crate) fn has_random_json(&self) -> bool {
-        let is_hashed =
-            |members: &BTreeMap<_, (Key, _)>| members.values().filter(|(key, _)| *key == Key::Hashed).count() > 1;
-        self.has_random_order()
-            || self.contains(&|tree| matches!(tree, ValueTree::Object(members) if is_hashed(members)))
+    /// Returns JSON in a fixed order, if the value's own JSON may list a hash table in a random one.
+    pub(crate) fn ordered_json(&self) -> Option<String> {
+        // Inside `flatten` and tagged enums, serde hides the type of a collection.
+        let is_collection =
+            |tree: &ValueTree| matches!(tree, ValueTree::List(items) if items.len() > 1) || tree.keys(Key::Data) > 1;
+        if self.contains(&|tree| tree.keys(Key::Flattened) > 0 && tree.contains(&is_collection)) {
+            return Some(self.without_order().json(None));
+        }
+        (self.has_random_order() || self.contains(&|tree| tree.keys(Key::Hashed) > 1)).then(|| self.json(None))
+    }
+
+    fn keys(&self, kind: Key) -> usize {
+        let ValueTree::Object(members) = self else { return 0 };
+        members.values().filter(|(key, _)| *key == kind).count()
     }
 
     fn contains(&self, matches: &impl Fn(&ValueTree) -> bool) -> bool {

@@ -10,9 +10,8 @@ use crate::journaled::Journaled;
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use crate::value_tree::{Key, ValueTree, trimmed};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::ops::Bound;
 
 /// The scalars that stand for the absence of a value.
 const EMPTY: [&str; 5] = ["null", "false", "0", "0.0", "\"\""];
@@ -113,11 +112,14 @@ impl Reread {
         let scalar = recorded.missing_in(&current).find(|(path, value)| is_ignored(path) || !take_renamed(value));
         // No type tells whether the keys inside an ignored field were data.
         let inside_ignored = || recorded.keys.keys().find(|path| is_ignored(parent(path)));
-        let path = scalar.map(|(path, _)| path).or_else(inside_ignored).or_else(|| recorded.lost_data_key(&current))?;
+        let path = scalar
+            .map(|(path, _)| path)
+            .or_else(inside_ignored)
+            .or_else(|| recorded.lost_data_key(&current, is_ignored))?;
         let mut text = String::new();
         for (index, name) in path.iter().enumerate() {
             let key = current.keys.get(&path[..=index]);
-            let is_data = current.has_data_in(&path[..index]);
+            let is_data = current.has_only_data_in(&path[..index]);
             text += &key.unwrap_or(if is_data { &Key::Data } else { &Key::Field }).segment(name);
             // The keys below a dropped field may be data too.
             if key.is_none() {
@@ -148,6 +150,8 @@ struct Contents<'a> {
     keys: BTreeMap<Path<'a>, Key>,
     /// The paths of `keys`, once for each list item that has them.
     occurrences: Vec<Path<'a>>,
+    /// For each object with keys, whether all of them are data.
+    only_data: BTreeMap<Path<'a>, bool>,
     scalars: Vec<(Path<'a>, &'a str)>,
 }
 
@@ -164,6 +168,7 @@ impl<'a> Contents<'a> {
             ValueTree::List(items) | ValueTree::Set(items) => items.iter().for_each(|item| self.add(path, item)),
             ValueTree::Object(members) => {
                 for (name, (key, value)) in members {
+                    *self.only_data.entry(path.to_vec()).or_insert(true) &= key.is_data();
                     let path = [path, &[name.as_str()]].concat();
                     self.add(&path, value);
                     self.occurrences.push(path.clone());
@@ -188,12 +193,17 @@ impl<'a> Contents<'a> {
     }
 
     /// Returns the path of a recorded variant or map key that `current` lacks, or has under another name.
-    fn lost_data_key(&self, current: &Contents<'a>) -> Option<&Path<'a>> {
-        let (lost, gained) = (self.keys_missing_in(current), current.keys_missing_in(self));
-        // Without a type, a recorded key inside a renamed field may be of either kind.
-        let has_new_data = gained.iter().any(|path| current.keys.get(*path).is_some_and(|key| key.is_data()));
-        let is_data = |path: &&Path<'a>| current.has_data_in(parent(path));
-        lost.iter().copied().find(is_data).or_else(|| lost.first().copied().filter(|_| has_new_data))
+    fn lost_data_key(&self, current: &Contents<'a>, is_ignored: impl Fn(&[&str]) -> bool) -> Option<&Path<'a>> {
+        let gained =
+            current.keys_missing_in(self).into_iter().filter(|path| current.keys.get(*path) != Some(&Key::Field));
+        let with_new_data = BTreeSet::from_iter(gained.map(|path| parent(path)));
+        self.keys_missing_in(current).into_iter().find(|path| {
+            let object = parent(path);
+            // The keys inside a renamed field have no counterpart that could tell their kind.
+            let is_in_renamed = !object.is_empty() && !current.keys.contains_key(object);
+            let is_replaced = if is_in_renamed { !with_new_data.is_empty() } else { with_new_data.contains(object) };
+            current.has_only_data_in(object) || is_replaced && !is_ignored(path)
+        })
     }
 
     /// Returns the keys that `other` has neither at their path, nor elsewhere, as it does inside a renamed field.
@@ -208,11 +218,9 @@ impl<'a> Contents<'a> {
         missing.filter_map(|path| Some(self.keys.get_key_value(path)?.0)).collect()
     }
 
-    /// Returns whether the object at this path is a map or a variant. All its keys are of one kind, unless it has a
-    /// flattened map.
-    fn has_data_in(&self, object: &[&'a str]) -> bool {
-        let mut inside = self.keys.range((Bound::Excluded(object.to_vec()), Bound::Unbounded));
-        inside.next().is_some_and(|(path, key)| parent(path) == object && key.is_data())
+    /// Returns whether the object at this path is a map or a variant.
+    fn has_only_data_in(&self, object: &[&'a str]) -> bool {
+        self.only_data.get(object).is_some_and(|is_data| *is_data)
     }
 
     fn values(&self, ignored: &[&str]) -> Vec<&'a str> {

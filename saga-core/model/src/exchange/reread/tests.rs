@@ -17,8 +17,17 @@ struct Cart {
     routes: HashSet<Vec<u8>>,
     #[serde(alias = "method")]
     payment: Option<Payment>,
+    count: u32,
+    tags: HashSet<u8>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct Flat {
     #[serde(flatten)]
-    first: Line,
+    line: Line,
+    #[serde(flatten)]
+    payment: Option<Payment>,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -139,6 +148,55 @@ fn a_merged_map_key_or_variant_is_dropped_without_being_named() {
     }
     let payments = read::<Vec<Payment>>(r#"[{"Card":{"digits":1}},{"Credit":{"digits":1}}]"#);
     assert_eq!(payments.dropped_field().as_deref(), Some(""));
+}
+
+#[test]
+fn a_flattened_variant_is_a_value_but_a_flattened_field_is_named() {
+    assert_eq!(read::<Flat>(r#"{"Credit":{"digits":1}}"#).dropped_field().as_deref(), Some("Credit"));
+    assert_eq!(read::<Flat>(r#"{"Card":{"digits":1},"coupon":null}"#).dropped_field(), None);
+    let difference = |left, right| read::<Flat>(left).current.difference(&read::<Flat>(right).current);
+    assert_eq!(difference(r#"{"count":1}"#, r#"{"count":2}"#).as_deref(), Some("count"));
+    assert_eq!(difference(r#"{"tags":[1,2,3,4,5,6]}"#, r#"{"tags":[6,5,4,3,2,1]}"#), None);
+}
+
+#[test]
+fn a_new_default_with_data_makes_no_other_change_a_loss() {
+    #[derive(Serialize, Deserialize)]
+    struct Order {
+        #[serde(alias = "first")]
+        line: Line,
+        #[serde(default = "voucher")]
+        payment: Payment,
+    }
+    fn voucher() -> Payment {
+        Payment::Voucher(Line::default())
+    }
+    for json in [r#"{"first":{"count":1}}"#, r#"{"line":{},"coupon":null}"#] {
+        assert_eq!(read::<Order>(json).dropped_field(), None, "{json}");
+    }
+}
+
+#[test]
+fn equal_keys_have_equal_json_and_other_values_keep_theirs() {
+    #[derive(Serialize)]
+    #[serde(tag = "kind")]
+    enum Tagged {
+        Stock(HashMap<String, u8>),
+    }
+    #[derive(Serialize)]
+    enum Seats {
+        Some { ids: HashSet<u8> },
+    }
+    #[derive(Serialize)]
+    struct Booking {
+        #[serde(flatten)]
+        seats: Seats,
+    }
+    let tagged = || Payload::of_key(&Tagged::Stock((0..20).map(|key| (key.to_string(), key)).collect())).unwrap();
+    let flattened = || Payload::of_key(&Booking { seats: Seats::Some { ids: (0..20).collect() } }).unwrap();
+    assert!(tagged() == tagged() && flattened() == flattened());
+    let ordered = (Flat::default(), BTreeMap::from([(2, 0), (10, 0)]), [2, 1]);
+    assert_eq!(Payload::of_key(&ordered).unwrap(), Payload::written(&ordered).unwrap());
 }
 
 #[test]
