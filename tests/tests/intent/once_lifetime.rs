@@ -1,13 +1,13 @@
 //! A claim covers adopted effects, and outlives the purge of its run.
 
 use super::steps::{charge, pay, pay_by_wire};
-use crate::fixtures::Act;
-use crate::harness::{Harness, let_workers_run, outcome};
+use crate::fixtures::{Act, FakeRemote, RemoteError};
+use crate::harness::{Failed, Harness, let_workers_run, outcome};
 use saga_core::journal::{Decision, Reason};
 use saga_core::operator::Role;
 use saga_core::store::RegisterStore;
 use saga_core::time::{minutes, seconds};
-use saga_core::{Engine, RunOutcome};
+use saga_core::{Engine, RunOutcome, Saga, StepCx, saga, step};
 
 async fn purge(harness: &Harness) {
     let_workers_run().await;
@@ -147,6 +147,17 @@ macro_rules! replaced {
 replaced!(same_value, invoice, format!("{invoice:0>8}"));
 replaced!(other_value, invoice, (invoice, "EUR"));
 
+#[step(irreversible, idempotent(key), once(payment = (invoice, "fee")))]
+async fn charge_fee(cx: &StepCx<FakeRemote>, invoice: &str) -> Result<u64, RemoteError> {
+    let _ = invoice;
+    cx.env().act("fee", cx.key(), 1).await
+}
+
+#[saga(name = "pay_by_wire", version = 1, owner = "billing")]
+pub async fn wire_or_fee(cx: &mut Saga, invoice: String) -> Result<u64, Failed> {
+    Ok(if invoice == "0" { *charge_fee(cx, &invoice).await? } else { *padded::wire(cx, &invoice).await? })
+}
+
 /// Starts a worker, and returns the failure code of the review that each payment opens, or `""`.
 macro_rules! deploy_and_pay {
     ($harness:ident, $saga:path, $invoices:expr) => {{
@@ -186,6 +197,13 @@ async fn a_step_that_replaces_another_must_reproduce_its_keys() {
         )*};
     }
     check!(in_a_part, in_a_version);
+}
+
+#[tokio::test(start_paused = true)]
+async fn removing_a_step_does_not_blame_another_with_the_same_key_name() {
+    let harness = Harness::new();
+    assert_eq!(deploy_and_pay!(harness, wire_or_fee, ["0"]), [""]);
+    assert_eq!(deploy_and_pay!(harness, padded::pay_by_wire, ["1"]), [""]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -9,9 +9,10 @@ use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use crate::storage::reviews::has_opened_since;
 use saga_model::decide::{State, once};
+use saga_model::definition::Values;
 use saga_model::journal::{Run, StepState};
 use saga_model::run::{CallNumber, RunId};
-use saga_store::{Page, ReviewRow, RunFilter, StoreError};
+use saga_store::{DefinitionRow, Page, ReviewRow, RunFilter, StoreError};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The size of each sample: a saga's latest runs, its latest completed runs, and the latest claims of a run.
@@ -43,7 +44,7 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
         };
         let claimed = run.steps().rev().filter(|(call, _)| run.claim(*call).is_some() && !run.is_void(*call));
         for (call, step) in Vec::from_iter(claimed.take(SAMPLE as usize)) {
-            for name in successors(saga, &current, &run, call, step) {
+            for name in successors(shared, saga, &current, &run, call).await? {
                 if unchanged.contains(name) && has_same_key(saga, name, &run, call, step) != Some(true) {
                     unchanged.remove(name);
                     if !is_reported(shared, name, &run, call, step).await? {
@@ -68,22 +69,25 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
 /// Returns the steps with which a new run makes a call like this one: its own step, or those that have replaced it.
 ///
 /// `current` are the steps with `once` that a new run can call.
-fn successors(
+async fn successors(
+    shared: &Shared,
     saga: &RegisteredSaga,
     current: &[&'static str],
     run: &Run,
     call: CallNumber,
-    step: &StepState,
-) -> Vec<&'static str> {
+) -> Result<Vec<&'static str>, StoreError> {
+    let Some((step, claim)) = run.step(call).zip(run.claim(call)) else { return Ok(Vec::new()) };
     if let Some(own) = current.iter().find(|name| **name == step.step) {
-        return vec![own];
+        return Ok(vec![own]);
     }
-    let key_name = |step: &str| Some(saga.steps.extras.get(step)?.once?.name);
-    current
-        .iter()
-        .copied()
-        .filter(|other| key_name(other) == run.claim(call).map(|claim| claim.name.as_str()))
-        .collect()
+    // A step that the run's own code could call is no replacement.
+    let row = DefinitionRow { saga: run.saga.clone(), version: run.version, fingerprint: run.fingerprint };
+    let earlier = shared.store.described(&row).await?.and_then(|text| Values::read(&text)?.revision);
+    let is_new = |step: &str| earlier.as_ref().is_none_or(|earlier| !earlier.steps().contains(step));
+    let has_key = |step: &str| {
+        saga.steps.extras.get(step).and_then(|extras| extras.once).is_some_and(|once| once.name == claim.name)
+    };
+    Ok(current.iter().copied().filter(|other| has_key(other) && is_new(other)).collect())
 }
 
 /// Returns the sample of runs, newest first.
