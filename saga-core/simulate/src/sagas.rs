@@ -37,7 +37,7 @@ type ReadOutcome = fn(Completion) -> Result<(), ClientError>;
 pub(crate) type MakeStart = Box<dyn Fn() -> UntypedStart + Send + Sync>;
 
 pub(crate) fn untyped<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> MakeStart {
-    Box::new(move || UntypedStart::of(start()))
+    Box::new(move || UntypedStart::of(start()).simulated())
 }
 
 fn options(key: &str, delay: Option<Duration>) -> StartOptions {

@@ -4,10 +4,13 @@ use crate::harness::{Go, Harness, assert_done, let_workers_run, outcome};
 use saga_core::journal::Decision;
 use saga_core::operator::ReviewView;
 use saga_core::schedule::{Cron, Repeated, Skipped};
+use saga_core::simulate::explore;
 use saga_core::store::{Page, ReviewFilter, StoreFuture};
 use saga_core::testing::lock_file;
 use saga_core::time::{days, minutes, seconds};
-use saga_core::{Client, ClientError, Engine, EngineBuilder, Environment, RunOutcome};
+use saga_core::{
+    Client, ClientError, Engine, EngineBuilder, Environment, PlainFailure, RunOutcome, Saga, StepCx, saga, step,
+};
 use saga_faults::intercept::{InterceptedStore, Interceptor};
 use saga_sqlite::{SqliteOptions, SqliteStore, rusqlite};
 use std::io::{BufRead, BufReader};
@@ -53,6 +56,42 @@ region!(us, 1, pub struct Account;);
 region!(moved, 1, use super::us::Account;);
 region!(later_eu, 2, use super::eu::Account;);
 region!(later_us, 2, use super::us::Account;);
+
+/// Two sagas whose second step shares an environment, and two parents without steps of their own.
+macro_rules! with_a_receipt {
+    ($module:ident, $region:ident, $version:literal) => {
+        pub mod $module {
+            use super::$region::{self, charge};
+            use saga_core::{PlainFailure, Saga, child, saga};
+
+            #[saga(version = $version, owner = "payments")]
+            pub async fn sale(cx: &mut Saga) -> Result<(), PlainFailure> {
+                charge(cx).await?;
+                super::receipt(cx).await?;
+                Ok(())
+            }
+
+            #[saga(version = 1, owner = "payments")]
+            pub async fn checkout(cx: &mut Saga) -> Result<(), PlainFailure> {
+                Ok(child(cx, $region::payment()).await?)
+            }
+        }
+    };
+}
+with_a_receipt!(eu_shop, eu, 2);
+with_a_receipt!(us_shop, us, 2);
+with_a_receipt!(later_us_shop, us, 3);
+
+#[step(no_undo, idempotent)]
+async fn receipt(_cx: &StepCx<eu::Account>) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[saga(name = "sale", version = 1, owner = "payments")]
+async fn free_sale(cx: &mut Saga) -> Result<(), PlainFailure> {
+    receipt(cx).await?;
+    Ok(())
+}
 
 const US_PAYMENT: &str = concat!(module_path!(), "::us::payment");
 const EU_PAYMENT: &str = concat!(module_path!(), "::eu::payment");
@@ -173,6 +212,42 @@ async fn a_higher_version_in_another_worker_opens_a_review() {
     let eu = worker(&harness).saga::<later_eu::payment>().start().await.unwrap();
     eu.start(later_eu::payment()).await.unwrap();
     assert_told(&harness, ["later_eu::payment", "us::payment"]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn neither_a_shared_environment_nor_a_child_hides_a_namesake() {
+    let harness = Harness::new();
+    let _eu = worker(&harness).saga::<eu_shop::sale>().saga_with_children::<eu_shop::checkout>().start().await.unwrap();
+    let refused = worker(&harness).saga::<us_shop::sale>().start().await.unwrap_err().to_string();
+    assert!(refused.contains("eu_shop::sale") && refused.contains("us_shop::sale"), "{refused}");
+    let refused = Client::new(harness.store.clone()).start(us_shop::checkout()).await.unwrap_err();
+    assert!(matches!(refused, ClientError::NameInUse { saga: "checkout", .. }), "{refused}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_common_predecessor_does_not_hide_a_namesake() {
+    let harness = Harness::new();
+    let _eu = worker(&harness).saga::<free_sale>().saga::<eu_shop::sale>().start().await.unwrap();
+    let us = worker(&harness).saga::<later_us_shop::sale>().start().await.unwrap();
+    us.start(later_us_shop::sale()).await.unwrap();
+    assert_told(&harness, ["later_us_shop::sale", "eu_shop::sale"]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_declared_move_survives_restarts_of_the_old_workers() {
+    let harness = Harness::new();
+    let _new = worker(&harness).saga::<eu::payment>().moved_from(US_PAYMENT).start().await.unwrap();
+    for _restart in 0..2 {
+        let _old = worker(&harness).saga::<us::payment>().start().await.unwrap();
+        Client::new(harness.store.clone()).start(eu::payment()).await.unwrap();
+    }
+    assert_eq!(open_reviews(&harness).await, []);
+}
+
+#[test]
+fn a_simulation_can_deploy_a_saga_that_has_moved_with_its_environment() {
+    let deploy = explore(eu::payment).environment(|_| ACCOUNTS).deploy_from(us::payment).signal(Go);
+    deploy.output::<eu::charge>(|| ()).output::<us::charge>(|| ()).faults(0).events(1).prove();
 }
 
 /// Delays the registration of a worker, which has already read the descriptions.

@@ -120,6 +120,7 @@ pub struct UntypedStart {
     pub(crate) row: DefinitionRow,
     pub(crate) identity: Identity,
     is_in_binary: bool,
+    is_simulated: bool,
     /// Set by [`UntypedStart::on`] if the client's engine does not have the saga.
     pub(crate) check: Option<StartCheck>,
     owner: &'static str,
@@ -139,6 +140,7 @@ impl UntypedStart {
             row: row_of::<S>(),
             identity: identity_of::<S>(),
             is_in_binary: S::IS_IN_BINARY,
+            is_simulated: false,
             check: None,
             owner: S::DEFINITION.owner,
             labels: S::LABELS,
@@ -147,6 +149,12 @@ impl UntypedStart {
             inputs: start.inputs(),
             or_existing: false,
         }
+    }
+
+    /// Skips the comparison with other workers' paths, as a simulation's workers do: its releases are modules of a test.
+    #[cfg(feature = "simulate")]
+    pub fn simulated(self) -> UntypedStart {
+        UntypedStart { is_simulated: true, ..self }
     }
 
     pub(crate) fn or_existing(self, or_existing: bool) -> UntypedStart {
@@ -162,7 +170,7 @@ impl UntypedStart {
         if let Some((_, registered, owner)) = candidates.find(|(row, ..)| *row == self.row) {
             self.identity.check_apart(*registered, "saga")?;
             self.owner = owner;
-        } else {
+        } else if !self.is_simulated {
             let UntypedStart { saga: definition, identity, is_in_binary, .. } = self;
             let (cache, row) = (client.descriptions.clone(), self.row.clone());
             self.check = Some(StartCheck { cache, row, definition, identity, is_in_binary });

@@ -39,10 +39,8 @@ impl Registry {
                     return Ok(Some((saga, origin.path.clone())));
                 }
                 Some(suspect(saga, origin.path.clone(), now))
-            } else if related.is_empty() {
-                // The highest version gets the next turns and the scheduled runs of all others.
-                let mut others = foreign.into_iter().map(|other| other.origin).chain(self.lower_versions(saga));
-                others.find(|other| !own.is_same_saga(other)).map(|other| suspect(saga, other.path, now))
+            } else if let Some(other) = self.other_version(saga, &own, &related, foreign) {
+                Some(suspect(saga, other.path, now))
             } else {
                 warn_if_moved(saga, &own, &related);
                 unreported(store, saga, &own, &related).await?
@@ -52,10 +50,24 @@ impl Registry {
         Ok(None)
     }
 
-    fn lower_versions(&self, saga: &RegisteredSaga) -> impl Iterator<Item = Origin> {
+    /// Returns a namesake of another version or fingerprint, unless an earlier worker of this saga has met it. The highest
+    /// version gets the next turns and the scheduled runs of all others.
+    fn other_version(
+        &self,
+        saga: &RegisteredSaga,
+        own: &Origin,
+        related: &[Described<'_>],
+        foreign: Vec<Described<'_>>,
+    ) -> Option<Origin> {
+        if related.iter().any(|other| *other.row == saga.row) {
+            return None;
+        }
         let lower =
             self.sorted().filter(|other| other.row.saga == saga.row.saga && other.row.version < saga.row.version);
-        lower.map(|other| self.origin(other))
+        let stored = foreign.into_iter().map(|other| (other.row.version, other.origin));
+        let mut others = stored.chain(lower.map(|other| (other.row.version, self.origin(other))));
+        let latest = related.iter().map(|other| other.row.version).max();
+        Some(others.find(|(version, other)| Some(*version) > latest && !own.is_same_saga(other))?.1)
     }
 }
 

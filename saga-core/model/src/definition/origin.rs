@@ -6,15 +6,18 @@ use crate::exchange::FailureReport;
 use crate::journal::{Entry, ReviewKind};
 use crate::run::{CallNumber, Timestamp};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The Rust paths of a saga's code. They tell two sagas apart that have the same name, version and fingerprint.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Origin {
     /// The path of the saga.
     pub path: String,
-    /// The paths of its steps' environment types.
+    /// The paths of the environment types of its steps, and of those of its descendants.
     pub environments: BTreeSet<String>,
+    /// The path of each step's environment type, by step name. Empty if an older version of this library stored it.
+    #[serde(default)]
+    pub steps: BTreeMap<String, String>,
     /// The paths from which the worker's sagas have moved.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub earlier_paths: BTreeSet<String>,
@@ -26,12 +29,24 @@ pub struct Origin {
 impl Origin {
     /// Returns the origin of the saga at `path`.
     pub fn of(definition: &Definition, path: &str, is_in_binary: bool) -> Origin {
-        let environments = definition.nodes.iter().filter_map(|node| match node.kind {
-            NodeKind::Step(step) => step.environment().map(str::to_owned),
-            _ => None,
-        });
-        let (path, environments) = (path.to_owned(), environments.collect());
-        Origin { path, environments, earlier_paths: BTreeSet::new(), is_in_binary }
+        let mut origin = Origin { path: path.to_owned(), is_in_binary, ..Origin::default() };
+        origin.add_steps(definition, &mut BTreeSet::new());
+        origin
+    }
+
+    fn add_steps(&mut self, saga: &Definition, visited: &mut BTreeSet<(&'static str, u32)>) {
+        if !visited.insert((saga.name, saga.version)) {
+            return;
+        }
+        for node in saga.nodes {
+            if let NodeKind::Step(step) = node.kind
+                && let Some(environment) = step.environment()
+            {
+                self.environments.insert(environment.to_owned());
+                self.steps.entry(step.name.to_owned()).or_insert_with(|| environment.to_owned());
+            }
+        }
+        saga.children().for_each(|child| self.add_steps(child, visited));
     }
 
     /// Returns whether the paths are equal, or one saga declares that it has moved from the path of the other.
@@ -45,9 +60,18 @@ impl Origin {
         self.has_same_path(other) || self.has_related_environments(other)
     }
 
-    /// Returns whether one saga acts on all the environments of the other.
+    /// Returns whether one saga acts on all the environments of the other, and each common step on the same one.
     pub fn has_related_environments(&self, other: &Origin) -> bool {
-        self.environments.is_subset(&other.environments) || self.environments.is_superset(&other.environments)
+        (self.environments.is_subset(&other.environments) || self.environments.is_superset(&other.environments))
+            && self.steps.iter().all(|(step, own)| other.steps.get(step).is_none_or(|theirs| own == theirs))
+    }
+
+    /// Keeps the other paths of a saga that has moved, so that a restart of an old worker does not lock new clients out.
+    pub(super) fn inherit_paths(&mut self, stored: Origin) {
+        if self.has_same_path(&stored) {
+            let paths = stored.earlier_paths.into_iter().chain([stored.path]);
+            self.earlier_paths.extend(paths.filter(|path| *path != self.path));
+        }
     }
 
     /// Returns whether the two sagas must not be used on one store at the same time.

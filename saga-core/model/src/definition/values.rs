@@ -171,11 +171,16 @@ impl Values {
             *own = later;
         }
         let mut values = Values::read(own)?;
-        let later = Values::read(stored).unwrap_or_default();
+        let mut later = Values::read(stored).unwrap_or_default();
+        let declared = values.origin.clone();
+        if let Some((own, stored)) = values.origin.as_mut().zip(later.origin.take()) {
+            own.inherit_paths(stored);
+        }
         if later.continued_by <= values.continued_by {
             let hidden = Vec::from_iter(values.unredacted_parameters.difference(&later.unredacted_parameters).cloned());
             values.unredacted_parameters.retain(|name| !hidden.contains(name));
-            return if hidden.is_empty() { None } else { values.beside(&serde_json::from_str(own).ok()?) };
+            let is_unchanged = hidden.is_empty() && values.origin == declared;
+            return if is_unchanged { None } else { values.beside(&serde_json::from_str(own).ok()?) };
         }
         fill(&mut values.outputs, later.outputs);
         fill(values.signals.get_or_insert_default(), later.signals.unwrap_or_default());
