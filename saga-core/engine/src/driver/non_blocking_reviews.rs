@@ -9,8 +9,7 @@ use super::RunDriver;
 use crate::authoring::SignalShape;
 use crate::storage::reviews::{answer_wanted, discrepancy};
 use saga_model::contract::Class;
-use saga_model::decide::{effect_reports, once};
-use saga_model::definition::SuspectedNamesake;
+use saga_model::decide::{effect_reports, namesakes, once};
 use saga_model::exchange::FailureReport;
 use saga_model::journal::describe;
 use saga_model::journal::{
@@ -125,9 +124,8 @@ impl RunDriver {
     }
 
     fn namesake_review(&self, entry: &Entry) -> Option<ReviewChange> {
-        let call = SuspectedNamesake::reported_at(entry)?;
-        let namesake = self.registered.namesake.report((self.id(), call))?;
-        let (review, message) = namesake.review(self.registered.identity.path());
+        let unreported = |call| self.registered.namesake.report((self.id(), call));
+        let (call, review, message) = namesakes::review(entry, self.registered.identity.path(), unreported)?;
         Some(discrepancy(&self.run, call, review, self.registered.definition.owner, message))
     }
 

@@ -7,6 +7,7 @@
 use super::registry::{RegisteredSaga, Registry};
 use super::shared::Shared;
 use crate::storage::reviews::has_opened_since;
+use saga_model::decide::namesakes::NAME_REUSED;
 use saga_model::definition::{Origin, SuspectedNamesake, Values};
 use saga_model::run::Timestamp;
 use saga_store::{DefinitionRow, DescriptionRow, ReviewRow, Store, StoreError};
@@ -120,9 +121,8 @@ async fn unreported(
         None => related.iter().find_map(|other| other.suspicion.as_ref()),
     };
     let Some(suspicion) = suspicion.filter(|other| !own.earlier_paths.contains(&other.path)) else { return Ok(None) };
-    let reports_it = |review: &ReviewRow| {
-        review.saga == saga.row.saga && review.last.code.as_deref() == Some(SuspectedNamesake::CODE)
-    };
+    let reports_it =
+        |review: &ReviewRow| review.saga == saga.row.saga && review.last.code.as_deref() == Some(NAME_REUSED);
     Ok((!has_opened_since(store, suspicion.since, reports_it).await?).then(|| suspicion.clone()))
 }
 

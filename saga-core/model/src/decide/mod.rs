@@ -22,6 +22,7 @@ mod inbox;
 mod key_expiry;
 mod late_items;
 mod late_requests;
+pub mod namesakes;
 pub mod once;
 mod outcome;
 mod pauses;

@@ -1,10 +1,7 @@
 //! Tells a saga that has moved from an unrelated saga of the same name, by the Rust paths that workers store.
 
 use super::{Definition, NodeKind};
-use crate::contract::Class;
-use crate::exchange::FailureReport;
-use crate::journal::{Entry, ReviewKind};
-use crate::run::{CallNumber, Timestamp};
+use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -97,31 +94,4 @@ pub struct SuspectedNamesake {
     pub path: String,
     /// The time at which a worker found it.
     pub since: Timestamp,
-}
-
-impl SuspectedNamesake {
-    /// The code of the review.
-    pub const CODE: &str = "name_reused";
-
-    /// Returns the call for which `entry` can open the review.
-    ///
-    /// Not at the intent: a new run may still turn out to be a repeated start, and never be stored. If the first attempt
-    /// is left in doubt, another attempt or a blocking review follows.
-    pub fn reported_at(entry: &Entry) -> Option<CallNumber> {
-        match *entry {
-            Entry::StepDone { call, .. } | Entry::AttemptStarted { call, .. } => Some(call),
-            _ => None,
-        }
-    }
-
-    /// Returns the number and the report of the non-blocking review. `own` is the path of the saga that is executed.
-    pub fn review(&self, own: &str) -> (u32, FailureReport) {
-        let SuspectedNamesake { path, since } = self;
-        let message = format!(
-            "`{own}` and `{path}` have one name, but act on different environments. Since {since}, one may have executed \
-             the runs or schedules of the other. If the saga has only moved or been replaced, close this review. \
-             Otherwise give one of them another `name`, and check the effects of all runs of this name"
-        );
-        (ReviewKind::FOR_NAMESAKE, FailureReport::internal(Class::Unknown, Self::CODE, message))
-    }
 }
