@@ -198,6 +198,7 @@ fn the_variable_updates_the_file_unless_the_change_is_breaking() {
     let file = lock_file::<FakeRemote>("sagas.lock");
     match std::env::var("RELEASE").as_deref() {
         Ok("first") => return file.saga::<first::order>().assert(),
+        Ok("moved") => return file.saga::<library::moves_the_module::order>().assert(),
         Ok("breaking") => return file.saga::<library::forgets_the_default::order>().assert(),
         Ok("keyed") => return file.saga::<library::adds_a_business_key::order>().assert(),
         Ok("renamed") => return file.saga::<library::renames_the_key_and_the_step::order>().assert(),
@@ -210,6 +211,8 @@ fn the_variable_updates_the_file_unless_the_change_is_breaking() {
         ("first", "yes", "must be `update` or `force`"),
         ("first", "update", "1 passed"),
         ("first", "", "1 passed"),
+        ("moved", "", "1 passed"),
+        ("moved", "update", "1 passed"),
         ("breaking", "update", "SAGA_LOCK=force"),
         ("breaking", "", "BREAKING"),
         ("breaking", "force", "1 passed"),
@@ -223,6 +226,10 @@ fn the_variable_updates_the_file_unless_the_change_is_breaking() {
         test.arg("the_variable_updates_the_file").current_dir(&folder).env("RELEASE", release).env("SAGA_LOCK", mode);
         let printed = String::from_utf8(test.output().unwrap().stdout).unwrap();
         assert!(printed.contains(expected), "{release} {mode}: {printed}");
+        if release == "moved" {
+            let text = std::fs::read_to_string(folder.path().join("sagas.lock")).unwrap();
+            assert_eq!(text.contains("moves_the_module::order"), mode == "update", "{text}");
+        }
     }
 }
 

@@ -98,7 +98,10 @@ impl<P: Send + Sync + 'static> LockFile<P> {
             _ => return Err(io::Error::other(format!("`{VARIABLE}` must be `update` or `force`"))),
         };
         let report = self.compare()?;
-        let advice = if report.is_empty() {
+        let advice = if may_update && !report.is_breaking() {
+            // Even without a difference: the file also has properties whose changes are harmless, such as paths.
+            return self.write();
+        } else if report.is_empty() {
             return Ok(());
         } else if report.ignores_claims() {
             format!(
@@ -108,8 +111,6 @@ impl<P: Send + Sync + 'static> LockFile<P> {
             )
         } else if report.is_breaking() {
             format!("Open runs would not survive. If there can be none, run this test with `{VARIABLE}=force`.")
-        } else if may_update {
-            return self.write();
         } else {
             format!("Open runs survive. Run this test with `{VARIABLE}=update`, and commit the file.")
         };
