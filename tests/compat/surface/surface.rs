@@ -107,8 +107,10 @@ fn is_recorded(sources: &str, line: &str) -> bool {
 #[test]
 fn every_released_metric_is_recorded_with_its_labels() {
     let mut sources = String::new();
-    let crates = entries(&compat_folder().join("../.."));
-    for folder in crates.filter(|folder| folder.file_name().unwrap().to_string_lossy().starts_with("saga-")) {
+    let root = compat_folder().join("../..");
+    let public = entries(&root).filter(|folder| folder.file_name().unwrap().to_string_lossy().starts_with("saga-"));
+    let internal = entries(&root.join("saga-core")).filter(|folder| folder.join("Cargo.toml").exists());
+    for folder in public.chain(internal) {
         read_sources(&folder.join("src"), &mut sources);
     }
     let mut gone = released("metrics.txt");
