@@ -9,7 +9,7 @@ use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use crate::storage::reviews::has_opened_since;
 use saga_model::decide::{State, once};
-use saga_model::definition::Values;
+use saga_model::definition::{Revision, Values};
 use saga_model::journal::{Run, StepState};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::{DefinitionRow, Page, ReviewRow, RunFilter, StoreError};
@@ -43,8 +43,11 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
             Err(_) => continue,
         };
         let claimed = run.steps().rev().filter(|(call, _)| run.claim(*call).is_some() && !run.is_void(*call));
-        for (call, step) in Vec::from_iter(claimed.take(SAMPLE as usize)) {
-            for name in successors(shared, saga, &current, &run, call).await? {
+        let claimed = Vec::from_iter(claimed.take(SAMPLE as usize));
+        let has_replaced_step = claimed.iter().any(|(_, step)| !current.contains(&step.step.as_str()));
+        let earlier = if has_replaced_step { revision_of(shared, &run).await? } else { None };
+        for (call, step) in claimed {
+            for name in successors(saga, &current, earlier.as_ref(), &run, call) {
                 if unchanged.contains(name) && has_same_key(saga, name, &run, call, step) != Some(true) {
                     unchanged.remove(name);
                     if !is_reported(shared, name, &run, call, step).await? {
@@ -68,26 +71,30 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
 
 /// Returns the steps with which a new run makes a call like this one: its own step, or those that have replaced it.
 ///
-/// `current` are the steps with `once` that a new run can call.
-async fn successors(
-    shared: &Shared,
+/// `current` are the steps with `once` that a new run can call. `earlier` is the revision of the run's own code.
+fn successors(
     saga: &RegisteredSaga,
     current: &[&'static str],
+    earlier: Option<&Revision>,
     run: &Run,
     call: CallNumber,
-) -> Result<Vec<&'static str>, StoreError> {
-    let Some((step, claim)) = run.step(call).zip(run.claim(call)) else { return Ok(Vec::new()) };
+) -> Vec<&'static str> {
+    let Some((step, claim)) = run.step(call).zip(run.claim(call)) else { return Vec::new() };
     if let Some(own) = current.iter().find(|name| **name == step.step) {
-        return Ok(vec![own]);
+        return vec![own];
     }
     // A step that the run's own code could call is no replacement.
-    let row = DefinitionRow { saga: run.saga.clone(), version: run.version, fingerprint: run.fingerprint };
-    let earlier = shared.store.described(&row).await?.and_then(|text| Values::read(&text)?.revision);
-    let is_new = |step: &str| earlier.as_ref().is_none_or(|earlier| !earlier.steps().contains(step));
+    let is_new = |step: &str| earlier.is_none_or(|earlier| !earlier.steps().contains(step));
     let has_key = |step: &str| {
         saga.steps.extras.get(step).and_then(|extras| extras.once).is_some_and(|once| once.name == claim.name)
     };
-    Ok(current.iter().copied().filter(|other| has_key(other) && is_new(other)).collect())
+    current.iter().copied().filter(|other| has_key(other) && is_new(other)).collect()
+}
+
+/// Returns the stored revision of the code that started the run.
+async fn revision_of(shared: &Shared, run: &Run) -> Result<Option<Revision>, StoreError> {
+    let row = DefinitionRow { saga: run.saga.clone(), version: run.version, fingerprint: run.fingerprint };
+    Ok(shared.store.described(&row).await?.and_then(|text| Values::read(&text)?.revision))
 }
 
 /// Returns the sample of runs, newest first.
