@@ -9,6 +9,7 @@ use saga_core::operator::{OperatorAction, Refusal};
 use saga_core::schedule::ScheduleAction;
 use saga_core::{CallNumber, Payload, cron};
 use saga_faults::{Act, wait_until};
+use saga_programs::skip_without;
 use tokio::net::TcpListener;
 
 const CARL: &str = "carl/approver//";
@@ -41,6 +42,7 @@ async fn accepted(company: &Company, action: &str) -> usize {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_does_what_it_showed_or_nothing() {
+    skip_without!(Chromium, NpmPackages);
     let company = Company::open().await;
     let browser = open(&company, CARL).await;
     a_proposal_does_not_become_an_approval_or_the_reverse(&company, &browser).await;
@@ -106,6 +108,7 @@ async fn a_redacted_result_is_entered_twice(company: &Company, browser: &Browser
 
 #[tokio::test(flavor = "multi_thread")]
 async fn lists_show_states_tenants_and_messages() {
+    skip_without!(Chromium, NpmPackages);
     let company = Company::open().await;
     let (acme, long) = (company.tenant("acme").await, company.tenant("northwind-traders-international").await);
     let browser = open(&company, ADMIN).await;
@@ -159,6 +162,7 @@ async fn a_schedule_that_was_declared_anew_is_not_deleted(company: &Company, bro
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_support_person_works_within_one_tenant() {
+    skip_without!(Chromium, NpmPackages);
     let company = Company::open().await;
     let (acme, globex) = (company.tenant("acme").await, company.tenant("globex").await);
     let browser = open(&company, "sam/approver/acme/").await;
@@ -182,6 +186,7 @@ async fn a_support_person_works_within_one_tenant() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn pages_say_what_will_really_happen() {
+    skip_without!(Chromium, NpmPackages);
     let company = Company::open().await;
     let acme = company.tenant("acme").await;
     let browser = open(&company, CARL).await;

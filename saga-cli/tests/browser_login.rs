@@ -3,6 +3,7 @@
 use crate::chromium::{Browser, HEIGHT, browser};
 use crate::provider::{SECRET, log_in_at_provider, provider};
 use saga_faults::wait_until;
+use saga_programs::skip_without;
 use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{BufRead, BufReader};
@@ -98,6 +99,7 @@ fn a_token_needs_a_role_and_states_its_access() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_token_has_only_the_access_that_was_asked_for_and_that_the_file_still_grants() {
+    skip_without!(Chromium, NpmPackages);
     let folder = Folder::new();
     assert_eq!(folder.run("token --as bert").0, 2);
     let (token, mut bert) = folder.token("--as bert --role approver");
@@ -137,6 +139,7 @@ async fn a_token_has_only_the_access_that_was_asked_for_and_that_the_file_still_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_command_serves_single_sign_on_with_a_secret_from_a_file_or_the_environment() {
+    skip_without!(Chromium, NpmPackages);
     let folder = Folder::new();
     // The provider must know the console's URL first. Holding the port keeps others from taking it meanwhile.
     let reserved = std::net::TcpListener::bind("127.0.0.1:0").unwrap();

@@ -20,6 +20,7 @@ use saga_core::store::{Page, Store};
 use saga_core::{Engine, Saga, Settings, StepCx, StepError, UndoCx, saga, step};
 use saga_faults::{Act, FakeRemote, RemoteError, wait_until};
 use saga_postgres::PgStore;
+use saga_programs::skip_without;
 use saga_sqlite::SqliteStore;
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -239,6 +240,7 @@ async fn reviews_are_resolved_on_sqlite() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reviews_are_resolved_on_postgres() {
+    skip_without!(Postgres);
     let cluster = Cluster::start().unwrap();
     let store = Arc::new(PgStore::open(&cluster.url()).await.unwrap());
     resolve_reviews(store, cluster.url()).await;

@@ -7,6 +7,7 @@ mod mutations;
 use saga_core::store::Page;
 use saga_core::{Engine, Saga, StepCx, StepError, Timestamp, UndoCx, saga, step};
 use saga_faults::{Act, FakeRemote, RemoteError, wait_until};
+use saga_programs::skip_without;
 use saga_sqlite::SqliteStore;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -290,6 +291,7 @@ async fn without_a_terminal_an_ambiguity_fails_and_names_its_flag() {
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread")]
 async fn in_a_terminal_an_ambiguity_is_prompted_for() {
+    skip_without!(Script);
     let mut shop = Shop::new().await;
     shop.order("a", "north", 125_000, None).await;
     shop.statement("date;key;amount\n03/04/2020;{a};1.250\n");

@@ -8,6 +8,7 @@ use saga_console::{ConsoleServer, Person, Users, fresh_token};
 use saga_core::RunId;
 use saga_core::journal::Decision;
 use saga_core::operator::Role;
+use saga_programs::skip_without;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,6 +16,7 @@ use tokio::net::TcpListener;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_can_use_every_page_in_a_browser() {
+    skip_without!(Chromium, NpmPackages);
     let scene = scene::seed().await;
     let person = |id: &str, name: &str, role| {
         let (token, digest) = fresh_token();

@@ -9,6 +9,7 @@ use axum::Router;
 use axum::http::StatusCode;
 use saga_console::{ConsoleServer, Oidc, Users};
 use saga_core::store::audit::AuditRecord;
+use saga_programs::skip_without;
 use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -41,6 +42,7 @@ async fn is_logged_in(browser: &Browser) -> bool {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn claims_decide_who_gets_in_and_with_which_access() {
+    skip_without!(Chromium, NpmPackages);
     let (shop, (listener, console)) = (shop().await, listen().await);
     let accounts = json!({
         "u-1": account("Anna Berg", json!(["staff", "leads", "other"]), json!(["acme", 7])),
@@ -114,6 +116,7 @@ async fn claims_decide_who_gets_in_and_with_which_access() {
 
 #[tokio::test]
 async fn a_mounted_console_follows_key_rotation_and_rejects_faulty_responses() {
+    skip_without!(Chromium, NpmPackages);
     let (shop, (listener, host)) = (shop().await, listen().await);
     let console = format!("{host}/ops");
     let mut anna = account("Anna Berg", json!(["leads"]), json!(["acme"]));
@@ -149,6 +152,7 @@ async fn a_mounted_console_follows_key_rotation_and_rejects_faulty_responses() {
 
 #[tokio::test]
 async fn a_response_is_accepted_only_from_the_browser_that_started_the_login() {
+    skip_without!(Chromium, NpmPackages);
     let shop = shop().await;
     let provider = provider("https://ops.example", json!({})).await;
     let app = served(&shop, Users::default(), &provider.config).router(false);
@@ -184,6 +188,7 @@ fn config(issuer: &str) -> Value {
 
 #[tokio::test(start_paused = true)]
 async fn a_silent_provider_times_out() {
+    skip_without!(Chromium, NpmPackages);
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let oidc = Oidc::read(&config(&format!("http://{}", silent.local_addr().unwrap())).to_string(), SECRET).unwrap();
     let error = oidc.discover().await.unwrap_err().to_string();
@@ -192,6 +197,7 @@ async fn a_silent_provider_times_out() {
 
 #[test]
 fn an_invalid_configuration_says_what_was_expected() {
+    skip_without!(Chromium, NpmPackages);
     let valid = config("https://login.example");
     Oidc::read(&valid.to_string(), SECRET).unwrap();
     assert!(Oidc::read(&valid.to_string(), " ").is_err());

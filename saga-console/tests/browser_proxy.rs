@@ -9,6 +9,7 @@ use axum::body::Body;
 use axum::extract::ConnectInfo;
 use axum::http::{Request, StatusCode};
 use saga_console::{ConsoleServer, ProxyLogin, Users};
+use saga_programs::skip_without;
 use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -70,6 +71,7 @@ async fn proxy(console: SocketAddr, user: &'static str, groups: &'static str) ->
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_proxy_logs_people_in_and_out() {
+    skip_without!(Chromium, NpmPackages);
     let shop = shop().await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -115,6 +117,7 @@ const GROUPS: (&str, &[u8]) = ("groups", b"staff, tenant:acme");
 
 #[tokio::test]
 async fn untrusted_duplicate_and_malformed_headers_are_refused() {
+    skip_without!(Chromium, NpmPackages);
     let shop = shop().await;
     let app = served(&shop).behind(["192.0.2.1".parse().unwrap()]).router(false);
     let refuse = async |peer, headers: &[(&str, &[u8])], reason: &str| {
@@ -140,6 +143,7 @@ async fn untrusted_duplicate_and_malformed_headers_are_refused() {
 
 #[tokio::test]
 async fn only_the_configured_groups_read_payloads() {
+    skip_without!(Chromium, NpmPackages);
     let shop = shop().await;
     let app = served(&shop).router(false);
     let run = shop.engine.start(reminder("Okafor".to_owned())).await.unwrap().id();
@@ -151,6 +155,7 @@ async fn only_the_configured_groups_read_payloads() {
 
 #[tokio::test]
 async fn a_login_is_audited_once_per_person_period_and_permissions() {
+    skip_without!(Chromium, NpmPackages);
     let shop = shop().await;
     assert!(shop.engine.stop(Duration::from_secs(5)).await);
     let app = served(&shop).router(false);
@@ -171,6 +176,7 @@ async fn a_login_is_audited_once_per_person_period_and_permissions() {
 
 #[tokio::test]
 async fn nobody_gets_in_while_logins_cannot_be_audited() {
+    skip_without!(Chromium, NpmPackages);
     let shop = shop().await;
     let (token, bert) = entry("bert", "viewer", json!({}));
     let served = ConsoleServer::new(shop.client.clone(), Users::read(&bert.to_string()).unwrap());
@@ -191,6 +197,7 @@ async fn nobody_gets_in_while_logins_cannot_be_audited() {
 
 #[test]
 fn an_invalid_configuration_says_what_was_expected() {
+    skip_without!(Chromium, NpmPackages);
     for (field, value, expected) in [
         ("proxies", json!([]), "expected the addresses of the proxy"),
         ("proxies", json!(["0.0.0.0/0"]), "expected the addresses of the proxy"),

@@ -8,6 +8,7 @@ use saga_console::Console;
 use saga_core::operator::{OperatorAction, Role};
 use saga_core::{Engine, RunId, Saga, Signal, StepCx, cron, saga, signal, step};
 use saga_faults::wait_for;
+use saga_programs::skip_without;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::net::TcpListener;
@@ -98,6 +99,7 @@ async fn visit_run(browser: &Browser, name: &str, run: RunId) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_run_page_shows_where_the_run_is_and_where_its_time_went() {
+    skip_without!(Chromium, NpmPackages);
     let shapes = shapes().await;
     shapes.remote.script("book", &[Act::Busy, Act::Busy]);
     let travel = shapes.engine.start(trip()).key("trip-1").await.unwrap().id();
@@ -157,6 +159,7 @@ async fn the_run_page_shows_where_the_run_is_and_where_its_time_went() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn values_appear_as_fields_and_a_blocked_schedule_names_its_run() {
+    skip_without!(Chromium, NpmPackages);
     let shapes = shapes().await;
     let builder = Engine::builder(shapes.store.clone(), shapes.remote.clone()).settings(settings());
     let engine = builder.saga::<kyc>().saga::<payout>().start().await.unwrap();

@@ -12,6 +12,7 @@ use saga_core::{Engine, Failure, Saga, StepCx, StepError, Timestamp, saga, step}
 use saga_faults::{person, wait_for, wait_until};
 use saga_nats::Nats;
 use saga_nats::async_nats::{self, Client};
+use saga_programs::{Program, skip_without};
 use saga_sqlite::{SqliteStore, SqliteTransaction, rusqlite};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -38,19 +39,9 @@ impl Server {
     }
 
     fn run(folder: &TempDir, port: u16) -> Child {
-        // Debian installs it in a folder that is only on root's path.
-        let path = format!("{}:/usr/sbin", std::env::var("PATH").unwrap());
-        let mut command = Command::new("nats-server");
-        command.env("PATH", path).args([
-            "--jetstream",
-            "--addr",
-            "127.0.0.1",
-            "--port",
-            &port.to_string(),
-            "--store_dir",
-        ]);
-        command.arg(folder.path()).stdout(Stdio::null()).stderr(Stdio::null());
-        command.spawn().expect("no NATS server is installed: install it (Debian: `apt-get install nats-server`)")
+        let mut command = Command::new(Program::Nats.find().unwrap());
+        command.args(["--jetstream", "--addr", "127.0.0.1", "--port", &port.to_string(), "--store_dir"]);
+        command.arg(folder.path()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
     }
 
     /// Kills the server with SIGKILL, and restarts it on the same port.
@@ -121,6 +112,7 @@ fn message(body: &str) -> Message {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn publishing_fails_unless_a_stream_stores_the_message() {
+    skip_without!(Nats);
     let server = Server::start();
     let client = server.client().await;
     let nats = Nats::new(client.clone());
@@ -162,6 +154,7 @@ const COURSES: u64 = 40;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn messages_arrive_once_and_in_order_despite_server_crashes() {
+    skip_without!(Nats);
     let mut server = Server::start();
     let client = server.client().await;
     let stream = json!({ "name": "KITCHEN", "subjects": ["kitchen"] });
@@ -193,6 +186,7 @@ async fn messages_arrive_once_and_in_order_despite_server_crashes() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_undeliverable_message_is_rejected_when_it_is_written() {
+    skip_without!(Nats);
     let server = Server::start();
     let client = server.client().await;
     let stream = json!({ "name": "KITCHEN", "subjects": ["kitchen", "kitchen.>"] });
@@ -231,6 +225,7 @@ async fn an_undeliverable_message_is_rejected_when_it_is_written() {
 /// The stream may accept a dead letter later, so it must not be lost, or overtaken by messages with the same key.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dead_letter_blocks_its_key_until_it_is_retried() {
+    skip_without!(Nats);
     let server = Server::start();
     let client = server.client().await;
     let stream = |max_size: i32| json!({ "name": "KITCHEN", "subjects": ["kitchen"], "max_msg_size": max_size });

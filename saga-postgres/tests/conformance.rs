@@ -4,6 +4,7 @@ use saga_cluster::{Bouncer, Cluster};
 use saga_core::store::conformance::{Fresh, answers, run, run_part};
 use saga_core::store::{ManualClock, MemoryStore};
 use saga_postgres::PgOptions;
+use saga_programs::skip_without;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 
 /// Opens the store in this schema, and deletes its data.
@@ -31,6 +32,7 @@ async fn fresh(url: &str) -> Fresh {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn results_match_the_memory_store() {
+    skip_without!(PgBouncer);
     let cluster = Cluster::start().unwrap();
     let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     let memory = async || {
@@ -47,6 +49,7 @@ async fn results_match_the_memory_store() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn conforms_with_the_server_clock() {
+    skip_without!(PgBouncer);
     let cluster = Cluster::start().unwrap();
     let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     let url = bouncer.url();
@@ -60,6 +63,7 @@ async fn conforms_with_the_server_clock() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn conforms_when_the_default_isolation_is_repeatable_read() {
+    skip_without!(PgBouncer);
     let cluster = Cluster::with(&["default_transaction_isolation=repeatable read"]).unwrap();
     let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     run(async || fresh(&bouncer.url()).await).await;
@@ -67,6 +71,7 @@ async fn conforms_when_the_default_isolation_is_repeatable_read() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn conforms_when_the_default_isolation_is_serializable() {
+    skip_without!(PgBouncer);
     let cluster = Cluster::with(&["default_transaction_isolation=serializable"]).unwrap();
     let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     run(async || fresh(&bouncer.url()).await).await;

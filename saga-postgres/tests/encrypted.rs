@@ -2,10 +2,12 @@
 
 use saga_cluster::Cluster;
 use saga_postgres::PgStore;
+use saga_programs::skip_without;
 
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn all_connections_are_encrypted_and_verify_the_server() {
+    skip_without!(OpenSsl);
     use crate::common::{LEASE, claim, leased_run, query_number, worker};
     use saga_core::store::Store;
 
@@ -34,6 +36,7 @@ async fn all_connections_are_encrypted_and_verify_the_server() {
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn verify_ca_holds_for_later_connections() {
+    skip_without!(OpenSsl);
     use crate::common::{LEASE, leased_run, server_certificate, worker};
     use saga_core::store::Store;
     use std::{env, fs, path::PathBuf, process::Command};
@@ -86,6 +89,7 @@ async fn verify_ca_holds_for_later_connections() {
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn certificate_with_the_wrong_key_fails_the_issuer_check() {
+    skip_without!(OpenSsl);
     use std::sync::{Arc, mpsc};
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
@@ -161,6 +165,7 @@ async fn router(cluster: &Cluster, folder: &std::path::Path) -> String {
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn verify_ca_sends_the_host_of_the_url_to_an_sni_router() {
+    skip_without!(OpenSsl);
     let (cluster, folder) = (Cluster::start().unwrap(), tempfile::tempdir().unwrap());
     let url = router(&cluster, folder.path()).await;
     let url = format!("{url}&sslmode=verify-ca&sslrootcert={}/router.crt", folder.path().display());
@@ -170,6 +175,7 @@ async fn verify_ca_sends_the_host_of_the_url_to_an_sni_router() {
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn the_pool_refuses_a_server_that_replaces_a_self_signed_root() {
+    skip_without!(OpenSsl);
     let mut cluster = Cluster::start().unwrap();
     let (url, own) = (cluster.url(), cluster.encrypt().unwrap());
     let issue = || crate::common::server_certificate(own.parent().unwrap(), "server", "basicConstraints=CA:TRUE");
@@ -189,6 +195,7 @@ async fn the_pool_refuses_a_server_that_replaces_a_self_signed_root() {
 #[cfg(not(feature = "tls"))]
 #[tokio::test(flavor = "multi_thread")]
 async fn requiring_tls_without_the_feature_names_the_feature() {
+    skip_without!(OpenSsl);
     let cluster = Cluster::start().unwrap();
     let error = PgStore::open(&format!("{}?sslmode=require", cluster.url())).await.unwrap_err();
     assert!(error.to_string().contains("feature `tls`"), "{error}");

@@ -4,6 +4,7 @@ use crate::common::{self, append, claim, commit_one, leased_run, new_run, run_sq
 use saga_cluster::{Bouncer, Cluster};
 use saga_core::store::{NewRun, Store, StoreError, TransactionalStore, Write};
 use saga_postgres::{PgOptions, PgStore, PgTransaction};
+use saga_programs::skip_without;
 use sqlx::Executor;
 use std::time::Duration;
 
@@ -47,16 +48,19 @@ async fn sessions_are_set_up(settings: &[&str]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn works_behind_a_session_pooler() {
+    skip_without!(PgBouncer);
     sessions_are_set_up(&["pool_mode = session"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn settings_survive_a_pooler_that_ignores_startup_parameters() {
+    skip_without!(PgBouncer);
     sessions_are_set_up(&["pool_mode = session", IGNORES]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn transaction_pooler_is_refused_with_advice() {
+    skip_without!(PgBouncer);
     let cluster = Cluster::start().unwrap();
     for (mode, order) in [("transaction", "0"), ("transaction", "1"), ("statement", "0")] {
         let (mode, order) = (format!("pool_mode = {mode}"), format!("server_round_robin = {order}"));

@@ -5,6 +5,7 @@ use crate::common::{certificate, run_sql, server_certificate};
 use Outcome::{Connects, Refuses, Warns};
 use saga_cluster::Cluster;
 use saga_postgres::{PgOptions, PgStore};
+use saga_programs::skip_without;
 use std::fs;
 use std::process::Command;
 
@@ -222,6 +223,7 @@ async fn compare(cluster: &Cluster, cases: &[Case]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn on_a_server_with_tls() {
+    skip_without!(OpenSsl);
     let mut cluster = Cluster::start().unwrap();
     drop(PgStore::open(&cluster.url()).await.unwrap());
     run_sql(&cluster.url(), "ALTER SYSTEM SET ssl_max_protocol_version = 'TLSv1.2'").await;
@@ -240,6 +242,7 @@ async fn on_a_server_with_tls() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn on_a_server_without_tls() {
+    skip_without!(OpenSsl);
     let mut cluster = Cluster::start().unwrap();
     drop(PgStore::open(&cluster.url()).await.unwrap());
     run_sql(&cluster.url(), "CREATE ROLE \"a b\" LOGIN SUPERUSER; CREATE ROLE app LOGIN SUPERUSER PASSWORD 'first'")
@@ -250,6 +253,7 @@ async fn on_a_server_without_tls() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn on_a_server_with_a_certificate_for_another_host() {
+    skip_without!(OpenSsl);
     const VERIFY_CA: &str = "sslmode=verify-ca&sslrootcert={own}";
     const WRONG_FILE: Case =
         ("sslmode=verify-ca&sslrootcert={other} SSL_CERT_FILE={own}", false, Refuses("sslrootcert"));
@@ -275,6 +279,7 @@ async fn on_a_server_with_a_certificate_for_another_host() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn on_a_server_with_scram_and_a_private_certificate() {
+    skip_without!(OpenSsl);
     const BOUND: Case =
         ("user=app&password=hunter2%25&channel_binding=require", true, Warns("meets `channel_binding`"));
     const CASES: &[Case] = &[

@@ -12,6 +12,7 @@ use saga_core::{
     UndoCx, saga, step,
 };
 use saga_faults::{person, wait_for, wait_until};
+use saga_programs::skip_without;
 use saga_webhook::{Receiver, Signatures};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -378,10 +379,12 @@ const CASES: &[fn()] = &[
 
 #[test]
 fn reports_reach_runs_on_postgres() {
+    skip_without!(Postgres);
     stores::run_on(Backend::postgres(), CASES);
 }
 
 #[test]
 fn reports_reach_runs_on_shards() {
+    skip_without!(Postgres);
     stores::run_on(Backend::shards(), CASES);
 }

@@ -9,6 +9,7 @@ use saga_core::store::audit::ActorKind;
 use saga_core::store::{Page, ReviewRow};
 use saga_core::{CancelResult, Engine, Failure, RunId, Saga, Settings, Signal, StepCx, StepError, saga, signal, step};
 use saga_faults::{person, wait_for, wait_until};
+use saga_programs::skip_without;
 use saga_webhook::{Format, Webhook};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -200,10 +201,12 @@ const CASES: &[fn()] = &[
 
 #[test]
 fn alerts_are_resolved_on_postgres() {
+    skip_without!(Postgres);
     stores::run_on(Backend::postgres(), CASES);
 }
 
 #[test]
 fn alerts_are_resolved_on_shards() {
+    skip_without!(Postgres);
     stores::run_on(Backend::shards(), CASES);
 }

@@ -91,5 +91,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
 #[test]
 fn a_failover_on_one_shard_spares_the_other() -> Result<(), Box<dyn Error>> {
+    saga_programs::skip_without!(Postgres);
     main()
 }

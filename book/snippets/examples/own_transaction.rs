@@ -70,5 +70,6 @@ async fn main() -> AppResult<()> {
 
 #[test]
 fn a_row_and_its_run_commit_together() -> AppResult<()> {
+    saga_programs::skip_without!(Postgres);
     main()
 }

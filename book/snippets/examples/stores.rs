@@ -30,5 +30,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
 #[test]
 fn a_saga_runs_on_postgres() -> Result<(), Box<dyn Error>> {
+    saga_programs::skip_without!(Postgres);
     main()
 }

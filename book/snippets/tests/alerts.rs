@@ -2,6 +2,7 @@
 
 use book_snippets::{Act, Gateway, GatewayError};
 use metrics_exporter_prometheus::PrometheusBuilder;
+use saga_programs::{Program, skip_without};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,8 +18,7 @@ fn shipped(file: &str) -> PathBuf {
 }
 
 fn run_promtool_tests(file: &Path) {
-    let output = Command::new("promtool").args(["test", "rules"]).arg(file).output();
-    let output = output.expect("promtool is required (Debian: `apt-get install prometheus`)");
+    let output = Command::new(Program::Promtool.find().unwrap()).args(["test", "rules"]).arg(file).output().unwrap();
     let [stdout, stderr] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     assert!(output.status.success(), "{stdout}{stderr}");
 }
@@ -77,6 +77,7 @@ fn parse(series: &str) -> (&str, Vec<&str>) {
 
 #[test]
 fn the_alert_rules_pass_their_tests() {
+    skip_without!(Promtool);
     run_promtool_tests(&shipped("alerts.test.yml"));
 }
 
@@ -99,6 +100,7 @@ async fn every_alert_is_tested_with_series_that_the_engine_exports() {
 
 #[tokio::test(start_paused = true)]
 async fn an_incident_raises_its_alerts_and_fills_every_panel() {
+    skip_without!(Promtool);
     let input_series = scrape_an_incident().await.into_iter().map(|(series, values)| {
         let (name, mut labels) = parse(&series);
         labels.push(r#"job="shop""#);

@@ -4,6 +4,7 @@
 use crate::chromium::Browser;
 use crate::office::{Office, wait_for_outcome};
 use approval::workflow::Refusal;
+use saga_programs::skip_without;
 use typed_sagas::operator::Role;
 use typed_sagas::{RunId, RunOutcome};
 
@@ -18,6 +19,7 @@ async fn open_review(browser: &Browser, run: RunId) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_editor_approves_one_submission_and_rejects_another() {
+    skip_without!(Chromium);
     let office = Office::open();
     let _worker = office.worker();
     let (tides, ferns) = (office.submit_and_wait("tides").await, office.submit_and_wait("ferns").await);

@@ -7,6 +7,7 @@ use chromium::Browser;
 use partial_recovery::billing::Billing;
 use partial_recovery::billing::invoice::collect;
 use saga_faults::{wait_for, wait_until};
+use saga_programs::skip_without;
 use std::path::Path;
 use std::sync::Arc;
 use typed_sagas::decide::State;
@@ -78,6 +79,7 @@ impl Morning {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_invoices_are_settled_in_the_console_and_the_statement_agrees() {
+    skip_without!(Chromium);
     let folder = tempfile::tempdir().unwrap();
     let store = Arc::new(SqliteStore::open(folder.path().join("sagas.db")).unwrap());
     let billing = Billing::start(store.clone(), folder.path()).await.unwrap();

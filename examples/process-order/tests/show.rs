@@ -2,6 +2,7 @@
 #![cfg(unix)]
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+use saga_programs::skip_without;
 use std::process::Command;
 
 fn run_demo(flags: &[&str]) -> String {
@@ -15,16 +16,19 @@ fn run_demo(flags: &[&str]) -> String {
 
 #[test]
 fn stock_orders_payments_and_tickets_agree_with_the_runs() {
+    skip_without!(Postgres);
     assert!(run_demo(&[]).contains("The database was restarted."));
 }
 
 #[test]
 fn they_agree_after_the_primary_was_killed() {
+    skip_without!(Postgres);
     assert!(run_demo(&["--cluster"]).contains("The primary was killed"));
 }
 
 #[test]
 fn they_agree_on_mysql() {
+    skip_without!(MySql);
     assert!(run_demo(&["--mysql"]).contains("The database was killed with SIGKILL"));
 }
 

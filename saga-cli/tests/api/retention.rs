@@ -9,6 +9,7 @@ use saga_core::{PlainFailure, Saga, Signal, continue_as_new, saga, signal};
 use saga_faults::{wait_for, wait_until};
 use saga_postgres::PgStore;
 use saga_postgres::sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
+use saga_programs::skip_without;
 use saga_sqlite::{SCHEMA, SqliteStore, rusqlite};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -64,6 +65,7 @@ async fn assert_keeps_the_first_turn(service: Service, purge: impl AsyncFnOnce()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_documented_sql_keeps_the_first_turn_too() {
+    skip_without!(Postgres);
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     let sql = SCHEMA.split_once("## Removing old runs").unwrap().1.split("```").nth(1).unwrap();

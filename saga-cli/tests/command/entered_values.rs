@@ -8,6 +8,7 @@ use saga_cluster::Cluster;
 use saga_core::store::Store;
 use saga_faults::wait_until;
 use saga_postgres::PgStore;
+use saga_programs::skip_without;
 use saga_sqlite::SqliteStore;
 use std::sync::Arc;
 use terms::{MISTAKES, assert_received, random_terms};
@@ -84,6 +85,7 @@ async fn check_failures_and_warnings(store: Arc<dyn Store>, saga: Cli) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_doubtful_start_warns_and_a_value_that_the_worker_rejects_is_shown_as_refused() {
+    skip_without!(Postgres);
     let folder = tempfile::tempdir().unwrap();
     let store = folder.path().join("sagas.db").to_str().unwrap().to_owned();
     check_failures_and_warnings(Arc::new(SqliteStore::open(&store).unwrap()), Cli { store }).await;

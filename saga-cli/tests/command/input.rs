@@ -6,6 +6,7 @@ use saga_core::store::{Page, Store};
 use saga_core::{Engine, Saga, Settings, StepCx, StepError, UndoCx, saga, step};
 use saga_faults::{Act, FakeRemote, RemoteError, wait_until};
 use saga_postgres::PgStore;
+use saga_programs::skip_without;
 use saga_sqlite::SqliteStore;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -127,6 +128,7 @@ async fn check_validation(store: Arc<dyn Store>, url: String, folder: &Path) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn invalid_inputs_and_results_are_rejected_immediately() {
+    skip_without!(Postgres);
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     check_validation(Arc::new(SqliteStore::open(&path).unwrap()), path.to_str().unwrap().to_owned(), folder.path())

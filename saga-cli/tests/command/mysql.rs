@@ -4,6 +4,7 @@ use super::{Cli, open_three_reviews, resolve_reviews};
 use saga_cluster::MySqlServer;
 use saga_mysql::MySqlStore;
 use saga_mysql::sqlx::{AssertSqlSafe, Connection, Executor, MySqlConnection};
+use saga_programs::skip_without;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -67,6 +68,7 @@ impl Drop for Api {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_store_is_migrated_and_its_reviews_are_resolved() {
+    skip_without!(MySql);
     let server = MySqlServer::start().unwrap();
     let user = "'ann'@'127.0.0.1'";
     execute(&server.url(), &format!("CREATE USER {user} IDENTIFIED BY '{PASSWORD}'; GRANT ALL ON shop.* TO {user}"))
@@ -89,6 +91,7 @@ async fn a_store_is_migrated_and_its_reviews_are_resolved() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_printed_script_creates_a_store_for_the_api_shards_and_archives() {
+    skip_without!(MySql);
     let (server, folder) = (MySqlServer::start().unwrap(), tempfile::tempdir().unwrap());
     let saga = Cli { store: server.url() };
     execute(&server.url(), &saga.expect_exit(0, "store migrate --print")).await;

@@ -8,6 +8,7 @@ use saga_core::operator::{OperatorClient, Principal, Role};
 use saga_core::store::Store;
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_faults::{Act, wait_until};
+use saga_programs::skip_without;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -48,6 +49,7 @@ async fn an_answer_is_validated_and_recorded_with_actor_and_reason() {
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_terminal_prompts_for_each_field_and_repeats_after_mistakes() {
+    skip_without!(Script);
     use std::io::Write;
     use std::process::{Command, Stdio};
 

@@ -11,6 +11,7 @@ use saga_core::{
 };
 use saga_faults::{FakeRemote, wait_until};
 use saga_postgres::PgStore;
+use saga_programs::skip_without;
 use saga_sqlite::SqliteStore;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -53,6 +54,7 @@ fn count_files(folder: &Path, suffix: &str) -> usize {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn archived_runs_are_imported_unchanged_and_only_once() {
+    skip_without!(Gzip);
     let shop = Shop::open().await;
     let (saga, old, view) = (&shop.saga, shop.path("old/runs"), Cli { store: shop.path("view.db") });
     let sold = async |key: &str| {
@@ -290,6 +292,7 @@ async fn a_killed_archiver_loses_no_run_on_sqlite() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_killed_archiver_loses_no_run_on_postgres() {
+    skip_without!(Postgres);
     let cluster = Cluster::start().unwrap();
     kill_archiver_under_load(Arc::new(PgStore::open(&cluster.url()).await.unwrap()), Cli { store: cluster.url() })
         .await;

@@ -10,6 +10,7 @@ use saga_core::store::{OperatorStore, Page, RunFilter, Store, TransactionalStore
 use saga_core::{Client, Engine, cron};
 use saga_faults::{Act, FakeRemote, wait_until};
 use saga_postgres::PgStore;
+use saga_programs::skip_without;
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -178,6 +179,7 @@ async fn misplaced_runs_and_missing_shards_are_reported() {
 
 #[test]
 fn store_check_reports_a_primary_without_a_synchronous_standby() {
+    skip_without!(Postgres);
     let primary = Cluster::start().unwrap();
     let (standby, alone) = (primary.standby().unwrap(), Cli { store: primary.url() });
     alone.json(&["store", "migrate", "--yes"]);
@@ -195,6 +197,7 @@ fn store_check_reports_a_primary_without_a_synchronous_standby() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unreachable_shard_fails_lists_but_not_other_shards_runs() {
+    skip_without!(Postgres);
     let (one, mut two) = (Cluster::start().unwrap(), Cluster::start().unwrap());
     let view_of = async |second: String| {
         let shards =

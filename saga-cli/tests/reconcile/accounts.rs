@@ -5,6 +5,7 @@ use saga_cluster::Cluster;
 use saga_core::{Engine, KeyForm, Saga, StepCx, StepError, UndoCx, saga, step};
 use saga_faults::{Act, FakeRemote, RemoteError};
 use saga_postgres::PgStore;
+use saga_programs::skip_without;
 use saga_sqlite::SqliteStore;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -27,6 +28,7 @@ pub async fn invoice(cx: &mut Saga, number: String, cents: u64) -> Result<u64, S
 
 #[tokio::test(flavor = "multi_thread")]
 async fn lines_match_by_short_key_label_or_output_across_shards() {
+    skip_without!(Postgres);
     let (shop, cluster) = (Shop::new().await, Cluster::start().unwrap());
     let (url, file) = (cluster.url(), shop.folder.path().join("two.db"));
     let shards =

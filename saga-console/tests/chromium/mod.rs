@@ -5,8 +5,9 @@ mod launch;
 
 use launch::{Launched, launch};
 use saga_faults::wait_until;
+use saga_programs::Program;
 use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use thirtyfour::{By, WebDriver};
 
 pub struct Browser {
@@ -22,15 +23,10 @@ pub async fn browser(console: String) -> Browser {
 
 /// Returns the folder in which the packages of `tests/npm` are installed.
 pub fn npm_folder() -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("tools").join("npm");
-    let installed = std::fs::read_to_string(folder.join("package-lock.json"));
-    assert!(
-        installed.is_ok_and(|lock| lock == include_str!("../npm/package-lock.json"))
-            && folder.join("node_modules/.package-lock.json").exists(),
-        "the npm packages are missing or outdated: run `cargo xtask test -p saga-console`, or install them yourself:\n  \
-         mkdir -p {0} && cp saga-console/tests/npm/package*.json {0} && npm ci --ignore-scripts --prefix {0}",
-        folder.display()
-    );
+    let folder = Program::NpmPackages.find().unwrap();
+    let installed = std::fs::read_to_string(folder.join("package-lock.json")).unwrap();
+    let is_current = installed == include_str!("../npm/package-lock.json");
+    assert!(is_current, "the npm packages are outdated: {}", Program::NpmPackages.advice());
     folder
 }
 

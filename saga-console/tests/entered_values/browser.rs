@@ -9,6 +9,7 @@ use saga_core::operator::Role;
 use saga_core::store::{Page, RunFilter};
 use saga_core::{Engine, RunId, RunOutcome};
 use saga_faults::{FakeRemote, wait_until};
+use saga_programs::skip_without;
 use serde_json::json;
 use tokio::net::TcpListener;
 
@@ -105,6 +106,7 @@ impl Fixture {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn forms_check_and_keep_what_an_operator_enters() {
+    skip_without!(Chromium, NpmPackages);
     let shop = shop().await;
     let engine = terms::engine(shop.store.clone()).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -1,6 +1,7 @@
 //! A real OpenID provider on loopback: `oidc-provider` from npm. The tests of the command use this file too.
 
 use crate::chromium::{Browser, npm_folder};
+use saga_programs::Program;
 use serde_json::{Value, json};
 use std::process::Stdio;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
@@ -19,10 +20,9 @@ pub struct Provider {
 /// Starts a provider for the console at this URL. `accounts` maps each subject to its claims.
 pub async fn provider(console: &str, accounts: Value) -> Provider {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../saga-console/tests/npm/provider.mjs");
-    let mut node = Command::new("node");
+    let mut node = Command::new(Program::Node.find().unwrap());
     node.arg(script).arg(npm_folder()).args([&format!("{console}/login/oidc/callback"), SECRET, &accounts.to_string()]);
-    let process = node.stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true).spawn();
-    let mut process = process.expect("node is missing (Debian: `apt-get install nodejs`)");
+    let mut process = node.stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
     let mut output = BufReader::new(process.stdout.take().unwrap()).lines();
     let issuer = output.next_line().await.unwrap().expect("the provider ended before it was ready");
     let mapping = json!({

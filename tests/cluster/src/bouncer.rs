@@ -1,6 +1,7 @@
 //! A PgBouncer process in front of a [`Cluster`].
 
-use crate::{Cluster, Port, Server, folder, server_program};
+use crate::{Cluster, Port, Server, folder};
+use saga_programs::Program;
 use std::ffi::OsString;
 use std::fs;
 use std::net::{Ipv4Addr, TcpStream};
@@ -30,7 +31,7 @@ impl Bouncer {
             settings.join("\n")
         );
         fs::write(&config_file, text).map_err(|error| error.to_string())?;
-        let mut server = Server::start(&server_program("pgbouncer")?, &[OsString::from(&config_file)], folder.path())?;
+        let mut server = Server::start(&Program::PgBouncer.find()?, &[OsString::from(&config_file)], folder.path())?;
         let is_listening = || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok();
         let started = server.wait_until(is_listening, folder.path());
         let bouncer = Bouncer { _folder: folder, port: reserved, server: Some(server) };

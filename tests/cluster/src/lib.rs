@@ -19,6 +19,7 @@ pub use port::Port;
 pub use proxy::{Cut, Proxy};
 pub use replicated::{Replicated, url_of};
 
+use saga_programs::Program as Installed;
 use std::ffi::OsString;
 use std::fs;
 use std::io::Write as _;
@@ -200,8 +201,8 @@ impl Cluster {
 
     /// Calls `make` to create the data directory, then starts the server.
     fn create(settings: Vec<String>, make: impl FnOnce(&Cluster) -> Result<(), String>) -> Result<Cluster, String> {
-        let mut cluster =
-            Cluster { programs: programs()?, folder: folder()?, port: Port::reserve()?, settings, server: None };
+        let programs = Installed::Postgres.find()?;
+        let mut cluster = Cluster { programs, folder: folder()?, port: Port::reserve()?, settings, server: None };
         make(&cluster)?;
         cluster.launch()?;
         Ok(cluster)
@@ -361,27 +362,14 @@ impl Drop for Cluster {
     }
 }
 
-/// Finds a server program in `PATH` or in `/usr/sbin`, which Debian adds only to root's `PATH`. The error message
-/// assumes that the Debian package has the same name as the program.
-fn server_program(name: &str) -> Result<PathBuf, String> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let candidates = std::env::split_paths(&path).chain([Path::new("/usr/sbin").to_owned()]);
-    candidates
-        .map(|candidate| candidate.join(name))
-        .find(|program| program.exists())
-        .ok_or_else(|| format!("{name} is not installed: install it (Debian: `apt-get install {name}`)"))
-}
-
-/// Returns the path of libfaketime, which skews the clock of a process.
+/// Returns the value of `LD_PRELOAD` that loads libfaketime, which skews the clock of a process.
 ///
 /// # Errors
-/// Returns an error if the library is not installed.
+/// Returns an error if `faketime` is not installed.
 pub fn libfaketime() -> Result<PathBuf, String> {
-    let folders = fs::read_dir("/usr/lib").into_iter().flatten().flatten();
-    let mut candidates = folders.map(|folder| folder.path().join("faketime/libfaketimeMT.so.1"));
-    candidates
-        .find(|library| library.exists())
-        .ok_or_else(|| "libfaketime is not installed: `apt-get install faketime`".to_owned())
+    // `-m` selects the library for programs with several threads.
+    let mut faketime = Command::new(Installed::Faketime.find()?);
+    output(faketime.env_remove("LD_PRELOAD").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"])).map(PathBuf::from)
 }
 
 /// Runs a command. Returns its standard output, or its standard error if it fails.
@@ -396,25 +384,6 @@ fn output(command: &mut Command) -> Result<String, String> {
 fn psql(programs: &Path, url: &str, statement: &str) -> Result<String, String> {
     let mut psql = Command::new(programs.join("psql"));
     output(psql.args(["--no-psqlrc", "--quiet", "--no-align", "--tuples-only", "--command", statement, url]))
-}
-
-/// Finds the folder of the PostgreSQL programs. Tries `SAGA_POSTGRES`, then `pg_config`, then Debian's newest version.
-fn programs() -> Result<PathBuf, String> {
-    let mut candidates: Vec<PathBuf> = std::env::var_os("SAGA_POSTGRES").map(PathBuf::from).into_iter().collect();
-    if let Ok(bindir) = Command::new("pg_config").arg("--bindir").output() {
-        candidates.push(PathBuf::from(String::from_utf8_lossy(&bindir.stdout).trim()));
-    }
-    let mut debian: Vec<PathBuf> = fs::read_dir("/usr/lib/postgresql")
-        .map(|entries| entries.flatten().map(|entry| entry.path().join("bin")).collect())
-        .unwrap_or_default();
-    debian.sort();
-    candidates.extend(debian.into_iter().rev());
-    let has_server = |candidate: &PathBuf| candidate.join("initdb").exists() && candidate.join("postgres").exists();
-    candidates.into_iter().find(has_server).ok_or_else(|| {
-        "no PostgreSQL server is installed: install it (Debian: `apt-get install postgresql`), or set SAGA_POSTGRES to \
-         the folder of its programs"
-            .to_owned()
-    })
 }
 
 /// Creates a temporary folder that the server's user owns.
@@ -453,6 +422,7 @@ mod tests {
 
     #[test]
     fn dropped_server_leaves_no_shared_memory() {
+        saga_programs::skip_without!(Postgres);
         let cluster = Cluster::start().unwrap();
         // The seventh line holds the key and the ID of the shared memory segment.
         let lock = fs::read_to_string(cluster.data().join("postmaster.pid")).unwrap();

@@ -1,7 +1,8 @@
 //! A temporary MariaDB or MySQL server.
 
 use crate::template::Template;
-use crate::{Port, Server, as_user, folder, output, server_program};
+use crate::{Port, Server, as_user, folder, output};
+use saga_programs::{Program, on_path};
 use std::ffi::OsString;
 use std::io::Read as _;
 use std::net::{Ipv4Addr, TcpStream};
@@ -18,7 +19,7 @@ const SMALL_MYSQL: [&str; 2] = ["--innodb-redo-log-capacity=32M", "--mysqlx=OFF"
 /// A running server with the empty database `shop`, and the user `root` without a password. It is stopped and removed
 /// when this value is dropped or this process exits.
 ///
-/// The program is `mariadbd`, unless `SAGA_MYSQL` has the path of another one, such as MySQL's `mysqld`.
+/// The program is the one that `SAGA_MYSQL` names, or else `mariadbd` or `mysqld` on `PATH`.
 #[derive(Debug)]
 pub struct MySqlServer {
     program: PathBuf,
@@ -43,10 +44,7 @@ impl MySqlServer {
     /// # Errors
     /// See [`MySqlServer::start`].
     pub fn with(settings: &[&str]) -> Result<MySqlServer, String> {
-        let missing = "MariaDB is not installed: install it (Debian: `apt-get install mariadb-server-core \
-                       mariadb-client-core`), or set SAGA_MYSQL to the path of `mysqld`";
-        let named = std::env::var_os("SAGA_MYSQL").map(PathBuf::from);
-        let program = named.or_else(|| server_program("mariadbd").ok()).ok_or(missing)?;
+        let program = Program::MySql.find()?;
         let is_mariadb = output(Command::new(&program).args(["--no-defaults", "--version"]))?.contains("MariaDB");
         let settings = settings.iter().map(|setting| format!("--{setting}")).collect();
         let mut server =
@@ -112,15 +110,22 @@ impl MySqlServer {
             return Ok(());
         }
         let (installer, options): (_, &[&str]) = match self.is_mariadb {
-            true => {
-                (server_program("mariadb-install-db")?, &["--auth-root-authentication-method=normal", "--skip-test-db"])
-            }
+            true => (self.mariadb_installer()?, &["--auth-root-authentication-method=normal", "--skip-test-db"]),
             false => (self.program.clone(), &["--initialize-insecure"]),
         };
         output(as_user(&installer).args(self.arguments()).args(options).current_dir(folder))?;
         // If this fails, the next server runs the installer too.
         template.and_then(|template| template.save(folder));
         Ok(())
+    }
+
+    /// Finds `mariadb-install-db` in the server's own installation, or else on `PATH`.
+    fn mariadb_installer(&self) -> Result<PathBuf, String> {
+        const NAME: &str = "mariadb-install-db";
+        let prefix = self.program.ancestors().nth(2).unwrap_or(&self.program);
+        let own =
+            ["bin", "scripts"].map(|folder| prefix.join(folder).join(NAME)).into_iter().find(|file| file.is_file());
+        own.or_else(|| on_path(NAME)).ok_or_else(|| format!("cannot find `{NAME}`: put it on PATH"))
     }
 
     fn launch(&mut self) -> Result<(), String> {

@@ -4,6 +4,7 @@
 //! Otherwise each process starts its own on first use.
 
 use crate::{Bouncer, Cluster, MySqlServer};
+use saga_programs::Program;
 use std::process::{Command, ExitStatus};
 use std::sync::LazyLock;
 
@@ -42,15 +43,17 @@ pub fn mysql_port() -> Result<u16, String> {
     }
 }
 
-/// Runs `command` with new servers, which its descendants share. The servers have stopped when this returns, so the
-/// caller may remove the temporary folder.
+/// Runs `command` with new servers, which its descendants share. A server that is not installed is left out. The
+/// servers have stopped when this returns, so the caller may remove the temporary folder.
 ///
 /// # Errors
 /// Returns an error if a server or the command does not start.
 pub fn run(command: &mut Command) -> Result<ExitStatus, String> {
-    let (bouncer, _cluster) = start_postgres()?;
-    let mysql = MySqlServer::with(MYSQL_SETTINGS)?;
-    command.env(POSTGRES_URL, bouncer.url()).env(MYSQL_PORT, mysql.port().to_string());
+    let has = |programs: &[Program]| programs.iter().all(|program| program.find().is_ok());
+    let postgres = has(&[Program::Postgres, Program::PgBouncer]).then(start_postgres).transpose()?;
+    let mysql = has(&[Program::MySql]).then(|| MySqlServer::with(MYSQL_SETTINGS)).transpose()?;
+    command.envs(postgres.as_ref().map(|(bouncer, _)| (POSTGRES_URL, bouncer.url())));
+    command.envs(mysql.as_ref().map(|mysql| (MYSQL_PORT, mysql.port().to_string())));
     command.status().map_err(|error| format!("cannot run {}: {error}", command.get_program().display()))
 }
 

@@ -1,11 +1,13 @@
 //! The program `with-servers`.
 
+use saga_programs::skip_without;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 #[test]
 fn postgres_and_mysql_are_removed_before_the_program_exits() {
+    skip_without!(Postgres, PgBouncer, MySql);
     for (script, succeeds) in [("ls \"$TMPDIR\"/*/log", true), ("exit 3", false)] {
         let folder = tempfile::tempdir().unwrap();
         // The servers may run as another user.

@@ -4,6 +4,7 @@
 use saga_cluster::{Cluster, MySqlServer};
 use saga_mysql::MySqlStore;
 use saga_mysql::sqlx::{self, Executor};
+use saga_programs::skip_without;
 use std::process::Command;
 
 fn run(url: &str, only: &str) -> (Option<i32>, String) {
@@ -20,6 +21,7 @@ fn run_with(arguments: &[&str], store: Option<&str>) -> (Option<i32>, String) {
 
 #[test]
 fn reports_each_case_and_leaves_no_schema() {
+    skip_without!(Postgres);
     let cluster = Cluster::start().unwrap();
     for only in
         ["step commits atomically", "the outbox delivers", "is notified of new", "claim at the same time get", "page"]
@@ -44,6 +46,7 @@ fn reports_each_case_and_leaves_no_schema() {
 
 #[tokio::test]
 async fn mysql_cases_leave_no_database_and_touch_no_existing_store() {
+    skip_without!(MySql);
     let server = MySqlServer::start().unwrap();
     let store = MySqlStore::open(&server.url()).await.unwrap();
     let pool = store.pool();

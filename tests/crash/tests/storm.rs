@@ -16,6 +16,7 @@ use saga_core::{Client, RunId};
 use saga_crash::guarantees::StartedRun;
 use saga_crash::sagas::child_of;
 use saga_faults::skip_unless;
+use saga_programs::skip_without;
 use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -61,6 +62,7 @@ async fn two_workers_on_sqlite_survive_the_storm() {
 /// If `set_clock` had no effect, the storm would pass without testing clock skew.
 #[test]
 fn set_clock_skews_the_clock_of_a_process() {
+    skip_without!(Faketime);
     let mut date = Command::new("date");
     set_clock(&mut date, 10);
     let seen = String::from_utf8(date.arg("+%s").output().unwrap().stdout).unwrap();
@@ -71,12 +73,14 @@ fn set_clock_skews_the_clock_of_a_process() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_workers_on_crashing_postgres_survive_the_storm() {
     skip_unless!(Postgres);
+    skip_without!(Faketime);
     storm(Fixture::on(Server::postgres()), 3, 2).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_workers_on_crashing_mysql_survive_the_storm() {
     skip_unless!(MySql);
+    skip_without!(Faketime);
     storm(Fixture::on(Server::mysql()), 3, 2).await;
 }
 

@@ -1,6 +1,7 @@
 //! The kinds of store that the fault tests and the crash tests run on, and their selection by `SAGA_TEST_STORES`.
 #![allow(clippy::panic, reason = "test code")]
 
+use saga_programs::{Program, skips};
 use std::env::VarError;
 use std::fmt;
 use std::io::Write as _;
@@ -23,6 +24,14 @@ pub enum StoreKind {
 impl StoreKind {
     /// All kinds.
     pub const ALL: [StoreKind; 4] = [StoreKind::Memory, StoreKind::Sqlite, StoreKind::Postgres, StoreKind::MySql];
+
+    fn programs(self) -> &'static [Program] {
+        match self {
+            StoreKind::Memory | StoreKind::Sqlite => &[],
+            StoreKind::Postgres => &[Program::Postgres, Program::PgBouncer],
+            StoreKind::MySql => &[Program::MySql],
+        }
+    }
 
     /// Parses a comma-separated list of names.
     ///
@@ -54,8 +63,9 @@ fn join(kinds: &[StoreKind]) -> String {
     Vec::from_iter(kinds.iter().map(StoreKind::to_string)).join(", ")
 }
 
-/// Returns the kinds in `supported` that `SAGA_TEST_STORES` selects, or all of them if it is not set. If none is left,
-/// it reports on standard error that the current test is skipped. Panics if the variable is not valid.
+/// Returns the kinds in `supported` that `SAGA_TEST_STORES` selects, or all of them if it is not set. It leaves out
+/// those whose server is not installed. It reports that on standard error, and also if the variable selects none.
+/// Panics if the variable is not valid.
 pub fn select(supported: &[StoreKind]) -> Vec<StoreKind> {
     let selected = match std::env::var(VARIABLE) {
         Ok(text) => StoreKind::parse_list(&text).unwrap_or_else(|error| panic!("{error}")),
@@ -69,10 +79,10 @@ pub fn select(supported: &[StoreKind]) -> Vec<StoreKind> {
         // `eprintln!` would be captured, and discarded because the test passes.
         drop(writeln!(std::io::stderr(), "SKIPPED {test}: it runs on {supported}, but {VARIABLE} selects {selected}"));
     }
-    kinds
+    kinds.into_iter().filter(|kind| !skips(kind.programs())).collect()
 }
 
-/// Returns from a test, and reports it as skipped, unless `SAGA_TEST_STORES` selects this [`StoreKind`].
+/// Returns from a test, and reports it as skipped, unless [`select`](crate::stores::select) keeps this [`StoreKind`].
 #[macro_export]
 macro_rules! skip_unless {
     ($kind:ident) => {

@@ -7,6 +7,7 @@ use saga_core::definition::Definition;
 use saga_core::store::{ManualClock, OperatorStore, StoreFuture};
 use saga_generated::{FAMILIES, Family, SecondStore};
 use saga_postgres::PgOptions;
+use saga_programs::skip_without;
 use saga_sqlite::SqliteOptions;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -95,6 +96,7 @@ fn sqlite_matches_memory_on_random_schedules() {
 
 #[test]
 fn postgres_matches_memory_on_random_schedules() {
+    skip_without!(Postgres);
     let server = Cluster::start().unwrap();
     let (url, schemas) = (server.url(), AtomicU64::new(0));
     compare(FAMILIES.iter().step_by(3), move |clock| {

@@ -1,8 +1,8 @@
 //! Starts a headless Chromium and its driver. The browser tests of the console use this file too.
 
 use saga_cluster::Port;
+use saga_programs::Program;
 use std::os::unix::fs::MetadataExt;
-use std::path::PathBuf;
 use std::process::Stdio;
 use thirtyfour::{ChromiumLikeCapabilities, DesiredCapabilities, WebDriver};
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -27,7 +27,7 @@ pub(crate) struct Launched {
 pub(crate) async fn launch() -> (WebDriver, Launched) {
     // With `--port=0`, the driver picks a free IPv6 port, and exits if the same IPv4 port is in use.
     let reserved = Port::reserve().unwrap();
-    let (port, mut command) = (reserved.number(), Command::new(find_program("chromedriver")));
+    let (port, mut command) = (reserved.number(), Command::new(Program::Chromedriver.find().unwrap()));
     command.arg(format!("--port={port}")).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
     let mut chromedriver = command.spawn().unwrap();
     let (mut lines, mut output) = (BufReader::new(chromedriver.stdout.take().unwrap()).lines(), String::new());
@@ -38,7 +38,7 @@ pub(crate) async fn launch() -> (WebDriver, Launched) {
     // Later output must not fill the pipe.
     tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
     let (profile, mut capabilities) = (tempfile::tempdir().unwrap(), DesiredCapabilities::chrome());
-    capabilities.set_binary(find_program("chromium").to_str().unwrap()).unwrap();
+    capabilities.set_binary(Program::Chromium.find().unwrap().to_str().unwrap()).unwrap();
     let profile_flag = format!("--user-data-dir={}", profile.path().display());
     // Chromium's sandbox does not work as root.
     let as_root = std::fs::metadata("/proc/self").is_ok_and(|metadata| metadata.uid() == 0).then_some("--no-sandbox");
@@ -47,10 +47,4 @@ pub(crate) async fn launch() -> (WebDriver, Launched) {
     }
     let driver = WebDriver::new(format!("http://127.0.0.1:{port}"), capabilities).await.unwrap();
     (driver, Launched { _chromedriver: chromedriver, _profile: profile })
-}
-
-fn find_program(name: &str) -> PathBuf {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.exists());
-    found.unwrap_or_else(|| panic!("{name} is missing (Debian: `apt-get install chromium chromium-driver`)"))
 }

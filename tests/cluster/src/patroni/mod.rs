@@ -8,7 +8,7 @@ mod restore;
 
 pub use node::{Node, Program};
 
-use crate::{Port, Proxy, Server, folder, output, programs, psql, server_program};
+use crate::{Port, Proxy, Server, folder, output, psql};
 use node::Ports;
 use std::fs;
 use std::os::unix::process::CommandExt as _;
@@ -51,7 +51,7 @@ impl Patroni {
     /// # Errors
     /// Returns an error if a program is missing or the cluster does not become ready.
     pub fn start(is_synchronous: bool) -> Result<Patroni, String> {
-        let (folder, programs) = (folder()?, programs()?);
+        let (folder, programs) = (folder()?, saga_programs::Program::Postgres.find()?);
         let configuration = match is_synchronous {
             true => CONFIGURATION.to_owned(),
             false => CONFIGURATION.replace("mode: true", "mode: false").replace("strict: true", "strict: false"),
@@ -151,7 +151,8 @@ impl Patroni {
         }
         let file = folder.path().join("haproxy.cfg");
         fs::write(&file, configuration).map_err(|error| error.to_string())?;
-        let mut server = Server::start(&server_program("haproxy")?, &["-f".into(), file.into()], folder.path())?;
+        let haproxy = saga_programs::Program::HaProxy.find()?;
+        let mut server = Server::start(&haproxy, &["-f".into(), file.into()], folder.path())?;
         let (number, url) = (port.number(), Patroni::url([port.number()]));
         // HAProxy routes to all servers until its health checks have found the primary.
         let is_primary = || psql(&self.programs, &url, "SELECT pg_is_in_recovery()").is_ok_and(|answer| answer == "f");

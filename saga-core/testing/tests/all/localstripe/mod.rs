@@ -9,6 +9,7 @@ use saga_core::http::Remote;
 use saga_core::testing::Experiment::*;
 use saga_core::testing::Verdict::*;
 use saga_core::testing::{ContractReport, TestCx, contract, contract_with};
+use saga_programs::skip_without;
 use server::Localstripe;
 use std::error::Error;
 use std::path::{Path, PathBuf};
@@ -49,6 +50,7 @@ fn assert_golden(name: &str, report: &ContractReport) {
 
 #[tokio::test]
 async fn charges_and_refunds_are_not_deduplicated() {
+    skip_without!(Localstripe);
     let (_server, stripe) = Localstripe::start();
     let customer = new_customer(&stripe).await;
     let live = async |cx: &StepCx<Remote>| Ok(count(cx, "/charges").await? - count(cx, "/refunds").await?);
@@ -64,6 +66,7 @@ async fn charges_and_refunds_are_not_deduplicated() {
 
 #[tokio::test]
 async fn a_second_capture_is_refused_and_moves_no_money() {
+    skip_without!(Localstripe);
     let (_server, stripe) = Localstripe::start();
     let customer = new_customer(&stripe).await;
     let test = contract_with(stripe, async |test| {
@@ -77,6 +80,7 @@ async fn a_second_capture_is_refused_and_moves_no_money() {
 
 #[tokio::test]
 async fn a_chosen_id_deduplicates_only_until_the_undo() {
+    skip_without!(Localstripe);
     let (_server, stripe) = Localstripe::start();
     let live = async |cx: &StepCx<Remote>| count(cx, "/coupons").await;
 

@@ -1,8 +1,8 @@
 //! Starts a private localstripe process.
 
 use saga_core::http::Remote;
+use saga_programs::Program;
 use std::io::{BufRead, BufReader};
-use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 /// A server with no data. It also exits if the test is killed, because its stdin then closes.
@@ -11,16 +11,10 @@ pub struct Localstripe(Child);
 
 impl Localstripe {
     pub fn start() -> (Localstripe, Remote) {
-        let venv = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("tools").join("localstripe");
-        let advice = format!(
-            "run `cargo xtask test -p saga-testing`, or install localstripe yourself:\n  \
-             python3 -m venv {0} && {0}/bin/pip install -r {1}",
-            venv.display(),
-            super::file("requirements.txt").display(),
-        );
+        let (venv, advice) = (Program::Localstripe.find().unwrap(), Program::Localstripe.advice());
         let mut python = Command::new(venv.join("bin/python"));
         python.arg("-I").arg(super::file("serve.py")).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let child = python.spawn().unwrap_or_else(|error| panic!("localstripe is missing ({error}): {advice}"));
+        let child = python.spawn().unwrap_or_else(|error| panic!("localstripe did not start ({error}): {advice}"));
         let (mut server, mut line) = (Localstripe(child), String::new());
         BufReader::new(server.0.stdout.take().unwrap()).read_line(&mut line).unwrap();
         let port: u16 = line.trim().parse().unwrap_or_else(|_| panic!("localstripe did not start: {advice}"));
