@@ -4,7 +4,7 @@ use crate::bodies;
 use crate::compile_bench::{Kind, Options};
 use crate::fuzz;
 use crate::metamorphic;
-use crate::suite;
+use crate::suite::{Part, Scope};
 use lexopt::{Arg, Parser, ValueExt as _};
 use std::ffi::OsString;
 
@@ -14,9 +14,10 @@ usage: cargo xtask <task>
 
   test [..]              run the checks of CI: format, dependencies, lints, docs, tests, compat, the example and the book
       --full             also run the slow stages: storm, upgrade, install, fuzz, mutants, bodies and others
-      --quick            run only format, lints and the fast tests
+      --quick            run only format, lints and the fast tests; needs and installs no other program
       -p CRATE           run only format and this crate's lints, tests and doctests
       --from STAGE       start at this stage, for example after fixing a failure
+      --only STAGES      run only these stages, separated by commas
   fuzz [..]              run the libFuzzer targets; new inputs are saved in the target folder
       --seconds N        time per target (default 60)
       --only TARGET      run only this target
@@ -61,7 +62,7 @@ pub(crate) enum Task {
     /// Print the usage.
     Help,
     /// Check the workspace.
-    Test(suite::Scope),
+    Test(Scope),
     /// Run the fuzz targets.
     Fuzz(fuzz::Options),
     /// Check that the simulator finds injected bugs.
@@ -124,16 +125,20 @@ fn forward(parser: &mut Parser, task: fn(Vec<OsString>) -> Task) -> Result<Task,
 }
 
 fn parse_test(mut parser: Parser) -> Result<Task, lexopt::Error> {
-    let mut scope = suite::Scope::All { full: false, from: None };
+    let mut scope = Scope::All { full: false, part: Part::Whole };
     while let Some(argument) = parser.next()? {
         scope = match (argument, scope) {
-            (Arg::Long("quick"), suite::Scope::All { full: false, from: None }) => suite::Scope::Quick,
-            (Arg::Short('p') | Arg::Long("package"), suite::Scope::All { full: false, from: None }) => {
-                suite::Scope::Package(parser.value()?.string()?)
+            (Arg::Long("quick"), Scope::All { full: false, part: Part::Whole }) => Scope::Quick,
+            (Arg::Short('p') | Arg::Long("package"), Scope::All { full: false, part: Part::Whole }) => {
+                Scope::Package(parser.value()?.string()?)
             }
-            (Arg::Long("full"), suite::Scope::All { full: false, from }) => suite::Scope::All { full: true, from },
-            (Arg::Long("from"), suite::Scope::All { full, from: None }) => {
-                suite::Scope::All { full, from: Some(parser.value()?.string()?) }
+            (Arg::Long("full"), Scope::All { full: false, part }) => Scope::All { full: true, part },
+            (Arg::Long("from"), Scope::All { full, part: Part::Whole }) => {
+                Scope::All { full, part: Part::From(parser.value()?.string()?) }
+            }
+            (Arg::Long("only"), Scope::All { full, part: Part::Whole }) => {
+                let names = parser.value()?.string()?.split(',').map(|name| name.trim().to_owned()).collect();
+                Scope::All { full, part: Part::Only(names) }
             }
             (other, _) => return Err(other.unexpected()),
         };
@@ -231,14 +236,15 @@ mod tests {
 
     #[test]
     fn parses_tasks_and_rejects_extra_arguments() {
-        assert_eq!(parsed(&["test"]), Ok(Task::Test(suite::Scope::All { full: false, from: None })));
-        assert_eq!(parsed(&["test", "--quick"]), Ok(Task::Test(suite::Scope::Quick)));
-        assert_eq!(parsed(&["test", "-p", "xtask"]), Ok(Task::Test(suite::Scope::Package("xtask".to_owned()))));
-        let from = Some("compat".to_owned());
-        let from_compat = |full| Ok(Task::Test(suite::Scope::All { full, from: from.clone() }));
+        assert_eq!(parsed(&["test"]), Ok(Task::Test(Scope::All { full: false, part: Part::Whole })));
+        assert_eq!(parsed(&["test", "--quick"]), Ok(Task::Test(Scope::Quick)));
+        assert_eq!(parsed(&["test", "-p", "xtask"]), Ok(Task::Test(Scope::Package("xtask".to_owned()))));
+        let part = Part::Only(vec!["public items".to_owned(), "book".to_owned()]);
+        assert_eq!(parsed(&["test", "--only", "public items, book"]), Ok(Task::Test(Scope::All { full: false, part })));
+        let from_compat = |full| Ok(Task::Test(Scope::All { full, part: Part::From("compat".to_owned()) }));
         assert_eq!(parsed(&["test", "--from", "compat"]), from_compat(false));
         assert_eq!(parsed(&["test", "--from", "compat", "--full"]), from_compat(true));
-        assert_eq!(parsed(&["test", "--full"]), Ok(Task::Test(suite::Scope::All { full: true, from: None })));
+        assert_eq!(parsed(&["test", "--full"]), Ok(Task::Test(Scope::All { full: true, part: Part::Whole })));
         assert!(parsed(&["test", "--full", "--quick"]).is_err() && parsed(&["test", "--quick", "--full"]).is_err());
         assert_eq!(parsed(&["mutants"]), Ok(Task::Mutants));
         let options = bodies::Options { count: 7, ..bodies::Options::default() };

@@ -2,7 +2,6 @@
 
 use crate::Result;
 use crate::command::run_command;
-use crate::tools;
 use crate::workspace::Workspace;
 use std::process::Command;
 
@@ -11,7 +10,6 @@ const GOLDEN_TESTS: &str = "package(saga-tests) | package(saga-macros) | test(th
 
 /// Records the goldens, then runs the same tests again to verify that the output is reproducible.
 pub(crate) fn run(workspace: &Workspace) -> Result<()> {
-    tools::nextest(workspace)?;
     let arguments = ["nextest", "run", "--workspace", "--all-features", "-E", GOLDEN_TESTS];
     let mut record = workspace.cargo(&arguments);
     record.env("TRYBUILD", "overwrite").env("UPDATE_GOLDENS", "1");

@@ -121,10 +121,6 @@ fn tools(rustc: &Path, arguments: &[String]) -> Vec<Command> {
 }
 
 fn succeeds(mut tool: Command) -> bool {
-    // The linker allocates with glibc, and is faster with huge pages.
-    if std::env::var_os("GLIBC_TUNABLES").is_none() {
-        tool.env("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
-    }
     let status = tool.status().inspect_err(|error| eprintln!("cannot start {:?}: {error}", tool.get_program()));
     status.is_ok_and(|status| status.success())
 }

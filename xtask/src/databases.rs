@@ -3,10 +3,12 @@
 use crate::command::run_command;
 use crate::workspace::Workspace;
 use crate::{Result, tools};
+use saga_programs::Program;
 use std::ffi::OsString;
 
 pub(crate) fn cluster(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
-    tools::patroni()?;
+    let programs = [Program::Postgres, Program::Etcd, Program::Patroni, Program::HaProxy, Program::Faketime];
+    tools::require(workspace, &programs.map(tools::Tool::System))?;
     run_command(workspace.cargo(&["build", "--locked", "--package", "saga-crash", "--bins"]))?;
     if !arguments.iter().any(|argument| argument.to_string_lossy().starts_with("--only")) {
         let restore = ["test", "--locked", "--package", "saga-crash", "--test", "crash", "restore_cluster::"];

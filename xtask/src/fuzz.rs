@@ -92,17 +92,12 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// Returns the command that builds the targets.
-pub(crate) fn build_command(workspace: &Workspace) -> Result<Command> {
-    let mut build = workspace.cargo_optimised(&["build", "--locked", "--package", PACKAGE, "--bins"]);
-    // An explicit `--target` leaves build scripts and proc macros uninstrumented, so the mutants' build can reuse them.
-    build.args(["--target", &workspace.host()?]).env("RUSTFLAGS", INSTRUMENTATION_FLAGS.join(" "));
-    Ok(build)
-}
-
 fn build(workspace: &Workspace) -> Result<Vec<Fuzzer>> {
     let host = workspace.host()?;
-    run_command(build_command(workspace)?)?;
+    let mut build = workspace.cargo_optimised(&["build", "--locked", "--package", PACKAGE, "--bins"]);
+    // An explicit `--target` leaves build scripts and proc macros uninstrumented, so the mutants' build can reuse them.
+    build.args(["--target", &host]).env("RUSTFLAGS", INSTRUMENTATION_FLAGS.join(" "));
+    run_command(build)?;
     let folder = |path: PathBuf| {
         let created = std::fs::create_dir_all(&path);
         created.map(|()| path.clone()).map_err(|error| format!("cannot create {}: {error}", path.display()))

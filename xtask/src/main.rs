@@ -2,7 +2,6 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a command-line program")]
 
 mod arguments;
-mod background;
 mod bless;
 mod bodies;
 mod book;
@@ -16,9 +15,9 @@ mod databases;
 mod files;
 mod fuzz;
 mod install;
-mod junit;
 mod metamorphic;
 mod mutants;
+mod runners;
 mod scratch;
 mod stage;
 mod suite;
@@ -27,6 +26,7 @@ mod workspace;
 
 use arguments::Task;
 use std::process::ExitCode;
+use tools::Tool;
 use workspace::Workspace;
 
 /// The result of a task. The error is a message for the terminal.
@@ -65,11 +65,14 @@ fn run_task(task: &Task) -> Result<()> {
         Task::Mutants => mutants::check(&Workspace::find()?).map(drop),
         Task::Cluster(forwarded) => databases::cluster(&Workspace::find()?, forwarded),
         Task::Conformance(forwarded) => databases::conformance(&Workspace::find()?, forwarded),
-        Task::Compat => compat::run(&Workspace { incremental: true, ..Workspace::find()? }),
+        Task::Compat => compat::run(&with_tools(compat::NEEDS)?),
         Task::Book => book::write(&Workspace::find()?),
-        Task::Tutorial => book::follow_tutorial(&Workspace { incremental: true, ..Workspace::find()? }),
-        Task::InstallCheck => install::check(&Workspace::find()?, install::Installations::All),
-        Task::Bless => bless::run(&Workspace { incremental: true, ..Workspace::find()? }),
+        Task::Tutorial => book::follow_tutorial(&with_tools(book::TUTORIAL_NEEDS)?),
+        Task::InstallCheck => install::check(
+            &Workspace { incremental: false, ..with_tools(install::NEEDS)? },
+            install::Installations::All,
+        ),
+        Task::Bless => bless::run(&with_tools(&[Tool::Crate(&tools::crates::NEXTEST)])?),
         Task::BenchCompile(options) => compile_bench::run(&Workspace::find()?, options),
         Task::Bench(forwarded) => {
             let workspace = Workspace::find()?;
@@ -79,4 +82,11 @@ fn run_task(task: &Task) -> Result<()> {
             command::run_command(command)
         }
     }
+}
+
+/// Returns the workspace for incremental builds, after installing the tools that a task needs.
+fn with_tools(needed: &[Tool]) -> Result<Workspace> {
+    let workspace = Workspace { incremental: true, ..Workspace::find()? };
+    tools::require(&workspace, needed)?;
+    Ok(workspace)
 }

@@ -39,6 +39,8 @@ pub(crate) struct Workspace {
     pub(crate) target: PathBuf,
     /// The names and folders of the members.
     pub(crate) members: Vec<(String, PathBuf)>,
+    /// The names of the members that a plain `cargo test` covers.
+    pub(crate) default_members: Vec<String>,
     /// The member to check, or `None` for all.
     pub(crate) only: Option<String>,
     /// Whether to compile incrementally. That slows the first build, so it is enabled only for the checks that
@@ -60,7 +62,13 @@ impl Workspace {
                 Some((package["name"].as_str()?.to_owned(), folder.to_owned()))
             })
             .collect();
-        Ok(Workspace { target: target.into(), root, members, only: None, incremental: false, is_short: false })
+        let default_ids = metadata["workspace_default_members"].as_array().cloned().unwrap_or_default();
+        let default_members = packages(&metadata)
+            .filter(|package| default_ids.contains(&package["id"]))
+            .filter_map(|package| Some(package["name"].as_str()?.to_owned()))
+            .collect();
+        let target = target.into();
+        Ok(Workspace { root, target, members, default_members, only: None, incremental: false, is_short: false })
     }
 
     /// Returns whether a member has this name.
@@ -83,11 +91,6 @@ impl Workspace {
     pub(crate) fn cargo(&self, arguments: &[&str]) -> Command {
         let mut command = cargo(&self.root);
         command.args(arguments).env("PATH", self.path_with_tools());
-        // rustc allocates with jemalloc, and large crates compile faster with huge pages. Many kernels provide them
-        // only on request.
-        if Path::new("/sys/kernel/mm/transparent_hugepage").exists() && std::env::var_os("MALLOC_CONF").is_none() {
-            command.env("MALLOC_CONF", "thp:always,metadata_thp:always");
-        }
         if self.is_short {
             command.env(SHORT, "1");
         }
@@ -107,7 +110,7 @@ impl Workspace {
     }
 
     /// Returns the target folder of [`Workspace::cargo_optimised`]. It is separate so that a mutated binary cannot
-    /// replace the real one, and so that a background build does not lock the shared folder.
+    /// replace the real one.
     pub(crate) fn optimised_target(&self) -> PathBuf {
         self.target.join("optimised")
     }

@@ -47,13 +47,6 @@ pub(crate) fn generate(seed: u64) -> impl Iterator<Item = String> {
     std::iter::repeat_with(move || body::write(&mut rng))
 }
 
-/// Writes the package without bodies, and returns the command that builds it. This prebuilds the library.
-pub(crate) fn build_command(workspace: &Workspace) -> Result<Command> {
-    let folder = workspace.target.join("bodies");
-    write_package(workspace, &folder, &workspace.root, &Options { count: 0, ..Options::default() })?;
-    Ok(cargo(workspace, &folder, &["build"]))
-}
-
 /// Runs both searches. Returns the number of bodies and families that were simulated.
 pub(crate) fn check(workspace: &Workspace, options: &Options) -> Result<u64> {
     if options.library.is_some() && options.families > 0 {

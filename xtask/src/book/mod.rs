@@ -12,21 +12,26 @@ mod source;
 use crate::Result;
 use crate::command::run_command;
 use crate::compiler::{self, TUTORIAL_TOOL};
-use crate::tools;
+use crate::tools::Tool::{self, System};
+use crate::tools::crates::MDBOOK;
 use crate::workspace::Workspace;
+use saga_programs::Program;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+/// The programs that [`follow_tutorial`] starts.
+pub(crate) const TUTORIAL_NEEDS: &[Tool] =
+    &[System(Program::Postgres), System(Program::Chromium), System(Program::Chromedriver), System(Program::Curl)];
+
 /// Builds the book.
 pub(crate) fn build(workspace: &Workspace) -> Result<()> {
-    let mut mdbook = tools::mdbook(workspace)?;
+    let mut mdbook = MDBOOK.command(workspace);
     mdbook.args(["build", "book"]);
     run_command(mdbook)
 }
 
 /// Follows the tutorial as a reader would. Its project has a target folder of its own, because its features differ.
 pub(crate) fn follow_tutorial(workspace: &Workspace) -> Result<()> {
-    tools::tutorial()?;
     let mut reader = if workspace.incremental {
         workspace.cargo(&["run", "-p", TUTORIAL_TOOL, "--"])
     } else {

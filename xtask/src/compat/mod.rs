@@ -9,45 +9,38 @@ mod overlay;
 use crate::Result;
 use crate::command::run_command;
 use crate::compiler::{self, FROZEN_PROGRAMS as FOLDER, ITEMS_TOOL};
-use crate::junit::run_nextest;
+use crate::runners::{run_nextest, test_threads};
 use crate::stage::{Count, Failed};
-use crate::tools;
+use crate::tools::Tool;
+use crate::tools::crates::NEXTEST;
 use crate::workspace::{INTERNAL_CRATES, Workspace};
+use saga_programs::Program;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+
+/// The tools that the programs of earlier releases need.
+pub(crate) const NEEDS: &[Tool] =
+    &[Tool::Crate(&NEXTEST), Tool::System(Program::Postgres), Tool::System(Program::MySql)];
 
 /// Maps a crate's name to its public items, one per line.
 type Lists = BTreeMap<String, String>;
 
 /// Runs the compatibility check. Also writes the current lists of documented items, to be frozen at the next release.
 pub(crate) fn run(workspace: &Workspace) -> Result<()> {
-    let count = check(workspace).map_err(|failed| failed.message)?;
+    // The second check runs even if the first fails.
+    let count = match (public_items(workspace), programs(workspace)) {
+        (Ok(items), Ok(programs)) => items.plus(programs),
+        (items, programs) => {
+            return Err(Vec::from_iter([items, programs].into_iter().filter_map(|result| Some(result.err()?.message)))
+                .join("\n\n"));
+        }
+    };
     let released =
         releases(workspace)?.iter().map(|release| lists(&release.join("public"))).collect::<Result<Vec<_>>>()?;
     current_lists(workspace, &released.iter().flat_map(Lists::keys).map(String::as_str).collect(), "documented")?;
     println!("\n{count}");
     Ok(())
-}
-
-/// Checks the public items and the frozen programs. The second check runs even if the first fails.
-pub(crate) fn check(workspace: &Workspace) -> Result<Count, Failed> {
-    let (mut count, mut messages) = (Count::default(), Vec::new());
-    for result in [public_items(workspace), programs(workspace)] {
-        match result {
-            Ok(passed) => count = count.plus(passed),
-            Err(failed) => {
-                count = count.plus(failed.count);
-                messages.push(failed.message);
-            }
-        }
-    }
-    if messages.is_empty() { Ok(count) } else { Err(Failed { message: messages.join("\n\n"), count }) }
-}
-
-/// Returns the command that builds the frozen programs.
-pub(crate) fn build_commands(workspace: &Workspace) -> Vec<Command> {
-    cargo_for_programs(workspace, &["test", "--no-run"]).into_iter().collect()
 }
 
 /// Returns the folders of the releases. Folders of unreleased commits are skipped, because they have no item lists.
@@ -98,7 +91,8 @@ fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>, which: &str) ->
     lists(&folder)
 }
 
-fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
+/// Checks that the public items of earlier releases still exist.
+pub(crate) fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
     let mut released = Vec::new();
     for release in releases(workspace)? {
         let lists = lists(&release.join("public"))?;
@@ -117,36 +111,28 @@ fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
         message.extend(broken.iter().map(|broken| format!("\n{broken}")));
     }
     if message.is_empty() {
-        return Ok(Count::ONE);
+        return Ok(Count::passed(1));
     }
     Err(format!(
         "public items of an earlier release were removed or changed:{message}\n\
-         Keep the old name as well: `#[deprecated] pub type Old = New;`, `#[deprecated] pub fn old(..)` or `pub use New as Old`."
+         Keep the old name as well: `pub type Old = New;`, `pub fn old(..)` or `pub use New as Old`, with `#[doc(hidden)]`."
     )
     .into())
 }
 
-/// Returns a cargo command that selects all tests of the frozen programs, which are the programs of earlier releases.
-fn cargo_for_programs(workspace: &Workspace, arguments: &[&str]) -> Result<Command> {
+/// Builds and runs the tests of the frozen programs, which are the programs of earlier releases.
+pub(crate) fn programs(workspace: &Workspace) -> Result<Count, Failed> {
     overlay::generate(workspace)?;
-    let mut command = compiler::cargo(workspace, arguments)?;
+    overlay::check_features(workspace)?;
+    let mut command = compiler::cargo(workspace, &["nextest", "run", "--test-threads", &test_threads()])?;
     command.args(["--test", "*", "--manifest-path"]).arg(overlay::folder(workspace).join("Cargo.toml"));
     // Share only the intermediate files. The frozen examples have the same names as the current examples, and would
-    // overwrite binaries that the tests may be running.
+    // overwrite their binaries.
     command.env("CARGO_BUILD_BUILD_DIR", &workspace.target).env("CARGO_TARGET_DIR", workspace.target.join("frozen"));
-    Ok(command)
-}
-
-fn programs(workspace: &Workspace) -> Result<Count, Failed> {
-    tools::nextest(workspace)?;
-    tools::databases()?;
-    let command = cargo_for_programs(workspace, &["nextest", "run", "--test-threads", &tools::test_threads()])?;
-    overlay::check_features(workspace)?;
-    // Nextest writes its report inside the workspace that it runs, regardless of the target folder.
-    run_nextest(&overlay::folder(workspace).join("target"), command).map_err(|failed| Failed {
+    run_nextest(&overlay::folder(workspace), command).map_err(|failed| Failed {
         message: format!(
             "{}\nA program of an earlier release no longer compiles or no longer works. Do not change it: restore what it uses, as a \
-             deprecated alias if there is a new name. For stored data, write a migration or read the old format.",
+             hidden alias if there is a new name. For stored data, write a migration or read the old format.",
             failed.message
         ),
         count: failed.count,

@@ -89,7 +89,7 @@ fn packages_below(root: &Path, folder: &Path) -> Result<Vec<PathBuf>> {
 fn with_members(manifest: &str, members: &[PathBuf]) -> String {
     let line = |line: &str| match line.split_once(" = ") {
         Some(("members", _)) => format!("members = {members:?}\ndefault-members = {members:?}\n"),
-        Some(("exclude", _)) => String::new(),
+        Some(("default-members" | "exclude", _)) => String::new(),
         _ => format!("{line}\n"),
     };
     manifest.lines().map(line).collect()
@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn only_the_members_of_the_manifest_change() {
-        let root = "[workspace]\nmembers = [\"a\"]\nexclude = [\"old\"]\n\n[profile.test]\ndebug = true\n";
+        let root = "[workspace]\nmembers = [\"a\"]\ndefault-members = [\"a\"]\nexclude = [\"old\"]\n\n[profile.test]\ndebug = true\n";
         let expected =
             "[workspace]\nmembers = [\"old/b\"]\ndefault-members = [\"old/b\"]\n\n[profile.test]\ndebug = true\n";
         assert_eq!(with_members(root, &["old/b".into()]), expected);

@@ -6,7 +6,9 @@ mod upgrade;
 
 use crate::Result;
 use crate::command::{command_line, run_command};
+use crate::tools::Tool;
 use crate::workspace::{NON_INCREMENTAL, Workspace};
+use saga_programs::Program;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -45,6 +47,9 @@ pub(crate) enum Installations {
     /// Builds the README's program from the packaged crates, and installs the `saga` CLI from git.
     OneFromEachSource,
 }
+
+/// The programs that [`check`] starts.
+pub(crate) const NEEDS: &[Tool] = &[Tool::System(Program::Git)];
 
 /// Packages the crates, and then installs from the packages and from git as a new user would.
 pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Result<()> {

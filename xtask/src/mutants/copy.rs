@@ -89,6 +89,7 @@ fn with_copied_members(manifest: &str) -> Result<String> {
     let replacement = format!("members = {:?}", self::members());
     Ok(manifest
         .lines()
+        .filter(|line| !line.starts_with("default-members = "))
         .map(|line| if members(line) { replacement.as_str() } else { line })
         .collect::<Vec<_>>()
         .join("\n")
@@ -148,7 +149,8 @@ mod tests {
 
     #[test]
     fn the_copy_has_its_own_members() {
-        let manifest = with_copied_members("[workspace]\nmembers = [\"a\"]\nx = 1\n").unwrap();
+        let manifest =
+            with_copied_members("[workspace]\nmembers = [\"a\"]\ndefault-members = [\"a\"]\nx = 1\n").unwrap();
         assert_eq!(manifest, format!("[workspace]\nmembers = {:?}\nx = 1\n", members()));
         assert!(with_copied_members("[workspace]\n").is_err());
     }

@@ -40,16 +40,11 @@ enum Verdict {
     },
 }
 
-/// Writes the mutated library, and returns the command that builds it.
-pub(crate) fn build_command(workspace: &Workspace) -> Result<Command> {
-    let mut build = workspace.cargo_optimised(&["build", "--package", PACKAGE]);
-    build.current_dir(copy::create(workspace, MUTANTS)?);
-    Ok(build)
-}
-
 /// Checks that every mutant is caught. Returns the number of mutants.
 pub(crate) fn check(workspace: &Workspace) -> Result<u64> {
-    run_command(build_command(workspace)?)?;
+    let mut build = workspace.cargo_optimised(&["build", "--package", PACKAGE]);
+    build.current_dir(copy::create(workspace, MUTANTS)?);
+    run_command(build)?;
     let program = workspace.optimised_target().join("debug").join(PACKAGE);
     let variants: Vec<Option<&Mutant>> = std::iter::once(None).chain(MUTANTS.iter().map(Some)).collect();
     let results = parallel_map(&variants, |mutant| simulate(&program, *mutant));
