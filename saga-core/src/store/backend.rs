@@ -9,9 +9,9 @@
 //! 1. **Tables** for runs, journal entries, inbox items, reviews, assignments, workers, the workers' definitions,
 //!    descriptions, pauses, batches, audit records, schedules and registers. [`columns`] lists the columns of each row,
 //!    and converts them.
-//! 2. **One `match` each on [`Query`], [`Load`] and [`Mutation`].** Almost every variant is one SQL statement. The
-//!    backend and its transaction can share this code. The enums may gain variants, so return [`unsupported`] from the
-//!    wildcard arm.
+//! 2. **One `match` each on [`Query::typed`], [`Load::typed`] and [`Mutation`].** Almost every variant is one SQL
+//!    statement. The backend and its transaction can share this code. The enums may gain variants, so return
+//!    [`unsupported`] from the wildcard arm.
 //! 3. **[`Transaction::store`]**, which inserts and updates runs, entries, items and reviews.
 //! 4. **[`Backend::transact`]**, which opens a transaction, calls [`Job::run`], commits, and retries after a conflict.
 //! 5. **[`Backend::claim`] and [`Backend::renew`].** [`select_due`] keeps claims fair among tenants.
@@ -25,6 +25,27 @@
 //! [blobs](crate::blobs::BlobStore). Implement them on your own type that holds the kernel, and let [`impl_store!`]
 //! implement the other store traits. To write to runs, an implementation of the first trait calls [`execute`], and
 //! one of the second calls [`Request::perform_in`](crate::inside::Request::perform_in).
+//!
+//! # Typed replies
+//!
+//! Each variant of [`TypedQuery`] and [`TypedLoad`] has a [`Responder`] that accepts only its type of rows:
+//!
+//! ```
+//! # use saga_core::store::backend::{Query, Rows, TypedQuery};
+//! # fn answer(query: &Query) -> Option<Rows> { match query.typed() {
+//! TypedQuery::HasDueNotices { reply } => Some(reply.with([false])),
+//! # _ => None } }
+//! # assert_eq!(answer(&Query::HasDueNotices).unwrap().into_vec::<bool>().unwrap(), [false]);
+//! ```
+//!
+//! Rows of another type do not compile:
+//!
+//! ```compile_fail,E0271
+//! # use saga_core::store::backend::{Query, Rows, TypedQuery};
+//! # fn answer(query: &Query) -> Option<Rows> { match query.typed() {
+//! TypedQuery::HasDueNotices { reply } => Some(reply.with([0_u64])),
+//! # _ => None } }
+//! ```
 //!
 //! # Example
 //!
@@ -77,8 +98,8 @@ pub use saga_store::backend::OperationStore;
 pub use saga_store::backend::columns;
 pub use saga_store::backend::{
     Assignment, Backend, DueRuns, Handover, Job, JobOutput, Kernel, Load, Mutation, NoticeSchedule, OpenReview,
-    Operation, Outcome, Query, Rows, SEARCHED_KINDS, Transaction, execute, execute_write, fast_path_candidates,
-    run_blocking, select_due, unsupported,
+    Operation, Outcome, Query, Responder, Rows, SEARCHED_KINDS, Transaction, TypedLoad, TypedQuery, execute,
+    execute_write, fast_path_candidates, run_blocking, select_due, unsupported,
 };
 pub use saga_store::rules::{UNREADABLE_RETRY, unreadable_review, unreadable_row};
 pub use saga_store::{MemoryBackend, impl_store};

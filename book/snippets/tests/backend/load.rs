@@ -1,59 +1,59 @@
 //! The SQL for each [`Load`]. There is only one writer, so nothing needs a lock.
 
 use super::rows::{Result, Tx, each};
-use typed_sagas::RunId;
-use typed_sagas::store::backend::{Load, OpenReview, Rows, unsupported};
-use typed_sagas::store::working::{LoadedItem, LoadedRun, ToTell};
-use typed_sagas::store::{ReviewRow, RunRow};
+use typed_sagas::store::backend::{Load, Rows, TypedLoad, unsupported};
 
 // ANCHOR: load
+#[deny(clippy::wildcard_enum_match_arm)]
 pub fn load(tx: &Tx<'_>, load: &Load) -> Result<Rows> {
-    Ok(match load {
-        Load::Runs(runs) => {
-            each(runs, |run| tx.select::<LoadedRun>("SELECT * FROM runs WHERE run = ?", &[run]))?.into()
+    Ok(match load.typed() {
+        TypedLoad::Runs { runs, reply } => {
+            reply.with(each(runs, |run| tx.select("SELECT * FROM runs WHERE run = ?", &[run]))?)
         }
         // ANCHOR_END: load
-        Load::RunsByKey(keys) => {
-            each(keys, |key| tx.select::<LoadedRun>("SELECT * FROM runs WHERE (tenant, key) = (?, ?)", &[key]))?.into()
+        TypedLoad::RunsByKey { keys, reply } => {
+            reply.with(each(keys, |key| tx.select("SELECT * FROM runs WHERE (tenant, key) = (?, ?)", &[key]))?)
         }
-        Load::Items { pending, ids } => {
+        TypedLoad::Items { pending, ids, reply } => {
             const ITEM: &str = "number, at, kind, signal, once, taken";
             let from = "inbox JOIN runs USING (run) WHERE run = ? AND (taken IS NULL OR number = cancel)";
             let sql = format!("SELECT run, {ITEM} FROM {from}");
-            let mut items = each(pending, |run| tx.select::<(RunId, LoadedItem)>(&sql, &[run]))?;
+            let mut items = each(pending, |run| tx.select(&sql, &[run]))?;
             let sql = format!("SELECT receiver, {ITEM} FROM received WHERE receiver = ? AND once = ?");
             items.extend(each(ids, |id| tx.select(&sql, &[id]))?);
-            items.into()
+            reply.with(items)
         }
-        Load::JournalEnds(runs) => {
+        TypedLoad::JournalEnds { runs, reply } => {
             let sql = "SELECT run, max(sequence) FROM journal WHERE run = ? GROUP BY run";
-            each(runs, |run| tx.select::<(RunId, u64)>(sql, &[run]))?.into()
+            reply.with(each(runs, |run| tx.select(sql, &[run]))?)
         }
-        Load::Reviews(runs) => {
+        TypedLoad::Reviews { runs, reply } => {
             let sql = "SELECT * FROM reviews WHERE run = ?";
-            each(runs, |run| tx.select::<(ReviewRow, Option<ToTell>)>(sql, &[run]))?.into()
+            reply.with(each(runs, |run| tx.select(sql, &[run]))?)
         }
-        Load::UnlockedRuns(runs) => {
-            each(runs, |run| tx.readable::<RunRow>("SELECT * FROM run_rows WHERE run = ?", &[run]))?.into()
+        TypedLoad::UnlockedRuns { runs, reply } => {
+            reply.with(each(runs, |run| tx.readable("SELECT * FROM run_rows WHERE run = ?", &[run]))?)
         }
-        Load::OpenReview { run, review } => {
-            tx.select::<OpenReview>("SELECT * FROM open_reviews WHERE run = ? AND review = ?", &[run, review])?.into()
+        TypedLoad::OpenReview { run, review, reply } => {
+            reply.with(tx.select("SELECT * FROM open_reviews WHERE run = ? AND review = ?", &[run, review])?)
         }
-        Load::DueNotices { limit, .. } => {
+        TypedLoad::DueNotices { limit, reply, .. } => {
             let sql = "SELECT * FROM reviews WHERE notify_at <= ? ORDER BY notify_at, run, review LIMIT ?";
-            tx.select::<OpenReview>(sql, &[&tx.now, limit])?.into()
+            reply.with(tx.select(sql, &[&tx.now, limit])?)
         }
-        Load::AuditEnd => {
-            tx.select::<(u64, String)>("SELECT number, hash FROM audit ORDER BY number DESC LIMIT 1", &[])?.into()
+        TypedLoad::AuditEnd { reply } => {
+            reply.with(tx.select("SELECT number, hash FROM audit ORDER BY number DESC LIMIT 1", &[])?)
         }
-        Load::UsedRegisterPrefixes(prefixes) => {
+        TypedLoad::UsedRegisterPrefixes { prefixes, reply } => {
             // No UTF-8 text contains the byte 0xff.
             let sql = "SELECT ?1 FROM registers WHERE name >= ?1 AND name < ?1 || x'ff' LIMIT 1";
-            each(prefixes, |prefix| tx.select::<String>(sql, &[prefix]))?.into()
+            reply.with(each(prefixes, |prefix| tx.select(sql, &[prefix]))?)
         }
-        Load::SchedulePlan(name) => tx.select::<String>("SELECT plan FROM schedules WHERE name = ?", &[name])?.into(),
+        TypedLoad::SchedulePlan { name, reply } => {
+            reply.with(tx.select("SELECT plan FROM schedules WHERE name = ?", &[name])?)
+        }
         // Without an outbox there are no messages, so the kernel never asks to change one.
-        Load::UndeliveredMessage(_) => Rows::default(),
-        other => return Err(unsupported(other).into()),
+        TypedLoad::UndeliveredMessage { reply, .. } => reply.none(),
+        other => return Err(unsupported(&other).into()),
     })
 }

@@ -3,14 +3,10 @@
 use super::filter::{self, Filter};
 use super::rows::{Result, Tx, each};
 use std::time::Duration;
-use typed_sagas::store::audit::AuditEntry;
-use typed_sagas::store::backend::{OpenReview, Query, Rows, unsupported};
+use typed_sagas::store::backend::{Query, Rows, TypedQuery, unsupported};
 use typed_sagas::store::rules::QUARANTINE_REVIEW;
-use typed_sagas::store::{
-    BatchRow, DescriptionRow, Health, InboxItem, ListedReview, OpenRuns, PausedRow, Quarantined, ReviewRow, RunRow,
-    ScheduleRow, StoredEntry, WorkerRow,
-};
-use typed_sagas::{RunId, RunState, Timestamp};
+use typed_sagas::store::{Health, StoredEntry, WorkerRow};
+use typed_sagas::{RunId, RunState};
 
 const ENTRY: &str = "j.sequence, j.at, j.kind, j.call, j.step, j.body";
 const ITEM: &str = "number, at, body, sender, note";
@@ -20,104 +16,106 @@ const HAS_WORKER: &str = "EXISTS (SELECT 1 FROM worker_sagas
     WHERE (saga, version, fingerprint) = (r.saga, r.version, r.fingerprint) AND until > ?)";
 
 // ANCHOR: query
+#[deny(clippy::wildcard_enum_match_arm)]
 pub fn query(tx: &Tx<'_>, query: &Query) -> Result<Rows> {
-    Ok(match query {
-        Query::RunByKey { tenant, key } => {
-            tx.readable::<RunRow>("SELECT * FROM run_rows WHERE tenant = ? AND key = ?", &[tenant, key])?.into()
+    Ok(match query.typed() {
+        TypedQuery::RunByKey { tenant, key, reply } => {
+            reply.with(tx.readable("SELECT * FROM run_rows WHERE tenant = ? AND key = ?", &[tenant, key])?)
         }
-        Query::Runs(query, page) => {
+        TypedQuery::Runs { query, page, reply } => {
             let filter = filter::runs(query).when("(created, run) < (?, ?)", query.after);
             let sql = format!("SELECT * FROM run_rows r WHERE {filter} ORDER BY created DESC, run DESC LIMIT ?, ?");
-            tx.readable::<RunRow>(&sql, &[&filter, &page.skip, &page.limit])?.into()
+            reply.with(tx.readable(&sql, &[&filter, &page.skip, &page.limit])?)
         }
         // ANCHOR_END: query
-        Query::RunsById(runs) => {
-            each(runs, |run| tx.readable::<RunRow>("SELECT * FROM run_rows WHERE run = ?", &[run]))?.into()
+        TypedQuery::RunsById { runs, reply } => {
+            reply.with(each(runs, |run| tx.readable("SELECT * FROM run_rows WHERE run = ?", &[run]))?)
         }
-        Query::RunCounts(query) => {
+        TypedQuery::RunCounts { query, reply } => {
             let filter = filter::runs(query);
             let sql = format!("SELECT state, count(*) FROM runs r WHERE {filter} GROUP BY state");
-            tx.readable::<(RunState, u64)>(&sql, &[&filter])?.into()
+            reply.with(tx.readable(&sql, &[&filter])?)
         }
-        Query::OpenRuns { due_before } => {
+        TypedQuery::OpenRuns { due_before, reply } => {
             let sql = "SELECT saga, version, fingerprint, state, count(*), count(*) FILTER (WHERE due < ?) FROM runs
                 WHERE NOT ended GROUP BY saga, version, fingerprint, state";
-            tx.readable::<OpenRuns>(sql, &[due_before])?.into()
+            reply.with(tx.readable(sql, &[due_before])?)
         }
-        Query::RecentOpenRuns { saga, from, .. } => {
+        TypedQuery::RecentOpenRuns { saga, from, reply, .. } => {
             let sql = "SELECT * FROM run_rows WHERE NOT ended AND saga = ? AND created >= ?";
-            tx.readable::<RunRow>(sql, &[saga, from])?.into()
+            reply.with(tx.readable(sql, &[saga, from])?)
         }
-        Query::EndedRuns(runs) => {
+        TypedQuery::EndedRuns { runs, reply } => {
             let sql = "SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM runs WHERE run = ?1 AND NOT ended)";
-            each(runs, |run| tx.readable::<RunId>(sql, &[run]))?.into()
+            reply.with(each(runs, |run| tx.readable(sql, &[run]))?)
         }
-        Query::RunIds(ids) => {
-            tx.readable::<RunId>("SELECT run FROM runs WHERE run BETWEEN ? AND ?", &[ids.start(), ids.end()])?.into()
+        TypedQuery::RunIds { range: ids, reply } => {
+            reply.with(tx.readable("SELECT run FROM runs WHERE run BETWEEN ? AND ?", &[ids.start(), ids.end()])?)
         }
-        Query::RunKeys(ranges) => each(ranges, |(tenant, keys)| {
+        TypedQuery::RunKeys { ranges, reply } => reply.with(each(ranges, |(tenant, keys)| {
             let sql = "SELECT run, tenant, key, NOT ended FROM runs WHERE tenant = ? AND key BETWEEN ? AND ?";
-            tx.readable::<(RunId, String, String, bool)>(sql, &[tenant, keys.start(), keys.end()])
-        })?
-        .into(),
-        Query::OldRuns { before, after, limit } => {
+            tx.readable(sql, &[tenant, keys.start(), keys.end()])
+        })?),
+        TypedQuery::OldRuns { before, after, limit, reply } => {
             let sql = "SELECT * FROM run_rows WHERE ended AND max(created, updated) < ? AND (created, run) > (?, ?)
                 ORDER BY created, run LIMIT ?";
-            tx.readable::<RunRow>(sql, &[before, after, limit])?.into()
+            reply.with(tx.readable(sql, &[before, after, limit])?)
         }
-        Query::Quarantined(page) => {
+        TypedQuery::Quarantined { page, reply } => {
             let sql = "SELECT r.run, fence, aside, quarantined, v.owner, opened
                 FROM runs r LEFT JOIN open_reviews v ON v.run = r.run AND review = ?
                 WHERE quarantined IS NOT NULL ORDER BY r.run LIMIT ?, ?";
-            tx.readable::<Quarantined>(sql, &[&QUARANTINE_REVIEW, &page.skip, &page.limit])?.into()
+            reply.with(tx.readable(sql, &[&QUARANTINE_REVIEW, &page.skip, &page.limit])?)
         }
-        Query::Orphans { grace, limit } => {
+        TypedQuery::Orphans { grace, limit, reply } => {
             let since = tx.now.minus(*grace);
             let is_orphan = format!("due <= ? AND quarantined IS NULL AND NOT {HAS_WORKER}");
             let sql = format!("SELECT run FROM runs r WHERE {is_orphan} ORDER BY due, run LIMIT ?");
-            tx.readable::<RunId>(&sql, &[&since, &since, limit])?.into()
+            reply.with(tx.readable(&sql, &[&since, &since, limit])?)
         }
-        Query::OtherFingerprints(definitions) => {
+        TypedQuery::OtherFingerprints { definitions, reply } => {
             let from = "runs WHERE NOT ended AND saga = ? AND version = ? AND fingerprint <> ?";
-            definitions.iter().map(|definition| tx.count(from, &[definition])).collect::<Result<_>>()?
+            reply.with(definitions.iter().map(|definition| tx.count(from, &[definition])).collect::<Result<Vec<_>>>()?)
         }
 
-        Query::Journal { run, after, limit } => journal(tx, run, *after, *limit)?.into(),
-        Query::Journals { runs, limit } => runs.iter().map(|run| journal(tx, run, 0, *limit)).collect::<Result<_>>()?,
-        Query::LastEntries(runs) => {
+        TypedQuery::Journal { run, after, limit, reply } => reply.with(journal(tx, run, *after, *limit)?),
+        TypedQuery::Journals { runs, limit, reply } => {
+            reply.with(runs.iter().map(|run| journal(tx, run, 0, *limit)).collect::<Result<Vec<_>>>()?)
+        }
+        TypedQuery::LastEntries { runs, reply } => {
             let from = "runs JOIN journal j USING (run) WHERE run = ? AND sequence = length";
             let sql = format!("SELECT run, {ENTRY}, error FROM {from}");
-            each(runs, |run| tx.readable::<(RunId, StoredEntry, Option<String>)>(&sql, &[run]))?.into()
+            reply.with(each(runs, |run| tx.readable(&sql, &[run]))?)
         }
-        Query::EntriesOfKind { runs, kind } => {
+        TypedQuery::EntriesOfKind { runs, kind, reply } => {
             let sql = format!("SELECT run, {ENTRY} FROM journal j WHERE run = ? AND kind = ?");
-            each(runs, |run| tx.readable::<(RunId, StoredEntry)>(&sql, &[run, kind]))?.into()
+            reply.with(each(runs, |run| tx.readable(&sql, &[run, &kind]))?)
         }
-        Query::BlobUses(_) => {
+        TypedQuery::BlobUses { reply, .. } => {
             let sql =
                 format!("SELECT {ENTRY} FROM journal j JOIN runs USING (run) WHERE kind = 'uses_blobs' AND NOT ended");
-            tx.readable::<StoredEntry>(&sql, &[])?.into()
+            reply.with(tx.readable(&sql, &[])?)
         }
 
-        Query::Inbox { run, after, limit } => {
+        TypedQuery::Inbox { run, after, limit, reply } => {
             let from = "inbox WHERE run = ? AND taken IS NULL AND number > ? ORDER BY number LIMIT ?";
-            tx.readable::<InboxItem>(&format!("SELECT {ITEM} FROM {from}"), &[run, after, limit])?.into()
+            reply.with(tx.readable(&format!("SELECT {ITEM} FROM {from}"), &[run, after, limit])?)
         }
-        Query::DeduplicatedItem { run, id } => {
+        TypedQuery::DeduplicatedItem { run, id, reply } => {
             let sql = format!("SELECT run, {ITEM} FROM received WHERE receiver = ? AND once = ?");
-            tx.readable::<(RunId, InboxItem)>(&sql, &[run, id])?.into()
+            reply.with(tx.readable(&sql, &[run, id])?)
         }
-        Query::RememberedItems(runs) => {
+        TypedQuery::RememberedItems { runs, reply } => {
             let sql = "SELECT run, taken FROM inbox WHERE run = ? AND turn_key IS NOT NULL AND taken IS NOT NULL";
-            each(runs, |run| tx.readable::<(RunId, Timestamp)>(sql, &[run]))?.into()
+            reply.with(each(runs, |run| tx.readable(sql, &[run]))?)
         }
 
-        Query::Reviews { only_open, page } => {
+        TypedQuery::Reviews { only_open, page, reply } => {
             let table = if *only_open { "open_reviews" } else { "reviews" };
             let sql = format!("SELECT * FROM {table} ORDER BY opened, run, review LIMIT ?, ?");
-            tx.readable::<ReviewRow>(&sql, &[&page.skip, &page.limit])?.into()
+            reply.with(tx.readable(&sql, &[&page.skip, &page.limit])?)
         }
-        Query::ListedReviews(query, page) => {
+        TypedQuery::ListedReviews { query, page, reply } => {
             let filter = filter::reviews(query);
             let sql = format!(
                 "SELECT v.run, v.review, v.saga, call, v.step, reason, v.owner, level, last_failure, first_failure,
@@ -127,61 +125,62 @@ pub fn query(tx: &Tx<'_>, query: &Query) -> Result<Rows> {
                 FROM reviews v JOIN runs r USING (run) LEFT JOIN assignments a USING (run, review, opened)
                 WHERE {filter} ORDER BY v.opened, v.run, v.review LIMIT ?, ?"
             );
-            tx.readable::<ListedReview>(&sql, &[&filter, &page.skip, &page.limit])?.into()
+            reply.with(tx.readable(&sql, &[&filter, &page.skip, &page.limit])?)
         }
-        Query::OpenReviews(runs) => {
-            each(runs, |run| tx.readable::<OpenReview>("SELECT * FROM open_reviews WHERE run = ?", &[run]))?.into()
+        TypedQuery::OpenReviews { runs, reply } => {
+            reply.with(each(runs, |run| tx.readable("SELECT * FROM open_reviews WHERE run = ?", &[run]))?)
         }
-        Query::HasDueNotices => vec![tx.count("reviews WHERE notify_at <= ?", &[&tx.now])? > 0].into(),
+        TypedQuery::HasDueNotices { reply } => reply.with([tx.count("reviews WHERE notify_at <= ?", &[&tx.now])? > 0]),
 
-        Query::Workers { grace } => workers(tx, *grace)?.into(),
-        Query::Description(definition) => {
+        TypedQuery::Workers { grace, reply } => reply.with(workers(tx, *grace)?),
+        TypedQuery::Description { definition, reply } => {
             let sql = "SELECT description FROM descriptions WHERE (saga, version, fingerprint) = (?, ?, ?)";
-            tx.readable::<String>(sql, &[definition])?.into()
+            reply.with(tx.readable(sql, &[definition])?)
         }
-        Query::Descriptions => {
+        TypedQuery::Descriptions { reply } => {
             let sql = "SELECT *, (SELECT count(*) FROM runs
                     WHERE NOT ended AND (saga, version, fingerprint) = (d.saga, d.version, d.fingerprint))
                 FROM descriptions d ORDER BY saga, version, fingerprint";
-            tx.readable::<DescriptionRow>(sql, &[])?.into()
+            reply.with(tx.readable(sql, &[])?)
         }
-        Query::Pauses => tx.readable::<PausedRow>("SELECT * FROM pauses ORDER BY saga, version", &[])?.into(),
-        Query::Batches { id, page } => {
+        TypedQuery::Pauses { reply } => reply.with(tx.readable("SELECT * FROM pauses ORDER BY saga, version", &[])?),
+        TypedQuery::Batches { id, page, reply } => {
             let records = "SELECT count(*) FROM audit WHERE batch = b.batch AND run IS NOT NULL";
             let sql = format!(
                 "SELECT *, ({records} AND NOT refused), ({records} AND refused) FROM batches b
                 WHERE batch = coalesce(?, batch) ORDER BY at DESC, batch DESC LIMIT ?, ?"
             );
-            tx.readable::<BatchRow>(&sql, &[id, &page.skip, &page.limit])?.into()
+            reply.with(tx.readable(&sql, &[id, &page.skip, &page.limit])?)
         }
-        Query::Audit { filter, after, limit } => {
+        TypedQuery::Audit { filter, after, limit, reply } => {
             let (order, filter) = (if filter.newest_first { "DESC" } else { "ASC" }, filter::audit(filter, *after));
             let sql = format!("SELECT * FROM audit WHERE {filter} ORDER BY number {order} LIMIT ?");
-            tx.select::<AuditEntry>(&sql, &[&filter, limit])?.into()
+            reply.with(tx.select(&sql, &[&filter, limit])?)
         }
 
-        Query::Schedules { from, limit } => {
+        TypedQuery::Schedules { from, limit, reply } => {
             let sql = "SELECT * FROM schedules WHERE name >= ? ORDER BY name LIMIT ?";
-            tx.readable::<ScheduleRow>(sql, &[from, limit])?.into()
+            reply.with(tx.readable(sql, &[from, limit])?)
         }
-        Query::DueSchedules { sagas, at, limit } => {
+        TypedQuery::DueSchedules { sagas, at, limit, reply } => {
             let is_due = "due <= ? OR waits_for IS NOT NULL
                 AND NOT EXISTS (SELECT 1 FROM runs WHERE run = waits_for AND NOT ended)";
             let filter = Filter::default().when(is_due, Some(at)).any("saga = ?", sagas.as_ref());
             let sql = format!("SELECT * FROM schedules WHERE {filter} ORDER BY due NULLS FIRST, name LIMIT ?");
-            tx.readable::<ScheduleRow>(&sql, &[&filter, limit])?.into()
+            reply.with(tx.readable(&sql, &[&filter, limit])?)
         }
-        Query::Registers { from, limit } => {
+        TypedQuery::Registers { from, limit, reply } => {
             let sql = "SELECT * FROM registers WHERE name >= ? ORDER BY name LIMIT ?";
-            tx.readable::<(String, String)>(sql, &[from, limit])?.into()
+            reply.with(tx.readable(sql, &[from, limit])?)
         }
 
-        Query::Health => vec![health(tx)?].into(),
+        TypedQuery::Health { reply } => reply.with([health(tx)?]),
         // ANCHOR: rest
         // This store has no outbox, and nothing to report about its database.
-        Query::UndeliveredMessages(_) | Query::UndeliveredMessage(_) | Query::MessageContents { .. } => Rows::default(),
-        Query::Trouble | Query::Warnings => Rows::default(),
-        other => return Err(unsupported(other).into()),
+        TypedQuery::UndeliveredMessages { reply, .. } | TypedQuery::UndeliveredMessage { reply, .. } => reply.none(),
+        TypedQuery::MessageContents { reply, .. } => reply.none(),
+        TypedQuery::Trouble { reply } | TypedQuery::Warnings { reply } => reply.none(),
+        other => return Err(unsupported(&other).into()),
         // ANCHOR_END: rest
     })
 }

@@ -13,6 +13,7 @@ mod kernel;
 mod macros;
 mod mutation;
 mod query;
+mod typed;
 
 pub use claims::{DueRuns, select_due};
 pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, execute_write, fast_path_candidates};
@@ -22,6 +23,7 @@ pub use kernel::{OperationStore, fast_path_candidates_with_registers};
 pub use macros::signatures;
 pub use mutation::{Assignment, Handover, Mutation, NoticeSchedule};
 pub use query::{Load, OpenReview, Query, Rows, SEARCHED_KINDS};
+pub use typed::{Responder, TypedLoad, TypedQuery};
 
 use crate::working::Changes;
 use crate::{Claim, Claimed, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
@@ -39,7 +41,7 @@ pub trait Backend: Send + Sync + 'static {
     /// Returns the time on the database's clock. All workers must see the same clock.
     fn now(&self) -> StoreFuture<'_, Timestamp>;
 
-    /// Reads committed data, without taking locks.
+    /// Reads committed data, without taking locks. Match on [`Query::typed`] to have the type of the rows checked.
     fn query(&self, query: Query) -> StoreFuture<'_, Rows>;
 
     /// Applies one mutation atomically and commits it. Returns `true` unless the [`Mutation`] variant says otherwise.
@@ -123,7 +125,8 @@ pub trait Transaction {
     /// Returns the time on the database's clock. It may reuse the time that the latest [`Load::Runs`] read.
     fn now(&mut self) -> impl Future<Output = Result<Timestamp, Self::Error>>;
 
-    /// Reads rows that the kernel is about to change, and locks them where the [`Load`] says so.
+    /// Reads rows that the kernel is about to change, and locks them where the [`Load`] says so. Match on
+    /// [`Load::typed`] to have the type of the rows checked.
     fn load(&mut self, load: &Load) -> impl Future<Output = Result<Rows, Self::Error>>;
 
     /// Reads without taking locks, like [`Backend::query`].

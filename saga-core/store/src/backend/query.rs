@@ -54,6 +54,7 @@ pub enum Query {
     /// [`RunId`]: runs that have been due for at least `grace` and are not quarantined, earliest due time first. Skip a
     /// run if its definition belongs to any worker that [`Query::Workers`] returns for the same `grace`. Take "now"
     /// from [`Pace::judged`](crate::Pace::judged), or a jump of the clock makes every worker appear to be long gone.
+    /// No worker claims these runs, so quarantine an undecodable one here, as [a claim](super::Backend::claim) would.
     Orphans { grace: Duration, limit: u32 },
     /// `u64`: for each definition in order, the number of open runs with its saga and version but another fingerprint.
     OtherFingerprints(Vec<DefinitionRow>),
@@ -198,7 +199,9 @@ pub enum Load {
     UndeliveredMessage(Uuid),
 }
 
-/// The result of a [`Query`] or a [`Load`]. Build it with `From<Vec<T>>` or `collect`. The default is empty.
+/// The result of a [`Query`] or a [`Load`]. Build it with the [`Responder`](super::Responder) of the typed request.
+///
+/// `From<Vec<T>>` and `collect` accept rows of any type, so a wrong type fails only at run time. The default is empty.
 #[derive(Debug, Default)]
 pub struct Rows(Option<Box<dyn Any + Send>>);
 

@@ -2,7 +2,7 @@
 
 use super::{Tables, description_key};
 use crate::audit::{AuditEntry, AuditFilter, Recorded};
-use crate::backend::{Load, OpenReview, Query, Rows};
+use crate::backend::{Load, OpenReview, Query, Rows, TypedLoad, TypedQuery};
 use crate::working::table::{Item, RunRecord};
 use crate::working::{LoadedItem, LoadedRun};
 use crate::{
@@ -25,31 +25,33 @@ fn allows<T: PartialEq>(condition: &Option<T>, value: &T) -> bool {
 impl Tables {
     pub(super) fn query(&self, query: &Query, now: Timestamp) -> Rows {
         let table = &self.runs;
-        match query {
-            Query::RunsById(runs) => self.records(runs).map(RunRecord::summary).collect(),
-            Query::RunByKey { tenant, key } => {
-                self.records(table.keys.get(&(tenant.clone(), key.clone()))).map(RunRecord::summary).collect()
+        match query.typed() {
+            TypedQuery::RunsById { runs, reply } => reply.with(self.records(runs).map(RunRecord::summary)),
+            TypedQuery::RunByKey { tenant, key, reply } => {
+                reply.with(self.records(table.keys.get(&(tenant.clone(), key.clone()))).map(RunRecord::summary))
             }
-            Query::Runs(query, page) => page_of(self.matching(query), *page).map(RunRecord::summary).collect(),
-            Query::RunCounts(query) => {
+            TypedQuery::Runs { query, page, reply } => {
+                reply.with(page_of(self.matching(query), *page).map(RunRecord::summary))
+            }
+            TypedQuery::RunCounts { query, reply } => {
                 let states: Vec<State> = self.matching(query).map(|record| record.row.state).collect();
                 let count = |state| (state, states.iter().filter(|other| **other == state).count() as u64);
-                State::ALL.into_iter().map(count).filter(|(_, count)| *count > 0).collect()
+                reply.with(State::ALL.into_iter().map(count).filter(|(_, count)| *count > 0))
             }
-            Query::OpenRuns { due_before } => {
+            TypedQuery::OpenRuns { due_before, reply } => {
                 let mut groups = Vec::new();
                 let open = table.runs.values().filter(|record| !record.row.state.is_terminal());
                 open.for_each(|record| OpenRuns::add(&mut groups, &record.row, *due_before));
-                groups.into()
+                reply.with(groups)
             }
-            Query::RecentOpenRuns { saga, from, .. } => {
+            TypedQuery::RecentOpenRuns { saga, from, reply, .. } => {
                 let recent = table.created.iter().rev().take_while(|(created, _)| created >= from).map(|(_, run)| run);
                 let is_wanted = |run: &&RunRecord| run.row.definition.saga == *saga && !run.row.state.is_terminal();
-                self.records(recent).filter(is_wanted).map(RunRecord::summary).collect()
+                reply.with(self.records(recent).filter(is_wanted).map(RunRecord::summary))
             }
-            Query::EndedRuns(runs) => runs.iter().copied().filter(|run| !self.is_open(*run)).collect(),
-            Query::RunIds(range) => table.ids.range(range.clone()).copied().collect(),
-            Query::RunKeys(ranges) => {
+            TypedQuery::EndedRuns { runs, reply } => reply.with(runs.iter().copied().filter(|run| !self.is_open(*run))),
+            TypedQuery::RunIds { range, reply } => reply.with(table.ids.range(range.clone()).copied()),
+            TypedQuery::RunKeys { ranges, reply } => {
                 // Sorted on demand: only purges run this query, and an ordered index would slow down creating runs.
                 let sorted: BTreeMap<&(String, String), &RunId> = table.keys.iter().collect();
                 let found = ranges.iter().flat_map(|(tenant, keys)| {
@@ -57,103 +59,108 @@ impl Tables {
                         (tenant.clone(), keys.start().clone())..=(tenant.clone(), keys.end().clone()),
                     )
                 });
-                found.map(|((tenant, key), run)| (**run, tenant.clone(), key.clone(), self.is_open(**run))).collect()
+                reply.with(found.map(|((tenant, key), run)| (**run, tenant.clone(), key.clone(), self.is_open(**run))))
             }
-            Query::OldRuns { before, after, limit } => {
+            TypedQuery::OldRuns { before, after, limit, reply } => {
                 let later = table.created.range((Bound::Excluded(*after), Bound::Unbounded)).map(|(_, run)| run);
                 let old = self.records(later).filter(|run| run.row.state.is_terminal() && run.row.updated < *before);
-                old.take(*limit as usize).map(RunRecord::summary).collect()
+                reply.with(old.take(*limit as usize).map(RunRecord::summary))
             }
-            Query::Quarantined(page) => {
-                page_of(self.records(&table.ids).filter_map(|record| self.quarantined(record)), *page).collect()
+            TypedQuery::Quarantined { page, reply } => {
+                reply.with(page_of(self.records(&table.ids).filter_map(|record| self.quarantined(record)), *page))
             }
-            Query::Orphans { grace, limit } => {
+            TypedQuery::Orphans { grace, limit, reply } => {
                 let before = now.minus(*grace);
                 let due = self.records(table.due.iter().take_while(|(due, _)| *due <= before).map(|(_, run)| run));
                 let orphans = due.filter(|run| run.quarantine.is_none() && !self.is_served(&run.row, before));
-                orphans.take(*limit as usize).map(|record| record.row.run).collect()
+                reply.with(orphans.take(*limit as usize).map(|record| record.row.run))
             }
-            Query::OtherFingerprints(definitions) => {
+            TypedQuery::OtherFingerprints { definitions, reply } => {
                 let count = |own: &DefinitionRow| {
                     self.count_open(|RunRow { definition: other, .. }| {
                         (&other.saga, other.version) == (&own.saga, own.version) && other != own
                     })
                 };
-                definitions.iter().map(count).collect()
+                reply.with(definitions.iter().map(count))
             }
-            Query::Journal { run, after, limit } => self.journal(*run, *after, *limit).into(),
-            Query::Journals { runs, limit } => runs.iter().map(|run| self.journal(*run, 0, *limit)).collect(),
-            Query::LastEntries(runs) => {
+            TypedQuery::Journal { run, after, limit, reply } => reply.with(self.journal(*run, *after, *limit)),
+            TypedQuery::Journals { runs, limit, reply } => {
+                reply.with(runs.iter().map(|run| self.journal(*run, 0, *limit)))
+            }
+            TypedQuery::LastEntries { runs, reply } => {
                 let last = |run: &RunRecord| Some((run.row.run, run.journal.last()?.clone(), run.row.error.clone()));
-                self.records(runs).filter_map(last).collect()
+                reply.with(self.records(runs).filter_map(last))
             }
-            Query::EntriesOfKind { runs, kind } => {
+            TypedQuery::EntriesOfKind { runs, kind, reply } => {
                 let entries = self.records(runs).flat_map(|run| run.journal.iter().map(|entry| (run.row.run, entry)));
-                entries.filter(|(_, entry)| entry.kind == *kind).map(|(run, entry)| (run, entry.clone())).collect()
+                reply.with(entries.filter(|(_, entry)| entry.kind == kind).map(|(run, entry)| (run, entry.clone())))
             }
-            Query::BlobUses(_) => {
+            TypedQuery::BlobUses { reply, .. } => {
                 let open = table.runs.values().filter(|record| !record.row.state.is_terminal());
-                open.flat_map(|record| &record.journal).filter(|entry| entry.kind == "uses_blobs").cloned().collect()
+                reply.with(open.flat_map(|record| &record.journal).filter(|entry| entry.kind == "uses_blobs").cloned())
             }
-            Query::Inbox { run, after, limit } => {
+            TypedQuery::Inbox { run, after, limit, reply } => {
                 let unconsumed = self.records([run]).flat_map(|record| record.inbox.unconsumed_after(*after));
-                unconsumed.take(*limit as usize).map(|item| item.stored.clone()).collect()
+                reply.with(unconsumed.take(*limit as usize).map(|item| item.stored.clone()))
             }
-            Query::DeduplicatedItem { run, id } => {
-                table.item_with_id(*run, id).into_iter().map(|(turn, item)| (turn, item.stored.clone())).collect()
+            TypedQuery::DeduplicatedItem { run, id, reply } => {
+                reply.with(table.item_with_id(*run, id).into_iter().map(|(turn, item)| (turn, item.stored.clone())))
             }
-            Query::RememberedItems(runs) => self.records(runs).flat_map(|record| self.remembered(record)).collect(),
-            Query::Reviews { only_open, page } => {
+            TypedQuery::RememberedItems { runs, reply } => {
+                reply.with(self.records(runs).flat_map(|record| self.remembered(record)))
+            }
+            TypedQuery::Reviews { only_open, page, reply } => {
                 let filter = ReviewFilter { settled: !only_open, ..ReviewFilter::default() };
-                page_of(self.reviews(&filter), *page).map(|listed| listed.review).collect()
+                reply.with(page_of(self.reviews(&filter), *page).map(|listed| listed.review))
             }
-            Query::ListedReviews(query, page) => {
-                page_of(self.reviews(&query.filter).filter(|row| query.allows(row)), *page).collect()
+            TypedQuery::ListedReviews { query, page, reply } => {
+                reply.with(page_of(self.reviews(&query.filter).filter(|row| query.allows(row)), *page))
             }
-            Query::OpenReviews(runs) => {
-                runs.iter().flat_map(|run| table.reviews_of(*run)).filter_map(|row| self.as_open(row)).collect()
+            TypedQuery::OpenReviews { runs, reply } => {
+                reply.with(runs.iter().flat_map(|run| table.reviews_of(*run)).filter_map(|row| self.as_open(row)))
             }
-            Query::HasDueNotices => vec![table.notices.values().any(|(due, _)| *due <= now)].into(),
-            Query::Workers { grace } => self.workers_after(now.minus(*grace)).cloned().collect(),
-            Query::Description(definition) => {
-                self.descriptions.get(&description_key(definition)).into_iter().map(|(_, text)| text.clone()).collect()
-            }
-            Query::Descriptions => {
+            TypedQuery::HasDueNotices { reply } => reply.with([table.notices.values().any(|(due, _)| *due <= now)]),
+            TypedQuery::Workers { grace, reply } => reply.with(self.workers_after(now.minus(*grace)).cloned()),
+            TypedQuery::Description { definition, reply } => reply
+                .with(self.descriptions.get(&description_key(definition)).into_iter().map(|(_, text)| text.clone())),
+            TypedQuery::Descriptions { reply } => {
                 let row = |(definition, machine): (DefinitionRow, String)| DescriptionRow {
                     open: self.count_open(|row| row.definition == definition),
                     definition,
                     machine,
                 };
-                self.descriptions.values().cloned().map(row).collect()
+                reply.with(self.descriptions.values().cloned().map(row))
             }
-            Query::Pauses => self.pauses.values().cloned().collect(),
-            Query::Batches { id, page } => {
+            TypedQuery::Pauses { reply } => reply.with(self.pauses.values().cloned()),
+            TypedQuery::Batches { id, page, reply } => {
                 let batches = self.batches.iter().rev().filter(|row| allows(id, &row.frozen.batch));
-                page_of(batches, *page).map(|row| self.with_progress(row)).collect()
+                reply.with(page_of(batches, *page).map(|row| self.with_progress(row)))
             }
-            Query::Audit { filter, after, limit } => self.audit(filter, *after, *limit as usize),
-            Query::Schedules { from, limit } => {
-                self.schedules.range(from.clone()..).take(*limit as usize).map(|(_, row)| row.clone()).collect()
+            TypedQuery::Audit { filter, after, limit, reply } => {
+                reply.with(self.audit(filter, *after, *limit as usize))
             }
-            Query::DueSchedules { sagas, at, limit } => {
+            TypedQuery::Schedules { from, limit, reply } => {
+                reply.with(self.schedules.range(from.clone()..).take(*limit as usize).map(|(_, row)| row.clone()))
+            }
+            TypedQuery::DueSchedules { sagas, at, limit, reply } => {
                 let mut due = Vec::from_iter(self.schedules.values().filter(|row| {
                     sagas.as_ref().is_none_or(|sagas| sagas.contains(&row.saga))
                         && (row.due.is_some_and(|due| due <= *at)
                             || row.waits_for.is_some_and(|run| !self.is_open(run)))
                 }));
                 due.sort_by_key(|row| row.due);
-                due.into_iter().take(*limit as usize).cloned().collect()
+                reply.with(due.into_iter().take(*limit as usize).cloned())
             }
-            Query::Registers { from, limit } => {
+            TypedQuery::Registers { from, limit, reply } => {
                 let registers = self.registers.range(from.clone()..).take(*limit as usize);
-                registers.map(|(name, value)| (name.clone(), value.clone())).collect()
+                reply.with(registers.map(|(name, value)| (name.clone(), value.clone())))
             }
-            Query::Health => vec![self.health(now)].into(),
-            Query::UndeliveredMessages(_)
-            | Query::UndeliveredMessage(_)
-            | Query::MessageContents { .. }
-            | Query::Trouble
-            | Query::Warnings => Rows::default(),
+            TypedQuery::Health { reply } => reply.with([self.health(now)]),
+            TypedQuery::UndeliveredMessages { .. }
+            | TypedQuery::UndeliveredMessage { .. }
+            | TypedQuery::MessageContents { .. }
+            | TypedQuery::Trouble { .. }
+            | TypedQuery::Warnings { .. } => Rows::default(),
         }
     }
 
@@ -165,17 +172,17 @@ impl Tables {
             cancel: *cancel,
             aside: *quarantine,
         };
-        match load {
-            Load::Runs(runs) => self.records(runs).map(loaded).collect(),
-            Load::UsedRegisterPrefixes(prefixes) => {
+        match load.typed() {
+            TypedLoad::Runs { runs, reply } => reply.with(self.records(runs).map(loaded)),
+            TypedLoad::UsedRegisterPrefixes { prefixes, reply } => {
                 let first = |prefix: &String| self.registers.range(prefix.clone()..).next().map(|(name, _)| name);
                 let is_used = |prefix: &&String| first(prefix).is_some_and(|name| name.starts_with(*prefix));
-                prefixes.iter().filter(is_used).cloned().collect()
+                reply.with(prefixes.iter().filter(is_used).cloned())
             }
-            Load::RunsByKey(keys) => {
-                self.records(keys.iter().filter_map(|key| table.keys.get(key))).map(loaded).collect()
+            TypedLoad::RunsByKey { keys, reply } => {
+                reply.with(self.records(keys.iter().filter_map(|key| table.keys.get(key))).map(loaded))
             }
-            Load::Items { pending, ids } => {
+            TypedLoad::Items { pending, ids, reply } => {
                 let pending = self.records(pending).flat_map(|record| {
                     let is_pending = |item: &&Item| item.taken.is_none() || record.cancel == Some(item.stored.number);
                     record.inbox.iter().filter(is_pending).map(|item| (record.row.run, item))
@@ -188,30 +195,33 @@ impl Tables {
                     once,
                     taken,
                 };
-                pending.chain(with_id).map(|(run, item)| (run, loaded(item.clone()))).collect()
+                reply.with(pending.chain(with_id).map(|(run, item)| (run, loaded(item.clone()))))
             }
-            Load::JournalEnds(runs) => self.records(runs).map(|record| (record.row.run, record.row.length)).collect(),
-            Load::Reviews(runs) => {
+            TypedLoad::JournalEnds { runs, reply } => {
+                reply.with(self.records(runs).map(|record| (record.row.run, record.row.length)))
+            }
+            TypedLoad::Reviews { runs, reply } => {
                 let reviews = runs.iter().flat_map(|run| table.reviews_of(*run));
-                reviews.map(|row| (row.clone(), table.notices.get(&(row.run, row.review)).copied())).collect()
+                reply.with(reviews.map(|row| (row.clone(), table.notices.get(&(row.run, row.review)).copied())))
             }
-            Load::UnlockedRuns(runs) => self.records(runs).map(RunRecord::summary).collect(),
-            Load::OpenReview { run, review } => {
-                table.reviews.get(&(*run, *review)).and_then(|row| self.as_open(row)).into_iter().collect()
+            TypedLoad::UnlockedRuns { runs, reply } => reply.with(self.records(runs).map(RunRecord::summary)),
+            TypedLoad::OpenReview { run, review, reply } => {
+                reply.with(table.reviews.get(&(*run, *review)).and_then(|row| self.as_open(row)))
             }
-            Load::DueNotices { limit, .. } => {
+            TypedLoad::DueNotices { limit, reply, .. } => {
                 let mut due = Vec::from_iter(table.notices.iter().filter(|(_, (due, _))| *due <= now));
                 due.sort_by_key(|(_, (due, _))| *due);
-                due.into_iter()
-                    .take(*limit as usize)
-                    .filter_map(|(id, _)| self.as_open(table.reviews.get(id)?))
-                    .collect()
+                reply.with(
+                    due.into_iter().take(*limit as usize).filter_map(|(id, _)| self.as_open(table.reviews.get(id)?)),
+                )
             }
-            Load::AuditEnd => {
-                self.audit.last().into_iter().map(|last| (last.recorded.number, last.hash.clone())).collect()
+            TypedLoad::AuditEnd { reply } => {
+                reply.with(self.audit.last().into_iter().map(|last| (last.recorded.number, last.hash.clone())))
             }
-            Load::SchedulePlan(name) => self.schedules.get(name).into_iter().map(|row| row.plan.clone()).collect(),
-            Load::UndeliveredMessage(_) => Rows::default(),
+            TypedLoad::SchedulePlan { name, reply } => {
+                reply.with(self.schedules.get(name).into_iter().map(|row| row.plan.clone()))
+            }
+            TypedLoad::UndeliveredMessage { reply, .. } => reply.none(),
         }
     }
 
@@ -327,7 +337,7 @@ impl Tables {
         BatchRow { done: items.count() as u64 - refused, refused, ..batch.clone() }
     }
 
-    fn audit(&self, filter: &AuditFilter, after: u64, limit: usize) -> Rows {
+    fn audit(&self, filter: &AuditFilter, after: u64, limit: usize) -> Vec<AuditEntry> {
         let entries =
             self.audit.iter().filter(|AuditEntry { recorded: Recorded { number, deed: record, .. }, .. }| {
                 (if filter.newest_first { *number < after } else { *number > after })

@@ -1,6 +1,7 @@
 //! Runs in memory, with their indexes. A working set holds a few of them, and the memory backend holds all.
 
 use super::{LoadedRun, ToTell};
+use crate::Claim;
 use crate::item_kind::ItemKind;
 use crate::rows::{Claimed, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 use crate::rules::Standing;
@@ -168,11 +169,11 @@ impl RunTable {
 
     /// Leases a run to `worker`, under a new fence.
     pub(crate) fn lease(&mut self, run: RunId, worker: &WorkerId, lease: Duration, now: Timestamp) -> Option<Claimed> {
-        let row = &mut self.runs.get_mut(&run)?.row;
-        let (due, lost_by) = (row.due.unwrap_or(now), row.worker.take());
-        (row.fence, row.claims) = (row.fence + 1, row.claims.saturating_add(1));
-        self.set_lease(run, Some(worker.clone()), Some(now.plus(lease)));
-        Some(Claimed { row: self.runs.get(&run)?.summary(), at: now, due, lost_by })
+        let record = self.runs.get_mut(&run)?;
+        let granted = Claim::new(worker.clone(), lease, 1, Vec::new()).grant(record.summary(), now);
+        (record.row.fence, record.row.claims) = (granted.row.fence, granted.row.claims);
+        self.set_lease(run, granted.row.worker.clone(), granted.row.due);
+        Some(granted)
     }
 
     pub(crate) fn put_review(&mut self, review: ReviewRow, notice: Option<ToTell>) {

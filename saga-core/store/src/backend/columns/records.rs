@@ -54,10 +54,6 @@ records! {
     }
     Proposal { by: String, at: Timestamp, action: Action, note: String, body: Vec<u8> }
     Assignment { run: RunId, review: u32, opened: Timestamp, assignee: Option<String>, proposal: Option<Proposal> }
-    ListedReview {
-        review: ReviewRow, tenant: String, key: String, definition: DefinitionRow, length: u64,
-        assignee: Option<String>, proposal: Option<Proposal>,
-    }
     DescriptionRow { definition: DefinitionRow, machine: String, open: u64 }
     PausedRow { saga: String, version: u32, by: String, at: Timestamp, why: String }
     NewBatch { batch: Uuid, what: String, items: Vec<(RunId, Option<u32>)> }
@@ -102,7 +98,9 @@ impl FromColumns for LoadedRun {
         let ((run, tenant, key, definition), (input_digest, owner, created)) = from.get()?;
         let (state, _, step, why, error, past_pivot): (_, bool, _, _, _, _) = from.get()?;
         let (cancel, length, inbox_last): (Option<u64>, _, _) = from.get()?;
-        let ((fence, worker, due, claims), quarantined, aside, updated) = from.get()?;
+        let ((fence, worker, due, claims), quarantined) = from.get()?;
+        // A later release may have written a reason that this one does not know.
+        let (aside, updated) = (from.get().ok(), from.get()?);
         let row = RunRow {
             run,
             tenant,
@@ -137,6 +135,24 @@ impl FromColumns for RunRow {
     fn read(from: &mut Columns<'_>) -> Result<RunRow, InvalidColumn> {
         let (LoadedRun { row, .. }, unconsumed_signals) = from.get()?;
         Ok(RunRow { unconsumed_signals, ..row })
+    }
+}
+
+impl ToColumns for ListedReview {
+    fn write(&self, out: &mut dyn ColumnWriter) {
+        let ListedReview { review, tenant, key, definition, length, assignee, proposal } = self;
+        (review, (tenant, key, definition, length), assignee, proposal).write(out);
+    }
+}
+
+/// Columns: `review` `tenant` `key` `definition` `length` `assignee` `proposal`. A damaged proposal is left out, so that
+/// its review stays listed.
+impl FromColumns for ListedReview {
+    const WIDTH: usize = ReviewRow::WIDTH + DefinitionRow::WIDTH + Proposal::WIDTH + 4;
+
+    fn read(from: &mut Columns<'_>) -> Result<ListedReview, InvalidColumn> {
+        let (review, tenant, key, definition, length, assignee) = from.get()?;
+        Ok(ListedReview { review, tenant, key, definition, length, assignee, proposal: from.get().ok() })
     }
 }
 
@@ -210,7 +226,7 @@ impl FromColumns for AuditEntry {
 }
 
 /// The columns are `worker`, `until`, those of [`ClaimFigures`], and those of one optional [`DefinitionRow`]. Combine
-/// the rows with [`Rows::workers`](crate::backend::Rows::workers).
+/// the rows with [`Responder::merged`](crate::backend::Responder::merged).
 impl FromColumns for WorkerRow {
     const WIDTH: usize = 2 + ClaimFigures::WIDTH + DefinitionRow::WIDTH;
 

@@ -6,6 +6,7 @@ use saga_model::definition::Fingerprint;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Action, Reason};
 use saga_model::run::{CallNumber, RunId, Timestamp};
+use std::borrow::Cow;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -31,6 +32,22 @@ pub trait ColumnReader {
     fn integer(&self, index: usize) -> Option<i64>;
     /// Returns bytes, or the UTF-8 bytes of text.
     fn bytes(&self, index: usize) -> Option<&[u8]>;
+
+    /// Returns text. The default reads UTF-8 bytes. Override it if the backend escapes text.
+    fn column_text(&self, index: usize) -> Option<Cow<'_, str>> {
+        std::str::from_utf8(self.bytes(index)?).ok().map(Cow::Borrowed)
+    }
+
+    /// Returns a UUID. The default reads 16 bytes.
+    fn column_uuid(&self, index: usize) -> Option<Uuid> {
+        Uuid::from_slice(self.bytes(index)?).ok()
+    }
+
+    /// Returns the column's name, for error messages. Without one, they have its position.
+    fn column_label(&self, index: usize) -> Option<&str> {
+        let _ = index;
+        None
+    }
 }
 
 /// A value that can be written to one or more columns.
@@ -55,11 +72,12 @@ pub trait FromColumns: Sized {
 
 /// The error for a column whose value the store cannot have written. It does not quote the value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("column {} is not valid: expected {expected}", index + 1)]
+#[error("{column} is not valid: expected {expected}")]
 #[non_exhaustive]
 pub struct InvalidColumn {
     /// The column's position in the row, starting at 0.
     pub index: usize,
+    column: String,
     expected: String,
 }
 
@@ -85,7 +103,11 @@ impl<'r> Columns<'r> {
     }
 
     pub(super) fn invalid(&self, expected: &str) -> InvalidColumn {
-        InvalidColumn { index: self.next, expected: expected.to_owned() }
+        let column = match self.row.column_label(self.next) {
+            Some(name) => format!("the column {name}"),
+            None => format!("column {}", self.next + 1),
+        };
+        InvalidColumn { index: self.next, column, expected: expected.to_owned() }
     }
 
     fn integer<T: TryFrom<i64>>(&self) -> Option<T> {
@@ -96,8 +118,8 @@ impl<'r> Columns<'r> {
         self.row.bytes(self.next)
     }
 
-    fn text(&self) -> Option<&'r str> {
-        std::str::from_utf8(self.bytes()?).ok()
+    fn text(&self) -> Option<Cow<'r, str>> {
+        self.row.column_text(self.next)
     }
 }
 
@@ -132,23 +154,32 @@ values! {
     Duration: |duration, out| Timestamp(0).plus(*duration).write(out),
         |from| from.integer().map(Duration::from_micros), "microseconds";
     Vec<u8>: |bytes, out| out.bytes(bytes), |from| from.bytes().map(Vec::from), "bytes";
-    Uuid: |id, out| out.bytes(id.as_bytes()), |from| from.bytes().and_then(|id| Uuid::from_slice(id).ok()), "16 bytes";
-    RunId: |run, out| run.0.write(out), |from| Uuid::read(from).ok().map(RunId), "16 bytes";
+    Uuid: |id, out| out.bytes(id.as_bytes()), |from| from.row.column_uuid(from.next), "a UUID";
+    RunId: |run, out| run.0.write(out), |from| from.row.column_uuid(from.next).map(RunId), "a UUID";
     String: |text, out| out.text(text), |from| from.text().map(String::from), "UTF-8 text";
     WorkerId: |worker, out| out.text(&worker.0), |from| from.text().map(|name| WorkerId(name.into())), "UTF-8 text";
     Fingerprint: |fingerprint, out| out.text(&fingerprint.to_string()),
-        |from| from.text().and_then(|digits| u64::from_str_radix(digits, 16).ok()).map(Fingerprint),
-        "16 hexadecimal digits";
-    State: |state, out| out.text(state.name()), |from| from.text().and_then(State::named), "the name of a state";
-    Reason: |reason, out| out.text(reason.name()), |from| from.text().and_then(Reason::named), "the name of a reason";
-    Action: |action, out| out.text(action.name()), |from| from.text().and_then(Action::named), "the name of an action";
+        |from| from.text().as_deref().and_then(fingerprint),
+        "16 lowercase hexadecimal digits";
+    State: |state, out| out.text(state.name()),
+        |from| from.text().as_deref().and_then(State::named), "the name of a state";
+    Reason: |reason, out| out.text(reason.name()),
+        |from| from.text().as_deref().and_then(Reason::named), "the name of a reason";
+    Action: |action, out| out.text(action.name()),
+        |from| from.text().as_deref().and_then(Action::named), "the name of an action";
     // A review must stay visible if only its JSON is damaged, so these two accept any text.
     FailureReport: |report, out| out.text(&serde_json::json!(report).to_string()),
-        |from| from.text().map(FailureReport::stored), "JSON";
+        |from| from.text().as_deref().map(FailureReport::stored), "JSON";
     Vec<Action>: |actions, out| out.text(&serde_json::json!(actions).to_string()),
         |from| from.bytes().map(|json| serde_json::from_slice(json).unwrap_or_default()), "JSON";
     Vec<(RunId, Option<u32>)>: |items, out| out.text(&serde_json::json!(items).to_string()),
         |from| from.bytes().and_then(|json| serde_json::from_slice(json).ok()), "the items of a batch, as JSON";
+}
+
+/// Accepts only the form that is written, because queries compare the text.
+fn fingerprint(digits: &str) -> Option<Fingerprint> {
+    let is_canonical = digits.len() == 16 && digits.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'));
+    u64::from_str_radix(digits, 16).ok().filter(|_| is_canonical).map(Fingerprint)
 }
 
 impl ToColumns for str {

@@ -159,7 +159,9 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn recent_open_runs(&self, saga: String, from: Timestamp) -> StoreFuture<'_, Vec<RunRow>> {
-        self.all(Query::RecentOpenRuns { saga, from, few: 256 })
+        /// Up to this many open runs, reading them all is cheaper than skipping the ended runs among the recent ones.
+        const FEW: u32 = 256;
+        self.all(Query::RecentOpenRuns { saga, from, few: FEW })
     }
 
     fn last_entries(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>> {
