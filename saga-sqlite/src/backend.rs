@@ -11,7 +11,8 @@ use crate::{claim, load, mutation, orphans, query, wal, write_back};
 use rusqlite::Connection;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{
-    Backend, Job, JobOutput, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, execute, run_blocking,
+    Backend, Job, JobOutput, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, TypedQuery, execute,
+    run_blocking,
 };
 use saga_store::working::Changes;
 use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
@@ -80,13 +81,13 @@ impl SqliteBackend {
         Box::pin(self.readers.read(work))
     }
 
-    async fn orphans(&self, before: Timestamp, limit: u32) -> Result<Rows, StoreError> {
+    async fn orphans(&self, before: Timestamp, limit: u32) -> Result<Vec<RunId>, StoreError> {
         let (runs, has_unreadable) = self.read(move |connection| orphans::find(connection, before, limit)).await?;
         if has_unreadable {
             let work = move |connection: &_, now| orphans::quarantine_undecodable(connection, before, limit, now);
             self.write(Priority::Normal, work).await?;
         }
-        Ok(runs.into())
+        Ok(runs)
     }
 }
 
@@ -97,16 +98,17 @@ impl Backend for SqliteBackend {
 
     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
         let now = self.clock.reading();
-        match query {
-            Query::Trouble => Box::pin(ready(Ok(Rows::default()))),
-            Query::Warnings => {
+        match query.typed() {
+            TypedQuery::Trouble { reply } => Box::pin(ready(Ok(reply.none()))),
+            TypedQuery::Warnings { reply } => {
                 let warnings = self.location_warning.iter().cloned().chain(wal::warning(&self.location));
-                Box::pin(ready(Ok(warnings.collect())))
+                Box::pin(ready(Ok(reply.with(warnings))))
             }
-            Query::Orphans { grace, limit } => {
-                Box::pin(self.orphans(self.jumps.judged(now, self.clock.steady(), grace).minus(grace), limit))
+            TypedQuery::Orphans { grace: &grace, limit: &limit, reply } => {
+                let orphans = self.orphans(self.jumps.judged(now, self.clock.steady(), grace).minus(grace), limit);
+                Box::pin(async move { Ok(reply.with(orphans.await?)) })
             }
-            query => self.read(move |connection| query::query(connection, &query, now)),
+            _ => self.read(move |connection| query::query(connection, &query, now)),
         }
     }
 
@@ -130,7 +132,7 @@ impl Backend for SqliteBackend {
         let claimed = self.write(Priority::Normal, move |connection, now| {
             let lease_time = jumps.judged(now, steady, claim.lease);
             let dead = takeover.dead_leases(connection, &claim, now)?;
-            claim::claim(connection, &claim, &dead, now, lease_time)
+            claim::claim(connection, &claim, dead, now, lease_time)
         });
         Box::pin(async move { claimed.await.inspect(|claimed| self.updates.claimed(claimed)) })
     }

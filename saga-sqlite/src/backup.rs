@@ -29,6 +29,7 @@ pub fn backup(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<(), StoreE
         return Err(StoreError::Unavailable(message));
     }
     let source = connect(&Location::File(from.clone()), Purpose::Read, &TIMEOUTS)?;
+    ensure_store(&source, &from)?;
     copy_database(&source, &from, &to)
 }
 
@@ -43,9 +44,7 @@ pub fn backup(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<(), StoreE
 pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<PathBuf>, StoreError> {
     let (from, to) = (absolute_path(from.as_ref())?, absolute_path(to.as_ref())?);
     let source = open_read_only(&from)?;
-    if schema::identify(&source).map_err(|error| with_path(&Location::File(from.clone()), error))? == 0 {
-        return Err(StoreError::NotAStore(format!("{}: the file is empty", from.display())));
-    }
+    ensure_store(&source, &from)?;
     let exists = to.exists();
     if exists {
         ensure_replaceable(&to)?;
@@ -69,6 +68,13 @@ pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<Pa
     fs::rename(&staged, &to).map_err(|error| file_error(&to, &error))?;
     sync_parent(&to)?;
     Ok(exists.then_some(kept))
+}
+
+fn ensure_store(connection: &Connection, path: &Path) -> Result<(), StoreError> {
+    match schema::identify(connection).map_err(|error| with_path(&Location::File(path.to_owned()), error))? {
+        0 => Err(StoreError::NotAStore(format!("{}: the file is empty", path.display()))),
+        _ => Ok(()),
+    }
 }
 
 fn file_error(path: &Path, error: &dyn std::fmt::Display) -> StoreError {

@@ -1,13 +1,14 @@
 //! Claims: the index lookups that find due runs without reading ended ones, and the updates that lease them.
 
-use crate::columns::{Columns, Unreadable, to_i64};
+use crate::decode::{decode, lossy, to_i64};
 use crate::fault::{Fault, exactly_one};
-use crate::rows::{self, RUN};
+use crate::rows::RUN;
 use crate::takeover::DeadLease;
 use crate::write_back::put_review;
 use rusqlite::{Connection, params};
 use saga_model::journal::Reason;
 use saga_model::run::Timestamp;
+use saga_store::backend::columns::InvalidColumn;
 use saga_store::backend::{DueRuns, run_blocking, select_due};
 use saga_store::{Claim, Claimed, DefinitionRow, RunRow, rules};
 use std::collections::{HashMap, HashSet};
@@ -38,18 +39,11 @@ const LEASED: &str = "SELECT tenant, count(*) FROM saga_runs INDEXED BY saga_run
 pub(crate) fn claim(
     connection: &Connection,
     claim: &Claim,
-    dead: &[DeadLease],
+    dead: Vec<DeadLease>,
     now: Timestamp,
     lease_time: Timestamp,
 ) -> Result<Vec<Claimed>, Fault> {
-    let due = &mut Due {
-        connection,
-        definitions: &claim.definitions,
-        worker: &claim.worker.0,
-        dead: dead.iter().collect(),
-        now,
-        lease_time,
-    };
+    let due = &mut Due { connection, definitions: &claim.definitions, worker: &claim.worker.0, dead, now, lease_time };
     let (limit, mut claimed, mut seen) = (claim.limit as usize, Vec::new(), HashSet::new());
     // Repeat the lookup, so that undecodable rows do not count towards the limit.
     while claimed.len() < limit {
@@ -62,7 +56,7 @@ pub(crate) fn claim(
         }
         for row in found {
             match summary(connection, row)? {
-                Ok(run) => claimed.push(lease(connection, row, run, claim, now)?),
+                Ok(run) => claimed.push(lease(connection, row, claim.grant(run, now))?),
                 Err(cause) => quarantine_unreadable(connection, row, &cause, now)?,
             }
         }
@@ -70,30 +64,35 @@ pub(crate) fn claim(
     Ok(claimed)
 }
 
-pub(crate) fn summary(connection: &Connection, row: i64) -> Result<Result<RunRow, Unreadable>, Fault> {
+pub(crate) fn summary(connection: &Connection, row: i64) -> Result<Result<RunRow, InvalidColumn>, Fault> {
     let mut statement = connection.prepare_cached(&format!("SELECT {RUN} FROM saga_runs r WHERE r.rowid = ?1"))?;
-    Ok(statement.query_row([row], |row| Ok(rows::run(&mut Columns::new(row))))?)
+    Ok(statement.query_row([row], |row| Ok(decode(row, 0)))?)
 }
 
-fn lease(connection: &Connection, row: i64, mut run: RunRow, claim: &Claim, now: Timestamp) -> Result<Claimed, Fault> {
-    let due = run.due.replace(now.plus(claim.lease)).unwrap_or(now);
-    let lost_by = run.worker.replace(claim.worker.clone());
-    (run.fence, run.claims) = (run.fence + 1, run.claims.saturating_add(1));
+fn lease(connection: &Connection, row: i64, granted: Claimed) -> Result<Claimed, Fault> {
+    let RunRow { fence, claims, worker, due, .. } = &granted.row;
     let changed = connection
         .prepare_cached("UPDATE saga_runs SET fence = ?2, claims = ?3, worker = ?4, due = ?5 WHERE rowid = ?1")?
-        .execute(params![row, to_i64(run.fence), run.claims, claim.worker.0, run.due.map(|due| due.0)])?;
+        .execute(params![row, to_i64(*fence), claims, worker.as_ref().map(|worker| &worker.0), due.map(|due| due.0)])?;
     exactly_one(changed)?;
-    Ok(Claimed { row: run, at: now, due, lost_by })
+    // A run's lease can end after its worker's last renewal does. If this worker gives the run up, its successor finds
+    // the end of the dead worker's lease in that worker's row.
+    if let Some(dead) = granted.lost_by.as_ref().filter(|_| granted.due > granted.at) {
+        let mut extend =
+            connection.prepare_cached("UPDATE saga_workers SET until = max(until, ?2) WHERE worker = ?1")?;
+        extend.execute(params![dead.0, granted.due.0])?;
+    }
+    Ok(granted)
 }
 
 /// Quarantines a run that the kernel cannot load because its row cannot be decoded. Damaged columns are not changed.
 pub(crate) fn quarantine_unreadable(
     connection: &Connection,
     row: i64,
-    cause: &str,
+    cause: &InvalidColumn,
     now: Timestamp,
 ) -> Result<(), Fault> {
-    tracing::error!(row, cause, "cannot read a run's row; the run is quarantined");
+    tracing::error!(row, %cause, "cannot read a run's row; the run is quarantined");
     let (reason, message) = (Reason::JournalBroken, rules::unreadable_row(cause));
     let mut statement = connection.prepare_cached(
         "UPDATE saga_runs SET quarantined = ?2, quarantined_as = ?3, worker = NULL, due = ?4 WHERE rowid = ?1
@@ -101,8 +100,7 @@ pub(crate) fn quarantine_unreadable(
     )?;
     let retry_at = now.plus(rules::UNREADABLE_RETRY).0;
     let names = statement.query_row(params![row, rules::cause(&message), reason.name(), retry_at], |row| {
-        let columns = &mut Columns::new(row);
-        Ok((columns.run(), columns.text_or_empty(), columns.text_or_empty()))
+        Ok((decode(row, 0), lossy(row, 1), lossy(row, 2)))
     })?;
     // A run whose ID is damaged gets no review, but is still listed as quarantined.
     let (Ok(run), saga, owner) = names else { return Ok(()) };
@@ -120,7 +118,7 @@ struct Due<'a> {
     connection: &'a Connection,
     definitions: &'a [DefinitionRow],
     worker: &'a str,
-    dead: Vec<&'a DeadLease>,
+    dead: Vec<DeadLease>,
     now: Timestamp,
     lease_time: Timestamp,
 }
@@ -131,7 +129,7 @@ impl DueRuns for Due<'_> {
     type Error = Fault;
 
     async fn oldest(&mut self, tenant: Option<&str>, limit: usize) -> Result<Vec<(String, i64)>, Fault> {
-        let mut found: Vec<(i64, Vec<u8>, i64, String)> = Vec::new();
+        let mut found: Vec<(i64, String, i64, String)> = Vec::new();
         let mut statement = self.connection.prepare_cached(if tenant.is_some() { OLDEST_OF_TENANT } else { OLDEST })?;
         for definition in self.definitions {
             let DefinitionRow { saga, version, fingerprint } = definition;
@@ -144,8 +142,7 @@ impl DueRuns for Due<'_> {
                 None => statement.query(params![saga, version, fingerprint, now, limit, worker, lease_time])?,
             };
             while let Some(row) = rows.next()? {
-                let columns = &mut Columns::new(row).at(1);
-                found.push((row.get(0)?, columns.bytes(), row.get(2)?, columns.at(3).text_or_empty()));
+                found.push((row.get(0)?, lossy(row, 1), row.get(2)?, lossy(row, 3)));
             }
         }
         found.sort();
@@ -163,7 +160,7 @@ impl DueRuns for Due<'_> {
                 Some(after) => statement.query(params![saga, version, fingerprint, after])?,
                 None => statement.query(params![saga, version, fingerprint])?,
             };
-            tenants.extend(rows.next()?.map(|row| Columns::new(row).text_or_empty()));
+            tenants.extend(rows.next()?.map(|row| lossy(row, 0)));
         }
         Ok(tenants.into_iter().min())
     }
@@ -174,7 +171,7 @@ impl DueRuns for Due<'_> {
         let mut held = HashMap::new();
         while let Some(row) = rows.next()? {
             let count: i64 = row.get(1)?;
-            held.insert(Columns::new(row).text_or_empty(), usize::try_from(count).unwrap_or(usize::MAX));
+            held.insert(lossy(row, 0), usize::try_from(count).unwrap_or(usize::MAX));
         }
         for lease in &self.dead {
             held.entry(lease.tenant.clone()).and_modify(|count: &mut usize| *count = count.saturating_sub(1));

@@ -1,6 +1,6 @@
 //! The fast path: writes to a run without loading it, using a statement that changes nothing if its condition fails.
 
-use crate::columns::to_i64;
+use crate::decode::to_i64;
 use crate::fault::{Fault, exactly_one};
 use crate::{load, mutation, write_back};
 use rusqlite::{CachedStatement, Connection, ToSql, params};

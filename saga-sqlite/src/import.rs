@@ -1,7 +1,7 @@
 //! Imports exported runs for viewing. A file has either imported runs or workers, never both.
 
 use crate::SqliteStore;
-use crate::columns::to_i64;
+use crate::decode::to_i64;
 use crate::fault::{Fault, split_refusal};
 use crate::mutation::put_description;
 use crate::write_back::write_back;

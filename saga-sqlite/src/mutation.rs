@@ -1,6 +1,6 @@
 //! The SQL for each [`Mutation`], and for lease renewals.
 
-use crate::columns::{Columns, to_i64};
+use crate::decode::{decode, to_i64};
 use crate::fault::{Fault, exactly_one};
 use rusqlite::{Connection, Params, ToSql, params};
 use saga_model::run::Timestamp;
@@ -69,7 +69,8 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
         }
         Mutation::RetireKeys(handovers) => {
             for Handover { ended, retired_key, .. } in handovers {
-                execute("UPDATE saga_runs SET key = ?2 WHERE run = ?1", params![ended.to_string(), retired_key])?;
+                let sql = "UPDATE saga_runs SET key = ?2 WHERE run = ?1";
+                exactly_one(execute(sql, params![ended.to_string(), retired_key])?)?;
             }
         }
         Mutation::HandOverInboxes(handovers) => {
@@ -185,11 +186,8 @@ pub(crate) fn renew(connection: &Connection, worker: &WorkerId, until: Timestamp
     let mut rows = statement.query(params![worker.0, until.0])?;
     let mut leases = Vec::new();
     while let Some(row) = rows.next()? {
-        let columns = &mut Columns::new(row);
         // A damaged row is quarantined later: when its lease ends, or on its first write outside the fast path.
-        if let (Ok(run), Ok(fence), Ok(inbox_last)) = (columns.run(), columns.number(), columns.number()) {
-            leases.push(Lease { run, fence, inbox_last });
-        }
+        leases.extend(decode::<Lease>(row, 0).ok());
     }
     Ok(leases)
 }

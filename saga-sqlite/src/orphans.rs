@@ -1,7 +1,7 @@
 //! Finds orphans: due runs whose definition no worker has registered. It reads no ended runs and takes no write lock.
 
 use crate::claim::{quarantine_unreadable, summary};
-use crate::columns::to_i64;
+use crate::decode::to_i64;
 use crate::fault::Fault;
 use rusqlite::{Connection, OptionalExtension, params};
 use saga_model::run::{RunId, Timestamp};

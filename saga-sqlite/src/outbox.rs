@@ -1,6 +1,6 @@
 //! The transactional outbox: steps write messages, and a relay delivers and deletes them.
 
-use crate::columns::{Columns, Unreadable};
+use crate::decode::decode;
 use crate::fault::Fault;
 use crate::mutation::{DELETE_MESSAGE, NEXT_NUMBER, execute};
 use crate::writer::Priority;
@@ -116,14 +116,14 @@ fn take(
              UNION ALL
              SELECT (SELECT min(o.key) FROM saga_outbox o WHERE o.key > earlier.key AND o.key <= ?3)
              FROM earlier WHERE earlier.key IS NOT NULL)
-         SELECT o.place, o.id, o.key, o.number, o.topic, o.body, o.attempts + 1, o.written
+         SELECT o.place, o.id, o.key, o.number, o.topic, o.body, min(o.attempts + 1, 4294967295), o.written
          FROM (SELECT key FROM later UNION ALL SELECT key FROM earlier) keys
          CROSS JOIN saga_outbox o ON o.key = keys.key AND o.number = (SELECT min(number) FROM saga_outbox WHERE key = keys.key)
          WHERE (o.held_until IS NULL OR o.held_until <= ?1)
              AND NOT EXISTS (SELECT 1 FROM saga_dead_letters d WHERE d.key = o.key AND d.holds_key = 1)
          LIMIT ?2",
     )?;
-    let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, message(&mut Columns::new(row).at(1))));
+    let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, decode(row, 1)));
     let found = first_messages.query_map(params![now.0, limit, after], read)?.collect::<Result<Vec<_>, _>>()?;
     let mut set_hold = connection
         .prepare_cached("UPDATE saga_outbox SET held_until = ?2, attempts = attempts + 1 WHERE place = ?1")?;
@@ -137,16 +137,4 @@ fn take(
         }
     }
     Ok(messages)
-}
-
-fn message(columns: &mut Columns<'_>) -> Result<Message, Unreadable> {
-    Ok(Message {
-        id: columns.message_id()?,
-        key: columns.text()?,
-        number: columns.number()?,
-        topic: columns.text()?,
-        body: columns.bytes(),
-        attempt: u32::try_from(columns.number()?).unwrap_or(u32::MAX),
-        written: columns.timestamp()?,
-    })
 }

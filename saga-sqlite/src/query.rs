@@ -1,14 +1,14 @@
 //! The SQL for each [`Query`].
 
-use crate::columns::{Columns, Unreadable, to_i64};
+use crate::decode::to_i64;
 use crate::fault::Fault;
 use crate::operator_reads;
 use crate::read::{self, ALL, for_each_run, page};
-use crate::rows::{self, ENTRY, ITEM, REVIEW, RUN};
+use crate::rows::{ENTRY, ITEM, NOTICE, REVIEW, RUN};
 use rusqlite::{Connection, params};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::{Query, Rows, unsupported};
-use saga_store::{DefinitionRow, OpenRuns, Page, ScheduleRow};
+use saga_store::backend::{Query, Rows, TypedQuery, unsupported};
+use saga_store::{DefinitionRow, Page};
 
 const DUE_SCHEDULES: &str = "
     SELECT * FROM (
@@ -20,22 +20,18 @@ const DUE_SCHEDULES: &str = "
     ORDER BY due";
 
 pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> Result<Rows, Fault> {
-    let run_id = |columns: &mut Columns<'_>| columns.run();
-    Ok(match query {
-        Query::RunsById(runs) => read::runs(connection, runs)?.into(),
-        Query::RunByKey { tenant, key } => read::find(connection, tenant, key)?.into_iter().collect(),
-        Query::Runs(query, paging) => read::list(connection, query, *paging)?.into(),
-        Query::RunCounts(query) => read::count(connection, query)?.into(),
-        Query::OpenRuns { due_before } => {
+    Ok(match query.typed() {
+        TypedQuery::RunsById { runs, reply } => reply.with(read::runs(connection, runs)?),
+        TypedQuery::RunByKey { tenant, key, reply } => reply.with(read::find(connection, tenant, key)?),
+        TypedQuery::Runs { query, page: paging, reply } => reply.with(read::list(connection, query, *paging)?),
+        TypedQuery::RunCounts { query, reply } => reply.with(read::count(connection, query)?),
+        TypedQuery::OpenRuns { due_before, reply } => {
             // The index covers the query.
             let sql = "SELECT saga, version, fingerprint, state, count(*), count(*) FILTER (WHERE due < ?1)
                        FROM saga_runs INDEXED BY saga_runs_open WHERE ended = 0 GROUP BY saga, version, fingerprint, state";
-            let group = |columns: &mut Columns<'_>| {
-                Ok(OpenRuns::new(columns.definition()?, columns.state()?, columns.number()?, columns.number()?))
-            };
-            page(connection, sql, [due_before.0], ALL, group)?.into()
+            reply.with(page(connection, sql, [due_before.0], ALL)?)
         }
-        Query::RecentOpenRuns { saga, from, few } => {
+        TypedQuery::RecentOpenRuns { saga, from, few, reply } => {
             let sql =
                 "SELECT 1 FROM saga_runs INDEXED BY saga_runs_open WHERE saga = ?1 AND ended = 0 LIMIT 1 OFFSET ?2";
             let has_many = connection.prepare_cached(sql)?.exists(params![saga, few])?;
@@ -43,38 +39,35 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             let sql = format!(
                 "SELECT {RUN} FROM saga_runs r INDEXED BY {index} WHERE r.saga = ?1 AND r.ended = 0 AND r.created >= ?2"
             );
-            page(connection, &sql, params![saga, from.0], ALL, rows::run)?.into()
+            reply.with(page(connection, &sql, params![saga, from.0], ALL)?)
         }
-        Query::EndedRuns(runs) => {
+        TypedQuery::EndedRuns { runs, reply } => {
             let sql = "SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM saga_runs WHERE run = ?1 AND ended = 0)";
-            for_each_run(connection, sql, runs, run_id)?.into()
+            reply.with(for_each_run(connection, sql, runs)?)
         }
-        Query::RunIds(range) => {
+        TypedQuery::RunIds { range, reply } => {
             let bounds = [range.start(), range.end()].map(RunId::to_string);
-            page(connection, "SELECT run FROM saga_runs WHERE run BETWEEN ?1 AND ?2", bounds, ALL, run_id)?.into()
+            reply.with(page(connection, "SELECT run FROM saga_runs WHERE run BETWEEN ?1 AND ?2", bounds, ALL)?)
         }
-        Query::RunKeys(ranges) => {
-            let sql = "SELECT run, tenant, key, ended = 0 FROM saga_runs WHERE tenant = ?1 AND key BETWEEN ?2 AND ?3";
-            let read = |columns: &mut Columns<'_>| {
-                Ok((columns.run()?, columns.text()?, columns.text_or_empty(), columns.flag()?))
-            };
+        TypedQuery::RunKeys { ranges, reply } => {
+            // The alias lets a run with a damaged key be found too.
+            let sql = "SELECT run, tenant, key AS any_key, ended = 0 FROM saga_runs WHERE tenant = ?1 AND key BETWEEN ?2 AND ?3";
             let mut found = Vec::new();
             for (tenant, keys) in ranges {
-                found.extend(page(connection, sql, [tenant, keys.start(), keys.end()], ALL, read)?);
+                found.extend(page(connection, sql, [tenant, keys.start(), keys.end()], ALL)?);
             }
-            found.into()
+            reply.with(found)
         }
-        Query::OldRuns { before, after: (created, run), limit } => {
+        TypedQuery::OldRuns { before, after: (created, run), limit, reply } => {
             let sql = format!(
                 "SELECT {RUN} FROM saga_runs r INDEXED BY saga_runs_created
                  WHERE (r.created, r.run) > (?2, ?3) AND r.created < ?1 AND r.updated < ?1 AND r.ended = 1
                  ORDER BY r.created, r.run"
             );
-            page(connection, &sql, params![before.0, created.0, run.to_string()], Page::first(*limit), rows::run)?
-                .into()
+            reply.with(page(connection, &sql, params![before.0, created.0, run.to_string()], Page::first(*limit))?)
         }
-        Query::Quarantined(paging) => read::quarantined(connection, *paging)?.into(),
-        Query::OtherFingerprints(definitions) => {
+        TypedQuery::Quarantined { page: paging, reply } => reply.with(read::quarantined(connection, *paging)?),
+        TypedQuery::OtherFingerprints { definitions, reply } => {
             let mut statement = connection.prepare_cached(
                 "SELECT count(*) FROM saga_runs INDEXED BY saga_runs_open
                  WHERE saga = ?1 AND version = ?2 AND fingerprint <> ?3 AND ended = 0",
@@ -83,99 +76,97 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
                 statement
                     .query_row(params![saga, version, fingerprint.to_string()], |row| row.get(0).map(i64::unsigned_abs))
             };
-            definitions.iter().map(count).collect::<Result<_, _>>()?
+            reply.with(definitions.iter().map(count).collect::<Result<Vec<_>, _>>()?)
         }
-        Query::Journal { run, after, limit } => read::journal(connection, *run, *after, *limit)?.into(),
-        Query::Journals { runs, limit } => {
-            runs.iter().map(|run| read::journal(connection, *run, 0, *limit)).collect::<Result<_, _>>()?
+        TypedQuery::Journal { run, after, limit, reply } => {
+            reply.with(read::journal(connection, *run, *after, *limit)?)
         }
-        Query::LastEntries(runs) => {
-            let sql = "SELECT r.run, e.sequence, e.at, e.kind, e.call, e.step, e.body, r.error
-                       FROM saga_runs r JOIN saga_journal e ON e.run = r.run AND e.sequence = r.length WHERE r.run = ?1";
-            let read = |columns: &mut Columns<'_>| Ok((columns.run()?, rows::entry(columns)?, columns.lossy_text()));
-            for_each_run(connection, sql, runs, read)?.into()
+        TypedQuery::Journals { runs, limit, reply } => reply
+            .with(runs.iter().map(|run| read::journal(connection, *run, 0, *limit)).collect::<Result<Vec<_>, _>>()?),
+        TypedQuery::LastEntries { runs, reply } => {
+            let sql = format!(
+                "SELECT r.run, {ENTRY}, r.error
+                 FROM saga_runs r JOIN saga_journal e ON e.run = r.run AND e.sequence = r.length WHERE r.run = ?1"
+            );
+            reply.with(for_each_run(connection, &sql, runs)?)
         }
-        Query::EntriesOfKind { runs, kind } => {
-            let sql = format!("SELECT {ENTRY} FROM saga_journal WHERE run = ?1 AND kind = ?2");
+        TypedQuery::EntriesOfKind { runs, kind, reply } => {
+            let sql = format!("SELECT {ENTRY} FROM saga_journal e WHERE run = ?1 AND kind = ?2");
             let mut found = Vec::new();
             for run in runs {
-                let entries = page(connection, &sql, params![run.to_string(), kind], ALL, rows::entry)?;
+                let entries = page(connection, &sql, params![run.to_string(), kind], ALL)?;
                 found.extend(entries.into_iter().map(|entry| (*run, entry)));
             }
-            found.into()
+            reply.with(found)
         }
-        Query::BlobUses(_) => {
+        TypedQuery::BlobUses { reply, .. } => {
             let sql = format!(
                 "SELECT {ENTRY} FROM saga_journal e INDEXED BY saga_journal_uses_blobs
                  WHERE kind = 'uses_blobs' AND EXISTS (SELECT 1 FROM saga_runs r WHERE r.run = e.run AND r.ended = 0)"
             );
-            page(connection, &sql, [], ALL, rows::entry)?.into()
+            reply.with(page(connection, &sql, [], ALL)?)
         }
-        Query::Inbox { run, after, limit } => {
+        TypedQuery::Inbox { run, after, limit, reply } => {
             let sql = format!(
                 "SELECT {ITEM} FROM saga_inbox WHERE run = ?1 AND number > ?2 AND taken IS NULL ORDER BY number"
             );
-            page(connection, &sql, params![run.to_string(), to_i64(*after)], Page::first(*limit), rows::item)?.into()
+            reply.with(page(connection, &sql, params![run.to_string(), to_i64(*after)], Page::first(*limit))?)
         }
-        Query::DeduplicatedItem { run, id } => read::item_with_id(connection, *run, id)?.into(),
-        Query::RememberedItems(runs) => {
+        TypedQuery::DeduplicatedItem { run, id, reply } => reply.with(read::item_with_id(connection, *run, id)?),
+        TypedQuery::RememberedItems { runs, reply } => {
             let sql = "SELECT run, taken FROM saga_inbox WHERE run = ?1 AND turn_of IS NOT NULL AND taken IS NOT NULL";
-            for_each_run(connection, sql, runs, |columns| Ok((columns.run()?, columns.timestamp()?)))?.into()
+            reply.with(for_each_run(connection, sql, runs)?)
         }
-        Query::Reviews { only_open, page: paging } => {
+        TypedQuery::Reviews { only_open, page: paging, reply } => {
             let open = if *only_open { "WHERE settled_at IS NULL" } else { "" };
-            let sql = format!("SELECT {REVIEW} FROM saga_reviews {open} ORDER BY opened, run, review");
-            page(connection, &sql, [], *paging, rows::review)?.into()
+            let sql = format!("SELECT {REVIEW} FROM saga_reviews v {open} ORDER BY opened, run, review");
+            reply.with(page(connection, &sql, [], *paging)?)
         }
-        Query::ListedReviews(query, paging) => operator_reads::reviews(connection, query, *paging)?.into(),
-        Query::OpenReviews(runs) => {
-            let sql = format!("SELECT {REVIEW}, notify_tries FROM saga_reviews WHERE run = ?1 AND settled_at IS NULL");
-            for_each_run(connection, &sql, runs, operator_reads::open_review)?.into()
+        TypedQuery::ListedReviews { query, page: paging, reply } => {
+            reply.with(operator_reads::reviews(connection, query, *paging)?)
         }
-        Query::HasDueNotices => {
+        TypedQuery::OpenReviews { runs, reply } => {
+            let sql = format!("SELECT {REVIEW}, {NOTICE} FROM saga_reviews v WHERE run = ?1 AND settled_at IS NULL");
+            reply.with(for_each_run(connection, &sql, runs)?)
+        }
+        TypedQuery::HasDueNotices { reply } => {
             let sql = "SELECT 1 FROM saga_reviews WHERE notify_at <= ?1 LIMIT 1";
-            vec![connection.prepare_cached(sql)?.exists([now.0])?].into()
+            reply.with([connection.prepare_cached(sql)?.exists([now.0])?])
         }
-        Query::Workers { grace } => read::workers(connection, now.minus(*grace))?,
-        Query::Description(definition) => operator_reads::description(connection, definition)?.into_iter().collect(),
-        Query::Descriptions => operator_reads::descriptions(connection)?.into(),
-        Query::Pauses => operator_reads::pauses(connection)?.into(),
-        Query::Batches { id, page } => operator_reads::batches(connection, *id, *page)?.into(),
-        Query::Audit { filter, after, limit } => operator_reads::audit(connection, filter, *after, *limit)?.into(),
-        Query::UndeliveredMessages(paging) => {
+        TypedQuery::Workers { grace, reply } => reply.merged(read::workers(connection, now.minus(*grace))?),
+        TypedQuery::Description { definition, reply } => {
+            reply.with(operator_reads::description(connection, definition)?)
+        }
+        TypedQuery::Descriptions { reply } => reply.with(operator_reads::descriptions(connection)?),
+        TypedQuery::Pauses { reply } => reply.with(operator_reads::pauses(connection)?),
+        TypedQuery::Batches { id, page, reply } => reply.with(operator_reads::batches(connection, *id, *page)?),
+        TypedQuery::Audit { filter, after, limit, reply } => {
+            reply.with(operator_reads::audit(connection, filter, *after, *limit)?)
+        }
+        TypedQuery::UndeliveredMessages { page: paging, reply } => {
             let sql = format!("{} ORDER BY at IS NULL, at, written, id", operator_reads::UNDELIVERED);
-            page(connection, &sql, [], *paging, |columns| Ok(operator_reads::undelivered(columns)?.0))?.into()
+            reply.with(page(connection, &sql, [], *paging)?)
         }
-        Query::UndeliveredMessage(id) => {
+        TypedQuery::UndeliveredMessage { id, reply } => {
             let sql = format!("{} WHERE id = ?1", operator_reads::UNDELIVERED);
-            page(connection, &sql, [id.to_string()], ALL, |columns| Ok(operator_reads::undelivered(columns)?.0))?.into()
+            reply.with(page(connection, &sql, [id.to_string()], ALL)?)
         }
-        Query::MessageContents { messages, max_bytes } => {
-            operator_reads::message_contents(connection, messages, *max_bytes)?.into()
+        TypedQuery::MessageContents { messages, max_bytes, reply } => {
+            reply.with(operator_reads::message_contents(connection, messages, *max_bytes)?)
         }
-        Query::Schedules { from, limit } => {
+        TypedQuery::Schedules { from, limit, reply } => {
             let sql = "SELECT * FROM saga_schedules WHERE name >= ?1 ORDER BY name";
-            page(connection, sql, [from], Page::first(*limit), schedule)?.into()
+            reply.with(page(connection, sql, [from], Page::first(*limit))?)
         }
-        Query::DueSchedules { sagas, at, limit } => {
+        TypedQuery::DueSchedules { sagas, at, limit, reply } => {
             let sagas = sagas.clone().map(|sagas| serde_json::Value::from(sagas).to_string());
-            page(connection, DUE_SCHEDULES, params![sagas, at.0], Page::first(*limit), schedule)?.into()
+            reply.with(page(connection, DUE_SCHEDULES, params![sagas, at.0], Page::first(*limit))?)
         }
-        Query::Registers { from, limit } => {
+        TypedQuery::Registers { from, limit, reply } => {
             let sql = "SELECT name, value FROM saga_registers WHERE name >= ?1 ORDER BY name";
-            page(connection, sql, [from], Page::first(*limit), |columns| Ok((columns.text()?, columns.text()?)))?.into()
+            reply.with(page(connection, sql, [from], Page::first(*limit))?)
         }
-        Query::Health => vec![read::health(connection, now)?].into(),
-        other => return Err(unsupported(other).into()),
-    })
-}
-
-fn schedule(columns: &mut Columns<'_>) -> Result<ScheduleRow, Unreadable> {
-    Ok(ScheduleRow {
-        name: columns.text()?,
-        saga: columns.text()?,
-        due: columns.optional_timestamp()?,
-        waits_for: columns.lossy_text().and_then(|run| run.parse().ok()),
-        plan: columns.text()?,
+        TypedQuery::Health { reply } => reply.with([read::health(connection, now)?]),
+        other => return Err(unsupported(&other).into()),
     })
 }

@@ -1,29 +1,25 @@
 //! Reads of runs, journals and workers. `INDEXED BY` keeps them from scanning ended runs needlessly.
 
-use crate::columns::{Columns, Unreadable, to_i64};
+use crate::decode::{decode, to_i64};
 use crate::fault::Fault;
 use crate::filter::RunCondition;
-use crate::rows::{self, ENTRY, ITEM, RUN, RUN_COLUMNS};
+use crate::rows::{ENTRY, ITEM, RUN};
 use rusqlite::{Connection, Params, params, params_from_iter};
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::Rows;
+use saga_store::backend::columns::{Columns, FromColumns, InvalidColumn};
 use saga_store::rules::{OPERATORS, QUARANTINE_REVIEW, unreadable_row};
-use saga_store::{
-    ClaimFigures, Health, InboxItem, Page, Quarantined, RunFilter, RunQuery, RunRow, StoredEntry, WorkerId, WorkerRow,
-};
-use std::time::Duration;
+use saga_store::{Health, InboxItem, Page, Quarantined, RunFilter, RunQuery, RunRow, StoredEntry, WorkerRow};
 
 pub(crate) const ALL: Page = Page::first(u32::MAX);
 
 /// Returns a page of the rows that can be decoded. The others are skipped and logged.
-pub(crate) fn page<T>(
+pub(crate) fn page<T: FromColumns>(
     connection: &Connection,
     sql: &str,
     values: impl Params,
     page: Page,
-    read: impl Fn(&mut Columns<'_>) -> Result<T, Unreadable>,
 ) -> Result<Vec<T>, Fault> {
     let (mut skip, limit) = (page.skip, page.limit as usize);
     let mut found = Vec::new();
@@ -31,41 +27,40 @@ pub(crate) fn page<T>(
     let mut rows = statement.query(values)?;
     while found.len() < limit {
         let Some(row) = rows.next()? else { break };
-        match read(&mut Columns::new(row)) {
+        match decode(row, 0) {
             Ok(_) if skip > 0 => skip -= 1,
             Ok(value) => found.push(value),
-            Err(cause) => tracing::warn!(cause, "cannot read a row; the list leaves it out"),
+            Err(cause) => tracing::warn!(%cause, "cannot read a row; the list leaves it out"),
         }
     }
     Ok(found)
 }
 
 pub(crate) fn journal(connection: &Connection, run: RunId, after: u64, limit: u32) -> Result<Vec<StoredEntry>, Fault> {
-    let sql = format!("SELECT {ENTRY} FROM saga_journal WHERE run = ?1 AND sequence > ?2 ORDER BY sequence");
-    page(connection, &sql, params![run.to_string(), to_i64(after)], Page::first(limit), rows::entry)
+    let sql = format!("SELECT {ENTRY} FROM saga_journal e WHERE run = ?1 AND sequence > ?2 ORDER BY sequence");
+    page(connection, &sql, params![run.to_string(), to_i64(after)], Page::first(limit))
 }
 
 /// Runs a statement once for each run, which is its only parameter.
-pub(crate) fn for_each_run<T>(
+pub(crate) fn for_each_run<T: FromColumns>(
     connection: &Connection,
     sql: &str,
     runs: &[RunId],
-    read: impl Fn(&mut Columns<'_>) -> Result<T, Unreadable>,
 ) -> Result<Vec<T>, Fault> {
     let mut found = Vec::new();
     for run in runs {
-        found.append(&mut page(connection, sql, [run.to_string()], ALL, &read)?);
+        found.append(&mut page(connection, sql, [run.to_string()], ALL)?);
     }
     Ok(found)
 }
 
 pub(crate) fn runs(connection: &Connection, runs: &[RunId]) -> Result<Vec<RunRow>, Fault> {
-    for_each_run(connection, &format!("SELECT {RUN} FROM saga_runs r WHERE r.run = ?1"), runs, rows::run)
+    for_each_run(connection, &format!("SELECT {RUN} FROM saga_runs r WHERE r.run = ?1"), runs)
 }
 
 pub(crate) fn find(connection: &Connection, tenant: &str, key: &str) -> Result<Option<RunRow>, Fault> {
     let sql = format!("SELECT {RUN} FROM saga_runs r WHERE r.tenant = ?1 AND r.key = ?2");
-    Ok(page(connection, &sql, [tenant, key], ALL, rows::run)?.pop())
+    Ok(page(connection, &sql, [tenant, key], ALL)?.pop())
 }
 
 /// The conditions for an inbox item with the deduplication ID `?2`: in the run `?1`, or in one of its earlier turns.
@@ -77,14 +72,13 @@ pub(crate) const WITH_ID: [&str; 2] = [
 pub(crate) fn item_with_id(connection: &Connection, run: RunId, id: &str) -> Result<Vec<(RunId, InboxItem)>, Fault> {
     let sql =
         WITH_ID.map(|condition| format!("SELECT run, {ITEM} FROM saga_inbox WHERE {condition}")).join(" UNION ALL ");
-    let read = |columns: &mut Columns<'_>| Ok((columns.run()?, rows::item(columns)?));
-    page(connection, &sql, params![run.to_string(), id], Page::first(1), read)
+    page(connection, &sql, params![run.to_string(), id], Page::first(1))
 }
 
 pub(crate) fn list(connection: &Connection, query: &RunQuery, paging: Page) -> Result<Vec<RunRow>, Fault> {
     let RunCondition { index, sql, values } = RunCondition::new(query);
     let sql = format!("SELECT {RUN} FROM saga_runs r {index} WHERE {sql} ORDER BY r.created DESC, r.run DESC");
-    page(connection, &sql, params_from_iter(values), paging, rows::run)
+    page(connection, &sql, params_from_iter(values), paging)
 }
 
 pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(State, u64)>, Fault> {
@@ -102,48 +96,44 @@ pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(St
     } else {
         counting(index, "")
     };
-    page(connection, &sql, params_from_iter(values), ALL, |columns| Ok((columns.state()?, columns.number()?)))
+    page(connection, &sql, params_from_iter(values), ALL)
 }
 
 /// Lists quarantined runs and runs with unreadable rows. Both come from partial indexes.
 pub(crate) fn quarantined(connection: &Connection, paging: Page) -> Result<Vec<Quarantined>, Fault> {
     let sql = format!(
-        "SELECT {RUN}, r.quarantined_as, r.run, v.owner, v.opened
+        "SELECT {RUN}, r.run, r.quarantined_as, v.owner, v.opened
          FROM saga_runs r LEFT JOIN saga_reviews v ON v.run = r.run AND v.review = {QUARANTINE_REVIEW} AND v.settled_at IS NULL
          WHERE r.rowid IN (SELECT rowid FROM saga_runs WHERE quarantined IS NOT NULL
                            UNION SELECT row FROM saga_unreadable)
          ORDER BY r.run"
     );
-    page(connection, &sql, [], paging, |columns| {
-        let readable = rows::run(columns);
-        let mut more = columns.at(RUN_COLUMNS);
-        let reason = more.reason().unwrap_or(Reason::JournalBroken);
-        let run = more.text_or_empty();
-        let owner = more.lossy_text().unwrap_or_else(|| OPERATORS.to_owned());
-        let since = more.optional_timestamp().unwrap_or_default();
-        let (fence, cause) = match readable {
+    Ok(page(connection, &sql, [], paging)?.into_iter().map(|ListedRun(run)| run).collect())
+}
+
+/// A row of [`quarantined`]. Unlike other stores, SQLite also lists an unreadable row that no claim has found yet.
+struct ListedRun(Quarantined);
+
+impl FromColumns for ListedRun {
+    const WIDTH: usize = RunRow::WIDTH + 4;
+
+    fn read(from: &mut Columns<'_>) -> Result<ListedRun, InvalidColumn> {
+        let (fence, cause) = match from.get::<RunRow>() {
             Ok(run) => (Some(run.fence).filter(|fence| *fence > 0), run.quarantined.unwrap_or_default()),
             Err(cause) => (None, unreadable_row(cause)),
         };
-        Ok(Quarantined { run, fence, owner, reason, cause, since })
-    })
+        let (run, reason) = (from.get()?, from.get().unwrap_or(Reason::JournalBroken));
+        let (owner, since) = (from.get().unwrap_or_else(|_| OPERATORS.to_owned()), from.get().ok());
+        Ok(ListedRun(Quarantined { run, fence, owner, reason, cause, since }))
+    }
 }
 
-pub(crate) fn workers(connection: &Connection, now: Timestamp) -> Result<Rows, Fault> {
+/// Returns one row for each definition of each worker that was alive after `time`.
+pub(crate) fn workers(connection: &Connection, time: Timestamp) -> Result<Vec<WorkerRow>, Fault> {
     let sql = "SELECT w.worker, w.until, w.taken_over, w.waited, d.saga, d.version, d.fingerprint
                FROM saga_workers w LEFT JOIN saga_worker_definitions d ON d.worker = w.worker
                WHERE w.until > ?1 ORDER BY w.worker, d.saga, d.version, d.fingerprint";
-    let mut live: Vec<WorkerRow> = Vec::new();
-    let mut statement = connection.prepare_cached(sql)?;
-    let mut found = statement.query([now.0])?;
-    while let Some(row) = found.next()? {
-        let columns = &mut Columns::new(row);
-        let (worker, until) = (WorkerId(columns.text_or_empty()), columns.timestamp().unwrap_or(Timestamp::LATEST));
-        let (taken_over, waited) = (columns.number().unwrap_or_default(), columns.number().unwrap_or_default());
-        let claims = ClaimFigures { taken_over, waited: Duration::from_micros(waited) };
-        live.push(WorkerRow { worker, until, definitions: Vec::from_iter(columns.definition()), claims });
-    }
-    Ok(Rows::workers(live))
+    page(connection, sql, [time.0], ALL)
 }
 
 pub(crate) fn health(connection: &Connection, now: Timestamp) -> Result<Health, Fault> {

@@ -1,119 +1,45 @@
-//! Column lists and decoders for runs, journal entries, inbox items and reviews.
-//!
-//! Damage to a column that is only displayed does not make its row unreadable.
+//! The column lists, in the order that the shared decoders expect.
 
-use crate::columns::{Columns, Unreadable};
-use saga_model::exchange::FailureReport;
-use saga_model::run::Timestamp;
-use saga_store::{InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
+/// The columns of a `RunRow`, from a table with the alias `r`. They start with those of a `LoadedRun`.
+pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.input_digest, r.owner, \
+     r.created, r.state, r.ended, r.step, r.why, r.error, r.past_pivot, r.cancel, r.length, r.inbox_last, r.fence, \
+     r.worker, r.due, r.claims, r.quarantined, r.quarantined_as, r.updated, \
+     (SELECT count(*) FROM saga_inbox i WHERE i.run = r.run AND i.taken IS NULL AND i.kind = 'signal')";
 
-/// The columns that [`run`] decodes, from a table with the alias `r`.
-pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.owner, r.state, r.step, r.why, r.error, \
-     r.past_pivot, r.cancel, r.length, r.inbox_last, \
-     (SELECT count(*) FROM saga_inbox i WHERE i.run = r.run AND i.taken IS NULL AND i.kind = 'signal'), \
-     r.fence, r.worker, r.due, r.claims, r.quarantined, r.created, r.updated";
+/// The columns of a `StoredEntry`, from a table with the alias `e`. An entry with a damaged time or call is still
+/// returned. Its body is validated later, when it is deserialized.
+pub(crate) const ENTRY: &str = "e.sequence, iif(e.at BETWEEN 0 AND 253402300799999999, e.at, 0), e.kind, \
+     iif(e.call BETWEEN 0 AND 4294967295, e.call, NULL), e.step, e.body";
 
-pub(crate) const RUN_COLUMNS: usize = 23;
+/// The columns of an `InboxItem`. An item with a damaged time is still returned.
+pub(crate) const ITEM: &str = "number, iif(at BETWEEN 0 AND 253402300799999999, at, 0), body, by, note";
 
-pub(crate) fn run(columns: &mut Columns<'_>) -> Result<RunRow, Unreadable> {
-    Ok(RunRow {
-        run: columns.run()?,
-        tenant: columns.text()?,
-        key: columns.text()?,
-        definition: columns.definition()?,
-        owner: columns.text_or_empty(),
-        state: columns.state()?,
-        step: columns.lossy_text(),
-        why: columns.lossy_text(),
-        error: columns.lossy_text(),
-        past_pivot: columns.flag()?,
-        cancel_requested: columns.optional_number()?.is_some(),
-        length: columns.number()?,
-        inbox_last: columns.number()?,
-        unconsumed_signals: columns.number()?,
-        fence: columns.number()?,
-        worker: columns.lossy_text().map(WorkerId),
-        due: columns.optional_timestamp()?,
-        claims: columns.number_u32()?,
-        quarantined: columns.lossy_text(),
-        created: columns.timestamp()?,
-        updated: columns.timestamp()?,
-    })
-}
+/// The columns of a `ReviewRow`, from a table with the alias `v`. A review with a damaged call is still returned.
+pub(crate) const REVIEW: &str = "v.run, v.review, v.saga, iif(v.call BETWEEN 0 AND 4294967295, v.call, NULL), v.step, \
+     v.reason, v.owner, v.level, v.last, v.first, v.actions, v.opened, v.requested_by, v.requested_at, v.decision, \
+     v.settled_by, v.settled_at";
 
-/// Decodes the inbox number of the accepted cancel, from the columns of [`RUN`].
-pub(crate) fn cancel(columns: &Columns<'_>) -> Result<Option<u64>, Unreadable> {
-    columns.at(12).optional_number()
-}
-
-pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
-
-/// Decodes a journal entry. Its body is validated later, when it is deserialized.
-pub(crate) fn entry(columns: &mut Columns<'_>) -> Result<StoredEntry, Unreadable> {
-    Ok(StoredEntry {
-        sequence: columns.number()?,
-        at: columns.timestamp().unwrap_or(Timestamp(0)),
-        kind: columns.text_or_empty(),
-        call: columns.call(),
-        step: columns.lossy_text(),
-        body: columns.bytes(),
-    })
-}
-
-pub(crate) const ITEM: &str = "number, at, body, by, note";
-
-/// Decodes an inbox item. Its body is validated later, when the item is consumed.
-pub(crate) fn item(columns: &mut Columns<'_>) -> Result<InboxItem, Unreadable> {
-    Ok(InboxItem {
-        number: columns.number()?,
-        at: columns.timestamp().unwrap_or(Timestamp(0)),
-        body: columns.bytes(),
-        by: columns.text_or_empty(),
-        note: columns.text_or_empty(),
-    })
-}
-
-pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, level, last, first, actions, opened, \
-     requested_by, requested_at, decision, settled_by, settled_at";
-
-pub(crate) const REVIEW_COLUMNS: usize = 17;
-
-pub(crate) fn review(columns: &mut Columns<'_>) -> Result<ReviewRow, Unreadable> {
-    Ok(ReviewRow {
-        run: columns.run()?,
-        saga: columns.text()?,
-        review: columns.number_u32()?,
-        call: columns.call(),
-        step: columns.lossy_text(),
-        reason: columns.reason()?,
-        owner: columns.text_or_empty(),
-        level: columns.number_u32()?,
-        last: FailureReport::stored(&columns.text_or_empty()),
-        first: columns.lossy_text().as_deref().map(FailureReport::stored),
-        actions: columns.lossy_text().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default(),
-        opened: columns.timestamp()?,
-        requested: columns.lossy_text().zip(columns.optional_timestamp()?),
-        settled: {
-            let (decision, by) = (columns.text_or_empty(), columns.text_or_empty());
-            columns.optional_timestamp()?.map(|at| (decision, by, at))
-        },
-    })
-}
+/// The due time and the attempts of the notice of the review `v`. Damaged values start again.
+pub(crate) const NOTICE: &str = "min(max(v.notify_at, 0), 253402300799999999), \
+     iif(v.notify_tries BETWEEN 0 AND 4294967295, v.notify_tries, 0)";
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::decode::decode;
     use rusqlite::Connection;
+    use saga_store::RunRow;
+    use saga_store::backend::columns::{FromColumns, InvalidColumn};
 
     /// Applies `change` to a valid row. Returns whether the view considers it readable, and the decoder's result.
-    fn decode_after(connection: &Connection, change: &str) -> (bool, Result<RunRow, Unreadable>) {
+    fn decode_after(connection: &Connection, change: &str) -> (bool, Result<RunRow, InvalidColumn>) {
         let insert =
             "INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, created, updated)
                       VALUES ('0198f0a2-7c1b-7d3e-8f00-0123456789ab', '', 'k', 'approval', 1, '00000000deadbeef', 'd',
                               'o', 'running', 1, 1)";
         connection.execute_batch(&format!("DELETE FROM saga_runs; {insert}; UPDATE saga_runs SET {change};")).unwrap();
         let sql = format!("SELECT {RUN}, r.rowid NOT IN (SELECT row FROM saga_unreadable) FROM saga_runs r");
-        connection.query_row(&sql, [], |row| Ok((row.get(RUN_COLUMNS)?, run(&mut Columns::new(row))))).unwrap()
+        connection.query_row(&sql, [], |row| Ok((row.get(RunRow::WIDTH)?, decode(row, 0)))).unwrap()
     }
 
     #[test]
@@ -159,13 +85,19 @@ mod tests {
     fn a_decoding_error_names_its_column() {
         let connection = crate::schema::fresh();
         for (change, message) in [
-            ("state = 'runing'", "the column state is not known: `runing`"),
-            ("created = -1", "the column created is out of range"),
-            ("due = 253402300800000000", "the column due is not a timestamp before the year 10000"),
-            ("key = CAST(x'ff' AS TEXT)", "the column key is not UTF-8 text"),
+            ("state = 'runing'", "the column state is not valid: expected the name of a state"),
+            ("created = -1", "the column created is not valid: expected microseconds from 1970 to the year 9999"),
+            ("key = CAST(x'ff' AS TEXT)", "the column key is not valid: expected UTF-8 text"),
         ] {
-            assert_eq!(decode_after(&connection, change).1.unwrap_err(), message);
+            assert_eq!(decode_after(&connection, change).1.unwrap_err().to_string(), message);
         }
+    }
+
+    #[test]
+    fn an_unknown_reason_for_a_quarantine_does_not_make_a_row_unreadable() {
+        let (_, row) =
+            decode_after(&crate::schema::fresh(), "quarantined = 'why', quarantined_as = 'of a later release'");
+        assert_eq!(row.unwrap().quarantined.as_deref(), Some("why"));
     }
 
     #[test]

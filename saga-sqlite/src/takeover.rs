@@ -5,7 +5,7 @@
 //!
 //! Lock files are created, probed and cleaned up under SQLite's write lock, so no process sees one half made.
 
-use crate::columns::Columns;
+use crate::decode::{decode, lossy};
 use crate::fault::Fault;
 use crate::file_system;
 use crate::options::Location;
@@ -114,12 +114,12 @@ impl Takeover {
                 if found.len() >= claim.limit as usize {
                     break;
                 }
-                let columns = &mut Columns::new(row).at(1);
-                let tenant = columns.text_or_empty();
-                let is_wanted = columns.definition().is_ok_and(|definition| claim.definitions.contains(&definition));
                 // `claims` counts the claims since the run's last commit.
-                if is_wanted && columns.number_u32().is_ok_and(|claims| claims <= EARLY_TAKEOVERS) {
-                    found.push(DeadLease { row: row.get(0)?, tenant });
+                if let Ok((definition, claims)) = decode::<(_, u32)>(row, 2)
+                    && claim.definitions.contains(&definition)
+                    && claims <= EARLY_TAKEOVERS
+                {
+                    found.push(DeadLease { row: row.get(0)?, tenant: lossy(row, 1) });
                 }
             }
             if !has_leases {
@@ -170,7 +170,7 @@ fn keep(locks: &Mutex<VecDeque<WorkerLock>>, lock: WorkerLock) {
 fn holders(connection: &Connection) -> Result<Vec<(String, Uuid)>, Fault> {
     let (mut next, mut last, mut found) = (connection.prepare_cached(NEXT_HOLDER)?, String::new(), Vec::new());
     // A name that is not valid UTF-8 is decoded lossily. The comparison prevents an endless loop.
-    while let Some(worker) = next.query_row([&last], |row| Ok(Columns::new(row).text_or_empty())).optional()?
+    while let Some(worker) = next.query_row([&last], |row| Ok(lossy(row, 0))).optional()?
         && worker > last
     {
         found.extend(uuid_of(&worker).map(|uuid| (worker.clone(), uuid)));

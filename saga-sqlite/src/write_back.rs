@@ -1,6 +1,6 @@
 //! Writes the changes of a [working set](saga_store::working).
 
-use crate::columns::to_i64;
+use crate::decode::to_i64;
 use crate::fault::{Fault, exactly_one};
 use crate::mutation::execute;
 use rusqlite::{Connection, ToSql, params, params_from_iter};

@@ -97,6 +97,8 @@ async fn unsafe_backups_and_restores_are_refused_and_change_nothing() {
     let message = |result: Result<(), StoreError>| result.unwrap_err().to_string();
     assert!(message(backup(path("sagas.db"), path("copy.db"))).contains("name a new one"));
     assert!(message(backup(path("none.db"), path("new.db"))).contains("no such file"));
+    std::fs::write(path("empty.db"), "").unwrap();
+    assert!(message(backup(path("empty.db"), path("new.db"))).contains("the file is empty"));
 
     let worker = WorkerId::fresh("w");
     store.enroll(&worker, Vec::new(), Duration::from_secs(15)).await.unwrap();
@@ -117,7 +119,7 @@ async fn unsafe_backups_and_restores_are_refused_and_change_nothing() {
         .collect();
     left.retain(|name| !name.ends_with("-wal") && !name.ends_with("-shm"));
     left.sort();
-    assert_eq!(left, ["copy.db", "other.db", "sagas.db", "text.db"]);
+    assert_eq!(left, ["copy.db", "empty.db", "other.db", "sagas.db", "text.db"]);
 
     // An unreadable store can be replaced.
     assert!(restore(path("copy.db"), path("text.db")).unwrap().is_some());

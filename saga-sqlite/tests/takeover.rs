@@ -158,7 +158,7 @@ async fn a_paused_process_keeps_its_lease_until_it_is_killed() {
     // Hold the write lock until the process has stopped. Otherwise it could stop inside a transaction.
     let (sql, process) = (db.sql(), paused.0.id().to_string());
     sql.execute_batch("BEGIN IMMEDIATE").unwrap();
-    assert!(Command::new("kill").args(["-STOP", &process]).status().unwrap().success());
+    assert!(Command::new("sh").args(["-c", "kill -s STOP $0", &process]).status().unwrap().success());
     tokio::time::sleep(Duration::from_millis(200)).await;
     drop(sql);
     assert_eq!(claimable(&db.path).await, 0);
@@ -209,6 +209,31 @@ async fn a_check_waits_for_the_lease_if_the_first_successor_gives_the_run_up() {
     wait_until!(db.store.run(run.id()).await.unwrap().unwrap().length > row.length);
     let why = db.store.run(run.id()).await.unwrap().unwrap().why;
     assert!(why.as_ref().is_some_and(|why| why.ends_with("may still arrive")), "{why:?}");
+}
+
+#[tokio::test]
+async fn a_dead_worker_stays_listed_until_the_lease_of_its_last_run_ends() {
+    let db = TestStore::open();
+    let killed = start_worker(&db.path);
+    in_flight(&db, "sent", false).await;
+    drop(killed);
+    // The worker claimed the run a second after its last renewal.
+    db.sql().execute("UPDATE saga_runs SET due = (SELECT until FROM saga_workers) + 1000000", []).unwrap();
+    let [taken] = &first_claim(SqliteOptions::file(&db.path)).await[..] else { panic!() };
+    let listed = db.store.workers().await.unwrap().into_iter().map(|row| (Some(row.worker), row.until));
+    assert_eq!(Vec::from_iter(listed), [(taken.lost_by.clone(), taken.due)]);
+}
+
+#[tokio::test]
+async fn a_run_that_was_claimed_three_times_without_a_commit_waits_for_its_lease() {
+    let db = TestStore::open();
+    let killed = start_worker(&db.path);
+    in_flight(&db, "sent", true).await;
+    drop(killed);
+    for (claims, taken) in [(3, 0), (2, 1)] {
+        db.sql().execute("UPDATE saga_runs SET claims = ?1", [claims]).unwrap();
+        assert_eq!(claimable(&db.path).await, taken, "after {claims} claims");
+    }
 }
 
 #[tokio::test]

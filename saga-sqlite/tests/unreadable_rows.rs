@@ -107,7 +107,7 @@ async fn writes_to_an_unreadable_row_are_refused_with_the_cause() {
     let writes = vec![Write::Post(common::signal(damaged[2])), Write::Create(new_run("bad state"))];
     for outcome in db.store.commit(writes).await.unwrap() {
         let refused = outcome.unwrap_err().to_string();
-        assert!(refused.contains("cannot be read") && refused.contains("runing"), "{refused}");
+        assert!(refused.contains("cannot be read") && refused.contains("the column state"), "{refused}");
     }
     assert!(db.store.run(damaged[2]).await.unwrap().is_none());
 }
