@@ -8,14 +8,14 @@ use crate::lease_clock::LeaseClock;
 use crate::listen_notify::Notifier;
 use crate::own_task::in_own_task;
 use crate::pooled_connection::Pool;
-use crate::rows::{Columns, Decoder};
 use crate::servers::{Servers, warnings};
 use crate::statements::{Statement, Statements};
 use crate::writer::Writer;
 use crate::{claim, grants, mutation, query, workers};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::{Backend, Job, JobOutput, Mutation, Operation, Outcome, Query, Rows};
+use saga_store::backend::{Backend, Job, JobOutput, Mutation, Operation, Outcome, Query, Responder, Rows, TypedQuery};
 use saga_store::{Claim, Claimed, Clock, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use sqlx::postgres::PgRow;
 use sqlx::{Connection, PgConnection};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -59,12 +59,12 @@ impl PgBackend {
         &self,
         text: &'static str,
         bind: impl Fn(Statement) -> Statement + Send + Sync + 'static,
-        decode: Decoder<T>,
+        decode: fn(&[PgRow]) -> Result<Vec<T>, sqlx::Error>,
     ) -> StoreFuture<'_, Vec<T>> {
         let statements = self.statements();
         Box::pin(self.pool.perform(work_of(move |connection| {
             let rows = bind(statements.query(text)).fetch_all(connection);
-            Box::pin(async move { rows.await?.iter().map(|row| Ok(decode(&mut Columns::of(row))?)).collect() })
+            Box::pin(async move { Ok(decode(&rows.await?)?) })
         })))
     }
 
@@ -74,24 +74,24 @@ impl PgBackend {
         text: &'static str,
         bind: impl Fn(Statement) -> Statement + Send + Sync + 'static,
     ) -> StoreFuture<'_, ()> {
-        let done = self.fetch(text, bind, |_| Ok(()));
+        let done = self.fetch(text, bind, |_| Ok(Vec::<()>::new()));
         Box::pin(async move { done.await.map(drop) })
     }
 
-    async fn warnings(&self) -> Result<Rows, StoreError> {
+    async fn warnings(&self, reply: Responder<String>) -> Result<Rows, StoreError> {
         let Some(found) = self.servers.warnings().await.map_err(Fault::into_store_error)? else {
-            return Ok(Rows::default());
+            return Ok(reply.none());
         };
         let statements = self.statements();
         let more = self.pool.perform(work!(connection, [statements] warnings::for_primary(connection, &statements)));
-        Ok([found, more.await?].concat().into())
+        Ok(reply.with([found, more.await?].concat()))
     }
 
-    async fn trouble(&self) -> Result<Rows, StoreError> {
+    async fn trouble(&self, reply: Responder<String>) -> Result<Rows, StoreError> {
         let (statements, schema_broken) = (self.statements(), self.writer.schema_broken.load(Ordering::Acquire));
         let missing =
             self.pool.perform(work!(connection, [statements] grants::missing(connection, &statements, schema_broken)));
-        Ok(missing.await?.into_iter().collect())
+        Ok(reply.with(missing.await?))
     }
 }
 
@@ -104,17 +104,19 @@ impl Backend for PgBackend {
     }
 
     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
-        let dedicated = match query {
-            Query::Warnings => return Box::pin(self.warnings()),
-            Query::Trouble => return Box::pin(self.trouble()),
+        let dedicated = match query.typed() {
+            TypedQuery::Warnings { reply } => return Box::pin(self.warnings(reply)),
+            TypedQuery::Trouble { reply } => return Box::pin(self.trouble(reply)),
             // After a clock jump, every worker would appear to be long gone, so report no orphans.
-            Query::Orphans { .. } if self.lease_clock.has_jumped() => return Box::pin(async { Ok(Rows::default()) }),
-            Query::Journals { .. }
-            | Query::RecentOpenRuns { .. }
-            | Query::EndedRuns(_)
-            | Query::LastEntries(_)
-            | Query::Registers { .. } => Some(&self.journals),
-            Query::Pauses | Query::OtherFingerprints(_) => Some(&self.leases),
+            TypedQuery::Orphans { reply, .. } if self.lease_clock.has_jumped() => {
+                return Box::pin(async move { Ok(reply.none()) });
+            }
+            TypedQuery::Journals { .. }
+            | TypedQuery::RecentOpenRuns { .. }
+            | TypedQuery::EndedRuns { .. }
+            | TypedQuery::LastEntries { .. }
+            | TypedQuery::Registers { .. } => Some(&self.journals),
+            TypedQuery::Pauses { .. } | TypedQuery::OtherFingerprints { .. } => Some(&self.leases),
             _ => None,
         };
         let (statements, clock, query) = (self.statements(), self.reading(), Arc::new(query));

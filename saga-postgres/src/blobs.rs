@@ -1,6 +1,7 @@
 //! The blob store, in the table `saga_blobs`. It uses the pool, so that a large write does not delay the commits of
 //! runs.
 
+use crate::decode::all;
 use crate::store::PgStore;
 use crate::timestamptz::Timestamptz;
 use saga_model::run::{RunId, Timestamp};
@@ -23,12 +24,12 @@ impl BlobStore for PgStore {
 
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
         let digest = digest.to_owned();
-        let found = self.backend().fetch(GET, move |select| select.bind(run.0).bind(&digest), |from| from.next());
+        let found = self.backend().fetch(GET, move |select| select.bind(run.0).bind(&digest), all);
         Box::pin(async move { Ok(found.await?.pop()) })
     }
 
     fn owners(&self) -> StoreFuture<'_, Vec<RunId>> {
-        self.backend().fetch(OWNERS, |select| select, |from| from.run())
+        self.backend().fetch(OWNERS, |select| select, all)
     }
 
     fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()> {

@@ -2,10 +2,10 @@
 //! `migrations/006/transactions.sql` and `migrations/008/deduplication.sql`.
 
 use crate::PgStore;
+use crate::decode::{decodable, decode};
 use crate::escape::escape;
 use crate::fault::{Fault, code};
 use crate::operators::description;
-use crate::rows::Columns;
 use crate::statements::Statements;
 use crate::timestamptz::Timestamptz;
 use crate::workers::interval;
@@ -97,15 +97,15 @@ fn store_error(error: sqlx::Error) -> StoreError {
 impl OpenTransaction for CallerTransaction<'_> {
     async fn find(&mut self, tenant: &str, key: &str) -> Result<Option<KnownRun>, StoreError> {
         let query = self.statements.query(FIND).bind(escape(tenant)).bind(escape(key));
-        let known = query.try_map(|row| Ok((Columns::of(&row).run()?, Columns::from(&row, 1).definition()?)));
+        let known = query.try_map(|row| decode(&row, 0));
         known.fetch_optional(&mut *self.connection).await.map_err(store_error)
     }
 
     async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
         let query = sqlx::query_as::<_, (Vec<String>, Vec<Vec<u8>>)>(self.statements.get(PENDING_ENTRIES)).bind(run.0);
         let Some((kinds, bodies)) = query.fetch_optional(&mut *self.connection).await.map_err(store_error)? else {
-            let stored = crate::read::journal(&self.statements, run, 0, 2).fetch(self.connection).await;
-            return stored.map_err(Fault::into_store_error)?.into_vec();
+            let stored = crate::read::journal(&self.statements, run, 0, 2).fetch_all(&mut *self.connection).await;
+            return Ok(decodable(&stored.map_err(store_error)?));
         };
         let entry =
             |(sequence, (kind, body))| StoredEntry { sequence, at: Timestamp(0), kind, call: None, step: None, body };
@@ -113,8 +113,8 @@ impl OpenTransaction for CallerTransaction<'_> {
     }
 
     async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {
-        let found = description(&self.statements, definition).fetch(self.connection).await;
-        Ok(found.map_err(Fault::into_store_error)?.into_vec()?.pop())
+        let found = description(&self.statements, definition).fetch_all(&mut *self.connection).await;
+        Ok(decodable(&found.map_err(store_error)?).pop())
     }
 
     async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {

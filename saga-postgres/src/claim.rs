@@ -4,15 +4,18 @@
 //! stay within each tenant's limit. The SQL implements the order of [`saga_store::in_turn`].
 
 use crate::claim_cursor::{Position, Scan};
+use crate::decode::decode;
 use crate::escape::{escape, unescape};
 use crate::fault::Fault;
-use crate::rows::{self, Columns, LENGTH, RUN, UNCONSUMED};
-use crate::statements::{Statement, Statements, sql};
+use crate::rows::{LENGTH, RUN, UNCONSUMED, ids};
+use crate::statements::{Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::workers::{bind_definitions, interval};
 use crate::write_back::{INSERT_REVIEW, OR_REPLACE_REVIEW, bind_review};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Claim, Claimed, WorkerId, rules};
+use saga_store::backend::columns::FromColumns;
+use saga_store::working::LoadedRun;
+use saga_store::{Claim, Claimed, RunRow, rules};
 use sqlx::postgres::PgRow;
 use sqlx::{Executor, PgConnection, Row};
 use std::sync::LazyLock;
@@ -96,15 +99,16 @@ static CLAIM: LazyLock<String> = LazyLock::new(|| {
                  SELECT * FROM ranked r WHERE r.rank <= r.room ORDER BY r.rank, r.tenant <= $9, r.tenant LIMIT $5) c
              GROUP BY c.saga, c.version, c.fingerprint, c.tenant),
          due AS MATERIALIZED (
-             SELECT c.run, c.due, c.worker FROM clock, shares s CROSS JOIN LATERAL (
-                 SELECT r.run, r.due, r.worker FROM {{schema}}.saga_runs r
+             SELECT c.* FROM clock, shares s CROSS JOIN LATERAL (
+                 SELECT r.run, r.due, r.worker, r.fence, r.claims FROM {{schema}}.saga_runs r
                  WHERE r.saga = s.saga AND r.version = s.version AND r.fingerprint = s.fingerprint AND r.tenant = s.tenant
                    AND {DUE} ORDER BY r.due, r.run LIMIT s.runs FOR UPDATE SKIP LOCKED) c),
          taken AS (
              UPDATE {{schema}}.saga_runs r
              SET fence = r.fence + 1, claims = least(r.claims + 1, 4294967295), worker = $6,
                  due = least(clock.at + $7, $8), length = {LENGTH}
-             FROM due, clock WHERE r.run = due.run RETURNING due.due AS was_due, {RUN}, {UNCONSUMED}, clock.at, due.worker AS lost_by)
+             FROM due, clock WHERE r.run = due.run
+             RETURNING {RUN}, {UNCONSUMED}, due.due AS was_due, due.worker AS lost_by, due.fence AS was_fence, due.claims AS was_claims)
          SELECT taken.*, clock.at, l.due, l.run, statement_timestamp(), clock_timestamp() FROM clock LEFT JOIN LATERAL (
              SELECT f.due, f.run FROM front f WHERE f.run NOT IN (SELECT run FROM due) ORDER BY f.due, f.run LIMIT 1) l ON true
          LEFT JOIN taken ON true
@@ -155,17 +159,10 @@ pub(crate) async fn claim(
         (Vec::with_capacity(found.len()), Scan { at: Timestamp(0), left: None, took: Duration::ZERO });
     for row in &found {
         scan = decode_scan(row)?;
-        if Columns::from(row, 1).next::<Option<Uuid>>()?.is_none() {
-            continue;
-        }
-        match decode_claimed(row) {
+        let Some(run) = decode::<Option<RunId>>(row, 0)? else { continue };
+        match decode_claimed(row, claim, scan.at) {
             Ok(run) => claimed.push(run),
-            Err(cause) => {
-                let run = Columns::from(row, 1).run()?;
-                tracing::error!(%run, %cause, "cannot read a run's row; the run is quarantined");
-                let message = rules::unreadable_row(cause);
-                quarantine_statement(statements, run, row, &message, scan.at).execute(&mut *connection).await?;
-            }
+            Err(cause) => quarantine(connection, statements, (run, row), &cause, scan.at).await?,
         }
     }
     Ok((claimed, scan))
@@ -173,22 +170,56 @@ pub(crate) async fn claim(
 
 /// Decodes the trailing columns, which describe the whole claim. They are present even if no run was claimed.
 fn decode_scan(found: &PgRow) -> Result<Scan, sqlx::Error> {
-    let more = &mut Columns::from(found, 1 + rows::RUN_COLUMNS + 3);
-    let (at, due, run) = (more.timestamp()?, more.maybe_timestamp()?, more.next::<Option<Uuid>>()?);
-    let (started, ended) = (more.timestamp()?, more.timestamp()?);
-    Ok(Scan { at, left: due.zip(run.map(RunId)), took: ended.since(started) })
+    let (at, left, started, ended): (_, _, _, Timestamp) = decode(found, RunRow::WIDTH + 4)?;
+    Ok(Scan { at, left, took: ended.since(started) })
 }
 
-fn decode_claimed(found: &PgRow) -> Result<Claimed, sqlx::Error> {
-    let from = &mut Columns::from(found, 1);
-    let (row, at, lost_by) = (rows::run_with_signals(from)?, from.timestamp()?, from.maybe_text()?.map(WorkerId));
-    Ok(Claimed { row, at, due: Columns::of(found).timestamp()?, lost_by })
+/// The statement has already written the lease, which saves a round trip. Debug builds check it against the shared rule.
+fn decode_claimed(found: &PgRow, claim: &Claim, at: Timestamp) -> Result<Claimed, sqlx::Error> {
+    let (row, due, worker, fence, claims): (RunRow, _, _, _, _) = decode(found, 0)?;
+    let written = (row.fence, row.claims, row.due);
+    let granted = claim.grant(RunRow { due, worker, fence, claims, ..row }, at);
+    debug_assert_eq!((granted.row.fence, granted.row.claims, granted.row.due), written);
+    Ok(granted)
+}
+
+/// Quarantines those of the orphans whose rows cannot be decoded. Normally a claim does that, but no worker claims an
+/// orphan.
+pub(crate) async fn quarantine_undecodable(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    orphans: &[RunId],
+    clock: Option<Timestamp>,
+) -> Result<(), Fault> {
+    if orphans.is_empty() {
+        return Ok(());
+    }
+    let select = sql!(
+        statements,
+        "SELECT coalesce($2::timestamptz, clock_timestamp()), {RUN} FROM {{schema}}.saga_runs r WHERE r.run = ANY($1)"
+    );
+    let select = select.persistent(false).bind(ids(orphans)).bind(clock.map(Timestamptz));
+    for row in &select.fetch_all(&mut *connection).await? {
+        if let Err(cause) = decode::<LoadedRun>(row, 1) {
+            let (now, run) = decode(row, 0)?;
+            quarantine(connection, statements, (run, row), &cause, now).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Quarantines a run whose row cannot be decoded, which can happen if a user has dropped a constraint. The same
 /// statement opens the run's review, or updates an open one, because a claim may run outside a transaction.
-fn quarantine_statement(statements: &Statements, run: RunId, row: &PgRow, message: &str, now: Timestamp) -> Statement {
-    let [saga, owner] = ["saga", "owner"].map(|name| row.try_get(name).map(unescape).unwrap_or_default());
+async fn quarantine(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    (run, row): (RunId, &PgRow),
+    cause: &sqlx::Error,
+    now: Timestamp,
+) -> Result<(), Fault> {
+    tracing::error!(%run, %cause, "cannot read a run's row; the run is quarantined");
+    let message = &rules::unreadable_row(cause);
+    let [saga, owner] = ["saga", "owner"].map(|name| unescape(row.try_get(name).unwrap_or_default()));
     let statement = sql!(
         statements,
         "WITH quarantined AS (
@@ -202,4 +233,7 @@ fn quarantine_statement(statements: &Statements, run: RunId, row: &PgRow, messag
     bind_review(statement, &rules::unreadable_review(run, &saga, &owner, message, now), Some((now, 0)))
         .bind(escape(&rules::cause(message)))
         .bind(Timestamptz(now.plus(rules::UNREADABLE_RETRY)))
+        .execute(connection)
+        .await?;
+    Ok(())
 }

@@ -14,8 +14,8 @@ pub(crate) fn escape(text: &str) -> Cow<'_, str> {
     }
 }
 
-pub(crate) fn unescape(text: String) -> String {
-    if text.contains(ESCAPE) { text.replace("\u{1}0", "\0").replace("\u{1}1", "\u{1}") } else { text }
+pub(crate) fn unescape(text: &str) -> Cow<'_, str> {
+    if text.contains(ESCAPE) { text.replace("\u{1}0", "\0").replace("\u{1}1", "\u{1}").into() } else { text.into() }
 }
 
 #[cfg(test)]
@@ -27,7 +27,7 @@ mod tests {
         for text in ["", "a", "\0", "a\0b", "\u{1}", "\u{1}0", "\u{1}1", "\0\u{1}0\u{1}", "\\0", "\u{1}\u{1}00\0"] {
             let escaped = escape(text);
             assert!(!escaped.contains('\0'), "{text:?}");
-            assert_eq!(unescape(escaped.into_owned()), text);
+            assert_eq!(unescape(&escaped), text);
         }
     }
 }

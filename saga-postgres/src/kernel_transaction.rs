@@ -5,7 +5,7 @@ use crate::statements::Statements;
 use crate::write_back::write_back;
 use crate::{load, mutation, query, workers};
 use saga_model::run::Timestamp;
-use saga_store::backend::{Load, Mutation, Query, Rows, Transaction};
+use saga_store::backend::{Load, Mutation, Query, Rows, Transaction, TypedLoad};
 use saga_store::working::Changes;
 use sqlx::PgConnection;
 
@@ -41,17 +41,17 @@ impl Transaction for Tx<'_> {
     }
 
     async fn load(&mut self, load: &Load) -> Result<Rows, Fault> {
-        match load {
-            Load::Runs(runs) => {
+        match load.typed() {
+            TypedLoad::Runs { runs, reply } => {
                 let (runs, now) = load::runs(self.connection, self.statements, runs, self.clock).await?;
                 self.now = Some(now);
-                Ok(runs.into())
+                Ok(reply.with(runs))
             }
-            Load::DueNotices { limit, backoff } => {
+            TypedLoad::DueNotices { limit, backoff, reply } => {
                 let now = self.now().await?;
-                Ok(load::due_notices(self.connection, self.statements, *limit, *backoff, now).await?.into())
+                Ok(reply.with(load::due_notices(self.connection, self.statements, *limit, *backoff, now).await?))
             }
-            load => load::select(self.statements, load)?.fetch(self.connection).await,
+            _ => load::select(self.statements, load)?.fetch(self.connection).await,
         }
     }
 

@@ -21,6 +21,7 @@ mod caller_transaction;
 mod claim;
 mod claim_cursor;
 mod connect;
+mod decode;
 mod dedicated_connection;
 mod escape;
 mod fast_path;

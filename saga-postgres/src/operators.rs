@@ -1,27 +1,21 @@
 //! Reads for operators: reviews, descriptions, pauses, batches, the audit log and undelivered messages.
 
+use crate::decode::decode;
 use crate::escape::escape;
 use crate::fault::Fault;
 use crate::filter::names;
-use crate::rows::{self, Columns, REVIEW, bigint, bind_page};
-use crate::select::{Select, lenient};
-use crate::statements::Statements;
+use crate::rows::{self, REVIEW, bigint, bind_page};
+use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
-use saga_model::journal::Action;
-use saga_model::run::RunId;
 use saga_store::audit::{AuditEntry, AuditFilter};
-use saga_store::{
-    BatchRow, DefinitionRow, DescriptionRow, ListedReview, MessageContent, NewBatch, Page, PausedRow, Proposal,
-    ReviewQuery, UndeliveredRow,
-};
+use saga_store::{DefinitionRow, Page, ReviewQuery};
 use sqlx::postgres::PgRow;
 use std::sync::LazyLock;
 use uuid::Uuid;
 
 static REVIEWS: LazyLock<String> = LazyLock::new(|| {
-    let columns = REVIEW.split(", ").map(|column| format!("v.{}", column.trim())).collect::<Vec<_>>().join(", ");
     format!(
-        "SELECT {columns}, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.length, a.assignee,
+        "SELECT {REVIEW}, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.length, a.assignee,
                 a.proposed_by, a.proposed_at, a.proposed_action, a.proposed_note, a.proposed
          FROM {{schema}}.saga_reviews v JOIN {{schema}}.saga_runs r ON r.run = v.run
          LEFT JOIN {{schema}}.saga_arranged a ON a.run = v.run AND a.review = v.review AND a.opened = v.opened
@@ -34,7 +28,7 @@ static REVIEWS: LazyLock<String> = LazyLock::new(|| {
     )
 });
 
-pub(crate) fn reviews(statements: &Statements, query: &ReviewQuery, page: Page) -> Select {
+pub(crate) fn reviews(statements: &Statements, query: &ReviewQuery, page: Page) -> Statement {
     let ReviewQuery { filter, access, after, .. } = query;
     let select = statements
         .query(&REVIEWS)
@@ -49,29 +43,12 @@ pub(crate) fn reviews(statements: &Statements, query: &ReviewQuery, page: Page) 
         .bind(after.map(|(opened, ..)| Timestamptz(opened)))
         .bind(after.map(|(_, run, _)| run.0))
         .bind(after.map(|(.., review)| i64::from(review)));
-    lenient(bind_page(select, page), |from| {
-        Ok(ListedReview {
-            review: rows::review(from)?.0,
-            tenant: from.text()?,
-            key: from.text()?,
-            definition: from.definition()?,
-            length: from.number()?,
-            assignee: from.maybe_text()?,
-            proposal: proposal(from)?,
-        })
-    })
+    bind_page(select, page)
 }
 
-fn proposal(from: &mut Columns<'_>) -> Result<Option<Proposal>, sqlx::Error> {
-    let (by, at, action) =
-        (from.maybe_text()?, from.maybe_timestamp()?, from.maybe_text()?.and_then(|name| Action::named(&name)));
-    let (note, body) = (from.maybe_text()?.unwrap_or_default(), from.next::<Option<Vec<u8>>>()?.unwrap_or_default());
-    Ok(by.zip(at).zip(action).map(|((by, at), action)| Proposal { by, at, action, note, body }))
-}
-
-pub(crate) fn description(statements: &Statements, definition: &DefinitionRow) -> Select {
+pub(crate) fn description(statements: &Statements, definition: &DefinitionRow) -> Statement {
     let text = "SELECT machine FROM {schema}.saga_definitions WHERE saga = $1 AND version = $2 AND fingerprint = $3";
-    lenient(rows::bind_definition(statements.query(text), definition), |from| from.text())
+    rows::bind_definition(statements.query(text), definition)
 }
 
 const DESCRIPTIONS: &str = "
@@ -80,18 +57,13 @@ const DESCRIPTIONS: &str = "
             WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND NOT r.ended)
     FROM {schema}.saga_definitions d ORDER BY d.saga, d.version, d.fingerprint";
 
-pub(crate) fn descriptions(statements: &Statements) -> Select {
-    lenient(statements.query(DESCRIPTIONS), |from| {
-        Ok(DescriptionRow { definition: from.definition()?, machine: from.text()?, open: from.number()? })
-    })
+pub(crate) fn descriptions(statements: &Statements) -> Statement {
+    statements.query(DESCRIPTIONS)
 }
 
-pub(crate) fn pauses(statements: &Statements) -> Select {
+pub(crate) fn pauses(statements: &Statements) -> Statement {
     let text = "SELECT saga, version, paused_by, at, why FROM {schema}.saga_paused ORDER BY saga, version";
-    lenient(statements.query(text), |from| {
-        let (saga, version, by, at) = (from.text()?, from.small_number()?, from.text()?, from.timestamp()?);
-        Ok(PausedRow { saga, version, by, at, why: from.text()? })
-    })
+    statements.query(text)
 }
 
 const BATCHES: &str = "
@@ -101,23 +73,8 @@ const BATCHES: &str = "
     FROM {schema}.saga_batches b WHERE $1::uuid IS NULL OR b.batch = $1
     ORDER BY b.at DESC, b.batch DESC OFFSET $2 LIMIT $3";
 
-pub(crate) fn batches(statements: &Statements, id: Option<Uuid>, page: Page) -> Select {
-    lenient(bind_page(statements.query(BATCHES).bind(id), page), batch_row)
-}
-
-fn batch_row(from: &mut Columns<'_>) -> Result<BatchRow, sqlx::Error> {
-    let (batch, what, items) = (from.next()?, from.text()?, from.next::<String>()?);
-    let items = serde_json::from_str(&items)
-        .map_err(|error| sqlx::Error::ColumnDecode { index: "items".to_owned(), source: error.into() })?;
-    Ok(BatchRow {
-        frozen: NewBatch { batch, what, items },
-        by: from.text()?,
-        at: from.timestamp()?,
-        why: from.text()?,
-        stopped: from.maybe_text()?.zip(from.maybe_timestamp()?),
-        done: from.number()?,
-        refused: from.number()?,
-    })
+pub(crate) fn batches(statements: &Statements, id: Option<Uuid>, page: Page) -> Statement {
+    bind_page(statements.query(BATCHES).bind(id), page)
 }
 
 /// The audit query in two variants: oldest first and newest first.
@@ -132,26 +89,28 @@ static AUDIT: LazyLock<[String; 2]> = LazyLock::new(|| {
     })
 });
 
-pub(crate) fn audit(statements: &Statements, filter: &AuditFilter, after: u64, limit: u32) -> Select {
-    let select = statements
+pub(crate) fn audit(statements: &Statements, filter: &AuditFilter, after: u64, limit: u32) -> Statement {
+    statements
         .query(&AUDIT[usize::from(filter.newest_first)])
         .bind(bigint(after))
         .bind(filter.run.map(|run| run.0))
         .bind(filter.batch)
         .bind(filter.actor.as_deref().map(escape))
         .bind(filter.action.as_deref().map(escape))
-        .bind(i64::from(limit));
-    Select(select, Box::new(|rows| rows.iter().map(audit_entry).collect()))
+        .bind(i64::from(limit))
 }
 
-fn audit_entry(row: &PgRow) -> Result<AuditEntry, Fault> {
-    let from = &mut Columns::of(row);
-    let (text, hash, number, actor, action) = (from.next()?, from.next()?, from.number()?, from.text()?, from.text()?);
-    let run = from.next::<Option<Uuid>>()?.map(RunId);
-    Ok(AuditEntry::from_row(text, hash, (number, &actor, &action, run, from.next()?))?)
+/// Decodes and verifies the rows of [`audit`].
+pub(crate) fn audit_entries(rows: &[PgRow]) -> Result<Vec<AuditEntry>, Fault> {
+    let entry = |row| {
+        let ((text, hash), number, actor, action, run, batch): (_, _, String, String, _, _) = decode(row, 0)?;
+        Ok(AuditEntry::from_row(text, hash, (number, &actor, &action, run, batch))?)
+    };
+    rows.iter().map(entry).collect()
 }
 
-/// The prefixes of two statements whose rows [`undelivered`] decodes: for dead letters, and for messages being retried.
+/// The prefixes of two statements, for dead letters and for messages being retried. They select an `UndeliveredRow`, and
+/// whether a relay is sending the message.
 pub(crate) const UNDELIVERED: [&str; 2] = [
     "SELECT id, key, topic, length(body)::bigint, written, attempts::bigint, error, at, holds_key, false
      FROM {schema}.saga_dead_letters WHERE true",
@@ -159,28 +118,10 @@ pub(crate) const UNDELIVERED: [&str; 2] = [
      FROM {schema}.saga_outbox WHERE error IS NOT NULL",
 ];
 
-/// Decodes a message, and whether a relay is sending it.
-pub(crate) fn undelivered(from: &mut Columns<'_>) -> Result<(UndeliveredRow, bool), sqlx::Error> {
-    let message = UndeliveredRow {
-        message: from.next()?,
-        key: from.text()?,
-        topic: from.text()?,
-        size: from.number()?,
-        written: from.timestamp()?,
-        attempts: from.small_number()?,
-        error: from.text()?,
-        dead_since: from.maybe_timestamp()?,
-        holds_key: from.next()?,
-    };
-    Ok((message, from.next()?))
-}
-
 const MESSAGE_CONTENTS: &str = "
     SELECT id, run, substr(body, 1, $2) FROM {schema}.saga_outbox WHERE id = ANY($1)
     UNION ALL SELECT id, run, substr(body, 1, $2) FROM {schema}.saga_dead_letters WHERE id = ANY($1)";
 
-pub(crate) fn message_contents(statements: &Statements, messages: &[Uuid], max_bytes: u32) -> Select {
-    let select =
-        statements.query(MESSAGE_CONTENTS).bind(messages.to_vec()).bind(i32::try_from(max_bytes).unwrap_or(i32::MAX));
-    lenient(select, |from| Ok(MessageContent::new(from.next()?, from.next::<Option<Uuid>>()?.map(RunId), from.next()?)))
+pub(crate) fn message_contents(statements: &Statements, messages: &[Uuid], max_bytes: u32) -> Statement {
+    statements.query(MESSAGE_CONTENTS).bind(messages.to_vec()).bind(i32::try_from(max_bytes).unwrap_or(i32::MAX))
 }

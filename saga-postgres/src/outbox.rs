@@ -2,10 +2,10 @@
 //!
 //! A writer locks the message's key until it commits, so the messages of a key are numbered in commit order.
 
+use crate::decode::decodable;
 use crate::escape::escape;
 use crate::fault::is_serialization_conflict;
 use crate::mutation::DELIVERED;
-use crate::rows::Columns;
 use crate::workers::interval;
 use crate::write_back::column;
 use crate::{PgStore, PgTransaction};
@@ -89,7 +89,12 @@ const NO_REASON: &str = "the relay gave no reason";
 impl Outbox for PgStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
         let (after, limit) = (escape(after).into_owned(), i64::from(limit));
-        self.backend().fetch(TAKE, move |take| take.bind(limit).bind(interval(hold)).bind(&after), message)
+        // A damaged row must not block other keys. It is read again when its lease expires.
+        self.backend().fetch(
+            TAKE,
+            move |take| take.bind(limit).bind(interval(hold)).bind(&after),
+            |rows| Ok(decodable(rows)),
+        )
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {
@@ -117,18 +122,6 @@ impl Outbox for PgStore {
     fn targets(&self) -> Targets {
         self.targets.clone()
     }
-}
-
-fn message(from: &mut Columns<'_>) -> Result<Message, sqlx::Error> {
-    Ok(Message {
-        id: from.next()?,
-        key: from.text()?,
-        number: u64::try_from(from.next::<i64>()?).unwrap_or_default(),
-        topic: from.text()?,
-        body: from.next()?,
-        attempt: u32::try_from(from.next::<i32>()?).unwrap_or_default(),
-        written: from.timestamp()?,
-    })
 }
 
 fn attempt(delivery: &Delivery) -> i32 {

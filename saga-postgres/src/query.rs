@@ -1,19 +1,20 @@
 //! The SQL for each [`Query`].
 
+use crate::claim::quarantine_undecodable;
+use crate::decode::{all, decodable};
 use crate::escape::escape;
 use crate::fault::Fault;
 use crate::filter::{ANY_STATE, ENDED, Filtered, OPEN};
 use crate::operators::{self, UNDELIVERED};
 use crate::read;
-use crate::rows::{self, Columns, ENTRY, ITEM, REVIEW, RUN, UNCONSUMED, bigint, bind_page, ids};
+use crate::rows::{ENTRY, ITEM, REVIEW, RUN, UNCONSUMED, bigint, bind_page, ids};
 use crate::select::{Select, lenient, strict};
 use crate::statements::{Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::workers::{bind_definitions, interval};
 use crate::write_back::column;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::{Query, Rows, unsupported};
-use saga_store::{OpenRuns, ScheduleRow};
+use saga_store::backend::{Query, Rows, TypedQuery, unsupported};
 use sqlx::PgConnection;
 use std::sync::LazyLock;
 
@@ -71,40 +72,41 @@ pub(crate) async fn query(
     query: &Query,
     clock: Option<Timestamp>,
 ) -> Result<Rows, Fault> {
-    match query {
-        Query::Journals { runs, limit } => read::journals(connection, statements, runs, *limit).await,
-        Query::Health => Ok(vec![read::health(connection, statements, clock).await?].into()),
+    match query.typed() {
+        TypedQuery::Health { reply } => Ok(reply.with([read::health(connection, statements, clock).await?])),
+        TypedQuery::Orphans { grace, limit, reply } => {
+            let select = statements.query(ORPHANS).bind(clock.map(Timestamptz)).bind(interval(*grace));
+            let orphans = all(&select.bind(i64::from(*limit)).fetch_all(&mut *connection).await?)?;
+            quarantine_undecodable(connection, statements, &orphans, clock).await?;
+            Ok(reply.with(orphans))
+        }
         query => select(statements, query, clock.map(Timestamptz))?.fetch(connection).await,
     }
 }
 
 /// Lookups of runs are not `persistent`: a plan cached while the table was small would keep scanning all of it.
-fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) -> Result<Select, Fault> {
-    let run_ids = |statement| strict(statement, |from| from.run());
-    let run_rows = |statement| lenient(statement, rows::run_with_signals);
+fn select(statements: &Statements, query: TypedQuery<'_>, clock: Option<Timestamptz>) -> Result<Select, Fault> {
     Ok(match query {
-        Query::RunsById(runs) => {
+        TypedQuery::RunsById { runs, reply } => {
             let select =
                 sql!(statements, "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE r.run = ANY($1)");
-            run_rows(select.persistent(false).bind(ids(runs)))
+            lenient(reply, select.persistent(false).bind(ids(runs)))
         }
-        Query::RunByKey { tenant, key } => {
+        TypedQuery::RunByKey { tenant, key, reply } => {
             let select = sql!(
                 statements,
                 "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE r.tenant = $1 AND r.key = $2"
             );
-            run_rows(select.persistent(false).bind(escape(tenant)).bind(escape(key)))
+            lenient(reply, select.persistent(false).bind(escape(tenant)).bind(escape(key)))
         }
-        Query::Runs(query, page) => run_rows(bind_page(LIST.query(statements, query), *page)),
-        Query::RunCounts(query) => lenient(COUNT.query(statements, query), |from| Ok((from.state()?, from.number()?))),
-        Query::OpenRuns { due_before } => {
+        TypedQuery::Runs { query, page, reply } => lenient(reply, bind_page(LIST.query(statements, query), *page)),
+        TypedQuery::RunCounts { query, reply } => lenient(reply, COUNT.query(statements, query)),
+        TypedQuery::OpenRuns { due_before, reply } => {
             let text = "SELECT saga, version, fingerprint, state, count(*), count(*) FILTER (WHERE due < $1)
                         FROM {schema}.saga_runs WHERE NOT ended GROUP BY saga, version, fingerprint, state";
-            lenient(statements.query(text).persistent(false).bind(Timestamptz(*due_before)), |from| {
-                Ok(OpenRuns::new(from.definition()?, from.state()?, from.number()?, from.number()?))
-            })
+            lenient(reply, statements.query(text).persistent(false).bind(Timestamptz(*due_before)))
         }
-        Query::RecentOpenRuns { saga, from, few } => {
+        TypedQuery::RecentOpenRuns { saga, from, few, reply } => {
             // `ORDER BY` and `IS TRUE` leave each scan with one usable index. Only one branch is executed.
             let select = sql!(
                 statements,
@@ -115,18 +117,18 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                  SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r
                  WHERE (SELECT count(*) FROM open) > $3 AND r.created >= $2 AND (r.saga = $1 AND NOT r.ended) IS TRUE"
             );
-            run_rows(select.bind(escape(saga)).bind(Timestamptz(*from)).bind(i64::from(*few)))
+            lenient(reply, select.bind(escape(saga)).bind(Timestamptz(*from)).bind(i64::from(*few)))
         }
-        Query::EndedRuns(runs) => {
+        TypedQuery::EndedRuns { runs, reply } => {
             let text = "SELECT a.run FROM unnest($1::uuid[]) a (run) LEFT JOIN {schema}.saga_runs r ON r.run = a.run
                         WHERE r.run IS NULL OR r.ended";
-            run_ids(statements.query(text).bind(ids(runs)))
+            strict(reply, statements.query(text).bind(ids(runs)))
         }
-        Query::RunIds(range) => {
+        TypedQuery::RunIds { range, reply } => {
             let select = statements.query("SELECT run FROM {schema}.saga_runs WHERE run BETWEEN $1 AND $2");
-            run_ids(select.persistent(false).bind(range.start().0).bind(range.end().0))
+            strict(reply, select.persistent(false).bind(range.start().0).bind(range.end().0))
         }
-        Query::RunKeys(ranges) => {
+        TypedQuery::RunKeys { ranges, reply } => {
             // `OFFSET 0` forces one index lookup for each range.
             let text = "SELECT r.* FROM unnest($1::text[], $2::text[], $3::text[]) k (tenant, first, last), LATERAL (
                             SELECT run, tenant, key, NOT ended FROM {schema}.saga_runs
@@ -136,9 +138,9 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                 .bind(column(ranges, |(tenant, _)| escape(tenant)))
                 .bind(column(ranges, |(_, keys)| escape(keys.start())))
                 .bind(column(ranges, |(_, keys)| escape(keys.end())));
-            strict(select, |from| Ok((from.run()?, from.text()?, from.text()?, from.next::<bool>()?)))
+            strict(reply, select)
         }
-        Query::OldRuns { before, after: (created, run), limit } => {
+        TypedQuery::OldRuns { before, after: (created, run), limit, reply } => {
             // `updated < $1` implies `created < $1`, but only `created` is indexed.
             let select = sql!(
                 statements,
@@ -146,35 +148,41 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                  WHERE r.ended AND r.created < $1 AND r.updated < $1 AND (r.created, r.run) > ($2, $3)
                  ORDER BY r.created, r.run LIMIT $4"
             );
-            run_rows(select.bind(Timestamptz(*before)).bind(Timestamptz(*created)).bind(run.0).bind(i64::from(*limit)))
+            lenient(
+                reply,
+                select.bind(Timestamptz(*before)).bind(Timestamptz(*created)).bind(run.0).bind(i64::from(*limit)),
+            )
         }
-        Query::Quarantined(page) => read::quarantined(statements, *page),
-        Query::Orphans { grace, limit } => {
-            run_ids(statements.query(ORPHANS).bind(clock).bind(interval(*grace)).bind(i64::from(*limit)))
-        }
-        Query::OtherFingerprints(definitions) => {
+        TypedQuery::Quarantined { page, reply } => lenient(reply, read::quarantined(statements, *page)),
+        TypedQuery::OtherFingerprints { definitions, reply } => {
             let text = "SELECT (SELECT count(*) FROM {schema}.saga_runs r
                                 WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint <> d.fingerprint AND NOT r.ended)
                         FROM unnest($1::text[], $2::bigint[], $3::text[]) WITH ORDINALITY d (saga, version, fingerprint, place)
                         ORDER BY d.place";
-            strict(bind_definitions(statements.query(text), definitions), |from| from.number())
+            strict(reply, bind_definitions(statements.query(text), definitions))
         }
-        Query::Journal { run, after, limit } => read::journal(statements, *run, *after, *limit),
-        Query::LastEntries(runs) => {
+        TypedQuery::Journal { run, after, limit, reply } => {
+            lenient(reply, read::journal(statements, *run, *after, *limit))
+        }
+        TypedQuery::Journals { runs, limit, reply } => {
+            let (select, runs) = (read::journals(statements, runs, *limit), runs.to_vec());
+            Select(select, Box::new(move |entries| Ok(reply.grouped(&runs, decodable(entries)))))
+        }
+        TypedQuery::LastEntries { runs, reply } => {
             let select = sql!(
                 statements,
                 "SELECT r.run, e.*, r.error FROM {{schema}}.saga_runs r, LATERAL (
                      SELECT {ENTRY} FROM {{schema}}.saga_journal WHERE run = r.run AND sequence = r.length OFFSET 0) e
                  WHERE r.run = ANY($1)"
             );
-            lenient(select.bind(ids(runs)), |from| Ok((from.run()?, rows::entry(from)?, from.maybe_text()?)))
+            lenient(reply, select.bind(ids(runs)))
         }
-        Query::EntriesOfKind { runs, kind } => {
+        TypedQuery::EntriesOfKind { runs, kind, reply } => {
             let select =
                 sql!(statements, "SELECT run, {ENTRY} FROM {{schema}}.saga_journal WHERE run = ANY($1) AND kind = $2");
-            strict(select.bind(ids(runs)).bind(*kind), |from| Ok((from.run()?, rows::entry(from)?)))
+            strict(reply, select.bind(ids(runs)).bind(kind))
         }
-        Query::BlobUses(owners) => {
+        TypedQuery::BlobUses { owners, reply } => {
             // The GIN index holds each body's quoted strings, which include the IDs of the runs that own the blobs.
             let select = sql!(
                 statements,
@@ -182,16 +190,16 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                  WHERE kind = 'uses_blobs' AND string_to_array(encode(body, 'escape'), '\"') && $1::text[]
                      AND (SELECT NOT r.ended FROM {{schema}}.saga_runs r WHERE r.run = e.run)"
             );
-            strict(select.bind(column(owners, RunId::to_string)), rows::entry)
+            strict(reply, select.bind(column(owners, RunId::to_string)))
         }
-        Query::Inbox { run, after, limit } => {
+        TypedQuery::Inbox { run, after, limit, reply } => {
             let select = sql!(
                 statements,
                 "SELECT {ITEM} FROM {{schema}}.saga_inbox WHERE run = $1 AND number > $2 AND taken IS NULL ORDER BY number LIMIT $3"
             );
-            lenient(select.bind(run.0).bind(bigint(*after)).bind(i64::from(*limit)), rows::item)
+            lenient(reply, select.bind(run.0).bind(bigint(*after)).bind(i64::from(*limit)))
         }
-        Query::DeduplicatedItem { run, id } => {
+        TypedQuery::DeduplicatedItem { run, id, reply } => {
             let select = sql!(
                 statements,
                 "SELECT run, {ITEM} FROM {{schema}}.saga_inbox WHERE run = $1 AND once = $2
@@ -199,74 +207,73 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                  SELECT run, {ITEM} FROM {{schema}}.saga_inbox
                  WHERE turn_of = (SELECT r.tenant || chr(10) || r.key FROM {{schema}}.saga_runs r WHERE r.run = $1) AND once = $2"
             );
-            strict(select.bind(run.0).bind(escape(id)), |from| Ok((from.run()?, rows::item(from)?)))
+            strict(reply, select.bind(run.0).bind(escape(id)))
         }
-        Query::RememberedItems(runs) => {
+        TypedQuery::RememberedItems { runs, reply } => {
             let text = "SELECT run, taken FROM {schema}.saga_inbox WHERE run = ANY($1) AND turn_of IS NOT NULL AND taken IS NOT NULL";
-            strict(statements.query(text).bind(ids(runs)), |from| Ok((from.run()?, from.timestamp()?)))
+            strict(reply, statements.query(text).bind(ids(runs)))
         }
-        Query::Reviews { only_open, page } => {
+        TypedQuery::Reviews { only_open, page, reply } => {
             let select = sql!(
                 statements,
-                "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE settled_at IS NULL OR NOT $1
+                "SELECT {REVIEW} FROM {{schema}}.saga_reviews v WHERE settled_at IS NULL OR NOT $1
                  ORDER BY opened, run, review OFFSET $2 LIMIT $3"
             );
-            lenient(bind_page(select.bind(*only_open), *page), |from| Ok(rows::review(from)?.0))
+            lenient(reply, bind_page(select.bind(*only_open), *page))
         }
-        Query::ListedReviews(query, page) => operators::reviews(statements, query, *page),
-        Query::OpenReviews(runs) => {
+        TypedQuery::ListedReviews { query, page, reply } => {
+            lenient(reply, operators::reviews(statements, query, *page))
+        }
+        TypedQuery::OpenReviews { runs, reply } => {
             let select = sql!(
                 statements,
-                "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE run = ANY($1) AND settled_at IS NULL"
+                "SELECT {REVIEW}, notify_at, notify_tries FROM {{schema}}.saga_reviews v WHERE run = ANY($1) AND settled_at IS NULL"
             );
-            strict(select.bind(ids(runs)), rows::open_review)
+            strict(reply, select.bind(ids(runs)))
         }
-        Query::HasDueNotices => {
+        TypedQuery::HasDueNotices { reply } => {
             let text = "SELECT coalesce(min(notify_at) <= coalesce($1, now()), false) FROM {schema}.saga_reviews";
-            strict(statements.query(text).bind(clock), |from| from.next::<bool>())
+            strict(reply, statements.query(text).bind(clock))
         }
-        Query::Workers { grace } => read::workers(statements, clock, *grace),
-        Query::Description(definition) => operators::description(statements, definition),
-        Query::Descriptions => operators::descriptions(statements),
-        Query::Pauses => operators::pauses(statements),
-        Query::Batches { id, page } => operators::batches(statements, *id, *page),
-        Query::Audit { filter, after, limit } => operators::audit(statements, filter, *after, *limit),
-        Query::UndeliveredMessages(page) => {
+        TypedQuery::Workers { grace, reply } => {
+            Select(read::workers(statements, clock, *grace), Box::new(move |rows| Ok(reply.merged(all(rows)?))))
+        }
+        TypedQuery::Description { definition, reply } => lenient(reply, operators::description(statements, definition)),
+        TypedQuery::Descriptions { reply } => lenient(reply, operators::descriptions(statements)),
+        TypedQuery::Pauses { reply } => lenient(reply, operators::pauses(statements)),
+        TypedQuery::Batches { id, page, reply } => lenient(reply, operators::batches(statements, *id, *page)),
+        TypedQuery::Audit { filter, after, limit, reply } => {
+            let select = operators::audit(statements, filter, *after, *limit);
+            Select(select, Box::new(move |rows| Ok(reply.with(operators::audit_entries(rows)?))))
+        }
+        TypedQuery::UndeliveredMessages { page, reply } => {
             let select = sql!(
                 statements,
                 "{} ORDER BY at NULLS LAST, written, id OFFSET $1 LIMIT $2",
                 UNDELIVERED.join(" UNION ALL ")
             );
-            strict(bind_page(select, *page), |from| Ok(operators::undelivered(from)?.0))
+            strict(reply, bind_page(select, *page))
         }
-        Query::UndeliveredMessage(id) => {
+        TypedQuery::UndeliveredMessage { id, reply } => {
             let select = sql!(statements, "{} AND id = $1 UNION ALL {} AND id = $1", UNDELIVERED[0], UNDELIVERED[1]);
-            strict(select.bind(*id), |from| Ok(operators::undelivered(from)?.0))
+            strict(reply, select.bind(*id))
         }
-        Query::MessageContents { messages, max_bytes } => operators::message_contents(statements, messages, *max_bytes),
-        Query::Schedules { from, limit } => {
+        TypedQuery::MessageContents { messages, max_bytes, reply } => {
+            lenient(reply, operators::message_contents(statements, messages, *max_bytes))
+        }
+        TypedQuery::Schedules { from, limit, reply } => {
             let text = "SELECT * FROM {schema}.saga_schedules WHERE name >= $1 ORDER BY name LIMIT $2";
-            strict(statements.query(text).bind(escape(from)).bind(i64::from(*limit)), schedule)
+            strict(reply, statements.query(text).bind(escape(from)).bind(i64::from(*limit)))
         }
-        Query::DueSchedules { sagas, at, limit } => {
+        TypedQuery::DueSchedules { sagas, at, limit, reply } => {
             let sagas = sagas.as_ref().map(|sagas| column(sagas, |saga| escape(saga)));
-            strict(statements.query(DUE_SCHEDULES).bind(sagas).bind(Timestamptz(*at)).bind(i64::from(*limit)), schedule)
+            strict(reply, statements.query(DUE_SCHEDULES).bind(sagas).bind(Timestamptz(*at)).bind(i64::from(*limit)))
         }
-        Query::Registers { from, limit } => {
+        TypedQuery::Registers { from, limit, reply } => {
             let text = "SELECT name, value FROM {schema}.saga_registers WHERE name >= $1 ORDER BY name LIMIT $2";
             let select = statements.query(text).bind(escape(from)).bind(i64::from(*limit));
-            strict(select, |from| Ok((from.text()?, from.text()?)))
+            strict(reply, select)
         }
-        other => return Err(unsupported(other).into()),
-    })
-}
-
-fn schedule(from: &mut Columns<'_>) -> Result<ScheduleRow, sqlx::Error> {
-    Ok(ScheduleRow {
-        name: from.text()?,
-        saga: from.text()?,
-        due: from.maybe_timestamp()?,
-        waits_for: from.next::<Option<_>>()?.map(RunId),
-        plan: from.next()?,
+        other => return Err(unsupported(&other).into()),
     })
 }

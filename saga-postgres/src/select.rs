@@ -1,9 +1,10 @@
 //! A statement together with the decoder for its result.
 
+use crate::decode::{all, decodable};
 use crate::fault::Fault;
-use crate::rows::{Columns, Decoder};
 use crate::statements::Statement;
-use saga_store::backend::Rows;
+use saga_store::backend::columns::FromColumns;
+use saga_store::backend::{Responder, Rows};
 use sqlx::PgConnection;
 use sqlx::postgres::PgRow;
 
@@ -20,17 +21,11 @@ impl Select {
 }
 
 /// Fails on a row that cannot be decoded.
-pub(crate) fn strict<T: Send + 'static>(statement: Statement, decode: Decoder<T>) -> Select {
-    Select(statement, Box::new(move |rows| rows.iter().map(|row| Ok(decode(&mut Columns::of(row))?)).collect()))
+pub(crate) fn strict<T: FromColumns + Send + 'static>(reply: Responder<T>, statement: Statement) -> Select {
+    Select(statement, Box::new(move |rows| Ok(reply.with(all(rows)?))))
 }
 
 /// Logs and skips a row that cannot be decoded.
-pub(crate) fn lenient<T: Send + 'static>(statement: Statement, decode: Decoder<T>) -> Select {
-    Select(statement, Box::new(move |rows| Ok(decodable(rows, decode).collect())))
-}
-
-/// Decodes rows, and logs and skips those that fail.
-pub(crate) fn decodable<T>(rows: &[PgRow], decode: Decoder<T>) -> impl Iterator<Item = T> {
-    let log = |cause: &sqlx::Error| tracing::warn!(%cause, "skipping a row that cannot be decoded");
-    rows.iter().filter_map(move |row| decode(&mut Columns::of(row)).inspect_err(log).ok())
+pub(crate) fn lenient<T: FromColumns + Send + 'static>(reply: Responder<T>, statement: Statement) -> Select {
+    Select(statement, Box::new(move |rows| Ok(reply.with(decodable(rows)))))
 }

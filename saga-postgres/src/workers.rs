@@ -1,8 +1,8 @@
 //! Workers: enrollment and lease renewal. Claims are in [`crate::claim`].
 
+use crate::decode::all;
 use crate::escape::escape;
 use crate::fault::Fault;
-use crate::rows::Columns;
 use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
 use crate::write_back::column;
@@ -51,12 +51,7 @@ pub(crate) async fn renew(
     clock: Option<Timestamp>,
 ) -> Result<Vec<Lease>, Fault> {
     bind_lease(statements.query(RENEW_WORKER), worker, clock, lease).execute(&mut *connection).await?;
-    let mut held = Vec::new();
-    for row in &bind_lease(statements.query(RENEW_RUNS), worker, clock, lease).fetch_all(connection).await? {
-        let from = &mut Columns::of(row);
-        held.push(Lease { run: from.run()?, fence: from.number()?, inbox_last: from.number()? });
-    }
-    Ok(held)
+    Ok(all(&bind_lease(statements.query(RENEW_RUNS), worker, clock, lease).fetch_all(connection).await?)?)
 }
 
 const FORGET_WORKERS: &str = "

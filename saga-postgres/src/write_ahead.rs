@@ -9,11 +9,12 @@
 //! serialization failures.
 
 use crate::backend::PgBackend;
+use crate::decode::decode;
 use crate::dedicated_connection::{BEGIN, work};
 use crate::escape::escape;
 use crate::fault::{Fault, check_row_count};
 use crate::load::run_with_length;
-use crate::rows::{Columns, LENGTH, RUN, bigint};
+use crate::rows::{LENGTH, RUN, bigint};
 use crate::statements::{Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::write_back::column;
@@ -81,12 +82,11 @@ async fn check(backend: &PgBackend, append: &Append) -> Result<Result<Timestamp,
     let (statements, run) = (backend.statements(), append.run);
     let select = work!(connection, [statements] sql!(
         statements,
-        "SELECT {RUN}, r.input_digest, r.quarantined_as, {LENGTH}, clock_timestamp() FROM {{schema}}.saga_runs r WHERE r.run = $1"
+        "SELECT clock_timestamp(), {RUN}, {LENGTH} FROM {{schema}}.saga_runs r WHERE r.run = $1"
     ).bind(run.0).fetch_optional(connection));
     let found = backend.journals.lock().await.perform(select).await.map_err(Fault::into_store_error)?;
     let Some(row) = found else { return Ok(Err(Refused::NoSuchRun(run))) };
-    let from = &mut Columns::of(&row);
-    let (loaded, now) = (run_with_length(from)?, from.timestamp()?);
+    let (now, loaded) = (decode(&row, 0)?, run_with_length(&row, 1)?);
     Ok(loaded.standing().append(append).map(|()| rules::stamp(backend.reading().unwrap_or(now), loaded.row.updated)))
 }
 

@@ -1,8 +1,9 @@
 //! Stores the changes of a [working set](saga_store::working), in one statement. Only reviews need their own.
 
+use crate::decode::decode;
 use crate::escape::escape;
 use crate::fault::{Fault, check_row_count};
-use crate::rows::{Columns, bigint};
+use crate::rows::bigint;
 use crate::statements::{Statement, Statements, sql};
 use crate::timestamptz::Timestamptz;
 use saga_model::run::{RunId, Timestamp};
@@ -100,9 +101,8 @@ pub(crate) async fn write_back(
         let statement = bind_any(statement, &entries, bind_entries);
         let statement = bind_any(statement, &items, bind_items);
         let row = bind_any(statement, &taken, bind_taken).fetch_one(&mut *connection).await?;
-        let written = &mut Columns::of(&row);
-        for expected in counts.into_iter().filter(|count| *count > 0) {
-            check_row_count(expected, written.number()?)?;
+        for (column, expected) in counts.into_iter().filter(|count| *count > 0).enumerate() {
+            check_row_count(expected, decode(&row, column)?)?;
         }
     }
     for (review, notice) in &reviews {

@@ -107,11 +107,26 @@ async fn undecodable_row_does_not_block_claims_of_other_runs() {
     let quarantined = store.quarantined(Page::first(9)).await.unwrap();
     assert_eq!(quarantined.len(), 1);
     assert_eq!(quarantined[0].reason, Reason::JournalBroken);
-    assert!(quarantined[0].cause.contains("year 10000"), "{}", quarantined[0].cause);
+    assert!(quarantined[0].cause.contains("the column created is not valid"), "{}", quarantined[0].cause);
     let listed = store.list(saga_core::store::RunFilter::default(), Page::first(9)).await.unwrap();
     assert_eq!(listed.len(), 2);
     run_sql(&url, "UPDATE saga.saga_runs SET created = updated, due = updated WHERE key = 'order-1'").await;
     assert_eq!(claim(&store, "w1", 9).await.unwrap().len(), 1, "it is claimed again once it is repaired");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn undecodable_row_whose_saga_no_worker_has_gets_a_review() {
+    let cluster = Cluster::start().unwrap();
+    let store = PgStore::open(&cluster.url()).await.unwrap();
+    for key in ["damaged", "intact"] {
+        commit_one(&store, Write::Create(NewRun { claim: None, ..new_run(key) })).await;
+    }
+    run_sql(&cluster.url(), "ALTER TABLE saga.saga_runs DROP CONSTRAINT saga_runs_check").await;
+    run_sql(&cluster.url(), "UPDATE saga.saga_runs SET created = 'infinity' WHERE key = 'damaged'").await;
+    store.sweep(Duration::ZERO, 9).await.unwrap();
+    let notices = store.notices(Duration::ZERO, 9).await.unwrap();
+    let broken = notices.iter().filter(|notice| notice.reason == Reason::JournalBroken).count();
+    assert_eq!((notices.len(), broken), (2, 1), "{notices:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,7 +1,8 @@
 //! Resolves fast-path writes whose response was lost.
 
+use crate::decode::decode;
 use crate::fault::Fault;
-use crate::rows::{Columns, bigint};
+use crate::rows::bigint;
 use crate::statements::Statements;
 use saga_model::run::RunId;
 use saga_store::backend::Outcome;
@@ -61,13 +62,13 @@ pub(crate) async fn earlier_result(
         // The retry finds the run's own key in use, or its own register.
         (Write::Create(new), _) => {
             let row = sqlx::query(statements.get(CREATED)).bind(new.run.0).fetch_optional(connection).await?;
-            Ok(row.map(|row| Columns::of(&row).timestamp()).transpose()?.map(|at| Written::Created { at }))
+            Ok(row.map(|row| decode(&row, 0)).transpose()?.map(|at| Written::Created { at }))
         }
         (Write::Append(append), Err(_)) => {
             let length = append.length.saturating_add(append.entries.len() as u64);
             let query =
                 sqlx::query(statements.get(WRITTEN)).bind(append.run.0).bind(bigint(append.fence)).bind(bigint(length));
-            let at = query.fetch_optional(connection).await?.map(|row| Columns::of(&row).timestamp()).transpose()?;
+            let at = query.fetch_optional(connection).await?.map(|row| decode(&row, 0)).transpose()?;
             Ok(at.map(|at| Written::Appended { at, told: Vec::new() }))
         }
         _ => Ok(None),

@@ -3,9 +3,10 @@
 //! The server initializes every part of a statement on each execution. The statement therefore includes only the parts
 //! that its writes need, and takes a single write as scalars instead of arrays.
 
+use crate::decode::decode;
 use crate::escape::escape;
 use crate::fault::Fault;
-use crate::rows::{Columns, bigint};
+use crate::rows::{USED_PREFIX, bigint};
 use crate::statements::Statements;
 use crate::timestamptz::Timestamptz;
 use crate::workers::interval;
@@ -53,11 +54,7 @@ const CREATE: &str = "
     RETURNING run, length AS entries";
 
 /// Skips the new runs whose register is a prefix of an existing one's name.
-const IF_FREE: &str = r#"
-    WHERE n.run <> ALL(ARRAY(
-        SELECT w.run FROM wanted w, LATERAL (
-            SELECT name FROM {schema}.saga_registers WHERE name >= w.name COLLATE "C" ORDER BY name LIMIT 1) g
-        WHERE starts_with(g.name, w.name)))"#;
+const IF_FREE: &str = " WHERE n.run <> ALL(ARRAY(SELECT w.run FROM wanted w, {used_prefix}))";
 
 /// If another transaction has added the same register meanwhile, the statement fails, and the kernel takes over.
 const ADD_REGISTERS: &str = "
@@ -139,6 +136,7 @@ fn text(appends: usize, new: usize, [takes, adds, deletes]: [bool; 3]) -> String
     let journal = take + &delete + add + &with_rows(JOURNAL, ENTRY, 2);
     let journal = journal.replace("{accepted}", accepted).replace("{runs}", runs).replace("{entries}", entries);
     let text = format!("WITH {wanted} {done}, {journal}").replace("{if_free}", if_free).replace("{now}", NOW);
+    let text = text.replace("{used_prefix}", USED_PREFIX);
     // Shorter is faster: sqlx hashes the text on each use.
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -192,8 +190,7 @@ pub(super) async fn execute(
         .bind(column(&entries, |(.., entry)| entry.body.as_slice()));
     // The server sends the row before it commits, so use `fetch_all`, which waits for the commit.
     let Some(row) = query.fetch_all(connection).await?.pop() else { return Ok(None) };
-    let from = &mut Columns::of(&row);
-    Ok(from.next::<Option<Vec<Uuid>>>()?.zip(Some(from.timestamp()?)))
+    Ok(sqlx::Row::try_get::<Option<Vec<Uuid>>, _>(&row, 0)?.zip(Some(decode(&row, 1)?)))
 }
 
 fn bind_registers<'q>(query: Query<'q>, registers: &'q [Register<'_>]) -> Query<'q> {
