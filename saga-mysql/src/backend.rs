@@ -3,7 +3,7 @@
 use crate::connection::{Fault, LOCK_BACKOFF, Lane, Sessions, work};
 use crate::statements::{self, Tx, claim, workers};
 use crate::{schema, server};
-use saga_core::store::backend::{Backend, Job, JobOutput, Mutation, Query, Rows, Transaction};
+use saga_core::store::backend::{Backend, Job, JobOutput, Mutation, Query, Rows, Transaction, TypedQuery};
 use saga_core::store::{
     Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, SystemClock, WorkerId,
 };
@@ -57,34 +57,44 @@ impl MySqlBackend {
     }
 
     async fn read(&self, query: Query) -> Result<Rows, Fault> {
-        let lane = match query {
-            Query::Trouble => {
+        let lane = match query.typed() {
+            TypedQuery::Trouble { reply } => {
                 let missing = self.sessions.run(Lane::Lookups, work!(pipeline, [] schema::problem(pipeline).await));
                 let problem = missing.await?.or_else(|| self.schema_error().clone());
-                return Ok(Rows::from_iter(problem.map(|problem| format!("runs wait until this is fixed: {problem}"))));
+                return Ok(reply.with(problem.map(|problem| format!("runs wait until this is fixed: {problem}"))));
             }
-            Query::Warnings => {
+            TypedQuery::Warnings { reply } => {
                 let storage = self.storage;
                 let warnings = work!(pipeline, [] {
                     let settings = server::Settings::read(pipeline).await?;
                     let index = Vec::from_iter(schema::missing_index(pipeline).await?);
                     Ok([settings.problems(storage), settings.warnings(storage), index].concat())
                 });
-                return Ok(self.sessions.run(Lane::Searches, warnings).await?.into());
+                return Ok(reply.with(self.sessions.run(Lane::Searches, warnings).await?));
             }
-            Query::Pauses => Lane::Leases,
+            TypedQuery::Orphans { grace, limit, reply } => return Ok(reply.with(self.orphans(*grace, *limit).await?)),
+            TypedQuery::Pauses { .. } => Lane::Leases,
             _ if query.is_search() => Lane::Searches,
             _ => Lane::Lookups,
         };
         let (time, is_proof, query) = (&self.time, proves_a_commit(&query), Arc::new(query));
-        let read = work!(pipeline, [time, query] {
-            let mut now = time.injected();
-            if let Query::Orphans { grace, .. } = *query {
-                now = Some(time.without_jump(statements::now(pipeline, now).await?, grace));
-            }
-            Tx::new(pipeline, now).query(&query).await
-        });
+        let read = work!(pipeline, [time, query] Tx::new(pipeline, time.injected()).query(&query).await);
         if is_proof { self.sessions.read_confirmed(lane, read).await } else { self.sessions.run(lane, read).await }
+    }
+
+    async fn orphans(&self, grace: Duration, limit: u32) -> Result<Vec<RunId>, Fault> {
+        let time = &self.time;
+        let find = work!(pipeline, [time] {
+            let now = statements::now(pipeline, time.injected()).await?;
+            Ok((statements::orphans(pipeline, time.without_jump(now, grace).minus(grace), limit).await?, now))
+        });
+        let (orphans, now) = self.sessions.run(Lane::Lookups, find).await?;
+        if !orphans.is_empty() {
+            let orphans = &orphans;
+            let quarantine = work!(pipeline, [orphans] claim::quarantine_undecodable(pipeline, &orphans, now).await);
+            self.sessions.transact(Lane::Claims, quarantine).await?;
+        }
+        Ok(orphans)
     }
 
     async fn claim_due(&self, claim: Arc<Claim>) -> Result<Vec<Claimed>, Fault> {

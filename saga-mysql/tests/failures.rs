@@ -111,3 +111,16 @@ async fn a_damaged_row_is_quarantined_and_hides_no_other_run() {
     let notices = store.notices(Duration::ZERO, 9).await.unwrap();
     assert_eq!((quarantined.len(), notices.len()), (damages.len(), damages.len()));
 }
+
+#[tokio::test]
+async fn a_damaged_row_whose_saga_no_worker_has_gets_a_review() {
+    let (server, store) = start().await;
+    create(&store, new_run("damaged")).await;
+    execute(&server.url(), "UPDATE saga_runs SET state = 'lost'").await;
+    store.sweep(Duration::ZERO, 9).await.unwrap();
+    let notices = store.notices(Duration::ZERO, 9).await.unwrap();
+    assert!(
+        matches!(&notices[..], [notice] if notice.reason == saga_core::journal::Reason::JournalBroken),
+        "{notices:?}"
+    );
+}

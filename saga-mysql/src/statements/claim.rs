@@ -114,6 +114,23 @@ impl DueRuns for Due<'_, '_> {
     }
 }
 
+/// Quarantines those of the orphans whose rows cannot be decoded. Normally a claim does that, but no worker claims an
+/// orphan.
+pub(crate) async fn quarantine_undecodable(
+    pipeline: &mut Pipeline<'_>,
+    orphans: &[RunId],
+    now: Timestamp,
+) -> Result<(), Fault> {
+    let select = sql!("{RUNS} FORCE INDEX (PRIMARY) WHERE run IN (?) FOR UPDATE SKIP LOCKED", list(orphans));
+    let rows = pipeline.fetch(select).await?;
+    for (run, row) in all(&rows)?.into_iter().zip(&rows) {
+        if let Err(cause) = RunRow::from_row(row) {
+            quarantine(pipeline, run, &unreadable_row(cause), now).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Quarantines a run whose row cannot be decoded. An open review keeps its age and its owner.
 async fn quarantine(pipeline: &mut Pipeline<'_>, run: RunId, cause: &str, now: Timestamp) -> Result<(), Fault> {
     tracing::error!(%run, cause, "cannot read a run's row; the run is quarantined");

@@ -5,13 +5,8 @@ use super::messages::UNDELIVERED;
 use super::select::{ENTRY, RUNS, Select, items_with_id, lenient, strict};
 use super::workers;
 use crate::connection::{Fault, Pipeline, Sql, all, decodable, list, sql};
-use saga_core::decide::State;
-use saga_core::store::audit::AuditEntry;
-use saga_core::store::backend::{OpenReview, Query, Rows, unsupported};
-use saga_core::store::{
-    BatchRow, DefinitionRow, DescriptionRow, Health, InboxItem, ListedReview, MessageContent, OpenRuns, Page,
-    PausedRow, Quarantined, ReviewRow, RunRow, ScheduleRow, StoredEntry, UndeliveredRow, rules,
-};
+use saga_core::store::backend::{Query, Rows, TypedQuery, unsupported};
+use saga_core::store::{DefinitionRow, Health, Page, rules};
 use saga_core::{RunId, Timestamp};
 use std::collections::HashSet;
 
@@ -21,17 +16,17 @@ const OPEN: &str = "FROM saga_runs r FORCE INDEX (by_due) WHERE ended = 0";
 const ITEM: &str = "i.number, i.at, i.body, i.sent_by, i.note";
 
 pub(super) async fn run(pipeline: &mut Pipeline<'_>, query: &Query, now: Timestamp) -> Result<Rows, Fault> {
-    Ok(match query {
-        Query::Workers { grace } => Rows::workers(workers::live_after(pipeline, now.minus(*grace)).await?),
-        Query::Orphans { grace, limit } => orphans(pipeline, now.minus(*grace), *limit).await?.into(),
-        Query::Health => vec![health(pipeline, now).await?].into(),
-        Query::RecentOpenRuns { saga, from, few } => {
+    Ok(match query.typed() {
+        TypedQuery::Workers { grace, reply } => reply.merged(workers::live_after(pipeline, now.minus(*grace)).await?),
+        TypedQuery::Orphans { grace, limit, reply } => reply.with(orphans(pipeline, now.minus(*grace), *limit).await?),
+        TypedQuery::Health { reply } => reply.with([health(pipeline, now).await?]),
+        TypedQuery::RecentOpenRuns { saga, from, few, reply } => {
             let more = pipeline.fetch(sql!("SELECT 1 {OPEN} AND saga = ? LIMIT 1 OFFSET ?", saga, few)).await?;
             let index = if more.is_empty() { "by_due" } else { "by_age" };
             let sql = sql!("{RUNS} FORCE INDEX ({index}) WHERE ended = 0 AND saga = ? AND created >= ?", saga, from);
-            lenient::<RunRow>(sql).fetch(pipeline).await?
+            lenient(reply, sql).fetch(pipeline).await?
         }
-        query => statements(query, now)?.fetch(pipeline).await?,
+        _ => statements(query, now)?.fetch(pipeline).await?,
     })
 }
 
@@ -41,43 +36,46 @@ fn paged(sql: Sql, page: &Page) -> Sql {
 }
 
 fn statements(query: &Query, now: Timestamp) -> Result<Select, Fault> {
-    Ok(match query {
-        Query::RunsById(runs) => lenient::<RunRow>(sql!("{RUNS} WHERE run IN (?)", list(runs))),
-        Query::RunByKey { tenant, key } => {
-            lenient::<RunRow>(sql!("{RUNS} WHERE tenant = ? AND run_key = ?", tenant, key))
+    Ok(match query.typed() {
+        TypedQuery::RunsById { runs, reply } => lenient(reply, sql!("{RUNS} WHERE run IN (?)", list(runs))),
+        TypedQuery::RunByKey { tenant, key, reply } => {
+            lenient(reply, sql!("{RUNS} WHERE tenant = ? AND run_key = ?", tenant, key))
         }
-        Query::Runs(query, page) => {
-            lenient::<RunRow>(paged(sql!("{RUNS} ? ORDER BY r.created DESC, r.run DESC", filter::runs(query)), page))
+        TypedQuery::Runs { query, page, reply } => {
+            lenient(reply, paged(sql!("{RUNS} ? ORDER BY r.created DESC, r.run DESC", filter::runs(query)), page))
         }
-        Query::RunCounts(query) => {
+        TypedQuery::RunCounts { query, reply } => {
             let sql = sql!("SELECT r.state, COUNT(*) FROM saga_runs r ? GROUP BY r.state", filter::runs(query));
-            lenient::<(State, u64)>(sql)
+            lenient(reply, sql)
         }
-        Query::OpenRuns { due_before } => {
+        TypedQuery::OpenRuns { due_before, reply } => {
             const GROUP: &str = "saga, version, fingerprint, state";
             let sql = sql!("SELECT {GROUP}, COUNT(*), COUNT(IF(due < ?, 1, NULL)) {OPEN} GROUP BY {GROUP}", due_before);
-            lenient::<OpenRuns>(sql)
+            lenient(reply, sql)
         }
-        Query::EndedRuns(runs) => {
+        TypedQuery::EndedRuns { runs, reply } => {
             let sql =
                 sql!("SELECT run FROM saga_runs FORCE INDEX (PRIMARY) WHERE run IN (?) AND NOT ended", list(runs));
-            let runs = runs.clone();
-            let others = move |open: HashSet<RunId>| runs.into_iter().filter(|run| !open.contains(run)).collect();
+            let runs = runs.to_vec();
+            let others = move |open: HashSet<RunId>| reply.with(runs.into_iter().filter(|run| !open.contains(run)));
             Select(vec![sql], Box::new(|open| Ok(others(HashSet::from_iter(all(open)?)))))
         }
-        Query::RunIds(ids) => {
-            strict::<RunId>([sql!("SELECT run FROM saga_runs WHERE run BETWEEN ? AND ?", ids.start(), ids.end())])
+        TypedQuery::RunIds { range: ids, reply } => {
+            strict(reply, [sql!("SELECT run FROM saga_runs WHERE run BETWEEN ? AND ?", ids.start(), ids.end())])
         }
-        Query::RunKeys(ranges) => strict::<(RunId, String, String, bool)>(ranges.iter().map(|(tenant, keys)| {
-            let range = sql!("tenant = ? AND run_key BETWEEN ? AND ?", tenant, keys.start(), keys.end());
-            sql!("SELECT run, tenant, run_key, NOT ended FROM saga_runs FORCE INDEX (by_key) WHERE ?", range)
-        })),
-        Query::OldRuns { before, after: (at, run), limit } => {
+        TypedQuery::RunKeys { ranges, reply } => strict(
+            reply,
+            ranges.iter().map(|(tenant, keys)| {
+                let range = sql!("tenant = ? AND run_key BETWEEN ? AND ?", tenant, keys.start(), keys.end());
+                sql!("SELECT run, tenant, run_key, NOT ended FROM saga_runs FORCE INDEX (by_key) WHERE ?", range)
+            }),
+        ),
+        TypedQuery::OldRuns { before, after: (at, run), limit, reply } => {
             let later = sql!("(created > ? OR created = ? AND run > ?)", at, at, run);
             let old = sql!("ended AND created < ? AND updated < ? AND ?", before, before, later);
-            lenient::<RunRow>(sql!("{RUNS} FORCE INDEX (by_age) WHERE ? ORDER BY created, run LIMIT ?", old, limit))
+            lenient(reply, sql!("{RUNS} FORCE INDEX (by_age) WHERE ? ORDER BY created, run LIMIT ?", old, limit))
         }
-        Query::Quarantined(page) => {
+        TypedQuery::Quarantined { page, reply } => {
             let sql = sql!(
                 "SELECT r.run, r.fence, r.quarantined_as, r.quarantined, v.owner, v.opened
                  FROM saga_runs r FORCE INDEX (by_due)
@@ -85,52 +83,58 @@ fn statements(query: &Query, now: Timestamp) -> Result<Select, Fault> {
                  WHERE r.ended = 0 AND r.quarantined IS NOT NULL ORDER BY r.run",
                 rules::QUARANTINE_REVIEW
             );
-            lenient::<Quarantined>(paged(sql, page))
+            lenient(reply, paged(sql, page))
         }
-        Query::OtherFingerprints(definitions) => strict::<u64>(definitions.iter().map(|own| {
-            let version = sql!("saga = ? AND version = ?", own.saga, own.version);
-            sql!("SELECT COUNT(*) {OPEN} AND ? AND fingerprint <> ?", version, own.fingerprint)
-        })),
-        Query::Journal { run, after, limit } => {
+        TypedQuery::OtherFingerprints { definitions, reply } => strict(
+            reply,
+            definitions.iter().map(|own| {
+                let version = sql!("saga = ? AND version = ?", own.saga, own.version);
+                sql!("SELECT COUNT(*) {OPEN} AND ? AND fingerprint <> ?", version, own.fingerprint)
+            }),
+        ),
+        TypedQuery::Journal { run, after, limit, reply } => {
             let range = sql!("run = ? AND seq > ? ORDER BY seq LIMIT ?", run, after, limit);
-            lenient::<StoredEntry>(sql!("SELECT {ENTRY} FROM saga_journal e WHERE ?", range))
+            lenient(reply, sql!("SELECT {ENTRY} FROM saga_journal e WHERE ?", range))
         }
-        Query::Journals { runs, limit } => {
+        TypedQuery::Journals { runs, limit, reply } => {
             let sql =
                 sql!("SELECT * FROM saga_journal WHERE run IN (?) AND seq <= ? ORDER BY run, seq", list(runs), limit);
-            let runs = runs.clone();
-            Select(vec![sql], Box::new(move |entries| Ok(Rows::journals(&runs, decodable(entries)))))
+            let runs = runs.to_vec();
+            Select(vec![sql], Box::new(move |entries| Ok(reply.grouped(&runs, decodable(entries)))))
         }
-        Query::LastEntries(runs) => {
+        TypedQuery::LastEntries { runs, reply } => {
             const JOIN: &str = "saga_runs r STRAIGHT_JOIN saga_journal e ON e.run = r.run AND e.seq = r.length";
             let sql = sql!("SELECT e.*, r.error FROM {JOIN} WHERE r.run IN (?)", list(runs));
-            lenient::<(RunId, StoredEntry, Option<String>)>(sql)
+            lenient(reply, sql)
         }
-        Query::EntriesOfKind { runs, kind } => {
+        TypedQuery::EntriesOfKind { runs, kind, reply } => {
             let sql = sql!("SELECT * FROM saga_journal WHERE run IN (?) AND kind = ?", list(runs), kind);
-            strict::<(RunId, StoredEntry)>([sql])
+            strict(reply, [sql])
         }
-        Query::BlobUses(_) => strict::<StoredEntry>([sql!(
-            "SELECT {ENTRY} FROM saga_journal_terms t JOIN saga_runs r ON r.run = t.run
+        TypedQuery::BlobUses { reply, .. } => strict(
+            reply,
+            [sql!(
+                "SELECT {ENTRY} FROM saga_journal_terms t JOIN saga_runs r ON r.run = t.run
              JOIN saga_journal e ON e.run = t.run AND e.seq = t.seq WHERE t.kind = 'uses_blobs' AND r.ended = 0"
-        )]),
-        Query::Inbox { run, after, limit } => {
+            )],
+        ),
+        TypedQuery::Inbox { run, after, limit, reply } => {
             let range = sql!("run = ? AND taken IS NULL AND number > ? ORDER BY number LIMIT ?", run, after, limit);
-            lenient::<InboxItem>(sql!("SELECT {ITEM} FROM saga_inbox i FORCE INDEX (by_taken) WHERE ?", range))
+            lenient(reply, sql!("SELECT {ITEM} FROM saga_inbox i FORCE INDEX (by_taken) WHERE ?", range))
         }
-        Query::DeduplicatedItem { run, id } => {
-            strict::<(RunId, InboxItem)>(items_with_id(&format!("i.run, {ITEM}"), *run, id))
+        TypedQuery::DeduplicatedItem { run, id, reply } => {
+            strict(reply, items_with_id(&format!("i.run, {ITEM}"), *run, id))
         }
-        Query::RememberedItems(runs) => {
+        TypedQuery::RememberedItems { runs, reply } => {
             let condition = sql!("run IN (?) AND turn_key IS NOT NULL AND taken IS NOT NULL", list(runs));
-            strict::<(RunId, Timestamp)>([sql!("SELECT run, taken FROM saga_inbox WHERE ?", condition)])
+            strict(reply, [sql!("SELECT run, taken FROM saga_inbox WHERE ?", condition)])
         }
-        Query::Reviews { only_open, page } => {
+        TypedQuery::Reviews { only_open, page, reply } => {
             let condition = if *only_open { "settled_at IS NULL" } else { "TRUE" };
             let sql = sql!("SELECT * FROM saga_reviews WHERE {condition} ORDER BY opened, run, review");
-            lenient::<ReviewRow>(paged(sql, page))
+            lenient(reply, paged(sql, page))
         }
-        Query::ListedReviews(query, page) => {
+        TypedQuery::ListedReviews { query, page, reply } => {
             let sql = sql!(
                 "SELECT v.run, v.review, v.saga, call_number, v.step, reason, v.owner, level, last_failure,
                      first_failure, actions, v.opened, requested_by, requested_at, decision, settled_by, settled_at,
@@ -141,69 +145,59 @@ fn statements(query: &Query, now: Timestamp) -> Result<Select, Fault> {
                  WHERE ? ORDER BY v.opened, v.run, v.review",
                 filter::reviews(query)
             );
-            lenient::<ListedReview>(paged(sql, page))
+            lenient(reply, paged(sql, page))
         }
-        Query::OpenReviews(runs) => strict::<OpenReview>([sql!(
-            "SELECT * FROM saga_reviews WHERE run IN (?) AND settled_at IS NULL",
-            list(runs)
-        )]),
-        Query::HasDueNotices => {
-            strict::<bool>([sql!("SELECT COALESCE(MIN(notify_at) <= ?, 0) FROM saga_reviews", now)])
+        TypedQuery::OpenReviews { runs, reply } => {
+            strict(reply, [sql!("SELECT * FROM saga_reviews WHERE run IN (?) AND settled_at IS NULL", list(runs))])
         }
-        Query::Description(definition) => {
-            lenient::<String>(sql!("SELECT description FROM saga_definitions WHERE ?", is_definition(definition)))
+        TypedQuery::HasDueNotices { reply } => {
+            strict(reply, [sql!("SELECT COALESCE(MIN(notify_at) <= ?, 0) FROM saga_reviews", now)])
         }
-        Query::Descriptions => lenient::<DescriptionRow>(sql!(
-            "SELECT d.*, (SELECT COUNT(*) {OPEN} AND r.saga = d.saga AND r.version = d.version
+        TypedQuery::Description { definition, reply } => {
+            lenient(reply, sql!("SELECT description FROM saga_definitions WHERE ?", is_definition(definition)))
+        }
+        TypedQuery::Descriptions { reply } => lenient(
+            reply,
+            sql!(
+                "SELECT d.*, (SELECT COUNT(*) {OPEN} AND r.saga = d.saga AND r.version = d.version
                  AND r.fingerprint = d.fingerprint) FROM saga_definitions d ORDER BY saga, version, fingerprint"
-        )),
-        Query::Pauses => lenient::<PausedRow>(sql!("SELECT * FROM saga_pauses ORDER BY saga, version")),
-        Query::Batches { id, page } => {
+            ),
+        ),
+        TypedQuery::Pauses { reply } => lenient(reply, sql!("SELECT * FROM saga_pauses ORDER BY saga, version")),
+        TypedQuery::Batches { id, page, reply } => {
             const COUNT: &str = "SELECT COUNT(a.run) FROM saga_audit a WHERE a.batch = b.batch AND a.refused";
             let rest = sql!("WHERE ? IS NULL OR batch = ? ORDER BY at DESC, batch DESC", id, id);
-            lenient::<BatchRow>(paged(
-                sql!("SELECT b.*, ({COUNT} = 0), ({COUNT} = 1) FROM saga_batches b ?", rest),
-                page,
-            ))
+            lenient(reply, paged(sql!("SELECT b.*, ({COUNT} = 0), ({COUNT} = 1) FROM saga_batches b ?", rest), page))
         }
-        Query::Audit { filter, after, limit } => strict::<AuditEntry>([sql!(
-            "SELECT * FROM saga_audit WHERE ? LIMIT ?",
-            filter::audit(filter, *after),
-            limit
-        )]),
-        Query::UndeliveredMessages(page) => {
+        TypedQuery::Audit { filter, after, limit, reply } => {
+            strict(reply, [sql!("SELECT * FROM saga_audit WHERE ? LIMIT ?", filter::audit(filter, *after), limit)])
+        }
+        TypedQuery::UndeliveredMessages { page, reply } => {
             let both = UNDELIVERED.join(" UNION ALL ");
-            lenient::<UndeliveredRow>(paged(
-                sql!("SELECT * FROM ({both}) m ORDER BY at IS NULL, at, written, id"),
-                page,
-            ))
+            lenient(reply, paged(sql!("SELECT * FROM ({both}) m ORDER BY at IS NULL, at, written, id"), page))
         }
-        Query::UndeliveredMessage(id) => strict::<UndeliveredRow>(UNDELIVERED.map(|all| sql!("{all} AND id = ?", id))),
-        Query::MessageContents { messages, max_bytes } => {
+        TypedQuery::UndeliveredMessage { id, reply } => {
+            strict(reply, UNDELIVERED.map(|all| sql!("{all} AND id = ?", id)))
+        }
+        TypedQuery::MessageContents { messages, max_bytes, reply } => {
             let from =
                 |table| sql!("SELECT id, run, LEFT(body, ?) FROM {table} WHERE id IN (?)", max_bytes, list(messages));
-            lenient::<MessageContent>(sql!("? UNION ALL ?", from("saga_outbox"), from("saga_dead_letters")))
+            lenient(reply, sql!("? UNION ALL ?", from("saga_outbox"), from("saga_dead_letters")))
         }
-        Query::Schedules { from, limit } => strict::<ScheduleRow>([sql!(
-            "SELECT * FROM saga_schedules WHERE name >= ? ORDER BY name LIMIT ?",
-            from,
-            limit
-        )]),
-        Query::DueSchedules { sagas, at, limit } => {
+        TypedQuery::Schedules { from, limit, reply } => {
+            strict(reply, [sql!("SELECT * FROM saga_schedules WHERE name >= ? ORDER BY name LIMIT ?", from, limit)])
+        }
+        TypedQuery::DueSchedules { sagas, at, limit, reply } => {
             let is_ours = sagas.as_ref().map_or(sql!("TRUE"), |sagas| sql!("saga IN (?)", list(sagas)));
             let has_ended = sql!("COALESCE((SELECT ended FROM saga_runs WHERE run = waits_for), TRUE)");
             let is_due = sql!("(due <= ? OR waits_for IS NOT NULL AND ?) AND ?", at, has_ended, is_ours);
-            strict::<ScheduleRow>([sql!(
-                "SELECT * FROM saga_schedules WHERE ? ORDER BY due, name LIMIT ?",
-                is_due,
-                limit
-            )])
+            strict(reply, [sql!("SELECT * FROM saga_schedules WHERE ? ORDER BY due, name LIMIT ?", is_due, limit)])
         }
-        Query::Registers { from, limit } => {
+        TypedQuery::Registers { from, limit, reply } => {
             let sql = sql!("SELECT * FROM saga_registers WHERE name >= ? ORDER BY name LIMIT ?", from, limit);
-            strict::<(String, String)>([sql])
+            strict(reply, [sql])
         }
-        other => return Err(unsupported(other).into()),
+        other => return Err(unsupported(&other).into()),
     })
 }
 
@@ -212,7 +206,7 @@ async fn served(pipeline: &mut Pipeline<'_>, time: Timestamp) -> Result<HashSet<
     Ok(workers::live_after(pipeline, time).await?.into_iter().flat_map(|worker| worker.definitions).collect())
 }
 
-async fn orphans(pipeline: &mut Pipeline<'_>, before: Timestamp, limit: u32) -> Result<Vec<RunId>, Fault> {
+pub(crate) async fn orphans(pipeline: &mut Pipeline<'_>, before: Timestamp, limit: u32) -> Result<Vec<RunId>, Fault> {
     const GROUP: &str = "saga, version, fingerprint";
     let due =
         pipeline.fetch(sql!("SELECT {GROUP} {OPEN} GROUP BY ended, {GROUP} HAVING MIN(due) <= ?", before)).await?;

@@ -2,8 +2,8 @@
 
 use crate::connection::{Fault, Pipeline, Row, Sql, all, decodable, sql};
 use saga_core::RunId;
-use saga_core::store::backend::Rows;
 use saga_core::store::backend::columns::FromColumns;
+use saga_core::store::backend::{Responder, Rows};
 
 /// Statements, and the decoder for their combined rows. Building it synchronously keeps the futures small.
 pub(super) struct Select(pub(super) Vec<Sql>, pub(super) Decoder);
@@ -18,13 +18,16 @@ impl Select {
 }
 
 /// Fails on a row that cannot be decoded.
-pub(super) fn strict<T: FromColumns + Send + 'static>(statements: impl IntoIterator<Item = Sql>) -> Select {
-    Select(statements.into_iter().collect(), Box::new(|rows| Ok(all::<T>(rows)?.into())))
+pub(super) fn strict<T: FromColumns + Send + 'static>(
+    reply: Responder<T>,
+    statements: impl IntoIterator<Item = Sql>,
+) -> Select {
+    Select(statements.into_iter().collect(), Box::new(move |rows| Ok(reply.with(all(rows)?))))
 }
 
 /// Logs and skips a row that cannot be decoded.
-pub(super) fn lenient<T: FromColumns + Send + 'static>(statement: Sql) -> Select {
-    Select(vec![statement], Box::new(|rows| Ok(decodable::<T>(rows).into())))
+pub(super) fn lenient<T: FromColumns + Send + 'static>(reply: Responder<T>, statement: Sql) -> Select {
+    Select(vec![statement], Box::new(move |rows| Ok(reply.with(decodable(rows)))))
 }
 
 /// Selects the columns of a `RunRow`.

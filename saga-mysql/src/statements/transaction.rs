@@ -3,8 +3,8 @@
 use super::{changes, load, mutation, query};
 use crate::connection::{Fault, NOW, ON_PRIMARY, Pipeline, all, list, primary_time, sql};
 use saga_core::Timestamp;
-use saga_core::store::backend::{Load, Mutation, Query, Rows, Transaction};
-use saga_core::store::working::{Changes, LoadedRun};
+use saga_core::store::backend::{Load, Mutation, Query, Rows, Transaction, TypedLoad};
+use saga_core::store::working::Changes;
 
 /// Returns `known`, which may be the reading of an injected clock, or else the server's time.
 pub(crate) async fn now(pipeline: &mut Pipeline<'_>, known: Option<Timestamp>) -> Result<Timestamp, Fault> {
@@ -43,7 +43,7 @@ impl Transaction for Tx<'_, '_> {
         if self.expects_new_keys && matches!(load, Load::RunsByKey(_)) {
             return Ok(Rows::default());
         }
-        let Load::Runs(runs) = load else {
+        let TypedLoad::Runs { runs, reply } = load.typed() else {
             let now = if matches!(load, Load::DueNotices { .. }) { self.now().await? } else { Timestamp(0) };
             return load::statements(load, now)?.fetch(self.pipeline).await;
         };
@@ -51,7 +51,7 @@ impl Transaction for Tx<'_, '_> {
         let lock = sql!("SELECT * FROM saga_runs FORCE INDEX (PRIMARY) WHERE run IN (?) FOR UPDATE", list(runs));
         let results = self.pipeline.fetch_each(vec![lock, sql!("SELECT {NOW} {ON_PRIMARY}")]).await?;
         self.now = Some(self.injected.unwrap_or(primary_time(&results[1])?));
-        Ok(all::<LoadedRun>(&results[0])?.into())
+        Ok(reply.with(all(&results[0])?))
     }
 
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
