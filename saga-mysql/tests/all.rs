@@ -5,7 +5,12 @@
 mod caller_transaction;
 mod claims;
 mod common;
+#[path = "../../tests/databases/concurrent_steps.rs"]
+mod concurrent_steps;
 mod conformance;
+mod database;
+#[path = "../../tests/databases/mod.rs"]
+mod databases;
 mod demotion;
 mod failures;
 mod isolation;

@@ -4,7 +4,6 @@ use crate::common::{TABLES, column, connect, count, execute, lose_a_deadlock, st
 use saga_cluster::MySqlServer;
 use saga_core::decide::State;
 use saga_core::store::{Refused, StoreError};
-use saga_core::time::days;
 use saga_core::{CancelResult, ClientError, Engine, Handle, RunOutcome, Uncommitted};
 use saga_faults::shop::{Paid, order, worker};
 use saga_faults::{FakeRemote, wait_until};
@@ -49,29 +48,6 @@ impl Shop {
         let url = self.server.url();
         [count(&url, "orders").await, count(&url, "saga_runs").await, count(&url, "saga_inbox").await]
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn row_run_and_signal_commit_atomically() {
-    let shop = Shop::open().await;
-    let mut tx = shop.begin().await;
-    shop.place(&mut tx, "a").await.unwrap().send(&mut tx, Paid::Cash).await.unwrap();
-    tx.rollback().await.unwrap();
-
-    let mut tx = shop.begin().await;
-    let run = shop.place(&mut tx, "a").await.unwrap();
-    for _ in 0..2 {
-        run.send_once(&mut tx, "payment 1", Paid::Card { cents: 5 }).await.unwrap();
-    }
-    let other = run.send_once(&mut tx, "payment 1", Paid::Card { cents: 6 }).await;
-    assert!(matches!(other, Err(ClientError::Refused(Refused::DeduplicationIdTaken { .. }))), "{other:?}");
-    let other = shop.engine.start(order(2, vec![])).key("a").in_transaction(&shop.store, &mut tx).await;
-    assert!(matches!(other, Err(ClientError::Refused(Refused::KeyTaken { other: "input", .. }))), "{other:?}");
-    assert_eq!(shop.counts().await, [0, 0, 0]);
-
-    let outcome = run.commit(tx).await.unwrap().outcome().await.unwrap();
-    assert_eq!(outcome, RunOutcome::Completed("1, 0 lines, Card { cents: 5 }".to_owned()));
-    assert_eq!(shop.counts().await, [1, 1, 1]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -245,22 +221,6 @@ async fn a_key_that_was_purged_after_the_snapshot_starts_a_new_run() {
     assert_eq!(shop.place(&mut tx, "a").await.unwrap().id(), run.id());
     run.send(&mut tx, Paid::Cash).await.unwrap();
     assert!(matches!(run.commit(tx).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(_)));
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_start_sees_a_cancel_in_its_own_transaction() {
-    let shop = Shop::open().await;
-    shop.waiting("committed").await;
-    let mut tx = shop.begin().await;
-    for key in ["committed", "new"] {
-        let run = shop.place(&mut tx, key).await.unwrap();
-        assert!(!run.was_cancelled(), "{key}");
-        assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelResult::Accepted);
-        assert!(shop.place(&mut tx, key).await.unwrap().was_cancelled(), "{key}");
-        let moved =
-            shop.engine.start(order(1, vec![])).key(key).after(days(1)).in_transaction(&shop.store, &mut tx).await;
-        assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");
-    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,10 +1,10 @@
-//! The conformance suites for stores, outboxes and blobs, under various server defaults.
+//! The conformance suites for stores and blobs, under various server defaults.
 
-use crate::common::{LONG, column, execute, leased, start, unprivileged};
+use crate::common::{column, execute, start, unprivileged};
 use saga_cluster::MySqlServer;
-use saga_core::store::conformance::{Fresh, requests, run, run_part};
-use saga_core::store::{ManualClock, TransactionalStore};
-use saga_core::{blobs, outbox};
+use saga_core::blobs;
+use saga_core::store::ManualClock;
+use saga_core::store::conformance::{Fresh, run, run_part};
 use saga_mysql::{MySqlOptions, MySqlStore};
 
 /// Opens the store, and deletes its data.
@@ -57,19 +57,8 @@ async fn conforms_whatever_the_defaults_of_the_server_are() {
     conforms_with_a_manual_clock(&server).await;
 }
 
-/// Commits a message in the transaction of a step.
-async fn publish(store: &MySqlStore, key: &str) {
-    let run = leased(store).await;
-    let mut transaction = store.begin(LONG).await.unwrap();
-    transaction.publish("topic", key, "body").await.unwrap();
-    store.finish(transaction, requests::append(run, 1)).await.unwrap().unwrap();
-}
-
 #[tokio::test]
-async fn the_outbox_and_the_blob_store_conform() {
-    let (server, store) = start().await;
-    outbox::conformance::check(&store, async |key| publish(&store, key).await).await.unwrap();
-    outbox::conformance::dead_letters(&store, async |key| publish(&store, key).await).await.unwrap();
-    assert_eq!(column(&server.url(), "SELECT COUNT(*) FROM saga_outbox_keys").await, ["0"]);
+async fn the_blob_store_conforms() {
+    let (_server, store) = start().await;
     blobs::conformance::check(&store).await;
 }

@@ -6,8 +6,13 @@ mod broken_schema;
 mod caller_transaction;
 mod clock_changes;
 mod common;
+#[path = "../../tests/databases/concurrent_steps.rs"]
+mod concurrent_steps;
 mod conformance;
 mod credentials;
+mod database;
+#[path = "../../tests/databases/mod.rs"]
+mod databases;
 mod encrypted;
 mod exhausted_pool;
 mod failover;
@@ -18,7 +23,6 @@ mod notices;
 mod notifications;
 mod opening;
 mod operator_races;
-mod outbox;
 mod participant;
 mod poison;
 mod pooler;

@@ -1,13 +1,12 @@
-//! Starting, signalling and cancelling runs in the caller's transaction.
+//! Starting, signalling and cancelling runs in the caller's transaction. `tests/databases` has what all SQL stores share.
 
 use crate::common::{query_number, run_sql};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
-use saga_core::store::Refused;
 use saga_core::time::days;
 use saga_core::{CancelResult, ClientError, Engine, Handle, RunOutcome, Uncommitted};
 use saga_faults::shop::{Paid, order, worker};
-use saga_faults::{Act, FakeRemote, wait_until};
+use saga_faults::{FakeRemote, wait_until};
 use saga_postgres::PgStore;
 use sqlx::{Executor, PgConnection, PgPool};
 
@@ -15,7 +14,6 @@ pub(crate) struct Shop {
     pub(crate) engine: Engine<FakeRemote>,
     pub(crate) store: PgStore,
     pub(crate) pool: PgPool,
-    remote: FakeRemote,
     pub(crate) cluster: Cluster,
 }
 
@@ -25,7 +23,7 @@ impl Shop {
         let (store, pool) =
             (PgStore::open(&cluster.url()).await.unwrap(), PgPool::connect(&cluster.url()).await.unwrap());
         pool.execute("CREATE TABLE orders (number int)").await.unwrap();
-        Shop { engine: worker(store.clone(), &remote).await.unwrap(), store, pool, remote, cluster }
+        Shop { engine: worker(store.clone(), &remote).await.unwrap(), store, pool, cluster }
     }
 
     async fn place(&self, tx: &mut PgConnection, key: &str) -> Uncommitted<order, PgStore> {
@@ -42,14 +40,6 @@ impl Shop {
     async fn count(&self, table: &str) -> i64 {
         query_number(&self.cluster.url(), &format!("SELECT count(*) FROM {table}")).await
     }
-
-    async fn cancel(&self, key: &str) -> CancelResult {
-        let mut tx = self.pool.begin().await.unwrap();
-        let run = self.engine.find::<order>(key).in_transaction(&self.store, &mut tx).await.unwrap().unwrap();
-        let answer = run.cancel(&mut tx, "anna", "no\0more").await.unwrap();
-        tx.commit().await.unwrap();
-        answer
-    }
 }
 
 fn is_serialization_failure(error: &sqlx::Error) -> bool {
@@ -57,7 +47,7 @@ fn is_serialization_failure(error: &sqlx::Error) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn row_run_and_signal_commit_atomically() {
+async fn a_failed_transaction_or_a_savepoint_takes_its_run_and_signal_with_it() {
     let shop = Shop::open().await;
     for end in ["SELECT pg_terminate_backend(pg_backend_pid())", "SELECT 1 / 0"] {
         let mut tx = shop.pool.begin().await.unwrap();
@@ -71,13 +61,7 @@ async fn row_run_and_signal_commit_atomically() {
     shop.place(&mut tx, "rolled back").await;
     tx.execute("ROLLBACK TO first").await.unwrap();
     let run = shop.place(&mut tx, "a").await;
-    for _ in 0..2 {
-        run.send_once(&mut tx, "payment 1", Paid::Card { cents: 5 }).await.unwrap();
-    }
-    let other = run.send_once(&mut tx, "payment 1", Paid::Card { cents: 6 }).await;
-    assert!(matches!(other, Err(ClientError::Refused(Refused::DeduplicationIdTaken { .. }))), "{other:?}");
-    let other = shop.engine.start(order(2, vec![])).key("a").in_transaction(&shop.store, &mut tx).await;
-    assert!(matches!(other, Err(ClientError::Refused(Refused::KeyTaken { other: "input", .. }))), "{other:?}");
+    run.send_once(&mut tx, "payment 1", Paid::Card { cents: 5 }).await.unwrap();
     assert_eq!(shop.count("saga.saga_runs").await, 0);
     let outcome = run.commit(tx).await.unwrap().outcome().await.unwrap();
     assert_eq!(outcome, RunOutcome::Completed("1, 0 lines, Card { cents: 5 }".to_owned()));
@@ -144,25 +128,6 @@ async fn or_existing_reports_differences_and_keeps_the_transaction_usable() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cancel_has_the_same_results_as_outside_a_transaction() {
-    let shop = Shop::open().await;
-    shop.remote.always("ship", Act::Hold);
-    shop.waiting("sent").await.send(Paid::Cash).await.unwrap();
-    wait_until!(shop.remote.count("ship") == 1);
-    assert_eq!(shop.cancel("sent").await, CancelResult::PastPivot);
-    for (key, state, again) in [
-        ("undone", State::Cancelled, CancelResult::AlreadyEnded(State::Cancelled)),
-        ("stuck", State::Review, CancelResult::AlreadyUnwinding),
-    ] {
-        let run = shop.waiting(key).await;
-        assert_eq!(shop.cancel(key).await, CancelResult::Accepted);
-        wait_until!(run.status().await.unwrap().state == state);
-        assert_eq!((shop.cancel(key).await, run.cancel("anna", "").await.unwrap()), (again, again));
-        shop.remote.always("unbook", Act::Refuse);
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_connection_without_a_transaction_or_to_another_database_is_refused() {
     let shop = Shop::open().await;
     let refusal = async |tx: &mut PgConnection| {
@@ -172,20 +137,4 @@ async fn a_connection_without_a_transaction_or_to_another_database_is_refused() 
     run_sql(&shop.cluster.url(), "CREATE DATABASE other").await;
     let other = PgPool::connect_with((*shop.pool.connect_options()).clone().database("other")).await.unwrap();
     assert!(refusal(&mut other.begin().await.unwrap()).await.contains("in the database of the store"));
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_start_sees_a_cancel_in_its_own_transaction() {
-    let shop = Shop::open().await;
-    shop.waiting("committed").await;
-    let mut tx = shop.pool.begin().await.unwrap();
-    for key in ["committed", "new"] {
-        let run = shop.place(&mut tx, key).await;
-        assert!(!run.was_cancelled(), "{key}");
-        assert_eq!(run.cancel(&mut tx, "anna", "moved").await.unwrap(), CancelResult::Accepted);
-        assert!(shop.place(&mut tx, key).await.was_cancelled(), "{key}");
-        let moved =
-            shop.engine.start(order(1, vec![])).key(key).after(days(1)).in_transaction(&shop.store, &mut tx).await;
-        assert!(matches!(moved, Err(ClientError::Refused(Refused::KeyTaken { .. }))), "{key}: {moved:?}");
-    }
 }

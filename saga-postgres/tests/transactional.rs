@@ -3,10 +3,9 @@
 
 use crate::common::query_number;
 use saga_cluster::Cluster;
-use saga_core::store::{MemoryStore, Page, RunFilter, Store};
+use saga_core::store::{Page, RunFilter};
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, StepCx, StepError, saga, step};
 use saga_faults::kills::{WORKER_STORE, WorkerProcess, ended, retry_crash_loops, short_leases};
-use saga_faults::wait_for;
 use saga_postgres::sqlx::{self, Connection, Executor, PgConnection};
 use saga_postgres::{PgStore, PgTransaction};
 use serde::{Deserialize, Serialize};
@@ -84,24 +83,6 @@ pub async fn careless(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(
     Ok(())
 }
 
-/// Writes, and then always fails.
-#[step(transactional, compensable(undo = unjam), retry(max_attempts = 3, initial_interval = "1ms"))]
-pub async fn jammed(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
-    sqlx::query("UPDATE stock SET amount = amount - 1").execute(&mut **tx).await?;
-    Err(Shop::Database("jammed".to_owned()))
-}
-
-pub async fn unjam(_cx: &StepCx<PgStore>, tx: &mut PgTransaction, _output: Option<&()>) -> Result<(), Shop> {
-    sqlx::query("UPDATE stock SET amount = amount + 1").execute(&mut **tx).await?;
-    Ok(())
-}
-
-#[saga(version = 1, owner = "shop")]
-pub async fn jamming(cx: &mut Saga) -> Result<(), StepError<Shop>> {
-    jammed(cx).await?;
-    Ok(())
-}
-
 #[saga(version = 1, owner = "shop")]
 pub async fn order(cx: &mut Saga, sku: String, count: i32, declined: bool) -> Result<i32, StepError<Shop>> {
     let taken = deduct(cx, &sku, count).await?;
@@ -143,25 +124,11 @@ async fn shop() -> (Cluster, String) {
 
 async fn engine(store: &PgStore) -> Engine<PgStore> {
     let builder = Engine::builder(Arc::new(store.clone()), store.clone()).settings(short_leases());
-    builder.saga::<order>().saga::<overbooked>().saga::<carelessly>().saga::<jamming>().start().await.unwrap()
+    builder.saga::<order>().saga::<overbooked>().saga::<carelessly>().start().await.unwrap()
 }
 
 async fn stock(url: &str) -> i64 {
     query_number(url, "SELECT amount::bigint FROM stock").await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn step_writes_commit_with_the_outcome_and_are_undone() {
-    let (_cluster, url) = shop().await;
-    let engine = engine(&PgStore::open(&url).await.unwrap()).await;
-    let bought = engine.start(order("pen".to_owned(), 3, false)).await.unwrap();
-    assert_eq!(ended(&bought).await, RunOutcome::Completed(3));
-    assert_eq!((stock(&url).await, query_number(&url, "SELECT count(*) FROM orders").await), (997, 1));
-    let declined = engine.start(order("pen".to_owned(), 3, true)).await.unwrap();
-    assert!(matches!(ended(&declined).await, RunOutcome::Refused(StepError::Failed(Shop::Declined))));
-    let sold_out = engine.start(order("pen".to_owned(), 5_000, false)).await.unwrap();
-    assert!(matches!(ended(&sold_out).await, RunOutcome::Refused(StepError::Failed(Shop::SoldOut))));
-    assert_eq!((stock(&url).await, query_number(&url, "SELECT count(*) FROM orders").await), (997, 1));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -174,29 +141,6 @@ async fn rejected_commit_fails_the_step_and_undoes_the_run() {
     let careless = ended(&engine.start(carelessly()).await.unwrap()).await;
     let RunOutcome::Refused(StepError::Unanswered(report)) = careless else { panic!("{careless:?}") };
     assert!(report.message.contains("did not answer with an error"), "{report:?}");
-    assert_eq!(stock(&url).await, 1_000);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn attempts_are_counted_although_their_transactions_are_rolled_back() {
-    let (_cluster, url) = shop().await;
-    let engine = engine(&PgStore::open(&url).await.unwrap()).await;
-    let outcome = ended(&engine.start(jamming()).await.unwrap()).await;
-    assert!(matches!(outcome, RunOutcome::Refused(StepError::Failed(Shop::Database(_)))), "{outcome:?}");
-    let failed = query_number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_failed'").await;
-    let undos = query_number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'undone'").await;
-    assert_eq!((failed, undos, stock(&url).await), (3, 0, 1_000), "nothing was done, so nothing is undone");
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn mismatched_store_is_detected_before_any_write() {
-    let (_cluster, url) = shop().await;
-    let other = PgStore::open(&url).await.unwrap();
-    let memory = Arc::new(MemoryStore::new());
-    let engine = Engine::builder(memory.clone(), other).saga::<order>().start().await.unwrap();
-    engine.start(order("pen".to_owned(), 3, false)).await.unwrap();
-    let review = wait_for!(memory.reviews(true, Page::first(1)).await.unwrap().pop(), seconds = 20);
-    assert!(review.last.message.contains("another store than the engine"), "{}", review.last.message);
     assert_eq!(stock(&url).await, 1_000);
 }
 

@@ -5,12 +5,13 @@ mod backup;
 mod caller_transaction;
 mod common;
 mod conformance;
-mod dead_letters;
+mod database;
+#[path = "../../tests/databases/mod.rs"]
+mod databases;
 mod durability;
 mod effect_keys;
 mod notices;
 mod opening;
-mod outbox;
 mod processes;
 mod replaced_file;
 mod schema_doc;

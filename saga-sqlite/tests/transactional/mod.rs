@@ -1,6 +1,5 @@
 //! Transactional steps commit their effect with their outcome, so they apply exactly once even if workers are killed.
 
-mod messages;
 mod simulated;
 
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, StepCx, StepError, join, saga, step};
@@ -170,16 +169,10 @@ fn number(path: &Path, query: &str) -> i64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn writes_commit_with_the_outcome_and_the_undo_reverts_them() {
+async fn a_step_cannot_end_its_own_transaction() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("shop.db");
     let engine = engine(&shop(&path)).await;
-    let bought = engine.start(order("pen".to_owned(), 3, false)).await.unwrap();
-    assert_eq!(ended(&bought).await, RunOutcome::Completed(3));
-    let declined = engine.start(order("pen".to_owned(), 3, true)).await.unwrap();
-    assert!(matches!(ended(&declined).await, RunOutcome::Refused(StepError::Failed(Shop::Declined))));
-    let sold_out = engine.start(order("pen".to_owned(), 5_000, false)).await.unwrap();
-    assert!(matches!(ended(&sold_out).await, RunOutcome::Refused(StepError::Failed(Shop::SoldOut))));
     let commit_early = ended(&engine.start(commits_early()).await.unwrap()).await;
     assert!(
         matches!(&commit_early, RunOutcome::Refused(error) if error.to_string().contains("not authorized")),
@@ -188,7 +181,7 @@ async fn writes_commit_with_the_outcome_and_the_undo_reverts_them() {
     let write_after_rollback = ended(&engine.start(writes_after_rollback()).await.unwrap()).await;
     assert!(matches!(&write_after_rollback, RunOutcome::Refused(_)), "{write_after_rollback:?}");
     let counted = (number(&path, "SELECT amount FROM stock"), number(&path, "SELECT count(*) FROM orders"));
-    assert_eq!(counted, (997, 1));
+    assert_eq!(counted, (1_000, 0));
 }
 
 /// No other connection can write while the transaction is open, so it must also carry the other step's outcome.

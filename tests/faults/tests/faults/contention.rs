@@ -87,7 +87,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     expected.",
         tests: &[elsewhere![
             "saga-nats/tests/delivery.rs": an_undeliverable_message_is_rejected_when_it_is_written,
-            "saga-sqlite/tests/dead_letters.rs": publishing_fails_if_the_target_can_never_accept_the_message
+            "tests/databases/dead_letters.rs": publishing_fails_if_the_target_can_never_accept_the_message
         ]],
         needs: None,
     },
@@ -98,10 +98,10 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A permanently rejected message becomes a dead letter, which an operator retries or skips. By \
                     default, later messages with the same key wait until then.",
         tests: &[elsewhere![
-            "saga-sqlite/tests/dead_letters.rs": a_dead_letter_blocks_its_key_until_an_operator_retries_it,
-            "saga-sqlite/tests/dead_letters.rs": relay_settings_control_the_attempt_limit_and_key_blocking,
+            "tests/databases/dead_letters.rs": a_dead_letter_blocks_its_key_until_an_operator_retries_it,
+            "tests/databases/dead_letters.rs": relay_settings_control_the_attempt_limit_and_key_blocking,
             "saga-nats/tests/delivery.rs": a_dead_letter_blocks_its_key_until_it_is_retried,
-            "saga-postgres/tests/outbox.rs": outbox_passes_the_conformance_suite
+            "tests/databases/outbox.rs": outbox_passes_the_conformance_suite
         ]],
         needs: None,
     },
@@ -111,7 +111,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "After a half-hour outage, all messages from that period are dead letters and cannot be resent.",
         behaviour: "Transient errors are retried for as long as necessary, and a dead letter can be retried.",
         tests: &[elsewhere![
-            "saga-sqlite/tests/dead_letters.rs": relay_settings_control_the_attempt_limit_and_key_blocking,
+            "tests/databases/dead_letters.rs": relay_settings_control_the_attempt_limit_and_key_blocking,
             "saga-cli/tests/outbox.rs": a_dead_letter_is_listed_retried_skipped_and_audited
         ]],
         needs: None,

@@ -91,7 +91,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[
             here![retries_back_off_and_stop_at_the_limit],
             elsewhere![
-                "saga-postgres/tests/transactional.rs": attempts_are_counted_although_their_transactions_are_rolled_back
+                "tests/databases/steps.rs": attempts_are_counted_although_their_transactions_are_rolled_back
             ],
         ],
         needs: None,

@@ -1,44 +1,32 @@
 //! The outbox: the messages of a committed step are delivered at least once, in order within each key.
 
-use crate::common::{self, query_number};
-use saga_cluster::Cluster;
+use super::messages::write;
+use crate::database::{Database, StepTransaction, Store, publish};
 use saga_core::outbox::{Message, Outbox, Publish, PublishError, Relay, RelaySettings, conformance};
-use saga_core::store::TransactionalStore;
-use saga_core::{Engine, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
+use saga_core::{Engine, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step};
 use saga_faults::wait_until;
-use saga_postgres::{PgStore, PgTransaction, sqlx};
-use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-#[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum Shop {
-    #[failure(refused)]
-    #[error("declined")]
-    Declined,
-    #[failure(transient)]
-    #[error("the database: {0}")]
-    Database(String),
-}
-
-impl From<sqlx::Error> for Shop {
-    fn from(error: sqlx::Error) -> Shop {
-        Shop::Database(error.to_string())
-    }
-}
-
 /// Publishes two messages, then fails if `declined` is set.
 #[step(transactional, irreversible)]
-pub async fn record(cx: &StepCx<PgStore>, tx: &mut PgTransaction, table: &str, declined: bool) -> Result<(), Shop> {
-    tx.publish("kitchen", table, format!("{} cook", cx.run())).await?;
-    tx.publish("kitchen", table, format!("{} serve", cx.run())).await?;
-    if declined { Err(Shop::Declined) } else { Ok(()) }
+pub async fn notify_kitchen(
+    cx: &StepCx<Store>,
+    tx: &mut StepTransaction,
+    table: &str,
+    declined: bool,
+) -> Result<(), PlainFailure> {
+    for word in ["cook", "serve"] {
+        let published = publish(tx, "kitchen", table, &format!("{} {word}", cx.run())).await;
+        published.map_err(|error| PlainFailure::transient(error.to_string()))?;
+    }
+    if declined { Err(PlainFailure::refused("declined")) } else { Ok(()) }
 }
 
 #[saga(version = 1, owner = "shop")]
-pub async fn order(cx: &mut Saga, table: String, declined: bool) -> Result<(), StepError<Shop>> {
-    record(cx, &table, declined).await?;
+pub async fn meal(cx: &mut Saga, table: String, declined: bool) -> Result<(), PlainFailure> {
+    notify_kitchen(cx, &table, declined).await?;
     Ok(())
 }
 
@@ -66,10 +54,10 @@ impl Publish for Kitchen {
     }
 }
 
-async fn engine(store: &PgStore) -> Engine<PgStore> {
+async fn engine(store: &Store) -> Engine<Store> {
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(20);
-    Engine::builder(Arc::new(store.clone()), store.clone()).settings(settings).saga::<order>().start().await.unwrap()
+    Engine::builder(Arc::new(store.clone()), store.clone()).settings(settings).saga::<meal>().start().await.unwrap()
 }
 
 fn fast_settings() -> RelaySettings {
@@ -80,9 +68,11 @@ fn fast_settings() -> RelaySettings {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn committed_messages_arrive_at_least_once_in_key_order() {
-    let cluster = Cluster::start().unwrap();
-    let url = cluster.url();
-    let store = PgStore::open(&url).await.unwrap();
+    deliver_the_messages_of_many_runs(&Database::open().await).await;
+}
+
+pub(crate) async fn deliver_the_messages_of_many_runs(db: &Database) {
+    let store = db.store.clone();
     let engine = engine(&store).await;
     let kitchen = Kitchen::default();
     let relays = [(); 2].map(|()| Relay::start(store.clone(), kitchen.clone(), fast_settings()));
@@ -90,7 +80,7 @@ async fn committed_messages_arrive_at_least_once_in_key_order() {
     for number in 0..60 {
         runs.push((
             number % 3 == 0,
-            engine.start(order(format!("table {}", number % 4), number % 3 == 0)).await.unwrap(),
+            engine.start(meal(format!("table {}", number % 4), number % 3 == 0)).await.unwrap(),
         ));
     }
     let mut expected = Vec::new();
@@ -101,7 +91,7 @@ async fn committed_messages_arrive_at_least_once_in_key_order() {
             expected.extend(["cook", "serve"].map(|word| format!("{} {word}", run.id())));
         }
     }
-    wait_until!(query_number(&url, "SELECT count(*) FROM saga.saga_outbox").await == 0, seconds = 60);
+    wait_until!(db.count("saga_outbox").await == 0, seconds = 60);
     for relay in relays {
         relay.stop().await;
     }
@@ -129,21 +119,16 @@ async fn committed_messages_arrive_at_least_once_in_key_order() {
     expected.sort();
     assert_eq!(bodies, expected, "exactly the messages of committed steps arrive");
     assert!(received.len() > first.len(), "some arrived twice");
-    assert_eq!(
-        query_number(&url, "SELECT count(*) FROM saga.saga_outbox_keys").await,
-        0,
-        "no key is kept without messages"
-    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn undelivered_message_is_retried_and_blocks_only_its_key() {
-    let cluster = Cluster::start().unwrap();
-    let store = PgStore::open(&cluster.url()).await.unwrap();
-    let other = PgStore::open(&cluster.url()).await.unwrap();
+    let db = Database::open().await;
+    let store = db.store.clone();
+    let other = db.reopen().await;
     let engine = engine(&store).await;
     for table in ["a", "b"] {
-        let _ = engine.start(order(table.to_owned(), false)).await.unwrap().outcome().await.unwrap();
+        let _ = engine.start(meal(table.to_owned(), false)).await.unwrap().outcome().await.unwrap();
     }
     let summaries = |messages: &[Message]| {
         let mut summaries: Vec<String> = messages
@@ -168,82 +153,24 @@ async fn undelivered_message_is_retried_and_blocks_only_its_key() {
     );
 }
 
-/// One transaction starts first and commits last. Its message is not skipped, and no later message of its key overtakes
-/// it.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_late_commit_is_neither_skipped_nor_overtaken() {
-    let cluster = Cluster::start().unwrap();
-    let store = PgStore::open(&cluster.url()).await.unwrap();
-    let mut late: PgTransaction = store.begin(common::LEASE).await.unwrap();
-    late.publish("kitchen", "a", "first").await.unwrap();
-    let mut other: PgTransaction = store.begin(common::LEASE).await.unwrap();
-    other.publish("kitchen", "b", "beside").await.unwrap();
-    sqlx::Executor::execute(&mut *other, "COMMIT").await.unwrap();
-    let second = tokio::spawn({
-        let store = store.clone();
-        async move {
-            let mut second: PgTransaction = store.begin(common::LEASE).await.unwrap();
-            second.publish("kitchen", "a", "second").await.unwrap();
-            sqlx::Executor::execute(&mut *second, "COMMIT").await.unwrap();
-        }
-    });
-    tokio::time::sleep(Duration::from_millis(200)).await;
-    let bodies = |messages: Vec<Message>| -> Vec<String> {
-        messages.into_iter().map(|message| String::from_utf8(message.body).unwrap()).collect()
-    };
-    let hold = Duration::from_secs(60);
-    assert_eq!(bodies(store.take("", 9, hold).await.unwrap()), ["beside"]);
-    assert!(!second.is_finished(), "a writer waits for the key's previous writer");
-    sqlx::Executor::execute(&mut *late, "COMMIT").await.unwrap();
-    second.await.unwrap();
-    let first = store.take("", 9, hold).await.unwrap();
-    store.delivered(first.iter().map(Message::delivery).collect()).await.unwrap();
-    assert_eq!(bodies(first), ["first"]);
-    assert_eq!(bodies(store.take("", 9, hold).await.unwrap()), ["second"]);
-}
-
-/// A step that has published and is still running, or whose worker is lost, must not block the relay.
-#[tokio::test(flavor = "multi_thread")]
-async fn open_step_does_not_block_deliveries() {
-    let cluster = Cluster::start().unwrap();
-    let store = PgStore::open(&cluster.url()).await.unwrap();
-    let mut first: PgTransaction = store.begin(common::LEASE).await.unwrap();
-    first.publish("kitchen", "a", "first").await.unwrap();
-    sqlx::Executor::execute(&mut *first, "COMMIT").await.unwrap();
-    let hold = Duration::from_secs(60);
-    let taken = store.take("", 9, hold).await.unwrap();
-    let mut open: PgTransaction = store.begin(common::LEASE).await.unwrap();
-    open.publish("kitchen", "a", "second").await.unwrap();
-    let delivered = store.delivered(taken.iter().map(Message::delivery).collect());
-    tokio::time::timeout(Duration::from_secs(10), delivered).await.unwrap().unwrap();
-    sqlx::Executor::execute(&mut *open, "COMMIT").await.unwrap();
-    assert_eq!(store.take("", 9, hold).await.unwrap().len(), 1, "the second message is not lost with its key");
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn outbox_passes_the_conformance_suite() {
-    let cluster = Cluster::start().unwrap();
-    let store = PgStore::open(&cluster.url()).await.unwrap();
-    let write = async |key: &str| {
-        let mut transaction: PgTransaction = store.begin(common::LEASE).await.unwrap();
-        transaction.publish("kitchen", key, "soup").await.unwrap();
-        sqlx::Executor::execute(&mut *transaction, "COMMIT").await.unwrap();
-    };
+    let db = Database::open().await;
+    let store = db.store.clone();
+    let write = async |key: &str| write(&store, &[(key, "soup")]).await;
     conformance::check(&store, &write).await.unwrap();
     conformance::dead_letters(&store, &write).await.unwrap();
-    let keys = query_number(&cluster.url(), "SELECT count(*) FROM saga.saga_outbox_keys").await;
-    assert_eq!(keys, 0, "no key is kept without messages");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_undelivered_message_belongs_to_the_tenant_of_its_run() {
     use saga_core::operator::{Access, Identity, OperatorClient, Role};
-    let cluster = Cluster::start().unwrap();
-    let store = PgStore::open(&cluster.url()).await.unwrap();
+    let db = Database::open().await;
+    let store = db.store.clone();
     let engine = engine(&store).await;
     let mut runs = Vec::new();
     for tenant in ["acme", "globex"] {
-        let run = engine.start(order(tenant.to_owned(), false)).tenant(tenant).await.unwrap();
+        let run = engine.start(meal(tenant.to_owned(), false)).tenant(tenant).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
         runs.push(run.id());
     }

@@ -1,25 +1,12 @@
-//! The outbox and its relay: a slow or failing message delays only its own key.
+//! The relay: a slow or failing message delays only its own key.
 
-use crate::common::TestStore;
-use saga_core::outbox::{Delivery, Message, Outbox, Publish, PublishError, Relay, RelaySettings, conformance};
-use saga_core::store::{StoreError, StoreFuture, TransactionalStore};
-use saga_sqlite::{SqliteStore, SqliteTransaction};
+use super::messages::write;
+use crate::database::{Database, Store};
+use saga_core::outbox::{Delivery, Message, Outbox, Publish, PublishError, Relay, RelaySettings};
+use saga_core::store::{StoreError, StoreFuture};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::watch;
-
-async fn write(store: &SqliteStore, key: &str, body: &str) {
-    let mut transaction: SqliteTransaction = store.begin(Duration::from_secs(60)).await.unwrap();
-    transaction.publish("orders", key, body).unwrap();
-    transaction.execute_batch("COMMIT").unwrap();
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_outbox_passes_the_conformance_suite() {
-    let db = TestStore::open();
-    conformance::check(&db.store, async |key: &str| write(&db.store, key, "body").await).await.unwrap();
-    conformance::dead_letters(&db.store, async |key: &str| write(&db.store, key, "body").await).await.unwrap();
-}
 
 /// Records messages in order of delivery. The message `slow` waits for `before_slow` others, and `failing` always
 /// fails.
@@ -66,10 +53,8 @@ fn settings(at_once: u32) -> RelaySettings {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_slow_delivery_blocks_only_its_own_key() {
-    let db = TestStore::open();
-    for (key, body) in [("a", "slow"), ("a", "ok"), ("b", "1"), ("b", "2"), ("b", "3")] {
-        write(&db.store, key, body).await;
-    }
+    let db = Database::open().await;
+    write(&db.store, &[("a", "slow"), ("a", "ok"), ("b", "1"), ("b", "2"), ("b", "3")]).await;
     let broker = Broker::new(3);
     let relay = Relay::start(db.store.clone(), broker.clone(), settings(64));
     assert_eq!(broker.wait_for_count(5).await, ["b 1", "b 2", "b 3", "a slow", "a ok"]);
@@ -78,10 +63,8 @@ async fn a_slow_delivery_blocks_only_its_own_key() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_busy_key_does_not_starve_the_others() {
-    let db = TestStore::open();
-    for (key, body) in [("a", "1"), ("a", "2"), ("a", "3"), ("b", "1"), ("c", "1"), ("c", "2")] {
-        write(&db.store, key, body).await;
-    }
+    let db = Database::open().await;
+    write(&db.store, &[("a", "1"), ("a", "2"), ("a", "3"), ("b", "1"), ("c", "1"), ("c", "2")]).await;
     let broker = Broker::new(0);
     let relay = Relay::start(db.store.clone(), broker.clone(), settings(1));
     assert_eq!(broker.wait_for_count(6).await, ["a 1", "b 1", "c 1", "a 2", "c 2", "a 3"]);
@@ -90,7 +73,7 @@ async fn a_busy_key_does_not_starve_the_others() {
 
 /// An outbox that counts acknowledged deliveries, and cannot record failed ones.
 struct FailureRecordingFails {
-    store: SqliteStore,
+    store: Store,
     delivered: Arc<Mutex<u32>>,
 }
 
@@ -111,10 +94,8 @@ impl Outbox for FailureRecordingFails {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn deliveries_are_acknowledged_even_if_recording_a_failure_fails() {
-    let db = TestStore::open();
-    for (key, body) in [("a", "failing"), ("b", "slow"), ("c", "failing"), ("d", "ok")] {
-        write(&db.store, key, body).await;
-    }
+    let db = Database::open().await;
+    write(&db.store, &[("a", "failing"), ("b", "slow"), ("c", "failing"), ("d", "ok")]).await;
     let broker = Broker::new(1);
     let delivered = Arc::new(Mutex::new(0));
     let outbox = FailureRecordingFails { store: db.store.clone(), delivered: delivered.clone() };

@@ -1,12 +1,12 @@
 //! Dead letters: messages that their target rejects permanently, and that an operator retries or skips.
 
-use crate::common::TestStore;
+use super::messages::write;
+use crate::database::{Database, Store, publish};
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Role};
 use saga_core::outbox::{Message, Publish, PublishError, Relay, RelaySettings, Undeliverable};
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{Page, TransactionalStore, UndeliveredRow};
 use saga_faults::{person, wait_for, wait_until};
-use saga_sqlite::{SqliteStore, SqliteTransaction};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -38,14 +38,6 @@ impl Publish for Broker {
     }
 }
 
-async fn write(store: &SqliteStore, messages: &[(&str, &str)]) {
-    let mut transaction: SqliteTransaction = store.begin(Duration::from_secs(60)).await.unwrap();
-    for (key, body) in messages {
-        transaction.publish("orders", key, *body).unwrap();
-    }
-    transaction.execute_batch("COMMIT").unwrap();
-}
-
 fn fast_settings() -> RelaySettings {
     let mut settings = RelaySettings::default();
     (settings.poll, settings.pause) = (Duration::from_millis(10), Duration::from_millis(10));
@@ -53,7 +45,7 @@ fn fast_settings() -> RelaySettings {
     settings
 }
 
-fn anna(store: &SqliteStore) -> Operator {
+fn anna(store: &Store) -> Operator {
     let principal = Principal { payloads: false, ..person("anna", Role::Operator) };
     OperatorClient::new(Arc::new(store.clone())).operator(principal)
 }
@@ -72,7 +64,7 @@ async fn wait_for_delivered(broker: &Broker, expected: &[&str]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dead_letter_blocks_its_key_until_an_operator_retries_it() {
-    let db = TestStore::open();
+    let db = Database::open().await;
     let (store, broker, anna) = (&db.store, Broker::default(), anna(&db.store));
     write(store, &[("a", "invalid"), ("a", "ok"), ("b", "ok")]).await;
     let relay = Relay::start(store.clone(), broker.clone(), fast_settings());
@@ -92,7 +84,7 @@ async fn a_dead_letter_blocks_its_key_until_an_operator_retries_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn relay_settings_control_the_attempt_limit_and_key_blocking() {
-    let db = TestStore::open();
+    let db = Database::open().await;
     let (store, broker, anna) = (&db.store, Broker::default(), anna(&db.store));
     write(store, &[("a", "flaky"), ("a", "ok"), ("b", "panic"), ("b", "ok")]).await;
     // By default, transient errors are retried forever.
@@ -110,12 +102,12 @@ async fn relay_settings_control_the_attempt_limit_and_key_blocking() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn publishing_fails_if_the_target_can_never_accept_the_message() {
-    let db = TestStore::open();
+    let db = Database::open().await;
     let relay = Relay::start(db.store.clone(), Broker::default(), fast_settings());
-    let mut transaction: SqliteTransaction = db.store.begin(Duration::from_secs(60)).await.unwrap();
-    let refused = transaction.publish("unknown", "a", "body").unwrap_err();
+    let mut transaction = db.store.begin(Duration::from_secs(60)).await.unwrap();
+    let refused = publish(&mut transaction, "unknown", "a", "body").await.unwrap_err();
     assert_eq!(Undeliverable::within(&refused), Some(&Undeliverable::new("write the topic `orders`")));
     assert_eq!(refused.to_string(), "write the topic `orders`");
     relay.stop().await;
-    transaction.publish("unknown", "a", "body").unwrap();
+    publish(&mut transaction, "unknown", "a", "body").await.unwrap();
 }

@@ -1,0 +1,62 @@
+//! Adapts MySQL to the tests that all SQL stores share.
+
+use saga_cluster::MySqlServer;
+use sqlx::{AssertSqlSafe, Executor, MySql, MySqlConnection, MySqlPool};
+
+pub(crate) use saga_mysql::{MySqlStore as Store, MySqlTransaction as StepTransaction};
+
+pub(crate) type CallerTransaction = sqlx::Transaction<'static, MySql>;
+
+/// Returns the result of a call.
+macro_rules! answer {
+    ($call:expr) => {
+        $call.await
+    };
+}
+pub(crate) use answer;
+
+pub(crate) struct Database {
+    pub(crate) store: Store,
+    pool: MySqlPool,
+    server: MySqlServer,
+}
+
+impl Database {
+    pub(crate) async fn open() -> Database {
+        let (server, store) = crate::common::start().await;
+        let pool = MySqlPool::connect(&server.url()).await.unwrap();
+        let tables = "CREATE TABLE orders (number int); CREATE TABLE stock (amount int); INSERT INTO stock VALUES (10)";
+        pool.execute(tables).await.unwrap();
+        Database { store, pool, server }
+    }
+
+    /// Opens the store again, as another process would.
+    pub(crate) async fn reopen(&self) -> Store {
+        Store::open(&self.server.url()).await.unwrap()
+    }
+
+    pub(crate) async fn count(&self, from: &str) -> i64 {
+        let query = format!("SELECT count(*) FROM {from}");
+        sqlx::query_scalar(AssertSqlSafe(query)).fetch_one(&self.pool).await.unwrap()
+    }
+
+    pub(crate) async fn begin(&self) -> CallerTransaction {
+        self.pool.begin().await.unwrap()
+    }
+}
+
+pub(crate) fn connection(tx: &mut CallerTransaction) -> &mut MySqlConnection {
+    tx
+}
+
+pub(crate) async fn insert_order(tx: &mut CallerTransaction) {
+    tx.execute("INSERT INTO orders VALUES (1)").await.unwrap();
+}
+
+pub(crate) async fn execute(tx: &mut StepTransaction, statement: &'static str) {
+    tx.execute(statement).await.unwrap();
+}
+
+pub(crate) async fn publish(tx: &mut StepTransaction, topic: &str, key: &str, body: &str) -> sqlx::Result<()> {
+    tx.publish(topic, key, body).await.map(drop)
+}

@@ -1,0 +1,60 @@
+//! Adapts SQLite to the tests that all SQL stores share.
+
+use crate::common::TestStore;
+use rusqlite::{Connection, TransactionBehavior};
+
+pub(crate) use saga_sqlite::{SqliteStore as Store, SqliteTransaction as StepTransaction};
+
+pub(crate) type CallerTransaction = rusqlite::Transaction<'static>;
+
+/// Returns the result of a call. This driver blocks, so there is nothing to await.
+macro_rules! answer {
+    ($call:expr) => {
+        $call
+    };
+}
+pub(crate) use answer;
+
+pub(crate) struct Database {
+    pub(crate) store: Store,
+    file: TestStore,
+}
+
+impl Database {
+    pub(crate) async fn open() -> Database {
+        let file = TestStore::open();
+        let tables = "CREATE TABLE orders (number); CREATE TABLE stock (amount); INSERT INTO stock VALUES (10)";
+        file.sql().execute_batch(tables).unwrap();
+        Database { store: file.store.clone(), file }
+    }
+
+    /// Opens the store again, as another process would.
+    pub(crate) async fn reopen(&self) -> Store {
+        Store::open(&self.file.path).unwrap()
+    }
+
+    pub(crate) async fn count(&self, from: &str) -> i64 {
+        self.file.sql().query_row(&format!("SELECT count(*) FROM {from}"), [], |row| row.get(0)).unwrap()
+    }
+
+    pub(crate) async fn begin(&self) -> CallerTransaction {
+        // The transaction borrows its connection.
+        Box::leak(Box::new(self.file.sql())).transaction_with_behavior(TransactionBehavior::Immediate).unwrap()
+    }
+}
+
+pub(crate) fn connection(tx: &mut CallerTransaction) -> &Connection {
+    tx
+}
+
+pub(crate) async fn insert_order(tx: &mut CallerTransaction) {
+    tx.execute("INSERT INTO orders VALUES (1)", []).unwrap();
+}
+
+pub(crate) async fn execute(tx: &mut StepTransaction, statement: &'static str) {
+    tx.execute(statement, []).unwrap();
+}
+
+pub(crate) async fn publish(tx: &mut StepTransaction, topic: &str, key: &str, body: &str) -> rusqlite::Result<()> {
+    tx.publish(topic, key, body).map(drop)
+}

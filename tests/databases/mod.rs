@@ -1,0 +1,11 @@
+//! The tests of transactions and of the outbox that every SQL store must pass.
+//!
+//! The test binary of each store includes this module. Its module `database` adapts the driver. Tests of one database's
+//! own behaviour stay in that store's crate.
+
+mod caller_transactions;
+mod dead_letters;
+pub(crate) mod messages;
+pub(crate) mod outbox;
+mod relay;
+mod steps;
