@@ -147,7 +147,8 @@ impl Client {
         run: Option<&Run>,
         context: Option<&StatusContext>,
     ) -> Result<RunProgress, ClientError> {
-        let status = self.with_local_reason(Status::from_row(row, context));
+        let mut status = self.with_local_reason(Status::from_row(row, context));
+        status.cancellable &= run.is_none_or(|run| run.cause.is_none());
         let awaited_signals = run.map(awaited_signals).unwrap_or_default();
         let in_review = status.state == State::Review
             || status.quarantined.is_some()

@@ -39,7 +39,8 @@ pub struct Status {
     /// The time at which the run resumes, if it is waiting for a timer.
     #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub until: Option<Timestamp>,
-    /// Whether the run can still be cancelled.
+    /// Whether the run can still be cancelled. [`Status::of`] reads no journal, so it also reports `true` for a run that
+    /// waits for a review while it unwinds.
     pub cancellable: bool,
     /// Whether an irreversible effect exists or may exist.
     #[serde(skip)]

@@ -261,7 +261,10 @@ impl UntypedHandle {
     pub(crate) fn status(&self) -> ClientFuture<'_, Status> {
         Box::pin(async move {
             let row = self.row().await?;
-            Ok(self.client.with_local_reason(Status::of(&*self.client.store, row).await?))
+            let mut status = self.client.with_local_reason(Status::of(&*self.client.store, row).await?);
+            // A journal that cannot be read must not hide the status.
+            status.cancellable &= !self.unwinds_in_review(status.run, status.state).await.unwrap_or(false);
+            Ok(status)
         })
     }
 
@@ -274,17 +277,21 @@ impl UntypedHandle {
 
     pub(crate) fn cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, CancelResult> {
         Box::pin(async move {
-            // The summary of a run in review does not show whether it is unwinding, but the journal does. Unwinding is
-            // permanent, so this read cannot go stale.
             let row = self.row().await?;
             if let Some(item) = self.client.cancel_for_paused_unwind(&row, by, reason).await? {
                 return CancelResult::of(self.client.post(item).await.map(drop));
             }
-            if row.state == State::Review && self.client.inspect(row.run).await?.cause.is_some() {
+            if self.unwinds_in_review(row.run, row.state).await? {
                 return Ok(CancelResult::AlreadyUnwinding);
             }
             CancelResult::of(self.post(self.client.cancel_item(row.run, by, reason)?).await.map(drop))
         })
+    }
+
+    /// The summary of a run in review does not show whether it is unwinding, but the journal does. Unwinding is
+    /// permanent, so `true` cannot go stale.
+    async fn unwinds_in_review(&self, run: RunId, state: State) -> Result<bool, ClientError> {
+        Ok(state == State::Review && self.client.inspect(run).await?.cause.is_some())
     }
 
     /// Posts a message. Returns the turn that received it, as far as the store can tell, and its inbox number.
