@@ -7,7 +7,7 @@ use crate::authoring::Identity;
 use crate::sync::Mutex;
 use saga_model::definition::{Definition, Origin, Values};
 use saga_model::payload::Payload;
-use saga_store::{DefinitionRow, StoreError};
+use saga_store::{DefinitionRow, NewRun, StoreError};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -92,5 +92,17 @@ impl StartCheck {
             _ => Ok(values.configured_owner.clone()),
         };
         self.cache.check(&self.row, || read(&self.row), check).await
+    }
+
+    /// Like [`StartCheck::run`], and gives the new run the configured owner.
+    pub(crate) async fn apply<'a, F: Future<Output = Result<Option<String>, StoreError>>>(
+        &'a self,
+        new: &mut NewRun,
+        read: impl FnOnce(&'a DefinitionRow) -> F,
+    ) -> Result<(), ClientError> {
+        if let Some(owner) = self.run(read).await? {
+            new.owner = owner;
+        }
+        Ok(())
     }
 }

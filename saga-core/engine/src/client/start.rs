@@ -232,10 +232,8 @@ impl Client {
         });
         Box::pin(async move {
             let (mut new, check, request) = prepared?;
-            if let Some(check) = check
-                && let Some(owner) = check.run(|row| self.store.described(row)).await?
-            {
-                new.owner = owner;
+            if let Some(check) = check {
+                check.apply(&mut new, |row| self.store.described(row)).await?;
             }
             self.encoding().offload_run(&mut new).await?;
             let handle = UntypedHandle::of_new_run(self, saga, &new);

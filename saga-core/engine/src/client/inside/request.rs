@@ -130,10 +130,8 @@ impl<T> Request<T> {
     pub async fn perform(self, open: &mut impl OpenTransaction) -> Result<T, ClientError> {
         match self.0? {
             Operation::Start { mut new, check, request, encoding, then } => {
-                if let Some(check) = check
-                    && let Some(owner) = check.run(|row| open.described(row)).await?
-                {
-                    new.owner = owner;
+                if let Some(check) = check {
+                    check.apply(&mut new, |row| open.described(row)).await?;
                 }
                 then(start(open, *new, &request, &encoding).await?)
             }
