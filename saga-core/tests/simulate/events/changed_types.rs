@@ -69,6 +69,28 @@ macro_rules! release {
 
 release!(old { cents: u64 });
 release!(new { cents: u64, coupon: Option<String> });
+release!(routed { route: Route });
+release!(merged { route: MergedRoute });
+
+#[derive(Clone, Serialize, Deserialize)]
+pub enum Route {
+    Uk(u8),
+}
+
+impl Default for Route {
+    fn default() -> Route {
+        Route::Uk(1)
+    }
+}
+
+/// Reads `Uk(1)` without an error, but loses its name.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub enum MergedRoute {
+    #[default]
+    Local,
+    #[serde(alias = "Uk")]
+    Eu(u8),
+}
 
 /// Returns the saga and turn of the first run with a `type_changed` review, and the review's reason.
 fn warning(end: &End) -> Option<(String, u64, &'static str)> {
@@ -103,4 +125,25 @@ fn no_deploy_silently_changes_a_request_of_a_child() {
 fn no_deploy_silently_changes_a_request_of_a_later_turn() {
     let preorder = explore(|| new::preorder(new::Cart::default(), false)).environment(World::clone).events(0);
     assert_no_silent_change(preorder.deploy_from(|| old::preorder(old::Cart::default(), false)), "preorder", 2);
+}
+
+/// Asserts that an undo gets the cart of its step unless an operator was warned, and that this run had such a warning.
+#[track_caller]
+fn assert_no_silent_loss<S: RunsOn<World>>(deploy: Explore<S, World>, saga: &str, turn: u64) {
+    let deploy = deploy.faults(1).check("a step and its undo have one cart", |end| {
+        let bodies = end.world.state::<Bodies>();
+        warning(end).is_some() || BTreeSet::from_iter(bodies.lock().unwrap().values().flatten()).len() <= 1
+    });
+    let warnings = observe(deploy, warning).1;
+    assert!(warnings.contains(&(saga.to_owned(), turn, "undo_failed")), "{warnings:?}");
+}
+
+#[test]
+fn no_undo_silently_loses_the_name_of_a_variant() {
+    let order = explore(|| merged::order(merged::Cart::default())).environment(World::clone).events(0);
+    assert_no_silent_loss(order.deploy_from(|| routed::order(routed::Cart::default())), "order", 1);
+    let checkout = explore(merged::checkout).environment(World::clone).child::<merged::reservation>().events(0);
+    assert_no_silent_loss(checkout.deploy_from(routed::checkout).old_child::<routed::reservation>(), "reservation", 1);
+    let preorder = explore(|| merged::preorder(merged::Cart::default(), false)).environment(World::clone).events(0);
+    assert_no_silent_loss(preorder.deploy_from(|| routed::preorder(routed::Cart::default(), false)), "preorder", 2);
 }

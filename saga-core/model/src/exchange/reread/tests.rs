@@ -197,6 +197,7 @@ fn equal_keys_have_equal_json_and_other_values_keep_theirs() {
     assert!(tagged() == tagged() && flattened() == flattened());
     let ordered = (Flat::default(), BTreeMap::from([(2, 0), (10, 0)]), [2, 1]);
     assert_eq!(Payload::of_key(&ordered).unwrap(), Payload::written(&ordered).unwrap());
+    assert_ne!(Payload::of_key(&vec![1, 2]).unwrap(), Payload::of_key(&vec![2, 1]).unwrap());
 }
 
 #[test]
