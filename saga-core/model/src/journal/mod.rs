@@ -14,7 +14,6 @@ mod entry;
 mod entry_fields;
 mod error;
 mod fold;
-pub(crate) mod frequent;
 mod index;
 mod inherited;
 mod keys;

@@ -7,7 +7,7 @@ use crate::run::{CallNumber, Timestamp};
 impl Run {
     /// Returns the end of the latest lease that was cut short during an attempt in this phase of the call.
     #[doc(hidden)]
-    pub fn lost_lease_end(&self, call: CallNumber, phase: Phase) -> Option<Timestamp> {
+    pub(crate) fn lost_lease_end(&self, call: CallNumber, phase: Phase) -> Option<Timestamp> {
         let takeovers = self.rare.iter().flat_map(|rare| &rare.takeovers);
         takeovers.filter(|known| (known.call, known.phase) == (call, phase)).map(|known| known.lease_end).max()
     }

@@ -5,7 +5,7 @@
 
 use crate::definition::{Definition, Fingerprint};
 use crate::exchange::FailureReport;
-use crate::journal::{Entry, Parent, Phase, RulesVersion, frequent, micros};
+use crate::journal::{Entry, Parent, Phase, RulesVersion, micros};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
@@ -64,7 +64,6 @@ impl Entry {
                 let entry = Extended::AttemptFailed { call, phase, report, error, again_in, deferred: true };
                 serde_json::to_writer(&mut body, &entry)
             }
-            _ if frequent::write(self, &mut body)? => Ok(()),
             _ => serde_json::to_writer(&mut body, self),
         }?;
         Ok(body)
