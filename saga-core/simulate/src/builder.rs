@@ -229,7 +229,7 @@ impl<S: SagaType, P> Explore<S, P> {
     /// The caller may die before its commit or miss the response, and then retries its transaction.
     pub fn in_a_transaction(mut self) -> Self {
         if !matches!(self.setup.starter, Starter::Caller(_)) {
-            self.setup.starter = Starter::Caller(None);
+            self.start_by(Starter::Caller(None));
         }
         self
     }
@@ -237,7 +237,7 @@ impl<S: SagaType, P> Explore<S, P> {
     /// Like [`Explore::in_a_transaction`], with the delay of `StartRun::after`. The signal or cancel arrives before the
     /// body starts.
     pub fn after(mut self, delay: Duration) -> Self {
-        self.setup.starter = Starter::Caller(Some(delay));
+        self.start_by(Starter::Caller(Some(delay)));
         self
     }
 
@@ -247,8 +247,20 @@ impl<S: SagaType, P> Explore<S, P> {
     /// `overlap` requires. The second run is in [`End::children`].
     #[cfg(feature = "schedules")]
     pub fn on_a_schedule(mut self, overlap: saga_model::schedule::Overlap) -> Self {
-        self.setup.starter = Starter::Schedule(overlap);
+        self.start_by(Starter::Schedule(overlap));
         self
+    }
+
+    /// Earlier releases let the last choice win, so a conflict is a warning and not an error.
+    fn start_by(&mut self, starter: Starter) {
+        let kind = std::mem::discriminant::<Starter>;
+        if ![kind(&Starter::Worker), kind(&starter)].contains(&kind(&self.setup.starter)) {
+            let warning = "warning: `.on_a_schedule(..)` cannot be combined with `.in_a_transaction()` or `.after(..)`, \
+                           so only the last of them is simulated; use one simulation for each\n";
+            // `eprintln!` would be captured, and discarded if the test passes.
+            drop(std::io::Write::write_all(&mut std::io::stderr(), warning.as_bytes()));
+        }
+        self.setup.starter = starter;
     }
 
     /// Declares how the steps transform their keys before sending them: `.keys(|key| key.replace(':', "-"))`.

@@ -121,7 +121,7 @@ impl FaultInjector {
         if !contract.is_transactional() && reduction::may_disconnect(&context, must_not_repeat) {
             options.push(Choice::Disconnect);
         }
-        let is_remote = !contract.is_read_only() && !contract.is_transactional();
+        let is_remote = reports::is_remote(contract);
         if phase == Phase::Forward && is_remote && reduction::may_kill(&context) {
             options.push(Choice::Killed);
         }
@@ -303,9 +303,7 @@ impl FaultInjector {
     }
 
     fn note_request(&self, phase: Phase, call: (RunId, CallNumber), key: &str, outcome: Option<&Outcome>) {
-        let contract = self.contract();
-        let is_remote = !contract.is_read_only() && !contract.is_transactional();
-        if self.context.has_events && phase == Phase::Forward && is_remote {
+        if self.context.has_events && phase == Phase::Forward && reports::is_remote(self.contract()) {
             reports::note_request(&self.context, call, &self.context.world.sent_as(key), outcome);
         }
     }

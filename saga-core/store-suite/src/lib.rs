@@ -205,9 +205,10 @@ pub async fn run<F: Future<Output = Fresh>>(fresh: impl Fn() -> F) {
 /// Without a manual clock, most cases wait for leases to expire, so running the subsets concurrently saves time.
 ///
 /// # Panics
-/// Panics like [`run`].
+/// Panics like [`run`], and if `part` is not below `parts`.
 #[allow(clippy::panic, reason = "a test fails by panicking")]
 pub async fn run_part<F: Future<Output = Fresh>>(part: usize, parts: usize, fresh: impl Fn() -> F) {
+    assert!(part < parts, "expected a zero-based part below {parts}, found {part}");
     let mut failed = Vec::new();
     for (case, output) in run_cases(suite().into_iter().skip(part).step_by(parts), fresh).await {
         if output != case.expected {

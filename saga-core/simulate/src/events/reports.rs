@@ -38,9 +38,13 @@ pub(crate) fn note_request(context: &Context, call: Call, key: &str, outcome: Op
     }
 }
 
+/// Returns whether a step's effect is outside the store, so that its request can be lost or arrive late.
+pub(crate) fn is_remote(contract: &StepContract) -> bool {
+    !contract.is_read_only() && !contract.is_transactional()
+}
+
 /// Returns the calls that a provider can report on. Excludes adopted calls, because another system chose their keys.
 fn calls<'a>(context: &'a Context, run: &'a RunSnapshot) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
-    let is_remote = |contract: &StepContract| !contract.is_read_only() && !contract.is_transactional();
     run.steps().filter(move |(call, _)| {
         run.key_target(*call).is_some()
             && !context.is_archived(run.id)
