@@ -23,7 +23,8 @@ impl Child {
             return self.kill().await;
         }
         if let Some(process) = self.0.id() {
-            Command::new("kill").arg(process.to_string()).status().await?;
+            // The shell has `kill` built in. A minimal system has no such program.
+            Command::new("sh").args(["-c", "kill $0", &process.to_string()]).status().await?;
             tokio::time::timeout(Duration::from_secs(20), self.0.wait()).await??;
         }
         Ok(())
