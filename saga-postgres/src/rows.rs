@@ -24,9 +24,11 @@ pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
 /// The columns of an `InboxItem`.
 pub(crate) const ITEM: &str = "number, at, body, sent_by, note";
 
-/// The columns of a `ReviewRow`, from a table with the alias `v`.
+/// The columns of a `ReviewRow`, from a table with the alias `v`. `settled_at` alone says whether it is settled, as in
+/// all conditions.
 pub(crate) const REVIEW: &str = "v.run, v.review, v.saga, v.call, v.step, v.reason, v.owner, v.level, v.last, v.first, \
-     v.actions, v.opened, v.requested_by, v.requested_at, v.decision, v.settled_by, v.settled_at";
+     v.actions, v.opened, v.requested_by, v.requested_at, \
+     CASE WHEN v.settled_at IS NOT NULL THEN coalesce(v.decision, '') END, coalesce(v.settled_by, ''), v.settled_at";
 
 /// Continues a `FROM` list that has the prefix `w.name`, and keeps the prefixes with which a register's name starts.
 pub(crate) const USED_PREFIX: &str = r#"LATERAL (

@@ -18,7 +18,7 @@ pub(crate) use answer;
 pub(crate) struct Database {
     pub(crate) store: Store,
     pool: PgPool,
-    server: Cluster,
+    pub(crate) server: Cluster,
 }
 
 impl Database {

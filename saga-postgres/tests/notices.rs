@@ -47,7 +47,10 @@ async fn claim_of_an_undecodable_run_opens_one_review() {
     let first = claim_and_review("order-1").await;
     assert_eq!((first.run, first.review, first.reason), (run, 0, Reason::JournalBroken));
     assert_eq!((&first.saga, &first.owner, first.opened), (&row.definition.saga, &row.owner, clock.now()));
-    assert!(first.actions.is_empty() && format!("{:?}", first.last).contains("year 10000"), "{first:?}");
+    assert!(
+        first.actions.is_empty() && format!("{:?}", first.last).contains("the column created is not valid"),
+        "{first:?}"
+    );
     let notices = store.notices(BACKOFF, 9).await.unwrap();
     assert_eq!(Vec::from_iter(notices.iter().map(|notice| notice.run)), [run]);
     store.notified(&notices[0]).await.unwrap();

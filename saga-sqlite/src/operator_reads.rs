@@ -117,7 +117,10 @@ pub(crate) fn message_contents(
     max_bytes: u32,
 ) -> Result<Vec<MessageContent>, Fault> {
     let of = |table| {
-        format!("SELECT id, run, substr(body, 1, ?2) FROM {table} WHERE id IN (SELECT value FROM json_each(?1))")
+        // `substr` turns an empty blob into null.
+        format!(
+            "SELECT id, run, coalesce(substr(body, 1, ?2), x'') FROM {table} WHERE id IN (SELECT value FROM json_each(?1))"
+        )
     };
     let sql = format!("{} UNION ALL {}", of("saga_outbox"), of("saga_dead_letters"));
     let ids = json_list(&messages.iter().map(Uuid::to_string).collect());

@@ -4,14 +4,15 @@ use crate::decode::to_i64;
 use crate::fault::Fault;
 use crate::operator_reads;
 use crate::read::{self, ALL, for_each_run, page};
-use crate::rows::{ENTRY, ITEM, NOTICE, REVIEW, RUN};
+use crate::rows::{ENTRY, ITEM, NOTICE, REVIEW, RUN, SCHEDULE};
 use rusqlite::{Connection, params};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Query, Rows, TypedQuery, unsupported};
 use saga_store::{DefinitionRow, Page};
 
+/// The part of the statement after its columns.
 const DUE_SCHEDULES: &str = "
-    SELECT * FROM (
+    FROM (
         SELECT * FROM saga_schedules WHERE due <= ?2
         UNION ALL
         SELECT * FROM saga_schedules s INDEXED BY saga_schedules_waiting
@@ -155,12 +156,17 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             reply.with(operator_reads::message_contents(connection, messages, *max_bytes)?)
         }
         TypedQuery::Schedules { from, limit, reply } => {
-            let sql = "SELECT * FROM saga_schedules WHERE name >= ?1 ORDER BY name";
+            let sql = &format!("SELECT {SCHEDULE} FROM saga_schedules WHERE name >= ?1 ORDER BY name");
             reply.with(page(connection, sql, [from], Page::first(*limit))?)
         }
         TypedQuery::DueSchedules { sagas, at, limit, reply } => {
             let sagas = sagas.clone().map(|sagas| serde_json::Value::from(sagas).to_string());
-            reply.with(page(connection, DUE_SCHEDULES, params![sagas, at.0], Page::first(*limit))?)
+            reply.with(page(
+                connection,
+                &format!("SELECT {SCHEDULE} {DUE_SCHEDULES}"),
+                params![sagas, at.0],
+                Page::first(*limit),
+            )?)
         }
         TypedQuery::Registers { from, limit, reply } => {
             let sql = "SELECT name, value FROM saga_registers WHERE name >= ?1 ORDER BY name";

@@ -15,13 +15,17 @@ pub(crate) const ENTRY: &str = "e.sequence, iif(e.at BETWEEN 0 AND 2534023007999
 pub(crate) const ITEM: &str = "number, iif(at BETWEEN 0 AND 253402300799999999, at, 0), body, by, note";
 
 /// The columns of a `ReviewRow`, from a table with the alias `v`. A review with a damaged call is still returned.
+/// `settled_at` alone says whether it is settled, as in all conditions.
 pub(crate) const REVIEW: &str = "v.run, v.review, v.saga, iif(v.call BETWEEN 0 AND 4294967295, v.call, NULL), v.step, \
-     v.reason, v.owner, v.level, v.last, v.first, v.actions, v.opened, v.requested_by, v.requested_at, v.decision, \
-     v.settled_by, v.settled_at";
+     v.reason, v.owner, v.level, v.last, v.first, v.actions, v.opened, v.requested_by, v.requested_at, \
+     CASE WHEN v.settled_at IS NOT NULL THEN coalesce(v.decision, '') END, coalesce(v.settled_by, ''), v.settled_at";
 
 /// The due time and the attempts of the notice of the review `v`. Damaged values start again.
 pub(crate) const NOTICE: &str = "min(max(v.notify_at, 0), 253402300799999999), \
      iif(v.notify_tries BETWEEN 0 AND 4294967295, v.notify_tries, 0)";
+
+/// The columns of a `ScheduleRow`. A schedule keeps firing if the ID of the run that it waits for is damaged.
+pub(crate) const SCHEDULE: &str = "name, saga, due, iif(length(unhex(waits_for, '-')) = 16 AND waits_for LIKE '________-____-____-____-%', waits_for, NULL), plan";
 
 #[cfg(test)]
 mod tests {
@@ -98,6 +102,17 @@ mod tests {
         let (_, row) =
             decode_after(&crate::schema::fresh(), "quarantined = 'why', quarantined_as = 'of a later release'");
         assert_eq!(row.unwrap().quarantined.as_deref(), Some("why"));
+    }
+
+    #[test]
+    fn a_schedule_is_readable_whatever_it_waits_for() {
+        let connection = crate::schema::fresh();
+        for (run, is_kept) in [("0198f0a2-7c1b-7d3e-8f00-0123456789ab", true), ("0198f0a2-7c1b", false), ("x", false)] {
+            connection.execute("REPLACE INTO saga_schedules VALUES ('n', 's', NULL, ?1, '{}')", [run]).unwrap();
+            let sql = format!("SELECT {SCHEDULE} FROM saga_schedules");
+            let row = connection.query_row(&sql, [], |row| Ok(decode::<saga_store::ScheduleRow>(row, 0))).unwrap();
+            assert_eq!(row.unwrap().waits_for.is_some(), is_kept, "{run}");
+        }
     }
 
     #[test]

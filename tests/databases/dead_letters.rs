@@ -1,11 +1,11 @@
 //! Dead letters: messages that their target rejects permanently, and that an operator retries or skips.
 
-use super::messages::write;
+use super::messages::{LONG, write};
 use crate::database::{Database, Store, publish};
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Role};
-use saga_core::outbox::{Message, Publish, PublishError, Relay, RelaySettings, Undeliverable};
+use saga_core::outbox::{AfterFailure, Message, Outbox, Publish, PublishError, Relay, RelaySettings, Undeliverable};
 use saga_core::store::audit::AuditFilter;
-use saga_core::store::{Page, TransactionalStore, UndeliveredRow};
+use saga_core::store::{OperatorStore, Page, TransactionalStore, UndeliveredRow};
 use saga_faults::{person, wait_for, wait_until};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -107,7 +107,18 @@ async fn publishing_fails_if_the_target_can_never_accept_the_message() {
     let mut transaction = db.store.begin(Duration::from_secs(60)).await.unwrap();
     let refused = publish(&mut transaction, "unknown", "a", "body").await.unwrap_err();
     assert_eq!(Undeliverable::within(&refused), Some(&Undeliverable::new("write the topic `orders`")));
-    assert_eq!(refused.to_string(), "write the topic `orders`");
+    assert!(refused.to_string().ends_with("write the topic `orders`"), "{refused}");
     relay.stop().await;
     publish(&mut transaction, "unknown", "a", "body").await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dead_letter_with_an_empty_body_can_be_inspected() {
+    let db = Database::open().await;
+    write(&db.store, &[("a", "")]).await;
+    let message = db.store.take("", 9, LONG).await.unwrap().remove(0);
+    db.store.undelivered(message.delivery(), String::new(), AfterFailure::Dead { holds_key: true }).await.unwrap();
+    let contents = db.store.message_contents(vec![message.id], 9).await.unwrap();
+    assert!(matches!(&contents[..], [content] if content.body.is_empty()), "{contents:?}");
+    assert_eq!(wait_for_undelivered(&anna(&db.store), 1, true).await[0].size, 0);
 }

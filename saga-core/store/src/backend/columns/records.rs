@@ -100,7 +100,7 @@ impl FromColumns for LoadedRun {
         let (cancel, length, inbox_last): (Option<u64>, _, _) = from.get()?;
         let ((fence, worker, due, claims), quarantined) = from.get()?;
         // A later release may have written a reason that this one does not know.
-        let (aside, updated) = (from.get().ok(), from.get()?);
+        let (aside, updated) = (from.get().unwrap_or(None), from.get()?);
         let row = RunRow {
             run,
             tenant,
@@ -152,7 +152,7 @@ impl FromColumns for ListedReview {
 
     fn read(from: &mut Columns<'_>) -> Result<ListedReview, InvalidColumn> {
         let (review, tenant, key, definition, length, assignee) = from.get()?;
-        Ok(ListedReview { review, tenant, key, definition, length, assignee, proposal: from.get().ok() })
+        Ok(ListedReview { review, tenant, key, definition, length, assignee, proposal: from.get().unwrap_or(None) })
     }
 }
 
