@@ -263,7 +263,9 @@ impl UntypedHandle {
             let row = self.row().await?;
             let mut status = self.client.with_local_reason(Status::of(&*self.client.store, row).await?);
             // A journal that cannot be read must not hide the status.
-            status.cancellable &= !self.unwinds_in_review(status.run, status.state).await.unwrap_or(false);
+            if status.cancellable && self.unwinds_in_review(status.run, status.state).await.unwrap_or(false) {
+                status.cancellable = false;
+            }
             Ok(status)
         })
     }
