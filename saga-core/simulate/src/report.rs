@@ -60,7 +60,6 @@ impl fmt::Display for Summary {
 }
 
 /// A schedule that violates an invariant, or an error in the simulation's configuration.
-#[derive(Debug)]
 #[non_exhaustive]
 pub struct Counterexample {
     /// A description of the violation.
@@ -94,6 +93,13 @@ impl fmt::Display for Counterexample {
             writeln!(f, "{marker} {number:>3}  {:<width$}  {}", visited.label, visited.taken)?;
         }
         write!(f, "\nto see it again: .replay(\"{}\")", self.schedule)
+    }
+}
+
+/// The same text as `Display`, because `unwrap` prints this one.
+impl fmt::Debug for Counterexample {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
     }
 }
 

@@ -139,11 +139,21 @@ fn assert_no_silent_loss<S: RunsOn<World>>(deploy: Explore<S, World>, saga: &str
 }
 
 #[test]
-fn no_undo_silently_loses_the_name_of_a_variant() {
+fn a_deploy_that_loses_the_name_of_a_variant_is_a_finding() {
     let order = explore(|| merged::order(merged::Cart::default())).environment(World::clone).events(0);
-    assert_no_silent_loss(order.deploy_from(|| routed::order(routed::Cart::default())), "order", 1);
+    let found = order.deploy_from(|| routed::order(routed::Cart::default())).run().unwrap_err();
+    assert!(found.fault.contains("a changed type drops the recorded value of `cart.route`"), "{found}");
+    assert_eq!(format!("{found:?}"), found.to_string(), "`unwrap` shows the trace");
+}
+
+#[test]
+fn no_undo_of_a_child_silently_loses_the_name_of_a_variant() {
     let checkout = explore(merged::checkout).environment(World::clone).child::<merged::reservation>().events(0);
     assert_no_silent_loss(checkout.deploy_from(routed::checkout).old_child::<routed::reservation>(), "reservation", 1);
+}
+
+#[test]
+fn no_undo_of_a_later_turn_silently_loses_the_name_of_a_variant() {
     let preorder = explore(|| merged::preorder(merged::Cart::default(), false)).environment(World::clone).events(0);
     assert_no_silent_loss(preorder.deploy_from(|| routed::preorder(routed::Cart::default(), false)), "preorder", 2);
 }
