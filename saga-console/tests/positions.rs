@@ -213,3 +213,34 @@ async fn the_stored_runs_of_earlier_releases_are_traced() {
         assert!(traced > 0, "{release} has no readable run");
     }
 }
+
+mod pivot {
+    use saga_core::definition::StoredDefinition;
+    use saga_core::{PlainFailure, Saga, SagaType, StepCx, saga, step};
+    use saga_operator::diagram::Diagram;
+
+    #[step(irreversible, idempotent, retriable)]
+    pub async fn print(_cx: &StepCx) -> Result<(), PlainFailure> {
+        Ok(())
+    }
+
+    #[step(irreversible, idempotent, retriable)]
+    pub async fn bill(_cx: &StepCx) -> Result<(), PlainFailure> {
+        Ok(())
+    }
+
+    #[saga(version = 1, owner = "sales")]
+    pub async fn advertise(cx: &mut Saga) -> Result<(), PlainFailure> {
+        print(cx).await?;
+        bill(cx).await?;
+        Ok(())
+    }
+
+    /// An operator can still fail the first step, because nothing irreversible precedes it.
+    #[test]
+    fn a_retriable_step_after_the_pivot_has_no_edge_to_a_refusal() {
+        let diagram = Diagram::of(&StoredDefinition::of(&advertise::DEFINITION));
+        let refusals = diagram.edges.iter().filter(|edge| edge.is_refusal);
+        assert_eq!(Vec::from_iter(refusals.map(|edge| diagram.nodes[edge.from].text.as_str())), ["print"]);
+    }
+}

@@ -84,6 +84,16 @@ impl<'a> Graph<'a> {
         self.edges[edge].to.into()
     }
 
+    /// Returns the nodes to which the accepted edges lead from the start.
+    pub(super) fn reachable(&self, accepts: impl Fn(usize) -> bool) -> BTreeSet<usize> {
+        let (mut reached, mut pending) = (BTreeSet::new(), vec![0]);
+        while let Some(node) = pending.pop() {
+            let edges = self.next.get(node).into_iter().flatten().filter(|edge| accepts(**edge));
+            pending.extend(edges.map(|edge| self.target(*edge)).filter(|target| reached.insert(*target)));
+        }
+        reached
+    }
+
     /// Nodes are in source order, so forks nest like brackets.
     fn find_forks(&mut self) {
         let mut open: Vec<(usize, Vec<usize>)> = Vec::new();

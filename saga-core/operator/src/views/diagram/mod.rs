@@ -105,7 +105,21 @@ impl Diagram {
             let is_hidden = node > 0 && matches!(graph.roles[node], Role::BranchEnd | Role::Race);
             graph.next[node].first().filter(|_| is_hidden).map(|edge| graph.target(*edge))
         };
-        let shown: Vec<usize> = (0..graph.roles.len()).filter(|node| successor(*node).is_none()).collect();
+        let step_before = |edge: usize| match graph.roles[graph.source(edge)] {
+            Role::Step(name) | Role::Child(name) => definition.step(name),
+            _ => None,
+        };
+        let is_pivot = |edge| step_before(edge).is_some_and(|step| step.reversibility == Reversibility::Irreversible);
+        let before_pivot = graph.reachable(|edge| graph.edges[edge].refused || !is_pivot(edge));
+        // After the pivot, a retriable step returns no error, so its `?` leads nowhere.
+        let is_possible = |edge: usize| {
+            let cannot_fail =
+                step_before(edge).is_some_and(|step| step.retriable) && !before_pivot.contains(&graph.source(edge));
+            !(cannot_fail && graph.edges[edge].refused) || agreement.edges.contains(&edge)
+        };
+        let impossible = &graph.reachable(|_| true) - &graph.reachable(is_possible);
+        let is_shown = |node: &usize| successor(*node).is_none() && !impossible.contains(node);
+        let shown: Vec<usize> = (0..graph.roles.len()).filter(is_shown).collect();
         let node = |index: &usize| {
             let (kind, text, caption) = describe(definition, graph, *index);
             Node { kind, text: text.to_owned(), caption, mark: marks.get(*index).copied().unwrap_or_default() }
@@ -124,7 +138,7 @@ impl Diagram {
         };
         Diagram {
             nodes: shown.iter().map(node).collect(),
-            edges: graph.next.iter().flatten().filter_map(edge).collect(),
+            edges: graph.next.iter().flatten().filter(|edge| is_possible(**edge)).filter_map(edge).collect(),
             is_traced: agreement.is_traced,
         }
     }
