@@ -59,7 +59,9 @@ impl Program {
             return Err(Missing::Disabled(self));
         }
         let details = self.details();
-        if let Some((variable, value)) = details.variable.and_then(|name| Some((name, std::env::var_os(name)?))) {
+        if let Some((variable, value)) =
+            details.variable.and_then(|name| Some((name, std::env::var_os(name).filter(|value| !value.is_empty())?)))
+        {
             // Servers start in another working directory.
             let named = std::path::absolute(&value).unwrap_or_else(|_| value.into());
             let expected = if self == Program::Postgres { named.join("initdb") } else { named.clone() };

@@ -24,7 +24,8 @@ fn run(variables: &[(&str, &OsStr)]) -> (bool, String) {
 fn a_missing_program_skips_the_test_and_says_how_to_get_it() {
     let folder = tempfile::tempdir().unwrap();
     let log = folder.path().join("log");
-    let (passed, output) = run(&[("PATH", folder.path().as_ref()), (SKIP_LOG, log.as_ref())]);
+    let (passed, output) =
+        run(&[("PATH", folder.path().as_ref()), (SKIP_LOG, log.as_ref()), ("SAGA_NATS_SERVER", "".as_ref())]);
     let expected = "SKIPPED needs_nats: cannot find NATS: put `nats-server` on PATH (Debian: `apt-get install \
                     nats-server`), or set SAGA_NATS_SERVER to its path";
     assert!(passed && output.contains(expected), "{output}");

@@ -59,8 +59,11 @@ pub(crate) fn run(mut workspace: Workspace, scope: &Scope) -> Result<()> {
     if *scope != Scope::Quick && stages.iter().any(|stage| stage.name == TESTS.name) {
         needed.extend(tests::programs(&workspace));
     }
-    let missing = tools::set_up(&workspace, &needed)?;
     let forbids_skips = std::env::var_os("CI").is_some_and(|value| value == "true");
+    if forbids_skips && std::env::var_os("SAGA_TEST_STORES").is_some() {
+        return Err("with CI=true, nothing may be skipped: unset SAGA_TEST_STORES".to_owned());
+    }
+    let missing = tools::set_up(&workspace, &needed)?;
     Check { stages: &stages, missing: &missing, forbids_skips, unselected: &unselected }.run(&workspace)
 }
 

@@ -56,7 +56,8 @@ pub(super) fn all(workspace: &Workspace) -> Result<Count, Failed> {
     let mut skipped = 0;
     if !unavailable.is_empty() {
         skipped = count_tests(workspace, &unavailable)?;
-        command.args(["-E", &format!("not ({unavailable})")]);
+        // They may be all the tests of the selected crate.
+        command.args(["--no-tests=pass", "-E", &format!("not ({unavailable})")]);
     }
     let count = run_nextest(&workspace.root, command)?.plus(Count { skipped, ..Count::default() });
     require_at_least(workspace, MIN_TESTS, count)

@@ -95,6 +95,16 @@ impl Tool {
         }
     }
 
+    /// The tests would find outdated packages, and fail instead of skipping. Usually there is nothing to remove.
+    fn remove_outdated(self, workspace: &Workspace) {
+        let folder = match self {
+            Tool::NpmPackages => "npm",
+            Tool::Venv(venv) => venv.folder,
+            _ => return,
+        };
+        let _ = std::fs::remove_dir_all(workspace.tools().join(folder));
+    }
+
     fn advice(self) -> String {
         match self {
             Tool::System(program) => program.advice(),
@@ -109,6 +119,7 @@ impl Tool {
 /// Installs the tools that are missing, where possible. Returns those that are still missing.
 pub(crate) fn set_up(workspace: &Workspace, tools: &[Tool]) -> Result<Vec<Tool>> {
     let missing = missing_among(workspace, tools)?;
+    missing.iter().for_each(|tool| tool.remove_outdated(workspace));
     let has_apt = is_root() && on_path("apt-get").is_some();
     let planned: Vec<(Tool, &str)> = missing.iter().filter_map(|tool| Some((*tool, tool.source(has_apt)?))).collect();
     if planned.is_empty() {

@@ -21,9 +21,6 @@ pub(super) fn has_npm_packages(workspace: &Workspace) -> bool {
 pub(super) fn install_npm_packages(workspace: &Workspace) -> Result<()> {
     let (source, folder) = (workspace.root.join(NPM_SOURCE), workspace.tools().join("npm"));
     let prepare = || {
-        if folder.exists() {
-            std::fs::remove_dir_all(&folder)?;
-        }
         std::fs::create_dir_all(&folder)?;
         let copy = |name| std::fs::copy(source.join(name), folder.join(name)).map(drop);
         copy("package.json").and_then(|()| copy("package-lock.json"))
@@ -43,7 +40,7 @@ fn is_copy(folder: &Path, source: &Path, file: &str) -> bool {
 /// A virtual environment with packages from PyPI.
 pub(crate) struct Venv {
     /// The name of its folder.
-    folder: &'static str,
+    pub(super) folder: &'static str,
     /// The folder with its `requirements.txt`.
     source: &'static str,
     /// One of the modules that it provides.
