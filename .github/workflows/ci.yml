@@ -42,6 +42,7 @@ jobs:
             stages: tutorial
     steps:
       - uses: actions/checkout@v4
+      - run: rustup component add clippy rustfmt
       - uses: taiki-e/install-action@v2
         with:
           # xtask would build these from source.
