@@ -84,12 +84,16 @@ impl Default for Route {
 }
 
 /// Reads `Uk(1)` without an error, but loses its name.
-#[derive(Clone, Default, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub enum MergedRoute {
-    #[default]
-    Local,
     #[serde(alias = "Uk")]
     Eu(u8),
+}
+
+impl Default for MergedRoute {
+    fn default() -> MergedRoute {
+        MergedRoute::Eu(1)
+    }
 }
 
 /// Returns the saga and turn of the first run with a `type_changed` review, and the review's reason.
