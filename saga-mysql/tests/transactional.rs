@@ -178,6 +178,8 @@ async fn the_log_of_statements_contains_no_payload() {
     let writer = log.clone();
     let subscriber =
         tracing_subscriber::fmt().with_max_level(tracing::Level::TRACE).with_writer(move || writer.clone());
+    // With only one subscriber, tracing lets a test on another thread disable a log statement for this one too.
+    std::mem::forget(tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
     let _guard = tracing::subscriber::set_default(subscriber.finish());
     let (_server, store) = start().await;
     store.commit(vec![Write::Create(NewRun { entries: vec![entry("secret")], ..new_run("a") })]).await.unwrap();

@@ -244,6 +244,8 @@ fn a_short_secret_is_accepted_with_a_warning() {
     let lines = LogBuffer::default();
     let written = lines.clone();
     let subscriber = tracing_subscriber::fmt().with_writer(move || lines.clone()).finish();
+    // With only one subscriber, tracing lets a test on another thread disable a log statement for this one too.
+    std::mem::forget(tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
     tracing::subscriber::with_default(subscriber, || {
         Webhook::new("https://pager.example", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").unwrap();
         assert!(written.0.lock().unwrap().is_empty(), "24 bytes are enough");

@@ -76,6 +76,8 @@ async fn a_remote_can_describe_its_own_not_found() {
 #[tokio::test]
 async fn a_trusted_404_logs_one_warning_unless_it_is_described() {
     let (reader, writer) = std::io::pipe().unwrap();
+    // With only one subscriber, tracing lets a test on another thread disable a log statement for this one too.
+    std::mem::forget(tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
     let logging = tracing::subscriber::set_default(tracing_subscriber::fmt().with_writer(Arc::new(writer)).finish());
     let guessed = || Remote::builder("https://guessed.test");
     for remote in [guessed(), guessed(), Remote::builder("https://described.test").not_found(|_| true)] {

@@ -142,6 +142,8 @@ async fn attempt_registers(store: &dyn Store) -> usize {
 /// Returns the log of a run.
 pub(crate) async fn log_of(run: impl Future) -> String {
     let (reader, writer) = std::io::pipe().unwrap();
+    // With only one subscriber, tracing lets a test on another thread disable a log statement for this one too.
+    std::mem::forget(tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
     let logging = tracing::subscriber::set_default(tracing_subscriber::fmt().with_writer(Arc::new(writer)).finish());
     run.await;
     // The engine's tasks hold the pipe open until they have ended.

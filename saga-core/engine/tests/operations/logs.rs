@@ -95,6 +95,8 @@ impl Log {
         let log = Log::default();
         let writer = log.clone();
         let subscriber = tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone()).finish();
+        // With only one subscriber, tracing lets a test on another thread disable a log statement for this one too.
+        std::mem::forget(tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
         (log, tracing::subscriber::set_default(subscriber))
     }
 
