@@ -28,6 +28,7 @@ use std::os::unix::fs::chown;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 use template::Template;
 
@@ -367,9 +368,14 @@ impl Drop for Cluster {
 /// # Errors
 /// Returns an error if `faketime` is not installed.
 pub fn libfaketime() -> Result<PathBuf, String> {
-    // `-m` selects the library for programs with several threads.
-    let mut faketime = Command::new(Installed::Faketime.find()?);
-    output(faketime.env_remove("LD_PRELOAD").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"])).map(PathBuf::from)
+    static LIBRARY: LazyLock<Result<String, String>> = LazyLock::new(|| {
+        let mut faketime = Command::new(Installed::Faketime.find()?);
+        // `-m` selects the library for programs with several threads.
+        faketime.env_remove("LD_PRELOAD").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]);
+        // It fails if a killed process with the same ID has left a semaphore behind. Each try has another ID.
+        (1..100).fold(output(&mut faketime), |found, _| found.or_else(|_| output(&mut faketime)))
+    });
+    LIBRARY.clone().map(PathBuf::from)
 }
 
 /// Runs a command. Returns its standard output, or its standard error if it fails.
