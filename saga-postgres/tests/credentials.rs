@@ -6,7 +6,6 @@ use saga_core::operator::{OperatorClient, Role};
 use saga_core::store::{Store, TransactionalStore};
 use saga_faults::{person, wait_until};
 use saga_postgres::{PgOptions, PgStore, PgTransaction};
-use saga_programs::skip_without;
 use sqlx::{Executor, PgPool};
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
@@ -92,7 +91,7 @@ async fn before_connect_supplies_the_password_of_every_connection() {
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_client_certificate_reaches_every_connection() {
-    skip_without!(OpenSsl);
+    saga_programs::skip_without!(OpenSsl);
     let (mut cluster, folder) = (Cluster::start().unwrap(), tempfile::tempdir().unwrap());
     let trusted = cluster.encrypt().unwrap().with_file_name("clients.crt");
     let issue = || {
