@@ -101,7 +101,7 @@ impl KillPoints {
 fn die() -> ! {
     loop {
         // `abort` is only the fallback, because a handler can catch its signal.
-        if Command::new("kill").args(["-9", &std::process::id().to_string()]).status().is_err() {
+        if Command::new("sh").args(["-c", "kill -9 $0", &std::process::id().to_string()]).status().is_err() {
             std::process::abort();
         }
     }

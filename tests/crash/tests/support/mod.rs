@@ -139,12 +139,18 @@ impl Worker {
         std::thread::spawn(move || {
             std::thread::sleep(duration);
             // It may have been killed meanwhile.
-            let _ = Command::new("kill").args(["-CONT", &process]).stderr(Stdio::null()).status();
+            let _ = Command::new("sh").args(["-c", "kill -CONT $0", &process]).stderr(Stdio::null()).status();
         });
     }
 
     fn signal(&self, signal: &str) {
-        assert!(Command::new("kill").args([signal, &self.process.0.id().to_string()]).status().unwrap().success());
+        assert!(
+            Command::new("sh")
+                .args(["-c", "kill $0 $1", signal, &self.process.0.id().to_string()])
+                .status()
+                .unwrap()
+                .success()
+        );
     }
 }
 
