@@ -12,6 +12,9 @@ use std::time::Duration;
 
 const MIB: u64 = 1 << 20;
 
+/// The gauge of the log's size is global, so the tests take turns when they share a process.
+static TURN: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
 /// Captures the output of `tracing`.
 #[derive(Clone, Default)]
 struct Lines(Arc<Mutex<Vec<u8>>>);
@@ -41,6 +44,7 @@ async fn fill(db: &TestStore, key: &str, entries: u64) -> u64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_log_stays_bounded_with_overlapping_readers() {
+    let _turn = TURN.lock().await;
     let db = TestStore::open();
     let stop = Arc::new(AtomicBool::new(false));
     let readers: Vec<_> = (0..4)
@@ -68,6 +72,7 @@ async fn the_log_stays_bounded_with_overlapping_readers() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stuck_reader_causes_a_warning_until_it_finishes() {
+    let _turn = TURN.lock().await;
     let (lines, recorder) = (Lines::default(), DebuggingRecorder::new());
     let (written, metrics) = (lines.clone(), recorder.snapshotter());
     tracing_subscriber::fmt().with_writer(move || lines.clone()).init();
