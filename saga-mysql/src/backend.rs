@@ -72,7 +72,14 @@ impl MySqlBackend {
                 });
                 return Ok(reply.with(self.sessions.run(Lane::Searches, warnings).await?));
             }
-            TypedQuery::Orphans { grace, limit, reply } => return Ok(reply.with(self.orphans(*grace, *limit).await?)),
+            TypedQuery::Orphans { grace: &grace, limit: &limit, reply } => {
+                let time = &self.time;
+                let find = work!(pipeline, [time] {
+                    let now = statements::now(pipeline, time.injected()).await?;
+                    statements::orphans(pipeline, time.without_jump(now, grace).minus(grace), limit).await
+                });
+                return Ok(reply.with(self.sessions.run(Lane::Lookups, find).await?));
+            }
             TypedQuery::Pauses { .. } => Lane::Leases,
             _ if query.is_search() => Lane::Searches,
             _ => Lane::Lookups,
@@ -80,21 +87,6 @@ impl MySqlBackend {
         let (time, is_proof, query) = (&self.time, proves_a_commit(&query), Arc::new(query));
         let read = work!(pipeline, [time, query] Tx::new(pipeline, time.injected()).query(&query).await);
         if is_proof { self.sessions.read_confirmed(lane, read).await } else { self.sessions.run(lane, read).await }
-    }
-
-    async fn orphans(&self, grace: Duration, limit: u32) -> Result<Vec<RunId>, Fault> {
-        let time = &self.time;
-        let find = work!(pipeline, [time] {
-            let now = statements::now(pipeline, time.injected()).await?;
-            Ok((statements::orphans(pipeline, time.without_jump(now, grace).minus(grace), limit).await?, now))
-        });
-        let (orphans, now) = self.sessions.run(Lane::Lookups, find).await?;
-        if !orphans.is_empty() {
-            let orphans = &orphans;
-            let quarantine = work!(pipeline, [orphans] claim::quarantine_undecodable(pipeline, &orphans, now).await);
-            self.sessions.transact(Lane::Claims, quarantine).await?;
-        }
-        Ok(orphans)
     }
 
     async fn claim_due(&self, claim: Arc<Claim>) -> Result<Vec<Claimed>, Fault> {

@@ -5,7 +5,6 @@
 
 use crate::claim_cursor::{Position, Scan};
 use crate::decode::decode;
-use crate::dedicated_connection::BEGIN;
 use crate::escape::{escape, unescape};
 use crate::fault::Fault;
 use crate::rows::{LENGTH, RUN, UNCONSUMED, ids};
@@ -18,7 +17,7 @@ use saga_store::backend::columns::FromColumns;
 use saga_store::working::LoadedRun;
 use saga_store::{Claim, Claimed, RunRow, rules};
 use sqlx::postgres::PgRow;
-use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection, Row};
+use sqlx::{Executor, PgConnection, Row};
 use std::sync::LazyLock;
 use std::time::Duration;
 use uuid::Uuid;
@@ -184,32 +183,26 @@ fn decode_claimed(found: &PgRow, claim: &Claim, at: Timestamp) -> Result<Claimed
     Ok(granted)
 }
 
-/// Quarantines those of the orphans whose rows cannot be decoded. Normally a claim does that, but no worker claims an
-/// orphan.
+/// Quarantines each of these runs whose row cannot be decoded. Call it in a transaction.
 pub(crate) async fn quarantine_undecodable(
     connection: &mut PgConnection,
     statements: &Statements,
-    orphans: &[RunId],
+    runs: &[RunId],
     clock: Option<Timestamp>,
 ) -> Result<(), Fault> {
-    if orphans.is_empty() {
-        return Ok(());
-    }
     let select = sql!(
         statements,
         "SELECT coalesce($2::timestamptz, clock_timestamp()), {RUN} FROM {{schema}}.saga_runs r WHERE r.run = ANY($1)
          FOR UPDATE SKIP LOCKED"
     );
-    let select = select.persistent(false).bind(ids(orphans)).bind(clock.map(Timestamptz));
-    let begin = format!("{BEGIN}; SET LOCAL idle_in_transaction_session_timeout = '5s'");
-    let mut transaction = connection.begin_with(AssertSqlSafe(begin)).await?;
-    for row in &select.fetch_all(&mut *transaction).await? {
+    let select = select.persistent(false).bind(ids(runs)).bind(clock.map(Timestamptz));
+    for row in &select.fetch_all(&mut *connection).await? {
         if let Err(cause) = decode::<LoadedRun>(row, 1) {
             let (now, run) = decode(row, 0)?;
-            quarantine(&mut transaction, statements, (run, row), &cause, now).await?;
+            quarantine(connection, statements, (run, row), &cause, now).await?;
         }
     }
-    Ok(transaction.commit().await?)
+    Ok(())
 }
 
 /// Quarantines a run whose row cannot be decoded, which can happen if a user has dropped a constraint. The same

@@ -1,5 +1,6 @@
 //! The SQL for each [`Mutation`].
 
+use crate::claim::quarantine_undecodable;
 use crate::escape::escape;
 use crate::fault::{Fault, check_row_count};
 use crate::rows::{bigint, bind_definition};
@@ -47,6 +48,9 @@ pub(crate) async fn apply(
         Mutation::PutDescriptions(rows) => column(rows, |(definition, text)| {
             bind_definition(statements.query(PUT_DESCRIPTION), definition).bind(escape(text))
         }),
+        Mutation::QuarantineUndecodable(runs) => {
+            return quarantine_undecodable(connection, statements, runs, clock).await.map(|()| true);
+        }
         mutation => vec![statement(statements, mutation)?],
     };
     let mut changed = 0;

@@ -1,6 +1,5 @@
 //! The SQL for each [`Query`].
 
-use crate::claim::quarantine_undecodable;
 use crate::decode::{all, decodable};
 use crate::escape::escape;
 use crate::fault::Fault;
@@ -76,9 +75,7 @@ pub(crate) async fn query(
         TypedQuery::Health { reply } => Ok(reply.with([read::health(connection, statements, clock).await?])),
         TypedQuery::Orphans { grace, limit, reply } => {
             let select = statements.query(ORPHANS).bind(clock.map(Timestamptz)).bind(interval(*grace));
-            let orphans = all(&select.bind(i64::from(*limit)).fetch_all(&mut *connection).await?)?;
-            quarantine_undecodable(connection, statements, &orphans, clock).await?;
-            Ok(reply.with(orphans))
+            Ok(reply.with(all(&select.bind(i64::from(*limit)).fetch_all(connection).await?)?))
         }
         query => select(statements, query, clock.map(Timestamptz))?.fetch(connection).await,
     }

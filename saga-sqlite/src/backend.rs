@@ -15,7 +15,7 @@ use saga_store::backend::{
     run_blocking,
 };
 use saga_store::working::Changes;
-use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreFuture, WorkerId};
 use std::future::ready;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -80,15 +80,6 @@ impl SqliteBackend {
     ) -> StoreFuture<'_, T> {
         Box::pin(self.readers.read(work))
     }
-
-    async fn orphans(&self, before: Timestamp, limit: u32) -> Result<Vec<RunId>, StoreError> {
-        let (runs, has_unreadable) = self.read(move |connection| orphans::find(connection, before, limit)).await?;
-        if has_unreadable {
-            let work = move |connection: &_, now| orphans::quarantine_undecodable(connection, before, limit, now);
-            self.write(Priority::Normal, work).await?;
-        }
-        Ok(runs)
-    }
 }
 
 impl Backend for SqliteBackend {
@@ -105,7 +96,8 @@ impl Backend for SqliteBackend {
                 Box::pin(ready(Ok(reply.with(warnings))))
             }
             TypedQuery::Orphans { grace: &grace, limit: &limit, reply } => {
-                let orphans = self.orphans(self.jumps.judged(now, self.clock.steady(), grace).minus(grace), limit);
+                let before = self.jumps.judged(now, self.clock.steady(), grace).minus(grace);
+                let orphans = self.read(move |connection| orphans::find(connection, before, limit as usize));
                 Box::pin(async move { Ok(reply.with(orphans.await?)) })
             }
             _ => self.read(move |connection| query::query(connection, &query, now)),

@@ -5,9 +5,9 @@ use crate::fault::{Fault, exactly_one};
 use crate::rows::RUN;
 use crate::takeover::DeadLease;
 use crate::write_back::put_review;
-use rusqlite::{Connection, params};
+use rusqlite::{Connection, OptionalExtension, params};
 use saga_model::journal::Reason;
-use saga_model::run::Timestamp;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::columns::InvalidColumn;
 use saga_store::backend::{DueRuns, run_blocking, select_due};
 use saga_store::{Claim, Claimed, DefinitionRow, RunRow, rules};
@@ -64,7 +64,20 @@ pub(crate) fn claim(
     Ok(claimed)
 }
 
-pub(crate) fn summary(connection: &Connection, row: i64) -> Result<Result<RunRow, InvalidColumn>, Fault> {
+/// Quarantines each of these runs whose row cannot be decoded.
+pub(crate) fn quarantine_undecodable(connection: &Connection, runs: &[RunId], now: Timestamp) -> Result<(), Fault> {
+    let mut find = connection.prepare_cached("SELECT rowid FROM saga_runs WHERE run = ?1")?;
+    for run in runs {
+        if let Some(row) = find.query_row([run.to_string()], |row| row.get(0)).optional()?
+            && let Err(cause) = summary(connection, row)?
+        {
+            quarantine_unreadable(connection, row, &cause, now)?;
+        }
+    }
+    Ok(())
+}
+
+fn summary(connection: &Connection, row: i64) -> Result<Result<RunRow, InvalidColumn>, Fault> {
     let mut statement = connection.prepare_cached(&format!("SELECT {RUN} FROM saga_runs r WHERE r.rowid = ?1"))?;
     Ok(statement.query_row([row], |row| Ok(decode(row, 0)))?)
 }
@@ -86,7 +99,7 @@ fn lease(connection: &Connection, row: i64, granted: Claimed) -> Result<Claimed,
 }
 
 /// Quarantines a run that the kernel cannot load because its row cannot be decoded. Damaged columns are not changed.
-pub(crate) fn quarantine_unreadable(
+fn quarantine_unreadable(
     connection: &Connection,
     row: i64,
     cause: &InvalidColumn,

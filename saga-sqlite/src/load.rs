@@ -2,10 +2,10 @@
 
 use crate::decode::decode;
 use crate::fault::Fault;
-use crate::mutation::execute;
 use crate::operator_reads;
 use crate::read::{self, ALL, for_each_run, page};
 use crate::rows::{NOTICE, REVIEW, RUN};
+use crate::write_back::execute;
 use rusqlite::{Connection, OptionalExtension, Params, Row, params};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::columns::FromColumns;

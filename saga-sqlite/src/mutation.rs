@@ -1,8 +1,10 @@
 //! The SQL for each [`Mutation`], and for lease renewals.
 
+use crate::claim::quarantine_undecodable;
 use crate::decode::{decode, to_i64};
 use crate::fault::{Fault, exactly_one};
-use rusqlite::{Connection, Params, ToSql, params};
+use crate::write_back::execute;
+use rusqlite::{Connection, ToSql, params};
 use saga_model::run::Timestamp;
 use saga_store::audit::AuditEntry;
 use saga_store::backend::{Assignment, Handover, Mutation, unsupported};
@@ -15,10 +17,6 @@ pub(crate) const DELETE_MESSAGE: &str = "DELETE FROM saga_outbox WHERE id = ?1 A
 pub(crate) const NEXT_NUMBER: &str = "1 + max(
     coalesce((SELECT max(number) FROM saga_outbox WHERE key = ?2), 0),
     coalesce((SELECT max(number) FROM saga_dead_letters WHERE key = ?2 AND holds_key = 1), 0))";
-
-pub(crate) fn execute(connection: &Connection, sql: &str, values: impl Params) -> Result<usize, Fault> {
-    Ok(connection.prepare_cached(sql)?.execute(values)?)
-}
 
 pub(crate) const ADD_REGISTER: &str = "INSERT INTO saga_registers VALUES (?1, ?2)";
 pub(crate) const DELETE_REGISTER: &str = "DELETE FROM saga_registers WHERE name = ?1 AND value = ?2";
@@ -67,6 +65,7 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
                 execute(DELETE_REGISTER, params![name, value])?;
             }
         }
+        Mutation::QuarantineUndecodable(runs) => quarantine_undecodable(connection, runs, now)?,
         Mutation::RetireKeys(handovers) => {
             for Handover { ended, retired_key, .. } in handovers {
                 let sql = "UPDATE saga_runs SET key = ?2 WHERE run = ?1";

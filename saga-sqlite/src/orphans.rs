@@ -1,7 +1,6 @@
 //! Finds orphans: due runs whose definition no worker has registered. It reads no ended runs and takes no write lock.
 
-use crate::claim::{quarantine_unreadable, summary};
-use crate::decode::to_i64;
+use crate::decode::decode;
 use crate::fault::Fault;
 use rusqlite::{Connection, OptionalExtension, params};
 use saga_model::run::{RunId, Timestamp};
@@ -16,39 +15,15 @@ const HAS_WORKER: &str = "SELECT 1 FROM saga_worker_definitions d JOIN saga_work
      WHERE d.saga = ?1 AND d.version = ?2 AND d.fingerprint = ?3 AND w.until > ?4";
 
 /// The definition's runs that have been due since `?4` and are not quarantined.
-const OVERDUE_RUNS: &str = "SELECT due, run, rowid FROM saga_runs INDEXED BY saga_runs_open \
+const OVERDUE_RUNS: &str = "SELECT due, run FROM saga_runs INDEXED BY saga_runs_open \
      WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due <= ?4 AND ended = 0 AND quarantined IS NULL \
-     ORDER BY due, run LIMIT ?5";
+     ORDER BY due, run";
 
-/// Returns the IDs of the orphans, longest due first, and whether any of their rows cannot be decoded.
-pub(crate) fn find(connection: &Connection, before: Timestamp, limit: u32) -> Result<(Vec<RunId>, bool), Fault> {
-    let (rows, mut runs) = (candidates(connection, before, limit as usize)?, Vec::new());
-    for row in &rows {
-        runs.extend(summary(connection, *row)?.map(|run| run.run));
-    }
-    let has_unreadable = runs.len() < rows.len();
-    Ok((runs, has_unreadable))
-}
-
-/// Quarantines the orphans whose rows cannot be decoded. Normally a claim does that, but no worker claims an orphan.
-pub(crate) fn quarantine_undecodable(
-    connection: &Connection,
-    before: Timestamp,
-    limit: u32,
-    now: Timestamp,
-) -> Result<(), Fault> {
-    for row in candidates(connection, before, limit as usize)? {
-        if let Err(cause) = summary(connection, row)? {
-            quarantine_unreadable(connection, row, &cause, now)?;
-        }
-    }
-    Ok(())
-}
-
-/// Returns the row IDs of the orphans.
-fn candidates(connection: &Connection, before: Timestamp, limit: usize) -> Result<Vec<i64>, Fault> {
+/// Returns the IDs of the orphans, longest due first. It skips a row whose ID is damaged, which can have no review. The
+/// view `saga_unreadable` lists such a row as quarantined.
+pub(crate) fn find(connection: &Connection, before: Timestamp, limit: usize) -> Result<Vec<RunId>, Fault> {
     let mut definition = (String::new(), -1_i64, String::new());
-    let mut found: Vec<(i64, Vec<u8>, i64)> = Vec::new();
+    let mut found: Vec<(i64, RunId)> = Vec::new();
     let mut next = connection.prepare_cached(NEXT_DEFINITION)?;
     while let Some(row) =
         next.query_row((&definition.0, definition.1, &definition.2), |row| row.try_into()).optional()?
@@ -59,14 +34,13 @@ fn candidates(connection: &Connection, before: Timestamp, limit: usize) -> Resul
             continue;
         }
         let mut statement = connection.prepare_cached(OVERDUE_RUNS)?;
-        let mut rows = statement.query(params![saga, version, fingerprint, before.0, to_i64(limit as u64)])?;
-        while let Some(row) = rows.next()? {
-            found.push((row.get(0)?, row.get_ref(1)?.as_bytes().unwrap_or_default().to_vec(), row.get(2)?));
-        }
+        let read = |row: &rusqlite::Row<'_>| Ok(row.get(0).ok().zip(decode(row, 1).ok()));
+        let rows = statement.query_map(params![saga, version, fingerprint, before.0], read)?;
+        found.extend(rows.filter_map(Result::transpose).take(limit).collect::<Result<Vec<_>, _>>()?);
     }
     found.sort();
     found.truncate(limit);
-    Ok(found.into_iter().map(|(_, _, row)| row).collect())
+    Ok(found.into_iter().map(|(_, run)| run).collect())
 }
 
 #[cfg(test)]

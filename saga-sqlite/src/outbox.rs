@@ -2,7 +2,8 @@
 
 use crate::decode::decode;
 use crate::fault::Fault;
-use crate::mutation::{DELETE_MESSAGE, NEXT_NUMBER, execute};
+use crate::mutation::{DELETE_MESSAGE, NEXT_NUMBER};
+use crate::write_back::execute;
 use crate::writer::Priority;
 use crate::{SqliteStore, SqliteTransaction};
 use rusqlite::{Connection, params};

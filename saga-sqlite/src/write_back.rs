@@ -2,11 +2,14 @@
 
 use crate::decode::to_i64;
 use crate::fault::{Fault, exactly_one};
-use crate::mutation::execute;
-use rusqlite::{Connection, ToSql, params, params_from_iter};
+use rusqlite::{Connection, Params, ToSql, params, params_from_iter};
 use saga_model::run::RunId;
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_store::{ReviewRow, StoredEntry};
+
+pub(crate) fn execute(connection: &Connection, sql: &str, values: impl Params) -> Result<usize, Fault> {
+    Ok(connection.prepare_cached(sql)?.execute(values)?)
+}
 
 pub(crate) fn write_back(connection: &Connection, changes: Changes) -> Result<(), Fault> {
     let Changes { created, changed, entries, items, taken, reviews } = changes;

@@ -75,6 +75,20 @@ async fn unreadable_rows_do_not_block_claims() {
 }
 
 #[tokio::test]
+async fn unreadable_rows_without_a_worker_get_reviews_and_hide_no_other_run() {
+    let (db, _, _) = damaged_store().await;
+    // With a limit of one, a row that stayed first in line would hide all later ones.
+    for _ in 0..100 + DAMAGE.len() {
+        db.store.sweep(Duration::ZERO, 1).await.unwrap();
+    }
+    let rows = db.store.quarantined(Page::first(200)).await.unwrap();
+    let broken = rows.iter().filter(|row| row.reason == Reason::JournalBroken).count();
+    assert_eq!((rows.len(), broken), (100 + DAMAGE.len(), DAMAGE.len()));
+    // The two with a damaged ID have no review.
+    assert_eq!(db.store.health().await.unwrap().open_reviews, 100 + DAMAGE.len() as u64 - 2);
+}
+
+#[tokio::test]
 async fn an_unreadable_row_is_listed_before_any_claim() {
     let (db, _, _) = damaged_store().await;
     let rows = quarantined(&db).await;

@@ -114,14 +114,13 @@ impl DueRuns for Due<'_, '_> {
     }
 }
 
-/// Quarantines those of the orphans whose rows cannot be decoded. Normally a claim does that, but no worker claims an
-/// orphan.
-pub(crate) async fn quarantine_undecodable(
+/// Quarantines each of these runs whose row cannot be decoded.
+pub(super) async fn quarantine_undecodable(
     pipeline: &mut Pipeline<'_>,
-    orphans: &[RunId],
+    runs: &[RunId],
     now: Timestamp,
 ) -> Result<(), Fault> {
-    let select = sql!("{RUNS} FORCE INDEX (PRIMARY) WHERE run IN (?) FOR UPDATE SKIP LOCKED", list(orphans));
+    let select = sql!("{RUNS} FORCE INDEX (PRIMARY) WHERE run IN (?) FOR UPDATE SKIP LOCKED", list(runs));
     let rows = pipeline.fetch(select).await?;
     for (run, row) in all(&rows)?.into_iter().zip(&rows) {
         if let Err(cause) = RunRow::from_row(row) {

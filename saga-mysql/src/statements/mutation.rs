@@ -1,6 +1,6 @@
 //! The SQL for each [`Mutation`].
 
-use super::{messages, workers};
+use super::{claim, messages, workers};
 use crate::connection::{Fault, Pipeline, Sql, list, sql};
 use saga_core::store::BatchRow;
 use saga_core::store::backend::{Handover, Mutation, NoticeSchedule, unsupported};
@@ -40,6 +40,8 @@ pub(super) async fn apply(pipeline: &mut Pipeline<'_>, mutation: &Mutation, now:
                 pipeline.push(sql!("DELETE FROM saga_registers WHERE name = ? AND value = ?", name, value));
             }
         }
+        Mutation::QuarantineUndecodable(runs) => claim::quarantine_undecodable(pipeline, runs, now).await?,
+        // The kernel has locked these rows, and no trigger can skip an update, so the row count needs no check.
         Mutation::RetireKeys(handovers) => {
             for Handover { ended, retired_key, .. } in handovers {
                 pipeline.push(sql!("UPDATE saga_runs SET run_key = ? WHERE run = ?", retired_key, ended));

@@ -18,7 +18,6 @@ const ITEM: &str = "i.number, i.at, i.body, i.sent_by, i.note";
 pub(super) async fn run(pipeline: &mut Pipeline<'_>, query: &Query, now: Timestamp) -> Result<Rows, Fault> {
     Ok(match query.typed() {
         TypedQuery::Workers { grace, reply } => reply.merged(workers::live_after(pipeline, now.minus(*grace)).await?),
-        TypedQuery::Orphans { grace, limit, reply } => reply.with(orphans(pipeline, now.minus(*grace), *limit).await?),
         TypedQuery::Health { reply } => reply.with([health(pipeline, now).await?]),
         TypedQuery::RecentOpenRuns { saga, from, few, reply } => {
             let more = pipeline.fetch(sql!("SELECT 1 {OPEN} AND saga = ? LIMIT 1 OFFSET ?", saga, few)).await?;

@@ -66,7 +66,10 @@ impl Transaction for Tx<'_, '_> {
     }
 
     async fn apply(&mut self, mutation: &Mutation) -> Result<bool, Fault> {
-        let needs_time = matches!(mutation, Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_));
+        let needs_time = matches!(
+            mutation,
+            Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_) | Mutation::QuarantineUndecodable(_)
+        );
         let now = if needs_time { self.now().await? } else { Timestamp(0) };
         mutation::apply(self.pipeline, mutation, now).await
     }

@@ -75,6 +75,16 @@ fn lossy(text: Option<Vec<u8>>) -> String {
     String::from_utf8_lossy(&text.unwrap_or_default()).into_owned()
 }
 
+/// Quarantines each of these runs whose row cannot be decoded.
+pub fn quarantine_undecodable(tx: &Tx<'_>, runs: &[RunId]) -> Result<()> {
+    for run in runs {
+        if let Some(Err(cause)) = tx.decode::<RunRow>("SELECT * FROM run_rows WHERE run = ?", &[run])?.pop() {
+            quarantine(tx, *run, &unreadable_row(cause))?;
+        }
+    }
+    Ok(())
+}
+
 /// Quarantines a run whose row cannot be decoded, and opens a review so that its owner is notified.
 fn quarantine(tx: &Tx<'_>, run: RunId, cause: &str) -> Result<()> {
     let (saga, owner) = tx.select("SELECT saga, owner FROM runs WHERE run = ?", &[&run])?.pop().unwrap_or_default();

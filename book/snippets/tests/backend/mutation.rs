@@ -1,5 +1,6 @@
 //! The SQL for [`Changes`] and for each [`Mutation`].
 
+use super::claim::quarantine_undecodable;
 use super::rows::{Result, Tx};
 use typed_sagas::store::BatchRow;
 use typed_sagas::store::backend::{Handover, Mutation, NoticeSchedule, unsupported};
@@ -77,6 +78,7 @@ pub fn apply(tx: &Tx<'_>, mutation: &Mutation) -> Result<bool> {
             }
         }
 
+        Mutation::QuarantineUndecodable(runs) => quarantine_undecodable(tx, runs)?,
         Mutation::RetireKeys(handovers) => {
             for Handover { ended, retired_key, .. } in handovers {
                 tx.execute("UPDATE runs SET key = ? WHERE run = ?", &[retired_key, ended])?;

@@ -114,3 +114,18 @@ async fn a_claim_quarantines_an_unreadable_run_and_takes_the_others() -> Result<
     assert_eq!(store.notices(seconds(1), 10).await?.len(), 1);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_sweep_quarantines_an_unreadable_run_that_has_no_worker() -> Result<(), Box<dyn Error>> {
+    let folder = tempfile::tempdir()?;
+    let path = folder.path().join("sagas.db");
+    let store = Kernel::new(FileBackend::open(&path, ManualClock::at(Fresh::START))?);
+    let (bad, good) = (new_run("bad"), new_run("good"));
+    store.commit(vec![Write::Create(bad.clone()), Write::Create(good.clone())]).await?;
+    Connection::open(&path)?.execute_batch("UPDATE runs SET state = 'nonsense' WHERE key = 'bad'")?;
+
+    assert_eq!(store.sweep(seconds(0), 10).await?, [good.run]);
+    let notices = store.notices(seconds(1), 10).await?;
+    assert!(notices.iter().any(|notice| notice.run == bad.run), "{notices:?}");
+    Ok(())
+}

@@ -29,6 +29,9 @@ pub enum Mutation {
     /// No register is in both lists.
     ChangeRegisters { add: Vec<(String, String)>, delete: Vec<(String, String)> },
 
+    /// Quarantines each of these runs whose row cannot be decoded, as [a claim](super::Backend::claim) does. The kernel
+    /// asks for this when it cannot quarantine a run that no worker claims.
+    QuarantineUndecodable(Vec<RunId>),
     /// Gives each ended turn of an endless saga its [retired key](Handover::retired_key).
     RetireKeys(Vec<Handover>),
     /// Moves the unconsumed signals of each ended turn to the next turn. Each item that stays in the ended turn and has

@@ -54,7 +54,6 @@ pub enum Query {
     /// [`RunId`]: runs that have been due for at least `grace` and are not quarantined, earliest due time first. Skip a
     /// run if its definition belongs to any worker that [`Query::Workers`] returns for the same `grace`. Take "now"
     /// from [`Pace::judged`](crate::Pace::judged), or a jump of the clock makes every worker appear to be long gone.
-    /// No worker claims these runs, so quarantine an undecodable one here, as [a claim](super::Backend::claim) would.
     Orphans { grace: Duration, limit: u32 },
     /// `u64`: for each definition in order, the number of open runs with its saga and version but another fingerprint.
     OtherFingerprints(Vec<DefinitionRow>),

@@ -92,6 +92,8 @@ impl Tables {
                 self.schedules.insert(row.name.clone(), row);
             }
             Mutation::DeleteSchedule(name) => drop(self.schedules.remove(&name)),
+            // Rows are not encoded.
+            Mutation::QuarantineUndecodable(_) => {}
             // There is no outbox.
             Mutation::RequeueDeadLetter { .. }
             | Mutation::DeleteDeadLetter(_)

@@ -238,7 +238,19 @@ impl<B: Backend> Store for Kernel<B> {
             }
             let operations = runs.iter().map(|run| Operation(Kind::Orphan(*run, grace))).collect();
             let results = self.backend.commit(operations).await?;
-            Ok(runs.into_iter().zip(results).filter_map(|(run, result)| result.is_ok().then_some(run)).collect())
+            let with_result = |is_ok: bool| {
+                Vec::from_iter(
+                    runs.iter().zip(&results).filter(|(_, result)| result.is_ok() == is_ok).map(|(run, _)| *run),
+                )
+            };
+            let refused = with_result(false);
+            // An older backend does not support this, which must not hide the runs that were quarantined.
+            if !refused.is_empty()
+                && let Err(error) = self.apply(Mutation::QuarantineUndecodable(refused)).await
+            {
+                tracing::warn!(target: "saga_core::store", %error, "cannot check runs without a worker for damaged rows");
+            }
+            Ok(with_result(true))
         })
     }
 
