@@ -5,7 +5,7 @@ use crate::connection::{Fault, Lane, work};
 use crate::statements::{messages, now};
 use crate::step_transaction::MySqlTransaction;
 use crate::store::MySqlStore;
-use saga_core::outbox::{AfterFailure, Delivery, Message, Outbox, Targets, Undeliverable};
+use saga_core::outbox::{AfterFailure, Delivery, Message, Outbox, ReservedRow, Targets, Undeliverable};
 use saga_core::store::{StoreError, StoreFuture, rules};
 use std::time::Duration;
 use uuid::Uuid;
@@ -59,7 +59,7 @@ impl Outbox for MySqlStore {
                 return Ok(Vec::new());
             }
             let take = work!(pipeline, [ids] messages::take(pipeline, &ids, now, now.plus(hold)).await);
-            self.sessions().transact(Lane::Writes, take).await
+            Ok(ReservedRow::into_messages(self.sessions().transact(Lane::Writes, take).await?, self).await)
         })
     }
 

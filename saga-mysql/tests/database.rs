@@ -7,6 +7,9 @@ pub(crate) use saga_mysql::{MySqlStore as Store, MySqlTransaction as StepTransac
 
 pub(crate) type CallerTransaction = sqlx::Transaction<'static, MySql>;
 
+/// Assignments that make a row of the outbox unreadable. The first one leaves its key intact.
+pub(crate) const DAMAGED_MESSAGES: [&str; 3] = ["written = -1", "topic = x'ff'", "message_key = x'ff'"];
+
 /// Returns the result of a call.
 macro_rules! answer {
     ($call:expr) => {
@@ -38,6 +41,10 @@ impl Database {
     pub(crate) async fn count(&self, from: &str) -> i64 {
         let query = format!("SELECT count(*) FROM {from}");
         sqlx::query_scalar(AssertSqlSafe(query)).fetch_one(&self.pool).await.unwrap()
+    }
+
+    pub(crate) async fn change(&self, statement: &str) {
+        self.pool.execute(AssertSqlSafe(statement)).await.unwrap();
     }
 
     pub(crate) async fn begin(&self) -> CallerTransaction {

@@ -2,14 +2,14 @@
 //!
 //! A writer locks the message's key until it commits, so the messages of a key are numbered in commit order.
 
-use crate::decode::decodable;
+use crate::decode::all;
 use crate::escape::escape;
 use crate::fault::is_serialization_conflict;
 use crate::mutation::DELIVERED;
 use crate::workers::interval;
 use crate::write_back::column;
 use crate::{PgStore, PgTransaction};
-use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, Targets};
+use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, ReservedRow, Targets};
 use saga_store::{StoreFuture, rules};
 use std::time::Duration;
 use uuid::Uuid;
@@ -41,7 +41,7 @@ const TAKE: &str = "
         WHERE (f.held_until IS NULL OR f.held_until <= clock_timestamp())
             AND NOT EXISTS (SELECT FROM {schema}.saga_dead_letters d WHERE d.key = k.key AND d.holds_key)
         LIMIT $1)
-    UPDATE {schema}.saga_outbox o SET held_until = clock_timestamp() + $2, attempts = attempts + 1
+    UPDATE {schema}.saga_outbox o SET held_until = clock_timestamp() + $2, attempts = greatest(attempts, 0) + 1
     FROM free WHERE o.id = free.id AND (o.held_until IS NULL OR o.held_until <= clock_timestamp())
     RETURNING o.id, o.key, o.number, o.topic, o.body, o.attempts, o.written";
 
@@ -89,12 +89,8 @@ const NO_REASON: &str = "the relay gave no reason";
 impl Outbox for PgStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
         let (after, limit) = (escape(after).into_owned(), i64::from(limit));
-        // A damaged row must not block other keys. It is read again when its lease expires.
-        self.backend().fetch(
-            TAKE,
-            move |take| take.bind(limit).bind(interval(hold)).bind(&after),
-            |rows| Ok(decodable(rows)),
-        )
+        let rows = self.backend().fetch(TAKE, move |take| take.bind(limit).bind(interval(hold)).bind(&after), all);
+        Box::pin(async move { Ok(ReservedRow::into_messages(rows.await?, self).await) })
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {

@@ -7,6 +7,9 @@ pub(crate) use saga_postgres::{PgStore as Store, PgTransaction as StepTransactio
 
 pub(crate) type CallerTransaction = sqlx::Transaction<'static, Postgres>;
 
+/// Assignments that make a row of the outbox unreadable. The first one leaves its key intact.
+pub(crate) const DAMAGED_MESSAGES: [&str; 2] = ["written = 'infinity'", "number = -1"];
+
 /// Returns the result of a call.
 macro_rules! answer {
     ($call:expr) => {
@@ -18,7 +21,7 @@ pub(crate) use answer;
 pub(crate) struct Database {
     pub(crate) store: Store,
     pool: PgPool,
-    pub(crate) server: Cluster,
+    server: Cluster,
 }
 
 impl Database {
@@ -39,6 +42,10 @@ impl Database {
     pub(crate) async fn count(&self, from: &str) -> i64 {
         let query = format!("SELECT count(*) FROM {}", from.replace("saga_", "saga.saga_"));
         sqlx::query_scalar(AssertSqlSafe(query)).fetch_one(&self.pool).await.unwrap()
+    }
+
+    pub(crate) async fn change(&self, statement: &str) {
+        self.pool.execute(AssertSqlSafe(statement.replace("saga_", "saga.saga_"))).await.unwrap();
     }
 
     pub(crate) async fn begin(&self) -> CallerTransaction {

@@ -1,12 +1,9 @@
 //! Writes that the database rejects and rows that cannot be decoded do not affect other runs.
 
 use crate::common::{append, claim, commit_one, leased_run, new_run, run_sql, signal};
-use crate::database::Database;
-use crate::databases::messages::write;
 use saga_cluster::Cluster;
 use saga_core::decide::RunSummary;
 use saga_core::journal::Reason;
-use saga_core::outbox::Outbox;
 use saga_core::store::{
     InboxKind, InboxPost, NewRun, Page, QuarantineDecision, QuarantineRequest, Refused, Store, Write,
 };
@@ -130,15 +127,6 @@ async fn undecodable_row_whose_saga_no_worker_has_gets_a_review() {
     let notices = store.notices(Duration::ZERO, 9).await.unwrap();
     let broken = notices.iter().filter(|notice| notice.reason == Reason::JournalBroken).count();
     assert_eq!((notices.len(), broken), (2, 1), "{notices:?}");
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn undecodable_message_does_not_block_other_keys() {
-    let db = Database::open().await;
-    write(&db.store, &[("a", "damaged"), ("b", "intact")]).await;
-    run_sql(&db.server.url(), "UPDATE saga.saga_outbox SET written = 'infinity' WHERE key = 'a'").await;
-    let taken = db.store.take("", 9, Duration::from_secs(9)).await.unwrap();
-    assert_eq!(Vec::from_iter(taken.iter().map(|message| message.key.as_str())), ["b"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,6 +1,6 @@
 //! The transactional outbox: steps write messages, and a relay delivers and deletes them.
 
-use crate::decode::decode;
+use crate::decode::{decode, lossy};
 use crate::fault::Fault;
 use crate::mutation::{DELETE_MESSAGE, NEXT_NUMBER};
 use crate::write_back::execute;
@@ -8,8 +8,8 @@ use crate::writer::Priority;
 use crate::{SqliteStore, SqliteTransaction};
 use rusqlite::{Connection, params};
 use saga_model::run::Timestamp;
-use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, Targets};
-use saga_store::{StoreFuture, rules};
+use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, ReservedRow, Targets};
+use saga_store::{StoreError, StoreFuture, rules};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -63,7 +63,7 @@ impl Outbox for SqliteStore {
                 return Ok(Vec::new());
             }
             let work = move |connection: &_, now| take(connection, &after, limit, hold, now);
-            self.backend().write(Priority::Normal, work).await
+            Ok(ReservedRow::into_messages(self.backend().write(Priority::Normal, work).await?, self).await)
         })
     }
 
@@ -86,10 +86,7 @@ impl Outbox for SqliteStore {
             AfterFailure::Retry { pause } => {
                 execute(connection, RETRY_LATER, params![id, delivery.attempt, now.plus(pause).0, reason]).map(drop)
             }
-            AfterFailure::Dead { holds_key } => {
-                execute(connection, ADD_DEAD_LETTER, params![id, delivery.attempt, now.0, reason, holds_key])?;
-                execute(connection, DELETE_MESSAGE, params![id, delivery.attempt]).map(drop)
-            }
+            AfterFailure::Dead { holds_key } => give_up(connection, delivery, &reason, holds_key, now),
         })
     }
 
@@ -106,7 +103,7 @@ fn take(
     limit: u32,
     hold: Duration,
     now: Timestamp,
-) -> Result<Vec<Message>, Fault> {
+) -> Result<Vec<ReservedRow>, Fault> {
     let mut first_messages = connection.prepare_cached(
         "WITH RECURSIVE later (key) AS (
              SELECT min(key) FROM saga_outbox WHERE key > ?3
@@ -117,25 +114,51 @@ fn take(
              UNION ALL
              SELECT (SELECT min(o.key) FROM saga_outbox o WHERE o.key > earlier.key AND o.key <= ?3)
              FROM earlier WHERE earlier.key IS NOT NULL)
-         SELECT o.place, o.id, o.key, o.number, o.topic, o.body, min(o.attempts + 1, 4294967295), o.written
+         SELECT o.place, o.id
          FROM (SELECT key FROM later UNION ALL SELECT key FROM earlier) keys
          CROSS JOIN saga_outbox o ON o.key = keys.key AND o.number = (SELECT min(number) FROM saga_outbox WHERE key = keys.key)
          WHERE (o.held_until IS NULL OR o.held_until <= ?1)
              AND NOT EXISTS (SELECT 1 FROM saga_dead_letters d WHERE d.key = o.key AND d.holds_key = 1)
          LIMIT ?2",
     )?;
-    let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, decode(row, 1)));
+    let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, lossy(row, 1)));
     let found = first_messages.query_map(params![now.0, limit, after], read)?.collect::<Result<Vec<_>, _>>()?;
-    let mut set_hold = connection
-        .prepare_cached("UPDATE saga_outbox SET held_until = ?2, attempts = attempts + 1 WHERE place = ?1")?;
-    let mut messages = Vec::with_capacity(found.len());
-    for (row_id, message) in found {
-        set_hold.execute(params![row_id, now.plus(hold).0])?;
-        match message {
-            Ok(message) => messages.push(message),
-            // Skip a damaged row without blocking other keys. It is read again when its lease expires.
-            Err(error) => tracing::error!(row_id, %error, "cannot read a message of the outbox"),
+    let mut reserve = connection.prepare_cached(
+        "UPDATE saga_outbox SET held_until = ?2, attempts = min(max(attempts, 0) + 1, 4294967295) WHERE place = ?1
+         RETURNING id, key, number, topic, body, attempts, written",
+    )?;
+    let mut rows = Vec::with_capacity(found.len());
+    for (place, id) in found {
+        // Later statements find the message by the usual text of its ID.
+        if Uuid::try_parse(&id).is_ok_and(|parsed| parsed.to_string() == id) {
+            let row = reserve.query_row(params![place, now.plus(hold).0], |row| Ok(decode(row, 0)))?;
+            rows.push(row.map_err(|cause| StoreError::NotAStore(format!("the outbox is damaged: {cause}")))?);
+        } else {
+            give_up_without_id(connection, place, now)?;
         }
     }
-    Ok(messages)
+    Ok(rows)
+}
+
+/// Turns a message whose ID is damaged into a dead letter. It gets a new ID, so that an operator can name it.
+fn give_up_without_id(connection: &Connection, place: i64, now: Timestamp) -> Result<(), Fault> {
+    const REASON: &str = "the message's ID was damaged and has been replaced, so a consumer cannot deduplicate a retry";
+    let delivery = Delivery { message: Uuid::now_v7(), attempt: 1 };
+    let sql = "UPDATE saga_outbox SET id = ?2, attempts = ?3 WHERE place = ?1";
+    execute(connection, sql, params![place, delivery.message.to_string(), delivery.attempt])?;
+    tracing::error!(id = %delivery.message, why = REASON, "a message became a dead letter");
+    metrics::counter!("saga_messages_dead_total").increment(1);
+    give_up(connection, delivery, REASON, true, now)
+}
+
+fn give_up(
+    connection: &Connection,
+    delivery: Delivery,
+    reason: &str,
+    holds_key: bool,
+    now: Timestamp,
+) -> Result<(), Fault> {
+    let id = delivery.message.to_string();
+    execute(connection, ADD_DEAD_LETTER, params![id, delivery.attempt, now.0, reason, holds_key])?;
+    execute(connection, DELETE_MESSAGE, params![id, delivery.attempt]).map(drop)
 }

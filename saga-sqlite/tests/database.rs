@@ -7,6 +7,10 @@ pub(crate) use saga_sqlite::{SqliteStore as Store, SqliteTransaction as StepTran
 
 pub(crate) type CallerTransaction = rusqlite::Transaction<'static>;
 
+/// Assignments that make a row of the outbox unreadable. The first one leaves its key intact.
+pub(crate) const DAMAGED_MESSAGES: [&str; 5] =
+    ["written = -1", "number = -1", "topic = CAST(x'ff' AS TEXT)", "key = CAST(x'ff' AS TEXT)", "id = 'damaged'"];
+
 /// Returns the result of a call. This driver blocks, so there is nothing to await.
 macro_rules! answer {
     ($call:expr) => {
@@ -35,6 +39,10 @@ impl Database {
 
     pub(crate) async fn count(&self, from: &str) -> i64 {
         self.file.sql().query_row(&format!("SELECT count(*) FROM {from}"), [], |row| row.get(0)).unwrap()
+    }
+
+    pub(crate) async fn change(&self, statement: &str) {
+        self.file.sql().execute_batch(statement).unwrap();
     }
 
     pub(crate) async fn begin(&self) -> CallerTransaction {

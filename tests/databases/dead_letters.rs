@@ -1,7 +1,7 @@
 //! Dead letters: messages that their target rejects permanently, and that an operator retries or skips.
 
 use super::messages::{LONG, write};
-use crate::database::{Database, Store, publish};
+use crate::database::{DAMAGED_MESSAGES, Database, Store, publish};
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Role};
 use saga_core::outbox::{AfterFailure, Message, Outbox, Publish, PublishError, Relay, RelaySettings, Undeliverable};
 use saga_core::store::audit::AuditFilter;
@@ -121,4 +121,27 @@ async fn a_dead_letter_with_an_empty_body_can_be_inspected() {
     let contents = db.store.message_contents(vec![message.id], 9).await.unwrap();
     assert!(matches!(&contents[..], [content] if content.body.is_empty()), "{contents:?}");
     assert_eq!(wait_for_undelivered(&anna(&db.store), 1, true).await[0].size, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_damaged_message_becomes_a_dead_letter_that_an_operator_can_retry_and_skip() {
+    let db = Database::open().await;
+    let (store, broker, anna) = (&db.store, Broker::default(), anna(&db.store));
+    for (index, damage) in DAMAGED_MESSAGES.into_iter().enumerate() {
+        write(store, &[(&format!("damaged {index}"), "ok")]).await;
+        db.change(&format!("UPDATE saga_outbox SET {damage}, attempts = 7 WHERE attempts = 0")).await;
+    }
+    write(store, &[("damaged 0", "later"), ("intact", "ok")]).await;
+    let relay = Relay::start(store.clone(), broker.clone(), fast_settings());
+    let rows = wait_for_undelivered(&anna, DAMAGED_MESSAGES.len(), true).await;
+    assert!(rows.iter().all(|row| row.holds_key && row.error.contains("the message's")), "{rows:?}");
+    wait_for_delivered(&broker, &["intact ok"]).await;
+
+    let first = rows.iter().find(|row| row.key == "damaged 0").unwrap().message;
+    assert!(matches!(anna.retry_message(first, "it is not repaired").await.unwrap(), Answer::Done { .. }));
+    for row in wait_for_undelivered(&anna, DAMAGED_MESSAGES.len(), true).await {
+        assert!(matches!(anna.skip_message(row.message, "it is lost").await.unwrap(), Answer::Done { .. }));
+    }
+    wait_for_delivered(&broker, &["intact ok", "damaged 0 later"]).await;
+    relay.stop().await;
 }

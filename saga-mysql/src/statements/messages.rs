@@ -2,10 +2,13 @@
 //!
 //! A writer locks the counter of the message's key until it commits, so a key's messages are numbered in commit order.
 
-use crate::connection::{Fault, Pipeline, Sql, all, decodable, list, sql};
-use saga_core::outbox::{AfterFailure, Delivery, Message};
+use crate::connection::{Fault, Pipeline, Sql, all, list, sql};
+use saga_core::outbox::{AfterFailure, Delivery, Message, ReservedRow};
 use saga_core::{RunId, Timestamp};
 use uuid::Uuid;
+
+/// A message's key, as bytes, so that a damaged one can still be moved or deleted.
+type Key = Vec<u8>;
 
 /// The columns that a message keeps as a dead letter, after its ID, key and number.
 const CONTENT: &str = "topic, body, written, run, attempts";
@@ -22,14 +25,14 @@ pub(super) const UNDELIVERED: [&str; 2] = [
 ];
 
 /// Increments the counter of `key`, and returns an expression for its value.
-fn next_number(pipeline: &mut Pipeline<'_>, key: &str) -> Sql {
+fn next_number(pipeline: &mut Pipeline<'_>, key: Key) -> Sql {
     pipeline.push(sql!("INSERT INTO saga_outbox_keys VALUES (?, 1) ON DUPLICATE KEY UPDATE number = number + 1", key));
     sql!("(SELECT k.number FROM saga_outbox_keys k WHERE k.message_key = ?)", key)
 }
 
 /// Deletes the counters whose last message is gone, unless an open transaction is writing another one for the key.
 /// Earlier messages remain if an operator skips a retried dead letter.
-async fn release_keys(pipeline: &mut Pipeline<'_>, gone: Vec<(String, u64)>) -> Result<(), Fault> {
+async fn release_keys(pipeline: &mut Pipeline<'_>, gone: Vec<(Key, u64)>) -> Result<(), Fault> {
     const LOCK: &str = "SELECT * FROM saga_outbox_keys k WHERE message_key = ? AND number = ?
         AND (SELECT 1 FROM saga_outbox o WHERE o.message_key = k.message_key LIMIT 1) IS NULL
         AND (SELECT 1 FROM saga_dead_letters d WHERE d.message_key = k.message_key AND holds_key = 1 LIMIT 1) IS NULL
@@ -44,7 +47,7 @@ async fn release_keys(pipeline: &mut Pipeline<'_>, gone: Vec<(String, u64)>) -> 
 /// Queues the statements that add `message`. They ignore its number and its attempt.
 pub(crate) fn add(pipeline: &mut Pipeline<'_>, message: &Message, run: Option<RunId>) {
     let Message { id, key, topic, body, written, .. } = message;
-    let number = next_number(pipeline, key);
+    let number = next_number(pipeline, key.clone().into());
     let values = sql!("?, ?, ?, ?, ?, ?, ?, 0", id, key, number, topic, body, written, run);
     pipeline.push(sql!("INSERT INTO saga_outbox (id, message_key, number, {CONTENT}) VALUES (?)", values));
 }
@@ -70,7 +73,7 @@ pub(crate) async fn available(
                 now,
                 keys
             );
-            let page: Vec<(Vec<u8>, Uuid, bool)> = pipeline.select(sql).await?;
+            let page: Vec<(Key, Uuid, bool)> = pipeline.select(sql).await?;
             found.extend(page.iter().filter_map(|(_, id, is_free)| is_free.then_some(*id)));
             let Some((last, ..)) = page.get(KEYS_PER_PAGE - 1) else { break };
             keys = sql!("? AND message_key > ?", half, last);
@@ -86,7 +89,7 @@ pub(crate) async fn take(
     ids: &[Uuid],
     now: Timestamp,
     until: Timestamp,
-) -> Result<Vec<Message>, Fault> {
+) -> Result<Vec<ReservedRow>, Fault> {
     let lock = sql!(
         "SELECT id, message_key, number, topic, body, attempts + 1, written FROM saga_outbox FORCE INDEX (PRIMARY)
          WHERE id IN (?) AND COALESCE(held_until <= ?, TRUE) FOR UPDATE SKIP LOCKED",
@@ -94,16 +97,17 @@ pub(crate) async fn take(
         now
     );
     let locked = pipeline.fetch(lock).await?;
-    let held = list(all::<Uuid>(&locked)?);
+    let locked_ids: Vec<Uuid> = all(&locked)?;
+    let held = list(&locked_ids);
     let hold = sql!("held_until = ?, attempts = attempts + 1", until);
     pipeline.push(sql!("UPDATE saga_outbox FORCE INDEX (PRIMARY) SET ? WHERE id IN (?)", hold, held));
-    let mut messages: Vec<Message> = decodable(&locked);
-    messages.sort_by_key(|message| ids.iter().position(|id| *id == message.id));
-    Ok(messages)
+    let mut rows = Vec::from_iter(locked_ids.into_iter().zip(all(&locked)?));
+    rows.sort_by_key(|(locked, _)| ids.iter().position(|id| id == locked));
+    Ok(rows.into_iter().map(|(_, row)| row).collect())
 }
 
 /// Locks the messages that no relay has taken since the given attempt, and returns their IDs, keys and numbers.
-async fn lock(pipeline: &mut Pipeline<'_>, attempts: &[(Uuid, u32)]) -> Result<Vec<(Uuid, (String, u64))>, Fault> {
+async fn lock(pipeline: &mut Pipeline<'_>, attempts: &[(Uuid, u32)]) -> Result<Vec<(Uuid, (Key, u64))>, Fault> {
     let locks = attempts.iter().map(|(id, attempt)| {
         sql!("SELECT id, message_key, number FROM saga_outbox WHERE id = ? AND attempts = ? FOR UPDATE", id, attempt)
     });
@@ -142,8 +146,8 @@ pub(crate) async fn fail(
 }
 
 pub(super) async fn requeue(pipeline: &mut Pipeline<'_>, id: Uuid, keep_number: bool) -> Result<(), Fault> {
-    for key in pipeline.select::<String>(sql!("SELECT message_key FROM saga_dead_letters WHERE id = ?", id)).await? {
-        let number = if keep_number { sql!("number") } else { next_number(pipeline, &key) };
+    for key in pipeline.select::<Key>(sql!("SELECT message_key FROM saga_dead_letters WHERE id = ?", id)).await? {
+        let number = if keep_number { sql!("number") } else { next_number(pipeline, key) };
         let columns = sql!("id, message_key, ?, {CONTENT}, error, attempts, NULL", number);
         pipeline.push(sql!("INSERT INTO saga_outbox SELECT ? FROM saga_dead_letters WHERE id = ?", columns, id));
         pipeline.push(sql!("DELETE FROM saga_dead_letters WHERE id = ?", id));

@@ -3,9 +3,11 @@
 //! Messages with the same key are delivered in commit order.
 
 mod relay;
+mod reserved;
 mod target;
 
 pub use relay::{Relay, RelaySettings};
+pub use reserved::ReservedRow;
 pub use target::{Targets, Undeliverable};
 
 use crate::StoreFuture;
@@ -56,7 +58,8 @@ pub trait Outbox: Send + Sync + 'static {
     /// only by one caller at a time, so each key's order is preserved. If the caller crashes, the messages become
     /// available again when the reservation expires.
     ///
-    /// Keys are served round-robin in byte order, starting after `after` and wrapping around.
+    /// Keys are served round-robin in byte order, starting after `after` and wrapping around. A row that cannot be
+    /// decoded must not fail the call: see [`ReservedRow`].
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>>;
 
     /// Deletes delivered messages, which unblocks their keys. Skips any that another relay has since reserved.

@@ -48,6 +48,9 @@ impl Default for RelaySettings {
     }
 }
 
+pub(super) const DEAD_LETTER: &str =
+    "a message became a dead letter: an operator must retry or skip it, see `saga outbox list`";
+
 const COUNTERS: [(&str, &str); 3] = [
     ("saga_messages_dead_total", "Messages of the outbox that became dead letters."),
     ("saga_messages_delivered_total", "Messages of the outbox that were delivered."),
@@ -190,7 +193,7 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
         let (why, is_permanent) = (error.to_string(), Undeliverable::within(&**error).is_some());
         let next = if is_permanent || self.settings.attempts.is_some_and(|most| *attempt >= most) {
             metrics::counter!("saga_messages_dead_total").increment(1);
-            tracing::error!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "a message became a dead letter: an operator must retry or skip it, see `saga outbox list`");
+            tracing::error!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "{DEAD_LETTER}");
             AfterFailure::Dead { holds_key: self.settings.hold_keys }
         } else {
             tracing::warn!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "could not deliver a message; the relay will retry");

@@ -3,7 +3,7 @@
 use super::values::{ColumnWriter, Columns, FromColumns, InvalidColumn, ToColumns};
 use crate::audit::AuditEntry;
 use crate::backend::{Assignment, OpenReview};
-use crate::outbox::Message;
+use crate::outbox::{Delivery, Message, ReservedRow};
 use crate::working::{ItemKind, LoadedItem, LoadedRun, NewItem};
 use crate::{
     BatchRow, ClaimFigures, DefinitionRow, DescriptionRow, InboxItem, Lease, ListedReview, MessageContent, NewBatch,
@@ -64,10 +64,6 @@ records! {
     ScheduleRow { name: String, saga: String, due: Option<Timestamp>, waits_for: Option<RunId>, plan: String }
     Message { id: Uuid, key: String, number: u64, topic: String, body: Vec<u8>, attempt: u32, written: Timestamp }
     MessageContent { message: Uuid, run: Option<RunId>, body: Vec<u8> }
-    UndeliveredRow {
-        message: Uuid, key: String, topic: String, size: u64, written: Timestamp, attempts: u32, error: String,
-        dead_since: Option<Timestamp>, holds_key: bool,
-    }
 }
 
 impl ToColumns for LoadedRun {
@@ -135,6 +131,37 @@ impl FromColumns for RunRow {
     fn read(from: &mut Columns<'_>) -> Result<RunRow, InvalidColumn> {
         let (LoadedRun { row, .. }, unconsumed_signals) = from.get()?;
         Ok(RunRow { unconsumed_signals, ..row })
+    }
+}
+
+/// Columns: those of [`Message`]. Only `id` and `attempt` must be valid.
+impl FromColumns for ReservedRow {
+    const WIDTH: usize = Message::WIDTH;
+
+    fn read(from: &mut Columns<'_>) -> Result<ReservedRow, InvalidColumn> {
+        let (message, id) = (from.clone().get().map_err(|cause| cause.to_string()), from.get()?);
+        from.skip::<(String, u64, String, Vec<u8>)>();
+        Ok(ReservedRow { delivery: Delivery { message: id, attempt: from.get()? }, message })
+    }
+}
+
+impl ToColumns for UndeliveredRow {
+    fn write(&self, out: &mut dyn ColumnWriter) {
+        let UndeliveredRow { message, key, topic, size, written, attempts, error, dead_since, holds_key } = self;
+        ((message, key, topic, size, written), (attempts, error, dead_since, holds_key)).write(out);
+    }
+}
+
+/// Columns: `message` `key` `topic` `size` `written` `attempts` `error` `dead_since` `holds_key`. The key, the topic and
+/// `written` may be damaged, because such a message becomes a dead letter, and must then be listed.
+impl FromColumns for UndeliveredRow {
+    const WIDTH: usize = 9;
+
+    fn read(from: &mut Columns<'_>) -> Result<UndeliveredRow, InvalidColumn> {
+        let (message, key, topic) = (from.get()?, from.lossy_text(), from.lossy_text());
+        let (size, written) = (from.get()?, from.get().unwrap_or(Timestamp(0)));
+        let (attempts, error, dead_since, holds_key) = from.get()?;
+        Ok(UndeliveredRow { message, key, topic, size, written, attempts, error, dead_since, holds_key })
     }
 }
 

@@ -98,8 +98,20 @@ impl<'r> Columns<'r> {
     /// Reads the next value. Even after an error, the position is after all of its columns.
     pub fn get<T: FromColumns>(&mut self) -> Result<T, InvalidColumn> {
         let value = T::read(&mut self.clone());
-        self.next += T::WIDTH;
+        self.skip::<T>();
         value
+    }
+
+    /// Moves past the columns of a `T`.
+    pub(super) fn skip<T: FromColumns>(&mut self) {
+        self.next += T::WIDTH;
+    }
+
+    /// Reads the next column as text, even if it is damaged.
+    pub(super) fn lossy_text(&mut self) -> String {
+        let text = self.text().unwrap_or_else(|| String::from_utf8_lossy(self.bytes().unwrap_or_default()));
+        self.skip::<String>();
+        text.into_owned()
     }
 
     pub(super) fn invalid(&self, expected: &str) -> InvalidColumn {
