@@ -3,6 +3,7 @@
 use super::error::ClientError;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::limits::LONGEST_BATCH;
 use saga_store::{ListedState, PausedRow, RunRow, Store, StoreError, WorkerRow, rules};
 use serde::Serialize;
 use std::fmt;
@@ -39,8 +40,8 @@ pub struct Status {
     /// The time at which the run resumes, if it is waiting for a timer.
     #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub until: Option<Timestamp>,
-    /// Whether the run can still be cancelled. [`Status::of`] reads no journal, so it also reports `true` for a run that
-    /// waits for a review while it unwinds.
+    /// Whether the run can still be cancelled. A list of runs reads no journals, so there it is also `true` for a run
+    /// that waits for a review while it unwinds.
     pub cancellable: bool,
     /// Whether an irreversible effect exists or may exist.
     #[serde(skip)]
@@ -89,7 +90,9 @@ impl Status {
     /// Builds the status from a run's row.
     pub async fn of(store: &dyn Store, row: RunRow) -> Result<Status, ClientError> {
         let context = if StatusContext::is_needed_for(&row) { Some(StatusContext::of(store).await?) } else { None };
-        Ok(Status::from_row(row, context.as_ref()))
+        // A journal that cannot be read must not hide the status.
+        let cancellable = may_be_cancellable(&row) && !is_unwinding(store, &row).await.unwrap_or(false);
+        Ok(Status { cancellable, ..Status::from_row(row, context.as_ref()) })
     }
 
     /// Returns the state under which operators see the run.
@@ -106,7 +109,7 @@ impl Status {
         let external_reason = external_reason(&row, context);
         let is_sleeping = external_reason.is_none() && row.worker.is_none() && !row.state.is_terminal();
         let why = external_reason.or_else(|| row.why.clone().filter(|_| !row.state.is_terminal()));
-        let unwinding = row.state == State::Unwinding;
+        let cancellable = may_be_cancellable(&row);
         let paused = ListedState::of(&row) == ListedState::Paused;
         let quarantined = row.quarantined.filter(|_| !row.state.is_terminal());
         Status {
@@ -122,7 +125,7 @@ impl Status {
             paused,
             error: row.error,
             until: row.due.filter(|_| is_sleeping),
-            cancellable: !row.state.is_terminal() && !unwinding && !row.past_pivot && !row.cancel_requested,
+            cancellable,
             past_pivot: row.past_pivot,
             cancel_requested: row.cancel_requested,
             unconsumed_signals: row.unconsumed_signals,
@@ -131,6 +134,27 @@ impl Status {
             updated: row.updated,
         }
     }
+}
+
+fn may_be_cancellable(row: &RunRow) -> bool {
+    !row.state.is_terminal() && row.state != State::Unwinding && !row.past_pivot && !row.cancel_requested
+}
+
+/// Returns whether an open run is unwinding. Unwinding is permanent, so `true` cannot go stale.
+pub async fn is_unwinding(store: &dyn Store, row: &RunRow) -> Result<bool, StoreError> {
+    if row.state != State::Review {
+        return Ok(row.state == State::Unwinding);
+    }
+    // The state `Review` hides it, but the journal shows it.
+    let mut after = 0;
+    while after < row.length {
+        let entries = store.journal(row.run, after, LONGEST_BATCH).await?;
+        if entries.iter().any(|entry| entry.kind == "unwind_started") {
+            return Ok(true);
+        }
+        after = entries.last().map_or(row.length, |entry| entry.sequence);
+    }
+    Ok(false)
 }
 
 /// Returns an external reason that the run is not progressing, such as a quarantine or a missing worker.

@@ -6,7 +6,7 @@ use super::Client;
 use super::deduplication::Message;
 use super::descriptions::check_signal;
 use super::error::{ClientError, ClientFuture};
-use super::status::Status;
+use super::status::{Status, is_unwinding};
 use super::step_view::{self, StepView};
 use crate::runtime::completion::{Completion, Ending};
 use crate::storage::codec;
@@ -261,12 +261,7 @@ impl UntypedHandle {
     pub(crate) fn status(&self) -> ClientFuture<'_, Status> {
         Box::pin(async move {
             let row = self.row().await?;
-            let mut status = self.client.with_local_reason(Status::of(&*self.client.store, row).await?);
-            // A journal that cannot be read must not hide the status.
-            if status.cancellable && self.unwinds_in_review(status.run, status.state).await.unwrap_or(false) {
-                status.cancellable = false;
-            }
-            Ok(status)
+            Ok(self.client.with_local_reason(Status::of(&*self.client.store, row).await?))
         })
     }
 
@@ -283,17 +278,12 @@ impl UntypedHandle {
             if let Some(item) = self.client.cancel_for_paused_unwind(&row, by, reason).await? {
                 return CancelResult::of(self.client.post(item).await.map(drop));
             }
-            if self.unwinds_in_review(row.run, row.state).await? {
+            // The store refuses the cancel of any other unwinding run.
+            if row.state == State::Review && is_unwinding(&*self.client.store, &row).await? {
                 return Ok(CancelResult::AlreadyUnwinding);
             }
             CancelResult::of(self.post(self.client.cancel_item(row.run, by, reason)?).await.map(drop))
         })
-    }
-
-    /// The summary of a run in review does not show whether it is unwinding, but the journal does. Unwinding is
-    /// permanent, so `true` cannot go stale.
-    async fn unwinds_in_review(&self, run: RunId, state: State) -> Result<bool, ClientError> {
-        Ok(state == State::Review && self.client.inspect(run).await?.cause.is_some())
     }
 
     /// Posts a message. Returns the turn that received it, as far as the store can tell, and its inbox number.

@@ -8,7 +8,8 @@ use crate::refusal::Checked;
 use crate::views::request_id;
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
-use saga_model::decide::{Command, State};
+use saga_engine::client::status::is_unwinding;
+use saga_model::decide::Command;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::audit::ActorKind;
@@ -49,10 +50,7 @@ impl Operator {
             let (by, at) = first.map_or(("somebody".to_owned(), row.updated), |first| (first.deed.actor.id, first.at));
             return refuse(Refusal::AlreadyDone { by, at, what: "cancel".to_owned() });
         }
-        // The summary of a run in review does not show whether it was unwinding. Its journal does.
-        if row.state == State::Unwinding
-            || row.state == State::Review && self.engine().inspect(run).await.is_ok_and(|folded| folded.cause.is_some())
-        {
+        if is_unwinding(&*self.client.store, &row).await? {
             return refuse(Refused::AlreadyUnwinding(run));
         }
         if row.past_pivot {
