@@ -86,7 +86,7 @@ impl Payload {
     #[doc(hidden)]
     pub fn of_key<T: Serialize + ?Sized>(value: &T) -> Result<Payload, PayloadError> {
         let plain = Payload::written(value)?;
-        let tree = plain.bytes().contains(&b',').then(|| ValueTree::of(value)).flatten();
+        let tree = plain.bytes().contains(&b',').then(|| ValueTree::of_key(value)).flatten();
         Ok(tree.and_then(|tree| tree.ordered_json()).map_or(plain, |json| Payload::from_bytes(json.into_bytes())))
     }
 

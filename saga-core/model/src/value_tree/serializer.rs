@@ -9,7 +9,13 @@ use std::collections::BTreeMap;
 impl ValueTree {
     /// Serializes a value, if it can be serialized.
     pub(crate) fn of<T: Serialize + ?Sized>(value: &T) -> Option<ValueTree> {
-        value.serialize(TreeSerializer).ok()
+        value.serialize(TreeSerializer::Value).ok()
+    }
+
+    /// Like [`ValueTree::of`], but takes each collection whose type serde hides for a hash table. Otherwise equal
+    /// values could be different keys.
+    pub(crate) fn of_key<T: Serialize + ?Sized>(value: &T) -> Option<ValueTree> {
+        value.serialize(TreeSerializer::Key).ok()
     }
 }
 
@@ -21,6 +27,13 @@ fn is_hash_table(type_name: &str) -> bool {
     let collection = type_name.split('<').find(|path| !path.starts_with("core::iter::")).unwrap_or_default();
     ["::HashSet", "::HashMap"].iter().any(|name| collection.ends_with(name))
         || collection.trim_start_matches('&').starts_with("std::collections::hash::")
+}
+
+/// Returns whether the type is serde's buffer, or a list of them. Serde buffers the fields of a tuple or struct variant
+/// that is flattened or inside a tagged enum.
+fn is_buffered(type_name: &str) -> bool {
+    let item = type_name.strip_prefix("&alloc::vec::Vec<").unwrap_or(type_name);
+    item.starts_with("serde::") && item.trim_end_matches('>').ends_with("::Content")
 }
 
 fn in_variant(variant: Option<&str>, value: ValueTree) -> ValueTree {
@@ -38,7 +51,29 @@ fn unquoted(tree: ValueTree) -> Result<String> {
     }
 }
 
-struct TreeSerializer;
+#[derive(Clone, Copy, Default, PartialEq)]
+enum TreeSerializer {
+    #[default]
+    Value,
+    Key,
+    /// Serializes a buffered variant of a key. If it is a list, that has the variant's fields, whose order matters.
+    VariantOfKey,
+}
+
+impl TreeSerializer {
+    /// Returns the serializer for the parts of a value.
+    fn inner(self) -> TreeSerializer {
+        if self == TreeSerializer::Value { self } else { TreeSerializer::Key }
+    }
+
+    fn items(self) -> Items {
+        Items { serializer: self.inner(), ..Items::default() }
+    }
+
+    fn members(self) -> Members {
+        Members { serializer: self.inner(), ..Members::default() }
+    }
+}
 
 macro_rules! scalars {
     ($($method:ident $Type:ty),*) => {$(
@@ -106,48 +141,51 @@ impl ser::Serializer for TreeSerializer {
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, collection: I) -> Result<ValueTree> {
         let mut items = Vec::new();
         for item in collection {
-            items.push(item.serialize(TreeSerializer)?);
+            items.push(item.serialize(self.inner())?);
         }
-        Ok(if is_hash_table(type_name::<I>()) { ValueTree::set(items) } else { ValueTree::List(items) })
+        let is_set = is_hash_table(type_name::<I>()) || self == TreeSerializer::Key && is_buffered(type_name::<I>());
+        Ok(if is_set { ValueTree::set(items) } else { ValueTree::List(items) })
     }
 
     fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(self, map: I) -> Result<ValueTree> {
-        let mut members = Members { is_hashed: is_hash_table(type_name::<I>()), ..Members::default() };
+        let mut members = Members { is_hashed: is_hash_table(type_name::<I>()), ..self.members() };
         map.into_iter().try_for_each(|(key, value)| ser::SerializeMap::serialize_entry(&mut members, &key, &value))?;
         ser::SerializeMap::end(members)
     }
 
     fn serialize_seq(self, _: Option<usize>) -> Result<Items> {
-        Ok(Items::default())
+        Ok(self.items())
     }
 
     fn serialize_tuple(self, _: usize) -> Result<Items> {
-        Ok(Items::default())
+        Ok(self.items())
     }
 
     fn serialize_tuple_struct(self, _: &'static str, _: usize) -> Result<Items> {
-        Ok(Items::default())
+        Ok(self.items())
     }
 
     fn serialize_tuple_variant(self, _: &'static str, _: u32, variant: &'static str, _: usize) -> Result<Items> {
-        Ok(Items { variant: Some(variant), ..Items::default() })
+        Ok(Items { variant: Some(variant), ..self.items() })
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Members> {
-        Ok(Members::default())
+    fn serialize_map(self, length: Option<usize>) -> Result<Members> {
+        // A struct with `flatten` is a map of unknown length, into which serde merges a flattened map.
+        Ok(Members { is_hashed: self != TreeSerializer::Value && length.is_none(), ..self.members() })
     }
 
     fn serialize_struct(self, name: &'static str, _: usize) -> Result<Members> {
-        Ok(Members { is_raw: name.starts_with("$serde_json::"), ..Members::default() })
+        Ok(Members { is_raw: name.starts_with("$serde_json::"), ..self.members() })
     }
 
     fn serialize_struct_variant(self, _: &'static str, _: u32, variant: &'static str, _: usize) -> Result<Members> {
-        Ok(Members { variant: Some(variant), ..Members::default() })
+        Ok(Members { variant: Some(variant), ..self.members() })
     }
 }
 
 #[derive(Default)]
 struct Items {
+    serializer: TreeSerializer,
     variant: Option<&'static str>,
     items: Vec<ValueTree>,
 }
@@ -159,7 +197,7 @@ macro_rules! sequences {
             type Error = Error;
 
             fn $method<T: Serialize + ?Sized>(&mut self, item: &T) -> Result<()> {
-                self.items.push(item.serialize(TreeSerializer)?);
+                self.items.push(item.serialize(self.serializer)?);
                 Ok(())
             }
 
@@ -177,6 +215,7 @@ sequences! {
 
 #[derive(Default)]
 struct Members {
+    serializer: TreeSerializer,
     variant: Option<&'static str>,
     /// Whether the only member holds JSON text, which is how a `RawValue` and an exact number serialize themselves.
     is_raw: bool,
@@ -199,14 +238,20 @@ impl ser::SerializeMap for Members {
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, name: &T) -> Result<()> {
         // A struct with a flattened field is serialized as a map. No real map can have unsized keys.
+        let is_flattened = type_name::<T>() == "str";
+        // The entries of a map in a tagged enum follow its tag.
+        self.is_hashed |= self.serializer == TreeSerializer::Key && (is_flattened || is_buffered(type_name::<T>()));
         let data = if self.is_hashed { Key::Hashed } else { Key::Data };
-        let key = if type_name::<T>() == "str" { Key::Flattened } else { data };
-        self.next = Some((unquoted(name.serialize(TreeSerializer)?)?, key));
+        let key = if is_flattened { Key::Flattened } else { data };
+        self.next = Some((unquoted(name.serialize(self.serializer)?)?, key));
         Ok(())
     }
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<()> {
-        self.add(value.serialize(TreeSerializer))
+        let is_variant = self.serializer == TreeSerializer::Key
+            && matches!(self.next, Some((_, Key::Flattened)))
+            && is_buffered(type_name::<T>());
+        self.add(value.serialize(if is_variant { TreeSerializer::VariantOfKey } else { self.serializer }))
     }
 
     fn end(mut self) -> Result<ValueTree> {
@@ -227,7 +272,7 @@ macro_rules! structs {
 
             fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Result<()> {
                 self.next = Some((name.to_owned(), Key::Field));
-                self.add(value.serialize(TreeSerializer))
+                self.add(value.serialize(self.serializer))
             }
 
             fn end(self) -> Result<ValueTree> {

@@ -131,12 +131,6 @@ impl ValueTree {
 
     /// Returns JSON in a fixed order, if the value's own JSON may list a hash table in a random one.
     pub(crate) fn ordered_json(&self) -> Option<String> {
-        // Inside `flatten` and tagged enums, serde hides the type of a collection.
-        let is_collection =
-            |tree: &ValueTree| matches!(tree, ValueTree::List(items) if items.len() > 1) || tree.keys(Key::Data) > 1;
-        if self.contains(&|tree| tree.keys(Key::Flattened) > 0 && tree.contains(&is_collection)) {
-            return Some(self.without_order().json(None));
-        }
         (self.has_random_order() || self.contains(&|tree| tree.keys(Key::Hashed) > 1)).then(|| self.json(None))
     }
 

@@ -186,18 +186,55 @@ fn equal_keys_have_equal_json_and_other_values_keep_theirs() {
     #[derive(Serialize)]
     enum Seats {
         Some { ids: HashSet<u8> },
+        Priced(u8, HashMap<u8, u8>),
+        Row(u8, HashSet<u8>),
     }
     #[derive(Serialize)]
     struct Booking {
         #[serde(flatten)]
         seats: Seats,
     }
+    #[derive(Serialize)]
+    struct Merged {
+        #[serde(flatten)]
+        prices: HashMap<u8, u8>,
+    }
     let tagged = || Payload::of_key(&Tagged::Stock((0..20).map(|key| (key.to_string(), key)).collect())).unwrap();
     let flattened = || Payload::of_key(&Booking { seats: Seats::Some { ids: (0..20).collect() } }).unwrap();
     assert!(tagged() == tagged() && flattened() == flattened());
+    let prices = || HashMap::<u8, u8>::from_iter((0..20).map(|seat| (seat, seat)));
+    let priced = || Payload::of_key(&Booking { seats: Seats::Priced(1, prices()) }).unwrap();
+    let row = || Payload::of_key(&Booking { seats: Seats::Row(1, (0..20).collect()) }).unwrap();
+    let merged = || Payload::of_key(&Merged { prices: prices() }).unwrap();
+    assert!(priced() == priced() && row() == row() && merged() == merged());
     let ordered = (Flat::default(), BTreeMap::from([(2, 0), (10, 0)]), [2, 1]);
     assert_eq!(Payload::of_key(&ordered).unwrap(), Payload::written(&ordered).unwrap());
     assert_ne!(Payload::of_key(&vec![1, 2]).unwrap(), Payload::of_key(&vec![2, 1]).unwrap());
+}
+
+#[test]
+fn a_key_with_flatten_keeps_its_json_if_no_collection_is_hidden() {
+    #[derive(Serialize)]
+    enum Leg {
+        Between(u8, u8),
+        Via(Stops),
+        Move { to: u8, from: (u8, u8) },
+    }
+    #[derive(Serialize)]
+    struct Stops {
+        via: Vec<u8>,
+    }
+    #[derive(Serialize)]
+    struct Route {
+        stops: Vec<u8>,
+        fares: BTreeMap<u8, u8>,
+        #[serde(flatten)]
+        leg: Leg,
+    }
+    for leg in [Leg::Between(4, 3), Leg::Via(Stops { via: vec![4, 3] }), Leg::Move { to: 1, from: (4, 3) }] {
+        let route = Route { stops: vec![2, 1], fares: BTreeMap::from([(2, 0), (10, 0)]), leg };
+        assert_eq!(Payload::of_key(&route).unwrap(), Payload::written(&route).unwrap());
+    }
 }
 
 #[test]
