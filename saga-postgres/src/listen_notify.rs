@@ -7,11 +7,11 @@ use crate::fault::Fault;
 use crate::servers::{Primary, Servers};
 use crate::session::Session;
 use saga_model::run::RunId;
-use saga_store::{Claimed, RemoteWaiters, RunUpdates};
+use saga_store::{Claimed, RunUpdates, Wakeups};
 use sqlx::postgres::{PgListener, PgNotification, PgPoolOptions};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 /// The channel for due runs. All schemas of a database share it, and the payload is the schema.
@@ -58,26 +58,18 @@ const NO_PRIMARY_DELAY: Duration = Duration::from_millis(500);
 pub(crate) struct Notifier {
     wake: mpsc::Sender<()>,
     pending: Arc<Mutex<Pending>>,
-    due_signal: watch::Sender<()>,
-    updates: RunUpdates,
-    waiters: Arc<RemoteWaiters>,
+    local: Arc<Wakeups>,
 }
 
 impl Notifier {
     pub(crate) fn start(servers: &Servers, schema: &str) -> Notifier {
         // One queued wake-up is enough for any number of notifications.
         let (wake, wakeups) = mpsc::channel(1);
-        let notifier = Notifier {
-            wake,
-            pending: Arc::default(),
-            due_signal: watch::Sender::new(()),
-            updates: RunUpdates::default(),
-            waiters: Arc::default(),
-        };
+        let notifier = Notifier { wake, pending: Arc::default(), local: Arc::default() };
         // The notifications are this connection's only commits, and they need not survive a crash.
         let settings = [("synchronous_commit", "off"), ("plan_cache_mode", "auto")];
         let session = Session::new(servers.timeout).named("typed-sagas listen").with(&settings);
-        let Notifier { pending, due_signal, updates, .. } = notifier.clone();
+        let Notifier { pending, local, .. } = notifier.clone();
         let task = Task {
             session,
             servers: servers.clone(),
@@ -85,8 +77,7 @@ impl Notifier {
             wakeups,
             pending,
             in_flight: Vec::new(),
-            due_signal,
-            updates,
+            local,
             pause: RECONNECT_DELAY.0,
         };
         tokio::spawn(task.run());
@@ -95,7 +86,7 @@ impl Notifier {
 
     /// Announces that a commit has made runs due.
     pub(crate) fn notify_due(&self) {
-        self.due_signal.send_replace(());
+        self.local.notify_due();
         locked(&self.pending).due = true;
         // If the channel is full, a wake-up is already queued.
         let _ = self.wake.try_send(());
@@ -106,8 +97,7 @@ impl Notifier {
         if runs.is_empty() {
             return;
         }
-        self.updates.tell(runs);
-        let awaited = self.waiters.among(runs, SystemTime::now());
+        let awaited = self.local.notify_updated(runs, SystemTime::now());
         if !awaited.is_empty() {
             let pending = &mut locked(&self.pending).runs;
             let capacity = MAX_RUNS + 1 - pending.len();
@@ -117,20 +107,16 @@ impl Notifier {
     }
 
     pub(crate) fn claimed(&self, claimed: &[Claimed]) {
-        self.waiters.claimed(claimed, SystemTime::now());
+        self.local.claimed(claimed, SystemTime::now());
     }
 
     pub(crate) fn updates(&self) -> RunUpdates {
-        self.updates.clone()
+        self.local.updates.clone()
     }
 
     /// Resolves at the first notification of due runs after this call.
     pub(crate) fn wait_for_due(&self) -> impl Future<Output = ()> + Send + '_ {
-        let mut due_signal = self.due_signal.subscribe();
-        async move {
-            // The sender lives in `self`: this cannot fail.
-            let _ = due_signal.changed().await;
-        }
+        self.local.wait_for_due()
     }
 }
 
@@ -142,8 +128,7 @@ struct Task {
     pending: Arc<Mutex<Pending>>,
     /// The channels and payloads being sent. They are kept for a retry if the connection is lost.
     in_flight: Vec<(&'static str, String)>,
-    due_signal: watch::Sender<()>,
-    updates: RunUpdates,
+    local: Arc<Wakeups>,
     /// The delay before the next connection attempt.
     pause: Duration,
 }
@@ -201,18 +186,18 @@ impl Task {
         let process = primary.with_timeout(process).await?.unsigned_abs();
         primary.with_timeout(listener.listen_all([DUE, UPDATES])).await?;
         // Notifications may have been missed while there was no listener.
-        self.due_signal.send_replace(());
-        self.updates.tell_of_all();
+        self.local.notify_due();
+        self.local.updates.tell_of_all();
         Ok((listener, process))
     }
 
     fn receive(&self, notification: &PgNotification) {
         let Some(rest) = notification.payload().strip_prefix(&self.schema) else { return };
         match (notification.channel(), rest.strip_prefix('\n')) {
-            (DUE, None) if rest.is_empty() => self.due_signal.send_replace(()),
-            (UPDATES, Some("")) => self.updates.tell_of_all(),
+            (DUE, None) if rest.is_empty() => self.local.notify_due(),
+            (UPDATES, Some("")) => self.local.updates.tell_of_all(),
             (UPDATES, Some(runs)) => {
-                self.updates.tell(&runs.split(' ').filter_map(|run| run.parse().ok()).collect::<Vec<RunId>>())
+                self.local.updates.tell(&runs.split(' ').filter_map(|run| run.parse().ok()).collect::<Vec<RunId>>())
             }
             _ => {}
         }

@@ -7,21 +7,18 @@
 use crate::options::{Location, with_suffix};
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
 use saga_model::run::RunId;
-use saga_store::{Claimed, RemoteWaiters, RunUpdates};
+use saga_store::{Claimed, RunUpdates, Wakeups};
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
 use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
-use tokio::sync::watch;
 
 /// The pause after each notification. Those that arrive during it are coalesced.
 const PAUSE: Duration = Duration::from_millis(1);
 
 pub(crate) struct SharedUpdates {
-    updates: RunUpdates,
-    waiters: RemoteWaiters,
-    due: watch::Sender<()>,
+    local: Arc<Wakeups>,
     /// `None` for an in-memory store.
     news: Option<SignalFile>,
     work: Option<SignalFile>,
@@ -33,47 +30,42 @@ impl SharedUpdates {
         let database = location.path().map(|path| path.canonicalize().unwrap_or_else(|_| path.to_owned()));
         let [news, work] =
             ["-news", "-work"].map(|suffix| Some(SignalFile::at(with_suffix(database.as_ref()?, suffix))));
-        let (updates, waiters) = Default::default();
-        SharedUpdates { updates, waiters, due: watch::Sender::new(()), news, work }
+        SharedUpdates { local: Arc::default(), news, work }
     }
 
     /// Announces committed updates of these runs.
     pub(crate) fn publish(&self, runs: &[RunId]) {
-        self.updates.tell(runs);
-        if let Some(news) = &self.news
-            && !runs.is_empty()
-            && !self.waiters.among(runs, SystemTime::now()).is_empty()
-        {
-            news.signal();
+        if !runs.is_empty() && !self.local.notify_updated(runs, SystemTime::now()).is_empty() {
+            self.news.iter().for_each(SignalFile::signal);
         }
     }
 
     pub(crate) fn claimed(&self, claimed: &[Claimed]) {
-        self.waiters.claimed(claimed, SystemTime::now());
+        self.local.claimed(claimed, SystemTime::now());
     }
 
     /// Returns the channel, unless the file cannot be watched.
     pub(crate) fn channel(&self) -> Option<RunUpdates> {
-        let updates = self.updates.clone();
-        self.news.as_ref().is_none_or(|news| news.watch(move || updates.tell_of_all())).then(|| self.updates.clone())
+        let updates = self.local.updates.clone();
+        self.news
+            .as_ref()
+            .is_none_or(|news| news.watch(move || updates.tell_of_all()))
+            .then(|| self.local.updates.clone())
     }
 
     /// Announces that a commit has made runs due.
     pub(crate) fn notify_due(&self) {
-        self.due.send_replace(());
+        self.local.notify_due();
         self.work.iter().for_each(SignalFile::signal);
     }
 
     /// Resolves at the first notification of due runs after this call.
     pub(crate) fn wait_for_due(&self) -> impl Future<Output = ()> + Send + '_ {
-        let (mut signal, due) = (self.due.subscribe(), self.due.clone());
+        let (signal, local) = (self.local.wait_for_due(), Arc::clone(&self.local));
         if let Some(work) = &self.work {
-            work.watch(move || due.send_replace(()));
+            work.watch(move || local.notify_due());
         }
-        async move {
-            // The sender lives in `self`: this cannot fail.
-            let _ = signal.changed().await;
-        }
+        signal
     }
 }
 

@@ -64,7 +64,7 @@ pub use run_query::{RunPages, RunQuery, open_runs_of};
 pub use saga_model::key::RunIdPattern;
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
 #[doc(hidden)]
-pub use updates::RemoteWaiters;
+pub use updates::Wakeups;
 pub use updates::{Heard, Listener, RunUpdates};
 pub use writes::{
     Append, Claim, Due, InboxKind, InboxPost, LeaseAction, NewEntry, NewRun, QuarantineDecision, QuarantineRequest,

@@ -6,7 +6,7 @@ use saga_model::run::RunId;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
-use tokio::sync::broadcast;
+use tokio::sync::{broadcast, watch};
 
 /// The number of notifications buffered per listener. After an overflow, a listener treats every run as changed.
 const CAPACITY: usize = 64;
@@ -109,12 +109,15 @@ impl Heard {
     }
 }
 
-/// Selects the updates that are worth announcing to other processes.
+/// Wakes this process's waiting clients and idle workers, and selects the updates that other processes should hear of.
 ///
 /// If this process has just started a run and executes it too, its waiter is almost always here. Any other waiter polls
 /// often at first. A worker with only such runs therefore sends no notifications.
 #[derive(Debug, Default)]
-pub struct RemoteWaiters {
+pub struct Wakeups {
+    /// The channel for waiting clients.
+    pub updates: RunUpdates,
+    due: watch::Sender<()>,
     /// The young runs that this process has claimed, and that another process may therefore have started.
     claimed: Mutex<BTreeSet<RunId>>,
 }
@@ -128,7 +131,21 @@ fn is_young(run: RunId, now: SystemTime) -> bool {
     now.duration_since(SystemTime::UNIX_EPOCH + Duration::new(seconds, nanos)).is_ok_and(|age| age < YOUNG)
 }
 
-impl RemoteWaiters {
+impl Wakeups {
+    /// Wakes this process's idle workers.
+    pub fn notify_due(&self) {
+        self.due.send_replace(());
+    }
+
+    /// Resolves at the first notification of due runs after this call.
+    pub fn wait_for_due(&self) -> impl Future<Output = ()> + Send + '_ {
+        let mut signal = self.due.subscribe();
+        async move {
+            // The sender lives in `self`: this cannot fail.
+            let _ = signal.changed().await;
+        }
+    }
+
     /// Records the result of a claim.
     pub fn claimed(&self, claimed: &[Claimed], now: SystemTime) {
         let mut runs = self.claimed.lock().unwrap_or_else(PoisonError::into_inner);
@@ -139,8 +156,9 @@ impl RemoteWaiters {
         runs.extend(claimed.iter().map(|claimed| claimed.row.run).filter(|run| is_young(*run, now)));
     }
 
-    /// Returns the updated runs that another process may be waiting for.
-    pub fn among(&self, runs: &[RunId], now: SystemTime) -> Vec<RunId> {
+    /// Announces updated runs in this process, and returns those that another process may be waiting for.
+    pub fn notify_updated(&self, runs: &[RunId], now: SystemTime) -> Vec<RunId> {
+        self.updates.tell(runs);
         let claimed = self.claimed.lock().unwrap_or_else(PoisonError::into_inner);
         runs.iter().copied().filter(|run| !is_young(*run, now) || claimed.contains(run)).collect()
     }
