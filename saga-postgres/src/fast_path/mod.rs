@@ -16,7 +16,8 @@ use saga_store::{RegisterChange, Write, Written};
 use sqlx::PgConnection;
 use std::sync::Arc;
 
-/// Returns the result of each operation, or `None` if it was not written.
+/// Returns the result of each operation, or `None` if it was not written. All must be
+/// [candidates](saga_store::backend::fast_path_candidates_with_registers).
 pub(crate) async fn write(
     connection: &mut PgConnection,
     statements: &Statements,
@@ -24,19 +25,19 @@ pub(crate) async fn write(
     clock: Option<Timestamp>,
 ) -> Result<Vec<Option<Written>>, Fault> {
     let mut batch = Batch::default();
-    for (write, register) in operations.iter().filter_map(|operation| operation.fast_path_with_register()) {
-        let run = match write {
-            Write::Create(new) => {
+    for operation in operations {
+        let run = match operation.as_write() {
+            Some(Write::Create(new)) => {
                 batch.new.push(new);
                 new.run
             }
-            Write::Append(append) => {
+            Some(Write::Append(append)) => {
                 batch.appends.push(append);
                 append.run
             }
-            Write::Post(_) => continue,
+            Some(Write::Post(_)) | None => continue,
         };
-        match register {
+        match operation.extras().and_then(|extras| extras.register.as_ref()) {
             Some(RegisterChange::Add { name, value }) => batch.added.push(Register { run, name, value }),
             Some(RegisterChange::Delete { name, value }) => batch.deleted.push(Register { run, name, value }),
             None => {}
