@@ -5,6 +5,7 @@ use saga_core::schedule::Overlap;
 use saga_core::simulate::{World, explore};
 use saga_core::time::days;
 use saga_core::{Saga, saga, signal};
+use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 #[saga(version = 1, owner = "support")]
@@ -56,4 +57,21 @@ fn each_scheduled_time_gets_its_run_despite_worker_crashes() {
         );
         assert_eq!(summary.ends.contains_key("refused, there: nothing"), overlap == Overlap::Skip, "{summary}");
     }
+}
+
+/// The warning bypasses the capture of the test's output, so the test runs itself in a child process.
+#[test]
+fn only_conflicting_ways_to_start_print_a_warning() {
+    const STARTS: &str = "SAGA_TEST_STARTS";
+    match std::env::var(STARTS).as_deref() {
+        Ok("conflicting") => return drop(exploration().in_a_transaction().on_a_schedule(Overlap::Skip)),
+        Ok(_) => return drop(exploration().in_a_transaction().after(days(1))),
+        Err(_) => {}
+    }
+    let warns = |starts| {
+        let mut child = Command::new(std::env::current_exe().unwrap());
+        let output = child.arg("only_conflicting_ways_to_start").env(STARTS, starts).output().unwrap();
+        String::from_utf8_lossy(&output.stderr).contains("only the last of them is simulated")
+    };
+    assert_eq!(["conflicting", "compatible"].map(warns), [true, false]);
 }

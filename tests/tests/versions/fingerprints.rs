@@ -108,6 +108,22 @@ async fn a_changed_output_type_quarantines_the_run_until_a_rollback() {
     drop(old);
 }
 
+/// Follows the advice of the tutorial's page "Call a service over HTTP".
+#[tokio::test]
+async fn a_changed_body_starts_after_the_files_of_the_sqlite_store_are_deleted() {
+    let folder = tempfile::tempdir().unwrap();
+    let open = || std::sync::Arc::new(saga_sqlite::SqliteStore::open(folder.path().join("ads.db")).unwrap());
+    let start_changed = async || Engine::builder(open(), ()).saga::<changed::collect_notes>().start().await;
+    Client::new(open()).start(first::collect_notes()).await.unwrap();
+    assert!(matches!(start_changed().await, Err(BuildError::ChangedDefinition { .. })));
+    for file in std::fs::read_dir(folder.path()).unwrap().map(Result::unwrap) {
+        assert!(file.file_name().to_string_lossy().starts_with("ads.db"), "{file:?}");
+        // A connection that is still closing may have deleted its log.
+        drop(std::fs::remove_file(file.path()));
+    }
+    start_changed().await.unwrap();
+}
+
 #[tokio::test(start_paused = true)]
 async fn changing_a_body_with_open_runs_requires_a_new_version() {
     let store = virtual_store();

@@ -118,8 +118,7 @@ impl Tool {
 
 /// Installs the tools that are missing, where possible. Returns those that are still missing.
 pub(crate) fn set_up(workspace: &Workspace, tools: &[Tool]) -> Result<Vec<Tool>> {
-    let missing = missing_among(workspace, tools)?;
-    missing.iter().for_each(|tool| tool.remove_outdated(workspace));
+    let missing = clear_missing(workspace, tools)?;
     let has_apt = is_root() && on_path("apt-get").is_some();
     let planned: Vec<(Tool, &str)> = missing.iter().filter_map(|tool| Some((*tool, tool.source(has_apt)?))).collect();
     if planned.is_empty() {
@@ -152,6 +151,13 @@ pub(crate) fn list(tools: &[Tool]) -> String {
     Vec::from_iter(tools.iter().map(|tool| format!("  {tool}: {}", tool.advice()))).join("\n")
 }
 
+/// Returns the missing tools, and removes what is left of them.
+fn clear_missing(workspace: &Workspace, tools: &[Tool]) -> Result<Vec<Tool>> {
+    let missing = missing_among(workspace, tools)?;
+    missing.iter().for_each(|tool| tool.remove_outdated(workspace));
+    Ok(missing)
+}
+
 fn missing_among(workspace: &Workspace, tools: &[Tool]) -> Result<Vec<Tool>> {
     let mut missing = Vec::new();
     for tool in tools {
@@ -174,4 +180,24 @@ fn apt_get(packages: &[&str]) -> Result<()> {
     };
     run(&["update", "--quiet"], &[])?;
     run(&["install", "--yes", "--quiet", "--no-install-recommends"], packages)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn packages_are_removed_only_when_their_lock_file_has_changed() {
+        let target = tempfile::tempdir().unwrap();
+        let workspace = Workspace { target: target.path().to_owned(), ..Workspace::find().unwrap() };
+        let (source, installed) = (workspace.root.join(packages::NPM_SOURCE), workspace.tools().join("npm"));
+        std::fs::create_dir_all(installed.join("node_modules")).unwrap();
+        std::fs::write(installed.join("node_modules/.package-lock.json"), "").unwrap();
+        std::fs::copy(source.join("package-lock.json"), installed.join("package-lock.json")).unwrap();
+        assert!(clear_missing(&workspace, &[Tool::NpmPackages]).unwrap().is_empty() && installed.exists());
+
+        std::fs::write(installed.join("package-lock.json"), "{}").unwrap();
+        assert_eq!(clear_missing(&workspace, &[Tool::NpmPackages]).unwrap().len(), 1);
+        assert!(!installed.exists());
+    }
 }

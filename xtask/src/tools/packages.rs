@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The folder with the manifest of the OpenID provider and of axe-core.
-const NPM_SOURCE: &str = "saga-console/tests/npm";
+pub(super) const NPM_SOURCE: &str = "saga-console/tests/npm";
 
 pub(super) fn has_npm_packages(workspace: &Workspace) -> bool {
     let folder = workspace.tools().join("npm");
