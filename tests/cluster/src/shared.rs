@@ -4,7 +4,7 @@
 //! Otherwise each process starts its own on first use.
 
 use crate::{Bouncer, Cluster, MySqlServer};
-use saga_programs::Program;
+use saga_programs::{Missing, Program};
 use std::process::{Command, ExitStatus};
 use std::sync::LazyLock;
 
@@ -22,13 +22,14 @@ pub const MYSQL_SETTINGS: &[&str] = &[
     "loose-aria_pagecache_buffer_size=4M",
 ];
 
-/// Returns the URL of the shared PostgreSQL database. Connections go through [`Bouncer::reusing_sessions`].
+/// Returns the URL of the shared PostgreSQL database. If PgBouncer is installed, connections go through
+/// [`Bouncer::reusing_sessions`], which makes them cheaper.
 ///
 /// # Errors
 /// Returns an error if the server or the pooler does not start.
 pub fn postgres_url() -> Result<String, String> {
-    static OWN: LazyLock<Result<(Bouncer, Cluster), String>> = LazyLock::new(start_postgres);
-    std::env::var(POSTGRES_URL).or_else(|_| Ok(OWN.as_ref()?.0.url()))
+    static OWN: LazyLock<Result<Postgres, String>> = LazyLock::new(Postgres::start);
+    std::env::var(POSTGRES_URL).or_else(|_| Ok(OWN.as_ref()?.url()))
 }
 
 /// Returns the port of the shared MariaDB or MySQL server, for [`MySqlServer::url_at`].
@@ -49,15 +50,27 @@ pub fn mysql_port() -> Result<u16, String> {
 /// # Errors
 /// Returns an error if a server or the command does not start.
 pub fn run(command: &mut Command) -> Result<ExitStatus, String> {
-    let has = |programs: &[Program]| programs.iter().all(|program| program.find().is_ok());
-    let postgres = has(&[Program::Postgres, Program::PgBouncer]).then(start_postgres).transpose()?;
-    let mysql = has(&[Program::MySql]).then(|| MySqlServer::with(MYSQL_SETTINGS)).transpose()?;
-    command.envs(postgres.as_ref().map(|(bouncer, _)| (POSTGRES_URL, bouncer.url())));
+    let postgres = Program::Postgres.find().is_ok().then(Postgres::start).transpose()?;
+    let mysql = Program::MySql.find().is_ok().then(|| MySqlServer::with(MYSQL_SETTINGS)).transpose()?;
+    command.envs(postgres.as_ref().map(|postgres| (POSTGRES_URL, postgres.url())));
     command.envs(mysql.as_ref().map(|mysql| (MYSQL_PORT, mysql.port().to_string())));
     command.status().map_err(|error| format!("cannot run {}: {error}", command.get_program().display()))
 }
 
-fn start_postgres() -> Result<(Bouncer, Cluster), String> {
-    let cluster = Cluster::with(&["max_connections=1000"])?;
-    Ok((Bouncer::reusing_sessions(&cluster)?, cluster))
+struct Postgres {
+    /// It comes first, so that it stops first.
+    bouncer: Option<Bouncer>,
+    cluster: Cluster,
+}
+
+impl Postgres {
+    fn start() -> Result<Postgres, String> {
+        let cluster = Cluster::with(&["max_connections=1000"])?;
+        let has_bouncer = !matches!(Program::PgBouncer.find(), Err(Missing::NotInstalled(_)));
+        Ok(Postgres { bouncer: has_bouncer.then(|| Bouncer::reusing_sessions(&cluster)).transpose()?, cluster })
+    }
+
+    fn url(&self) -> String {
+        self.bouncer.as_ref().map_or_else(|| self.cluster.url(), Bouncer::url)
+    }
 }

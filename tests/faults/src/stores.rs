@@ -28,7 +28,7 @@ impl StoreKind {
     fn programs(self) -> &'static [Program] {
         match self {
             StoreKind::Memory | StoreKind::Sqlite => &[],
-            StoreKind::Postgres => &[Program::Postgres, Program::PgBouncer],
+            StoreKind::Postgres => &[Program::Postgres],
             StoreKind::MySql => &[Program::MySql],
         }
     }
