@@ -21,11 +21,14 @@ const SERVER_TESTS: [(Program, &str); 2] = [
     (Program::MySql, "binary_id(saga-mysql::mysql)"),
 ];
 
+/// The crates that depend on `saga-cluster`, but start no database server.
+const ONLY_PORTS: [&str; 4] = ["approval", "partial-recovery", "saga-console", "saga-nats"];
+
 /// Returns the programs that the tests of the selected crates start.
 pub(super) fn programs(workspace: &Workspace) -> Vec<Tool> {
     let is_checked = |package: &str| workspace.only.as_deref().is_none_or(|only| only == package);
     let any = |packages: &[&str]| packages.iter().copied().any(is_checked);
-    let mut checked = workspace.members.iter().filter(|(name, _)| is_checked(name));
+    let mut checked = workspace.members.iter().filter(|(name, _)| is_checked(name) && !ONLY_PORTS.contains(&&**name));
     let starts_databases = checked
         .any(|(_, folder)| files::read(&folder.join("Cargo.toml")).is_ok_and(|text| text.contains("saga-cluster")));
     let starts_browser = any(&["saga-console", "saga-cli", "approval", "partial-recovery"]);
@@ -190,4 +193,18 @@ fn nextest_with_servers(workspace: &Workspace) -> Result<Command> {
 /// Incremental checks have no `build` stage, so they use plain cargo.
 fn cargo_with_shared_build(workspace: &Workspace, arguments: &[&str]) -> Result<Command> {
     if workspace.incremental { Ok(workspace.cargo(arguments)) } else { compiler::cargo(workspace, arguments) }
+}
+
+#[cfg(test)]
+mod selection {
+    use super::*;
+
+    #[test]
+    fn a_crate_needs_a_database_server_only_if_it_starts_one() {
+        let needs_postgres = |package: &str| {
+            let workspace = Workspace { only: Some(package.to_owned()), ..Workspace::find().unwrap() };
+            programs(&workspace).contains(&System(Program::Postgres))
+        };
+        assert_eq!(["saga-nats", "saga-sqlite", "saga-postgres"].map(needs_postgres), [false, false, true]);
+    }
 }
