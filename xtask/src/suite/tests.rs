@@ -77,12 +77,13 @@ fn count_tests(workspace: &Workspace, filter: &str) -> Result<u64> {
     }
 }
 
-/// Runs the tests of the default members, except those of `saga-tests`, which take minutes to compile.
+/// Runs the tests of the default members, except those of `saga-tests`, which take minutes to compile, and the
+/// largest simulations, which take minutes to run without optimisation.
 pub(super) fn quick(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = workspace.cargo(&["test", "--tests", "--all-features", "--no-fail-fast", "--quiet"]);
     let packages = workspace.default_members.iter().filter(|name| *name != "saga-tests");
     command.args(packages.flat_map(|name| ["-p", name])).args(["--", "--test-threads", &test_threads()]);
-    command.env(saga_programs::DISABLED, "1");
+    command.args(["--skip", "events::", "--skip", "verdicts::"]).env(saga_programs::DISABLED, "1");
     // The tests that need a program are not part of this check, so they do not count as skipped.
     let count = Count { skipped: 0, ..run_libtest(command)? };
     require_at_least(workspace, MIN_QUICK_TESTS, count)
