@@ -51,6 +51,7 @@ macro_rules! release {
             #[saga(version = 1, owner = "shop")]
             pub async fn checkout(cx: &mut Saga) -> Result<(), PlainFailure> {
                 child(cx, reservation(Cart::default())).await?;
+                sleep(cx, hours(1)).await;
                 Err(PlainFailure::refused("sold out"))
             }
 
@@ -58,6 +59,7 @@ macro_rules! release {
             pub async fn preorder(cx: &mut Saga, cart: Cart, is_due: bool) -> Result<(), PlainFailure> {
                 if is_due {
                     hold(cx, &cart).await?;
+                    sleep(cx, hours(1)).await;
                     return Err(PlainFailure::refused("sold out"));
                 }
                 sleep(cx, hours(1)).await;
@@ -131,33 +133,27 @@ fn no_deploy_silently_changes_a_request_of_a_later_turn() {
     assert_no_silent_change(preorder.deploy_from(|| old::preorder(old::Cart::default(), false)), "preorder", 2);
 }
 
-/// Asserts that an undo gets the cart of its step unless an operator was warned, and that this run had such a warning.
 #[track_caller]
-fn assert_no_silent_loss<S: RunsOn<World>>(deploy: Explore<S, World>, saga: &str, turn: u64) {
-    let deploy = deploy.faults(1).check("a step and its undo have one cart", |end| {
-        let bodies = end.world.state::<Bodies>();
-        warning(end).is_some() || BTreeSet::from_iter(bodies.lock().unwrap().values().flatten()).len() <= 1
-    });
-    let warnings = observe(deploy, warning).1;
-    assert!(warnings.contains(&(saga.to_owned(), turn, "undo_failed")), "{warnings:?}");
-}
-
-#[test]
-fn a_deploy_that_loses_the_name_of_a_variant_is_a_finding() {
-    let order = explore(|| merged::order(merged::Cart::default())).environment(World::clone).events(0);
-    let found = order.deploy_from(|| routed::order(routed::Cart::default())).run().unwrap_err();
+fn assert_loss_is_found<S: RunsOn<World>>(deploy: Explore<S, World>) {
+    let found = deploy.run().unwrap_err();
     assert!(found.fault.contains("a changed type drops the recorded value of `cart.route`"), "{found}");
     assert_eq!(format!("{found:?}"), found.to_string(), "`unwrap` shows the trace");
 }
 
 #[test]
-fn no_undo_of_a_child_silently_loses_the_name_of_a_variant() {
-    let checkout = explore(merged::checkout).environment(World::clone).child::<merged::reservation>().events(0);
-    assert_no_silent_loss(checkout.deploy_from(routed::checkout).old_child::<routed::reservation>(), "reservation", 1);
+fn a_deploy_that_loses_the_name_of_a_variant_is_a_finding() {
+    let order = explore(|| merged::order(merged::Cart::default())).environment(World::clone).events(0);
+    assert_loss_is_found(order.deploy_from(|| routed::order(routed::Cart::default())));
 }
 
 #[test]
-fn no_undo_of_a_later_turn_silently_loses_the_name_of_a_variant() {
+fn a_variant_that_loses_its_name_in_a_child_is_a_finding() {
+    let checkout = explore(merged::checkout).environment(World::clone).child::<merged::reservation>().events(0);
+    assert_loss_is_found(checkout.deploy_from(routed::checkout).old_child::<routed::reservation>());
+}
+
+#[test]
+fn a_variant_that_loses_its_name_in_a_later_turn_is_a_finding() {
     let preorder = explore(|| merged::preorder(merged::Cart::default(), false)).environment(World::clone).events(0);
-    assert_no_silent_loss(preorder.deploy_from(|| routed::preorder(routed::Cart::default(), false)), "preorder", 2);
+    assert_loss_is_found(preorder.deploy_from(|| routed::preorder(routed::Cart::default(), false)));
 }
