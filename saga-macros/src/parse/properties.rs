@@ -260,7 +260,7 @@ pub(crate) fn read(place: Place, tokens: TokenStream, errors: &mut Errors) -> Se
 /// Splits the properties at top-level commas, so that an error in one does not affect the others. Commas between
 /// closure parameters are skipped.
 fn split(tokens: TokenStream) -> Vec<Vec<TokenTree>> {
-    let mut entries = vec![Vec::new()];
+    let mut entries: Vec<Vec<TokenTree>> = vec![Vec::new()];
     let mut between_bars = false;
     for tree in tokens {
         match &tree {
@@ -268,7 +268,9 @@ fn split(tokens: TokenStream) -> Vec<Vec<TokenTree>> {
                 entries.push(Vec::new());
                 continue;
             }
-            TokenTree::Punct(bar) if bar.as_char() == '|' => between_bars = !between_bars,
+            TokenTree::Punct(bar) if bar.as_char() == '|' => {
+                between_bars = !between_bars && may_start_a_closure(entries.last().and_then(|entry| entry.last()));
+            }
             _ => {}
         }
         if let Some(entry) = entries.last_mut() {
@@ -277,6 +279,18 @@ fn split(tokens: TokenStream) -> Vec<Vec<TokenTree>> {
     }
     entries.retain(|entry| !entry.is_empty());
     entries
+}
+
+/// Returns whether a `|` after this token opens the parameters of a closure. After an operand, it is an operator.
+fn may_start_a_closure(previous: Option<&TokenTree>) -> bool {
+    match previous {
+        Some(TokenTree::Ident(word)) => word == "move" || word == "async",
+        Some(TokenTree::Punct(mark)) => {
+            mark.as_char() != '?' && (mark.as_char(), mark.spacing()) != ('|', proc_macro2::Spacing::Joint)
+        }
+        Some(TokenTree::Literal(_) | TokenTree::Group(_)) => false,
+        None => true,
+    }
 }
 
 fn setting(place: Place, input: ParseStream<'_>, errors: &mut Errors) -> syn::Result<Setting> {
@@ -436,4 +450,14 @@ fn literal_value(property: &Property, literal: Lit) -> syn::Result<Value> {
         _ => Err(messages::wrong_form(property)),
     };
     value.map_err(|message| syn::Error::new(literal.span(), message))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_the_bars_of_a_closure_hide_a_comma() {
+        for value in ["a | b", "f(a) | 1", "a || b", "|a, b| a | b", "move |a, b| a", "|| a"] {
+            assert_eq!(super::split(format!("first = {value}, second").parse().unwrap()).len(), 2, "{value}");
+        }
+    }
 }
