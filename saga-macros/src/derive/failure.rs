@@ -8,7 +8,7 @@ use crate::library::Library;
 use crate::lint::Lint;
 use crate::messages;
 use crate::model::arguments;
-use crate::syntax::{mentions_any, type_ident};
+use crate::syntax::type_ident;
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
@@ -254,7 +254,13 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
 
 /// Returns whether the attribute declares a class.
 fn classifies(attribute: &Attribute) -> bool {
-    attribute.path().is_ident("failure") && mentions_any(&attribute.meta, &["transient", "refused", "unknown", "inner"])
+    let Some(list) = attribute.meta.require_list().ok().filter(|list| list.path.is_ident("failure")) else {
+        return false;
+    };
+    let tokens = Vec::from_iter(list.tokens.clone().into_iter().map(|token| token.to_string()));
+    // A value, as in `reference = inner`, names a field.
+    let mut names = tokens.split(|token| token == ",").filter_map(<[String]>::first);
+    names.any(|name| ["transient", "refused", "unknown", "inner"].contains(&name.as_str()))
 }
 
 /// Returns the field that holds a variant's inner error: the one marked as the source, or else the only one.
@@ -279,4 +285,15 @@ fn unboxed(ty: &Type) -> Option<Type> {
 
 fn is_option(fields: &Fields, member: &Member) -> bool {
     field(fields, member).and_then(|field| type_ident(&field.ty)).is_some_and(|name| name == "Option")
+}
+
+#[cfg(test)]
+mod tests {
+    use syn::parse_quote;
+
+    #[test]
+    fn a_field_with_the_name_of_a_class_is_no_class() {
+        assert!(!super::classifies(&parse_quote!(#[failure(reference = inner)])));
+        assert!(super::classifies(&parse_quote!(#[failure(reference = id, inner)])));
+    }
 }
