@@ -3,7 +3,7 @@
 use super::{
     By, Cause, ChildReport, Decision, Delay, End, Entry, Look, PauseCause, Phase, ReviewKind, ValueKind, WaitKind,
 };
-use crate::exchange::{FailureReport, StepErrorRecord};
+use crate::exchange::{BLOB_STORE_FAILED, FailureReport, StepErrorRecord};
 use crate::payload::PayloadError;
 
 /// The text between the operator's name and the review number in the description of `DecisionRefused`.
@@ -67,7 +67,8 @@ pub fn entry(entry: &Entry) -> String {
         }
         Entry::AttemptDeferred { phase, report, again_in, .. } => {
             let (phase, why) = (phase_text(*phase), failure_text(report));
-            format!("{phase} was deferred by the remote service: {why}; again in {again_in:?}")
+            let by = if report.code.as_deref() == Some(BLOB_STORE_FAILED) { "" } else { " by the remote service" };
+            format!("{phase} was deferred{by}: {why}; again in {again_in:?}")
         }
         Entry::AttemptLost { phase, .. } => {
             format!("{} was lost with its worker: its outcome is unknown", phase_text(*phase))
@@ -205,5 +206,20 @@ fn cause_text(cause: &Cause) -> String {
         Cause::Cancelled { by, reason } => format!("cancelled by {by}: {reason}"),
         Cause::DeadlineExceeded => "the deadline passed".to_owned(),
         Cause::Decided { by } => format!("{by} decided it"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_blob_store_is_not_blamed_on_the_remote_service() {
+        let blames_the_remote = |code: &str| {
+            let report = FailureReport::internal(crate::contract::Class::Transient, code, "it is down");
+            let (call, phase, again_in) = (crate::run::CallNumber(0), Phase::Forward, std::time::Duration::ZERO);
+            entry(&Entry::AttemptDeferred { call, phase, report, error: None, again_in }).contains("the remote service")
+        };
+        assert_eq!(["throttled", BLOB_STORE_FAILED].map(blames_the_remote), [true, false]);
     }
 }
