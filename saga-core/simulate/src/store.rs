@@ -160,7 +160,10 @@ impl SimulatedStore {
             (_, _, Some(store)) => {
                 store.commit_operations(operations.into_iter().map(|write| self.limit_claim(write)).collect()).await?
             }
-            _ => context.store.commit(writes.clone()).await?.into_iter().map(outcome).collect(),
+            _ => {
+                let plain = operations.into_iter().filter_map(Operation::into_write).collect();
+                context.store.commit(plain).await?.into_iter().map(outcome).collect()
+            }
         };
         for (write, _) in writes.iter().zip(&results).filter(|(_, result)| result.is_ok()) {
             match write {
