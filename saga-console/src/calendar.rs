@@ -3,8 +3,7 @@
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use saga_core::Timestamp;
-use saga_operator::text::{period_end, period_start};
-use std::time::Duration;
+use saga_operator::text::period_until;
 
 /// Looks up an IANA time zone, such as `Europe/Berlin`.
 pub(crate) fn zone(name: &str) -> Option<TimeZone> {
@@ -28,9 +27,8 @@ pub(crate) fn format(local: DateTime) -> String {
 
 /// Parses the end of a period: the time `2026-03-01T14:00`, or the end of the day `2026-03-01`.
 pub(crate) fn end(text: &str, zone: &TimeZone) -> Option<Timestamp> {
-    let (start, end) = (period_start(text, zone)?, period_end(text, zone)?);
     // An end with a time of day is exclusive, so that adjacent bars of a chart link to disjoint lists.
-    Some(if end.since(start) == Duration::from_micros(1) { start } else { end })
+    period_until(text, zone)
 }
 
 /// Returns the HTML input type that can show the text. A `date` input would discard a value in another format, and
@@ -46,6 +44,7 @@ pub(crate) fn input_type(text: &str) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use saga_operator::text::period_start;
 
     #[test]
     fn day_bounds_follow_daylight_saving_time() {
