@@ -9,6 +9,8 @@ use saga_core::{
 };
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
+use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -111,17 +113,21 @@ async fn a_changed_output_type_quarantines_the_run_until_a_rollback() {
 /// Follows the advice of the tutorial's page "Call a service over HTTP".
 #[tokio::test]
 async fn a_changed_body_starts_after_the_files_of_the_sqlite_store_are_deleted() {
-    let folder = tempfile::tempdir().unwrap();
-    let open = || std::sync::Arc::new(saga_sqlite::SqliteStore::open(folder.path().join("ads.db")).unwrap());
-    let start_changed = async || Engine::builder(open(), ()).saga::<changed::collect_notes>().start().await;
-    Client::new(open()).start(first::collect_notes()).await.unwrap();
-    assert!(matches!(start_changed().await, Err(BuildError::ChangedDefinition { .. })));
-    for file in std::fs::read_dir(folder.path()).unwrap().map(Result::unwrap) {
+    let root = tempfile::tempdir().unwrap();
+    let [before, after] = ["before", "after"].map(|name| root.path().join(name));
+    let open = |folder: &Path| Arc::new(saga_sqlite::SqliteStore::open(folder.join("ads.db")).unwrap());
+    let start_changed = async |store| Engine::builder(store, ()).saga::<changed::collect_notes>().start().await;
+    std::fs::create_dir(&before).unwrap();
+    let store = open(&before);
+    Client::new(store.clone()).start(first::collect_notes()).await.unwrap();
+    assert!(matches!(start_changed(store.clone()).await, Err(BuildError::ChangedDefinition { .. })));
+    // The reader's process has ended by now. This one still has the store open, so the new store needs another path.
+    std::fs::rename(before, &after).unwrap();
+    for file in std::fs::read_dir(&after).unwrap().map(Result::unwrap) {
         assert!(file.file_name().to_string_lossy().starts_with("ads.db"), "{file:?}");
-        // A connection that is still closing may have deleted its log.
-        drop(std::fs::remove_file(file.path()));
+        std::fs::remove_file(file.path()).unwrap();
     }
-    start_changed().await.unwrap();
+    start_changed(open(&after)).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
