@@ -11,8 +11,7 @@ use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::unknown_outcome::{exhausted, resolve_doubt};
 use super::{
-    Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, blob_store, declarations, permits, races, start,
-    unwind, waits,
+    Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, declarations, permits, races, start, unwind, waits,
 };
 use crate::contract::{Class, OnUnknown, StepContract};
 use crate::exchange::{FailureReport, KEY_MISMATCH, KEY_REUSED};
@@ -233,7 +232,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         retry_after_backoff()
     } else if step.doubt.is_some() && !is_read_only {
         resolve_doubt(at, call, step, contract)
-    } else if blob_store::is_cause_of(&last_failure(step)) {
+    } else if last_failure(step).is_from_the_blob_store() {
         at.review(Some(call), Reason::ForwardExhausted, last_failure(step))
     } else {
         exhausted(at, call, step, contract)

@@ -6,7 +6,7 @@ use super::key_expiry::has_key_expired;
 use super::retries::allows_retry;
 use super::takeover::after_lost_request;
 use super::undo::undo;
-use super::{CRASH_LIMIT, Next, Situation, blob_store, start};
+use super::{CRASH_LIMIT, Next, Situation, start};
 use crate::contract::{Class, OnUnknown, StepContract};
 use crate::journal::{Entry, Look, Phase, Reason, RetryCause, RunPhase, StepState};
 use crate::run::CallNumber;
@@ -53,7 +53,7 @@ fn resolve(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
 fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let mut failures = [&step.check, &step.forward].into_iter().filter_map(|attempts| attempts.last.as_deref());
     if at.run.goes_forward(call)
-        && let Some((report, _)) = failures.find(|(report, _)| blob_store::is_cause_of(report))
+        && let Some((report, _)) = failures.find(|(report, _)| report.is_from_the_blob_store())
     {
         let report = if has_key_expired(at, step, contract) { key_expired(report) } else { report.clone() };
         return at.review(Some(call), Reason::UnknownOutcome, report);

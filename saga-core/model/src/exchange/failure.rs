@@ -111,6 +111,10 @@ impl FailureReport {
     pub fn internal(class: Class, code: &str, message: impl AsRef<str>) -> FailureReport {
         FailureReport { class, code: Some(code.to_owned()), reference: None, message: cut(message.as_ref()) }
     }
+
+    pub(crate) fn is_from_the_blob_store(&self) -> bool {
+        self.code.as_deref() == Some(BLOB_STORE_FAILED)
+    }
 }
 
 /// Calls user code, and returns `None` if it panics.

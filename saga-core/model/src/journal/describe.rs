@@ -3,7 +3,7 @@
 use super::{
     By, Cause, ChildReport, Decision, Delay, End, Entry, Look, PauseCause, Phase, ReviewKind, ValueKind, WaitKind,
 };
-use crate::exchange::{BLOB_STORE_FAILED, FailureReport, StepErrorRecord};
+use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::PayloadError;
 
 /// The text between the operator's name and the review number in the description of `DecisionRefused`.
@@ -67,7 +67,7 @@ pub fn entry(entry: &Entry) -> String {
         }
         Entry::AttemptDeferred { phase, report, again_in, .. } => {
             let (phase, why) = (phase_text(*phase), failure_text(report));
-            let by = if report.code.as_deref() == Some(BLOB_STORE_FAILED) { "" } else { " by the remote service" };
+            let by = if report.is_from_the_blob_store() { "" } else { " by the remote service" };
             format!("{phase} was deferred{by}: {why}; again in {again_in:?}")
         }
         Entry::AttemptLost { phase, .. } => {
@@ -212,6 +212,7 @@ fn cause_text(cause: &Cause) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::exchange::BLOB_STORE_FAILED;
 
     #[test]
     fn a_failed_blob_store_is_not_blamed_on_the_remote_service() {
