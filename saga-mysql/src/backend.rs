@@ -3,6 +3,7 @@
 use crate::connection::{Fault, LOCK_BACKOFF, Lane, Sessions, work};
 use crate::statements::{self, Tx, claim, workers};
 use crate::{schema, server};
+use saga_core::store::backend::backlog::Backlog;
 use saga_core::store::backend::{Backend, Job, JobOutput, Mutation, Query, Rows, Transaction, TypedQuery};
 use saga_core::store::{
     Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, SystemClock, WorkerId,
@@ -22,6 +23,7 @@ pub(crate) struct MySqlBackend {
     pub(crate) time: Arc<Time>,
     /// Wakes the idle workers of this process.
     pub(crate) due: Notify,
+    backlog: Backlog,
     updates: RunUpdates,
     storage: server::Storage,
     /// The error of the last job, if a table or a privilege was missing.
@@ -49,7 +51,8 @@ impl Time {
 impl MySqlBackend {
     pub(crate) fn new(sessions: Sessions, clock: Option<Arc<dyn Clock>>, storage: server::Storage) -> MySqlBackend {
         let (time, updates) = (Arc::new(Time { injected: clock, jumps: Pace::default() }), RunUpdates::in_process());
-        MySqlBackend { sessions, time, due: Notify::new(), updates, storage, schema_error: Mutex::default() }
+        let backlog = Backlog::for_concurrent_writers();
+        MySqlBackend { sessions, time, due: Notify::new(), backlog, updates, storage, schema_error: Mutex::default() }
     }
 
     fn schema_error(&self) -> MutexGuard<'_, Option<String>> {
@@ -100,10 +103,11 @@ impl MySqlBackend {
         if !self.sessions.run(Lane::Claims, poll).await? {
             return Ok(Vec::new());
         }
-        let take = work!(pipeline, [time, claim] {
+        let backlog = &self.backlog;
+        let take = work!(pipeline, [time, backlog, claim] {
             claim::lock(pipeline);
             let now = statements::now(pipeline, time.injected()).await?;
-            claim::claim(pipeline, &claim, (now, time.without_jump(now, claim.lease))).await
+            claim::claim(pipeline, &backlog, &claim, (now, time.without_jump(now, claim.lease))).await
         });
         self.sessions.transact(Lane::Claims, take).await
     }

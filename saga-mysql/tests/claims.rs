@@ -46,13 +46,19 @@ async fn workers_read_no_ended_or_sleeping_runs() {
     multiply(&url, "backlog", 4, ["CONCAT('c', d0.n)", "'running'", "0", "1"]).await;
     store.enroll(&worker(), vec![definition()], LONG).await.unwrap();
 
+    // The first claim reads the due runs. The server counts each of them twice.
+    let before = rows_read(&url).await;
+    assert_eq!(store.claim(claim(5)).await.unwrap().len(), 5);
+    let read = rows_read(&url).await - before;
+    assert!(read < 26_000, "{read} rows were read");
+
     let before = rows_read(&url).await;
     for limits in [TenantLimits::none(), TenantLimits::each(9)] {
         assert_eq!(store.claim(Claim { limits, ..claim(5) }).await.unwrap().len(), 5);
     }
     let other = saga_core::store::DefinitionRow { version: 9, ..definition() };
     assert_eq!(store.claim(Claim { definitions: vec![other], ..claim(5) }).await.unwrap(), []);
-    assert_eq!(store.renew(&worker(), LONG).await.unwrap().len(), 10);
+    assert_eq!(store.renew(&worker(), LONG).await.unwrap().len(), 15);
     assert_eq!(store.sweep(Duration::ZERO, 9).await.unwrap(), []);
     let read = rows_read(&url).await - before;
     // The status query itself reads about a thousand rows.

@@ -1,5 +1,6 @@
 //! The PostgreSQL backend: routes each request to the writer, to a dedicated connection, or to the pool.
 
+use crate::claim::Claimer;
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::{BEGIN, DedicatedConnection, work, work_of};
 use crate::fault::Fault;
@@ -11,8 +12,9 @@ use crate::pooled_connection::Pool;
 use crate::servers::{Servers, warnings};
 use crate::statements::{Statement, Statements};
 use crate::writer::Writer;
-use crate::{claim, grants, mutation, query, workers};
+use crate::{grants, mutation, query, workers};
 use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::backlog::Backlog;
 use saga_store::backend::{Backend, Job, JobOutput, Mutation, Operation, Outcome, Query, Responder, Rows, TypedQuery};
 use saga_store::{Claim, Claimed, Clock, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
 use sqlx::postgres::PgRow;
@@ -30,6 +32,7 @@ pub(crate) struct PgBackend {
     pub(crate) pool: Pool,
     pub(crate) claims: Arc<Mutex<DedicatedConnection>>,
     pub(crate) cursor: ClaimCursor,
+    pub(crate) backlog: Backlog,
     /// For enrollment, lease renewals and the list of paused sagas. These must not wait for an exhausted pool.
     pub(crate) leases: Arc<Mutex<DedicatedConnection>>,
     /// For reads of many runs at once, and of registers. Its plans use the indexes, whatever the table statistics say.
@@ -177,11 +180,13 @@ impl Backend for PgBackend {
                     self.lease_clock.observe(now.map_err(Fault::into_store_error)?, claim.lease)
                 }
             };
-            let (from, request) = (self.cursor.position(&claim.definitions, clock), claim.clone());
-            let work = work!(connection, [statements, request] claim::claim(connection, &statements, &request, clock, lease_time, from));
+            let (cursor, backlog, claim) = (self.cursor.clone(), self.backlog.clone(), Arc::new(claim));
+            let work = work!(connection, [statements, cursor, backlog, claim] {
+                Claimer { connection, statements: &statements, cursor: &cursor, claim: &claim, clock, lease_time }
+                    .run(&backlog)
+            });
             let claimed = if has_limits { dedicated.transact(work).await } else { dedicated.perform(work).await };
-            let (claimed, scan) = claimed.map_err(Fault::into_store_error)?;
-            self.cursor.record(&claim.definitions, from, scan);
+            let claimed = claimed.map_err(Fault::into_store_error)?;
             self.notifier.iter().for_each(|notifier| notifier.claimed(&claimed));
             Ok(claimed)
         })

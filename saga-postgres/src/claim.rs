@@ -1,25 +1,26 @@
 //! Claims: leases due runs to a worker.
 //!
-//! The cost of a claim does not depend on the number of ended runs. Concurrent claims get disjoint runs, and together
-//! stay within each tenant's limit. The SQL implements the order of [`saga_store::in_turn`].
+//! Usually a claim has room for all due runs, and takes them in one statement. Otherwise a [`Backlog`] chooses them.
+//! Concurrent claims get disjoint runs, and together stay within each tenant's limit.
 
-use crate::claim_cursor::{Position, Scan};
-use crate::decode::decode;
+use crate::claim_cursor::{ClaimCursor, Scanned};
+use crate::decode::{all, decode};
 use crate::escape::{escape, unescape};
 use crate::fault::Fault;
 use crate::rows::{LENGTH, RUN, UNCONSUMED, ids};
-use crate::statements::{Statements, sql};
+use crate::statements::{Statement, Statements, sql};
 use crate::timestamptz::Timestamptz;
-use crate::workers::{bind_definitions, interval};
-use crate::write_back::{INSERT_REVIEW, OR_REPLACE_REVIEW, bind_review};
+use crate::workers::interval;
+use crate::write_back::{INSERT_REVIEW, OR_REPLACE_REVIEW, bind_review, column};
 use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::backlog::{Backlog, DueRun, Position, Queues, Scan, Share, Stage, Taken};
 use saga_store::backend::columns::FromColumns;
 use saga_store::working::LoadedRun;
-use saga_store::{Claim, Claimed, RunRow, rules};
+use saga_store::{Claim, Claimed, DefinitionRow, RunRow, rules};
 use sqlx::postgres::PgRow;
 use sqlx::{Executor, PgConnection, Row};
+use std::collections::HashMap;
 use std::sync::LazyLock;
-use std::time::Duration;
 use uuid::Uuid;
 
 /// Serializes claims that have tenant limits, so that each claim counts the leases that earlier claims took. The
@@ -28,150 +29,220 @@ const LOCK_CLAIMS: &str = "
     SET LOCAL idle_in_transaction_session_timeout = '2s';
     SELECT FROM {schema}.saga_turn FOR UPDATE";
 
-/// Selects and leases due runs.
-///
-/// The CTE `front` reads one range of a partial index per definition. If more runs are due than requested, the
-/// statement also skip-scans the tenants. It starts after the last tenant served, and stops when it has enough runs.
-///
-/// The statement computes each tenant's share, and then locks that many rows. Rows that are already locked are left for
-/// the next claim.
-static CLAIM: LazyLock<String> = LazyLock::new(|| {
+const LEASED: &str = "
+    SELECT tenant, count(*) FROM {schema}.saga_runs
+    WHERE worker IS NOT NULL AND due > coalesce($1::timestamptz, statement_timestamp()) GROUP BY tenant";
+
+/// The start of each statement: the time, and one row for each range of runs. See [`Claimer::bind_ranges`].
+const RANGES: &str = "
+    WITH clock AS MATERIALIZED (SELECT coalesce($1::timestamptz, clock_timestamp()) AS at),
+    ranges AS (
+        SELECT * FROM unnest($4::text[], $5::bigint[], $6::text[], $7::timestamptz[], $8::uuid[], $9::bigint[])
+        WITH ORDINALITY d (saga, version, fingerprint, due, run, most, number))";
+
+/// The condition for the runs of the range `d`.
+const IN_RANGE: &str =
+    "r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND (r.due, r.run) >= (d.due, d.run)";
+
+/// The condition for a claimable run. It skips the runs of the worker `$2`, and runs whose lease has not expired by `$3`
+/// (see [`crate::lease_clock`]).
+const DUE: &str = "r.due <= clock.at AND (r.worker IS NULL OR r.worker <> $2 AND r.due <= $3)";
+
+/// Leases the rows of `locked` for `$10`. It returns the columns for [`decode_claimed`], and the number of the range.
+static LEASE: LazyLock<String> = LazyLock::new(|| {
     format!(
-        "WITH RECURSIVE clock AS MATERIALIZED (SELECT coalesce($1::timestamptz, clock_timestamp()) AS at),
-         d AS MATERIALIZED (SELECT * FROM unnest($2::text[], $3::bigint[], $4::text[]) d (saga, version, fingerprint)),
-         limits AS MATERIALIZED (SELECT * FROM unnest($10::text[], $11::bigint[]) l (tenant, most)),
-         held AS MATERIALIZED (
-             SELECT r.tenant, count(*) AS runs FROM {{schema}}.saga_runs r, clock
-             WHERE r.worker IS NOT NULL AND r.due > clock.at AND ($12 IS NOT NULL OR EXISTS (SELECT FROM limits))
-             GROUP BY r.tenant),
-         front AS MATERIALIZED (
-             SELECT d.*, c.* FROM clock, d CROSS JOIN LATERAL (
-                 SELECT r.tenant, r.due, r.run FROM {{schema}}.saga_runs r
-                 WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND {DUE}
-                 ORDER BY r.due, r.run LIMIT $5 + 1) c
-             ORDER BY c.due, c.run LIMIT $5 + 1),
-         later AS (
-             SELECT d.*, n.tenant FROM d CROSS JOIN LATERAL (
-                 SELECT r.tenant FROM {{schema}}.saga_runs r
-                 WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND r.due IS NOT NULL
-                   AND r.tenant > $9 ORDER BY r.tenant LIMIT 1) n
-             WHERE (SELECT count(*) FROM front) > $5
-             UNION ALL
-             SELECT l.saga, l.version, l.fingerprint, n.tenant FROM later l CROSS JOIN LATERAL (
-                 SELECT r.tenant FROM {{schema}}.saga_runs r
-                 WHERE r.saga = l.saga AND r.version = l.version AND r.fingerprint = l.fingerprint AND r.due IS NOT NULL
-                   AND r.tenant > l.tenant ORDER BY r.tenant LIMIT 1) n),
-         earlier AS (
-             SELECT d.*, n.tenant FROM d CROSS JOIN LATERAL (
-                 SELECT r.tenant FROM {{schema}}.saga_runs r
-                 WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND r.due IS NOT NULL
-                 ORDER BY r.tenant LIMIT 1) n
-             WHERE (SELECT count(*) FROM front) > $5 AND n.tenant <= $9
-             UNION ALL
-             SELECT e.saga, e.version, e.fingerprint, n.tenant FROM earlier e CROSS JOIN LATERAL (
-                 SELECT r.tenant FROM {{schema}}.saga_runs r
-                 WHERE r.saga = e.saga AND r.version = e.version AND r.fingerprint = e.fingerprint AND r.due IS NOT NULL
-                   AND r.tenant > e.tenant ORDER BY r.tenant LIMIT 1) n
-             WHERE n.tenant <= $9),
-         turns AS MATERIALIZED (
-             SELECT t.*, room.runs AS room FROM clock, (SELECT * FROM later UNION ALL SELECT * FROM earlier) t
-             LEFT JOIN limits USING (tenant) LEFT JOIN held USING (tenant)
-             CROSS JOIN LATERAL (SELECT {CAPACITY} AS runs) room
-             CROSS JOIN LATERAL (
-                 SELECT FROM {{schema}}.saga_runs r
-                 WHERE r.saga = t.saga AND r.version = t.version AND r.fingerprint = t.fingerprint AND r.tenant = t.tenant
-                   AND {DUE} LIMIT 1) any_due
-             WHERE room.runs > 0
-             LIMIT $5 * (SELECT count(*) FROM d)),
-         waiting AS (
-             SELECT f.saga, f.version, f.fingerprint, f.tenant, f.due, f.run, {CAPACITY} AS room
-             FROM front f LEFT JOIN limits USING (tenant) LEFT JOIN held USING (tenant)
-             WHERE (SELECT count(*) FROM front) <= $5
-             UNION ALL
-             SELECT t.saga, t.version, t.fingerprint, t.tenant, c.due, c.run, t.room FROM clock, turns t CROSS JOIN LATERAL (
-                 SELECT r.due, r.run FROM {{schema}}.saga_runs r
-                 WHERE r.saga = t.saga AND r.version = t.version AND r.fingerprint = t.fingerprint AND r.tenant = t.tenant
-                   AND {DUE} ORDER BY r.due, r.run LIMIT t.room) c),
-         ranked AS (
-             SELECT w.*, row_number() OVER (PARTITION BY w.tenant ORDER BY w.due, w.run) AS rank FROM waiting w),
-         shares AS MATERIALIZED (
-             SELECT c.saga, c.version, c.fingerprint, c.tenant, count(*) AS runs FROM (
-                 SELECT * FROM ranked r WHERE r.rank <= r.room ORDER BY r.rank, r.tenant <= $9, r.tenant LIMIT $5) c
-             GROUP BY c.saga, c.version, c.fingerprint, c.tenant),
-         due AS MATERIALIZED (
-             SELECT c.* FROM clock, shares s CROSS JOIN LATERAL (
-                 SELECT r.run, r.due, r.worker, r.fence, r.claims FROM {{schema}}.saga_runs r
-                 WHERE r.saga = s.saga AND r.version = s.version AND r.fingerprint = s.fingerprint AND r.tenant = s.tenant
-                   AND {DUE} ORDER BY r.due, r.run LIMIT s.runs FOR UPDATE SKIP LOCKED) c),
-         taken AS (
-             UPDATE {{schema}}.saga_runs r
-             SET fence = r.fence + 1, claims = least(r.claims + 1, 4294967295), worker = $6,
-                 due = least(clock.at + $7, $8), length = {LENGTH}
-             FROM due, clock WHERE r.run = due.run
-             RETURNING {RUN}, {UNCONSUMED}, due.due AS was_due, due.worker AS lost_by, due.fence AS was_fence, due.claims AS was_claims)
-         SELECT taken.*, clock.at, l.due, l.run, statement_timestamp(), clock_timestamp() FROM clock LEFT JOIN LATERAL (
-             SELECT f.due, f.run FROM front f WHERE f.run NOT IN (SELECT run FROM due) ORDER BY f.due, f.run LIMIT 1) l ON true
-         LEFT JOIN taken ON true
-         ORDER BY row_number() OVER (PARTITION BY taken.tenant ORDER BY taken.was_due, taken.run), taken.tenant <= $9, taken.tenant"
+        "UPDATE {{schema}}.saga_runs r
+         SET fence = r.fence + 1, claims = least(r.claims + 1, 4294967295), worker = $2, length = {LENGTH},
+             due = least(clock.at + $10, '9999-12-31T23:59:59.999999Z')
+         FROM locked l, clock WHERE r.run = l.run
+         RETURNING {RUN}, {UNCONSUMED}, l.due AS was_due, l.worker AS lost_by, l.fence AS was_fence,
+                   l.claims AS was_claims, l.number"
     )
 });
 
-/// The condition for a claimable run. It skips everything before the cursor `$13, $14` (see [`crate::claim_cursor`]),
-/// this worker's own runs, and runs whose lease has not expired by `$15` (see [`crate::lease_clock`]).
-const DUE: &str = "r.due <= clock.at AND (r.due, r.run) >= ($13, $14)
-                   AND (r.worker IS NULL OR r.worker <> $6 AND r.due <= $15)";
+/// Leases all due runs, unless there are more than `$11`. Rows that are already locked are left for the next claim.
+static CLAIM_ALL: LazyLock<String> = LazyLock::new(|| {
+    let lease = &*LEASE;
+    format!(
+        "{RANGES},
+         front AS MATERIALIZED (
+             SELECT c.*, d.number FROM clock, ranges d CROSS JOIN LATERAL (
+                 SELECT r.due, r.run FROM {{schema}}.saga_runs r WHERE {IN_RANGE} AND {DUE}
+                 ORDER BY r.due, r.run LIMIT d.most) c),
+         locked AS MATERIALIZED (
+             SELECT c.*, f.number FROM clock, front f CROSS JOIN LATERAL (
+                 SELECT r.run, r.due, r.worker, r.fence, r.claims FROM {{schema}}.saga_runs r
+                 WHERE r.run = f.run AND ({DUE}) IS TRUE FOR UPDATE SKIP LOCKED) c
+             WHERE (SELECT count(*) FROM front) <= $11),
+         taken AS ({lease})
+         SELECT taken.*, clock.at, l.due, l.run, statement_timestamp(), clock_timestamp(), (SELECT count(*) FROM front) <= $11
+         FROM clock
+         LEFT JOIN (SELECT due, run FROM front WHERE run NOT IN (SELECT run FROM locked) ORDER BY due, run LIMIT 1) l ON true
+         LEFT JOIN taken ON true"
+    )
+});
 
-/// The number of further runs that a tenant may get: see [`saga_store::TenantLimits::room`].
-const CAPACITY: &str = "CASE WHEN tenant = '' OR coalesce(limits.most, $12::bigint) IS NULL THEN $5
-                         ELSE greatest(least($5, coalesce(limits.most, $12::bigint) - coalesce(held.runs, 0)), 0) END";
+/// Returns one row for each range, with its runs as arrays, which are much cheaper to receive than rows.
+static SCAN: LazyLock<String> = LazyLock::new(|| {
+    let stage = Stage::SQL;
+    format!(
+        "{RANGES},
+         front AS MATERIALIZED (
+             SELECT d.number, c.* FROM clock, ranges d CROSS JOIN LATERAL (
+                 SELECT array_agg(due) AS dues, array_agg(run) AS runs, array_agg(tenant) AS tenants, array_agg(stage) AS stages
+                 FROM (SELECT r.due, r.run, r.tenant, {stage} AS stage FROM {{schema}}.saga_runs r
+                       WHERE {IN_RANGE} AND {DUE} ORDER BY r.due, r.run LIMIT d.most) found) c)
+         SELECT dues, runs, tenants, stages, clock.at, statement_timestamp(), clock_timestamp()
+         FROM front, clock ORDER BY number"
+    )
+});
 
-/// Claims runs at or after `from`. Also returns the [`Scan`] for updating the cursor. With tenant limits, call it in a
-/// transaction.
-pub(crate) async fn claim(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    claim: &Claim,
-    clock: Option<Timestamp>,
-    lease_time: Timestamp,
-    from: Option<Position>,
-) -> Result<(Vec<Claimed>, Scan), Fault> {
-    let (due, run) = from.unwrap_or((Timestamp(0), RunId(Uuid::nil())));
-    let (tenants, limits): (Vec<_>, Vec<_>) =
-        claim.limits.named().map(|(tenant, limits)| (escape(tenant), i64::from(limits))).unzip();
-    if !claim.limits.is_none() {
-        (&mut *connection).execute(statements.get(LOCK_CLAIMS)).await?;
-    }
-    let found = bind_definitions(statements.query(&CLAIM).bind(clock.map(Timestamptz)), &claim.definitions)
-        .bind(i64::from(claim.limit))
-        .bind(escape(&claim.worker.0))
-        .bind(interval(claim.lease))
-        .bind(Timestamptz(Timestamp::LATEST))
-        .bind(escape(&claim.after))
-        .bind(tenants)
-        .bind(limits)
-        .bind(claim.limits.of_each().map(i64::from))
-        .bind(Timestamptz(due))
-        .bind(run.0)
-        .bind(Timestamptz(lease_time))
-        .fetch_all(&mut *connection)
-        .await?;
-    let (mut claimed, mut scan) =
-        (Vec::with_capacity(found.len()), Scan { at: Timestamp(0), left: None, took: Duration::ZERO });
-    for row in &found {
-        scan = decode_scan(row)?;
-        let Some(run) = decode::<Option<RunId>>(row, 0)? else { continue };
-        match decode_claimed(row, claim, scan.at) {
-            Ok(run) => claimed.push(run),
-            Err(cause) => quarantine(connection, statements, (run, row), &cause, scan.at).await?,
-        }
-    }
-    Ok((claimed, scan))
+/// Leases the runs of each range that have its tenant and stage, up to its last position. These are in `$11` to `$14`.
+static CLAIM_SHARES: LazyLock<String> = LazyLock::new(|| {
+    let (stage, lease) = (Stage::SQL, &*LEASE);
+    format!(
+        "{RANGES},
+         front AS MATERIALIZED (
+             SELECT d.*, ($11::text[])[number] AS tenant, ($12::text[])[number] AS stage,
+                    ($13::timestamptz[])[number] AS last_due, ($14::uuid[])[number] AS last_run FROM ranges d),
+         locked AS MATERIALIZED (
+             SELECT c.*, d.number FROM clock, front d CROSS JOIN LATERAL (
+                 SELECT r.run, r.due, r.worker, r.fence, r.claims FROM {{schema}}.saga_runs r
+                 WHERE {IN_RANGE} AND {DUE} AND r.tenant = d.tenant AND {stage} = d.stage
+                   AND (r.due, r.run) <= (d.last_due, d.last_run)
+                 ORDER BY r.due, r.run LIMIT d.most FOR UPDATE SKIP LOCKED) c),
+         taken AS ({lease})
+         SELECT taken.*, clock.at FROM taken, clock"
+    )
+});
+
+/// The index of the column with the number of a run's range. The time of the claim follows it.
+const RANGE_COLUMN: usize = RunRow::WIDTH + 4;
+
+/// The statements of one claim. With tenant limits, they must run in a transaction.
+pub(crate) struct Claimer<'a> {
+    pub(crate) connection: &'a mut PgConnection,
+    pub(crate) statements: &'a Statements,
+    pub(crate) cursor: &'a ClaimCursor,
+    pub(crate) claim: &'a Claim,
+    /// The reading of an injected clock.
+    pub(crate) clock: Option<Timestamp>,
+    pub(crate) lease_time: Timestamp,
 }
 
-/// Decodes the trailing columns, which describe the whole claim. They are present even if no run was claimed.
-fn decode_scan(found: &PgRow) -> Result<Scan, sqlx::Error> {
-    let (at, left, started, ended): (_, _, _, Timestamp) = decode(found, RunRow::WIDTH + 4)?;
-    Ok(Scan { at, left, took: ended.since(started) })
+impl Claimer<'_> {
+    pub(crate) async fn run(mut self, backlog: &Backlog) -> Result<Vec<Claimed>, Fault> {
+        let (claim, now) = (self.claim, self.clock.unwrap_or(self.lease_time));
+        if claim.limits.is_none()
+            && !backlog.has_any(&claim.definitions)
+            && let Some(claimed) = self.claim_all().await?
+        {
+            return Ok(claimed);
+        }
+        backlog.claim(&mut self, claim, now).await
+    }
+
+    /// Binds the parameters of [`RANGES`] and [`DUE`]. A range is a definition, a first position and a number of runs.
+    fn bind_ranges(&self, text: &'static str, ranges: &[(&DefinitionRow, Option<Position>, u32)]) -> Statement {
+        let first = column(ranges, |(_, first, _)| first.unwrap_or((Timestamp(0), RunId(Uuid::nil()))));
+        self.statements
+            .query(text)
+            .bind(self.clock.map(Timestamptz))
+            .bind(escape(&self.claim.worker.0))
+            .bind(Timestamptz(self.lease_time))
+            .bind(column(ranges, |(definition, ..)| escape(&definition.saga)))
+            .bind(column(ranges, |(definition, ..)| i64::from(definition.version)))
+            .bind(column(ranges, |(definition, ..)| definition.fingerprint.to_string()))
+            .bind(column(&first, |(due, _)| Timestamptz(*due)))
+            .bind(column(&first, |(_, run)| run.0))
+            .bind(column(ranges, |(.., limit)| i64::from(*limit)))
+    }
+
+    /// Returns `None`, and leases nothing, if more runs are due than the claim can take.
+    async fn claim_all(&mut self) -> Result<Option<Vec<Claimed>>, Fault> {
+        let Claim { definitions, limit, lease, .. } = self.claim;
+        let ranges = column(definitions, |row| (row, self.cursor.position(row, self.clock), limit.saturating_add(1)));
+        let statement = self.bind_ranges(&CLAIM_ALL, &ranges).bind(interval(*lease)).bind(i64::from(*limit));
+        let found = statement.fetch_all(&mut *self.connection).await?;
+        // The trailing columns describe the whole claim. They are present even if no run was claimed.
+        let (at, left, started, ended, fits): (_, _, _, Timestamp, bool) =
+            decode(found.first().ok_or(sqlx::Error::RowNotFound)?, RANGE_COLUMN + 1)?;
+        for (definition, from, _) in ranges {
+            self.cursor.record(definition, from, Scanned { at, left, took: ended.since(started) });
+        }
+        let mut claimed = Vec::new();
+        for row in &found {
+            if let Some(run) = decode(row, 0)? {
+                claimed.extend(self.decode_or_quarantine(run, row, at).await?);
+            }
+        }
+        Ok(fits.then_some(claimed))
+    }
+
+    async fn decode_or_quarantine(&mut self, run: RunId, row: &PgRow, at: Timestamp) -> Result<Option<Claimed>, Fault> {
+        match decode_claimed(row, self.claim, at) {
+            Ok(claimed) => Ok(Some(claimed)),
+            Err(cause) => quarantine(self.connection, self.statements, (run, row), &cause, at).await.map(|()| None),
+        }
+    }
+}
+
+/// Tenants stay in their stored form, so that a share finds the runs of its scan. A valid name needs no escapes.
+impl Queues for Claimer<'_> {
+    type Error = Fault;
+
+    async fn scan(&mut self, scans: &[Scan]) -> Result<Vec<Vec<DueRun>>, Fault> {
+        let floor = |definition| self.cursor.position(definition, self.clock);
+        let ranges =
+            column(scans, |scan| (&scan.definition, scan.from.or_else(|| floor(&scan.definition)), scan.limit));
+        let rows = self.bind_ranges(&SCAN, &ranges).fetch_all(&mut *self.connection).await?;
+        let mut found = Vec::new();
+        for ((scan, (definition, from, _)), row) in scans.iter().zip(ranges).zip(&rows) {
+            let runs = decode_due(row)?;
+            if scan.from.is_none() {
+                let (at, started, ended): (_, _, Timestamp) = decode(row, 4)?;
+                let left = runs.first().map(|run| run.position);
+                self.cursor.record(definition, from, Scanned { at, left, took: ended.since(started) });
+            }
+            found.push(runs);
+        }
+        Ok(found)
+    }
+
+    async fn leased(&mut self) -> Result<HashMap<String, usize>, Fault> {
+        (&mut *self.connection).execute(self.statements.get(LOCK_CLAIMS)).await?;
+        let count = self.statements.query(LEASED).bind(self.clock.map(Timestamptz));
+        Ok(all(&count.fetch_all(&mut *self.connection).await?)?.into_iter().collect())
+    }
+
+    async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, Fault> {
+        let statement = self
+            .bind_ranges(&CLAIM_SHARES, &column(shares, |share| (&share.definition, Some(share.first), share.limit)))
+            .bind(interval(self.claim.lease))
+            .bind(column(shares, |share| share.tenant.as_str()))
+            .bind(column(shares, |share| share.stage.name()))
+            .bind(column(shares, |share| Timestamptz(share.last.0)))
+            .bind(column(shares, |share| share.last.1.0));
+        let mut taken: Vec<Vec<Taken>> = vec![Vec::new(); shares.len()];
+        for row in &statement.fetch_all(&mut *self.connection).await? {
+            let (run, due, (number, at)): (_, _, (usize, _)) =
+                (decode(row, 0)?, decode(row, RunRow::WIDTH)?, decode(row, RANGE_COLUMN)?);
+            let claimed = self.decode_or_quarantine(run, row, at).await?;
+            taken.get_mut(number - 1).ok_or(sqlx::Error::RowNotFound)?.push(((due, run), claimed));
+        }
+        taken.iter_mut().for_each(|runs| runs.sort_by_key(|(position, _)| *position));
+        Ok(taken)
+    }
+}
+
+/// Decodes the arrays of one row of [`SCAN`], which are null if the range is empty.
+fn decode_due(row: &PgRow) -> Result<Vec<DueRun>, sqlx::Error> {
+    let Some(dues) = row.try_get::<Option<Vec<Timestamptz>>, _>(0)? else { return Ok(Vec::new()) };
+    let (runs, tenants, stages): (Vec<Uuid>, Vec<String>, Vec<String>) =
+        (row.try_get(1)?, row.try_get(2)?, row.try_get(3)?);
+    let positions = dues.into_iter().zip(runs).map(|(due, run)| (due.0, RunId(run)));
+    let run = |((position, tenant), stage): (_, String)| Some(DueRun::new(position, tenant, Stage::named(&stage)?));
+    Ok(positions.zip(tenants).zip(stages).filter_map(run).collect())
 }
 
 /// The statement has already written the lease, which saves a round trip. Debug builds check it against the shared rule.

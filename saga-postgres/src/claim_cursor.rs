@@ -6,6 +6,7 @@
 use crate::listen_notify::Notifier;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::DefinitionRow;
+use saga_store::backend::backlog::Position;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -20,14 +21,8 @@ const FULL_SCAN_RATIO: u32 = 50;
 /// A due time is computed before it is committed, so every claim scans at least this far into the past.
 const LOOKBACK: Duration = Duration::from_millis(500);
 
-/// The maximum number of cached floors. Pausing or resuming a saga changes the list of definitions, which adds a floor.
-const MAX_FLOORS: usize = 16;
-
-/// A position in the claim order: by due time, then by ID.
-pub(crate) type Position = (Timestamp, RunId);
-
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Scan {
+pub(crate) struct Scanned {
     /// The time of the scan, by the store's clock.
     pub(crate) at: Timestamp,
     /// The first due run that the claim did not take.
@@ -46,10 +41,10 @@ struct Floor {
     until: Instant,
 }
 
-/// One [`Floor`] per list of definitions. Clones share their state.
+/// One [`Floor`] per definition. Clones share their state.
 #[derive(Clone, Default)]
 pub(crate) struct ClaimCursor {
-    floors: Arc<Mutex<HashMap<Vec<DefinitionRow>, Floor>>>,
+    floors: Arc<Mutex<HashMap<DefinitionRow, Floor>>>,
     notifier: Option<Notifier>,
 }
 
@@ -59,22 +54,22 @@ impl ClaimCursor {
         ClaimCursor { notifier, ..ClaimCursor::default() }
     }
 
-    fn floors(&self) -> MutexGuard<'_, HashMap<Vec<DefinitionRow>, Floor>> {
+    fn floors(&self) -> MutexGuard<'_, HashMap<DefinitionRow, Floor>> {
         self.floors.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the position to start at, or `None` for a full scan. `now` is the reading of an injected clock, which
     /// may have been set back.
-    pub(crate) fn position(&self, definitions: &[DefinitionRow], now: Option<Timestamp>) -> Option<Position> {
-        let floor = self.floors().get(definitions).copied();
+    pub(crate) fn position(&self, definition: &DefinitionRow, now: Option<Timestamp>) -> Option<Position> {
+        let floor = self.floors().get(definition).copied();
         let is_valid = |floor: &Floor| Instant::now() < floor.until && now.is_none_or(|now| now >= floor.at);
         floor.filter(is_valid).map(|floor| floor.position)
     }
 
     /// Records the result of a scan that started at `from`.
-    pub(crate) fn record(&self, definitions: &[DefinitionRow], from: Option<Position>, scan: Scan) {
+    pub(crate) fn record(&self, definition: &DefinitionRow, from: Option<Position>, scan: Scanned) {
         let mut floors = self.floors();
-        let until = match (from, floors.remove(definitions)) {
+        let until = match (from, floors.remove(definition)) {
             (None, _) => Instant::now() + FULL_SCAN_INTERVAL.max(scan.took * FULL_SCAN_RATIO),
             // The server's clock was set back, so runs may become due before the floor. Discard the floor.
             (Some(_), Some(floor)) if scan.at < floor.at => return,
@@ -85,10 +80,7 @@ impl ClaimCursor {
         let lookback = i64::try_from(LOOKBACK.as_micros()).unwrap_or_default();
         let recent = (Timestamp(scan.at.0.saturating_sub(lookback).max(0)), RunId(uuid::Uuid::nil()));
         let position = scan.left.map_or(recent, |left| left.min(recent));
-        if floors.len() >= MAX_FLOORS {
-            floors.clear();
-        }
-        floors.insert(definitions.to_vec(), Floor { position, at: scan.at, until });
+        floors.insert(definition.clone(), Floor { position, at: scan.at, until });
     }
 
     /// Records that unleased runs are due since `due`, and notifies other workers. Does nothing for `None`.
@@ -102,60 +94,61 @@ impl ClaimCursor {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use saga_core::store::conformance::requests::definition;
 
     const NOW: i64 = 1_000_000_000;
     const FAST: Duration = Duration::from_millis(1);
 
-    fn scan(at: i64, left: Option<i64>) -> Scan {
-        Scan { at: Timestamp(at), left: left.map(|due| (Timestamp(due), RunId::fresh())), took: FAST }
+    fn scan(at: i64, left: Option<i64>) -> Scanned {
+        Scanned { at: Timestamp(at), left: left.map(|due| (Timestamp(due), RunId::fresh())), took: FAST }
     }
 
     fn start(cursor: &ClaimCursor) -> Option<i64> {
-        cursor.position(&[], None).map(|(due, _)| due.0)
+        cursor.position(&definition(), None).map(|(due, _)| due.0)
     }
 
     #[test]
     fn claim_starts_at_the_first_unclaimed_run_or_the_lookback() {
         let cursor = ClaimCursor::default();
         assert_eq!(start(&cursor), None);
-        cursor.record(&[], None, scan(NOW, None));
+        cursor.record(&definition(), None, scan(NOW, None));
         assert_eq!(start(&cursor), Some(NOW - 500_000));
-        cursor.record(&[], cursor.position(&[], None), scan(NOW + 9, Some(5)));
+        cursor.record(&definition(), cursor.position(&definition(), None), scan(NOW + 9, Some(5)));
         assert_eq!(start(&cursor), Some(5));
-        let other = saga_core::store::conformance::requests::definition();
-        assert_eq!(cursor.position(&[other], None), None, "these definitions were never scanned");
+        let other = DefinitionRow { version: 99, ..definition() };
+        assert_eq!(cursor.position(&other, None), None, "this definition was never scanned");
     }
 
     #[test]
     fn slow_full_scans_are_less_frequent() {
         let cursor = ClaimCursor::default();
-        let until = |cursor: &ClaimCursor| cursor.floors().get([].as_slice()).unwrap().until;
-        cursor.record(&[], None, scan(NOW, None));
+        let until = |cursor: &ClaimCursor| cursor.floors().get(&definition()).unwrap().until;
+        cursor.record(&definition(), None, scan(NOW, None));
         let first = until(&cursor);
-        cursor.record(&[], cursor.position(&[], None), scan(NOW, None));
+        cursor.record(&definition(), cursor.position(&definition(), None), scan(NOW, None));
         assert_eq!(until(&cursor), first, "the second scan was partial");
-        cursor.record(&[], None, Scan { took: Duration::from_secs(1), ..scan(NOW, None) });
+        cursor.record(&definition(), None, Scanned { took: Duration::from_secs(1), ..scan(NOW, None) });
         assert!(until(&cursor) > Instant::now() + Duration::from_secs(40));
     }
 
     #[test]
     fn run_due_before_the_floor_resets_it_even_during_a_claim() {
         let cursor = ClaimCursor::default();
-        cursor.record(&[], None, scan(NOW, None));
-        let from = cursor.position(&[], None);
+        cursor.record(&definition(), None, scan(NOW, None));
+        let from = cursor.position(&definition(), None);
         cursor.mark_due(Some(Timestamp(NOW)));
-        assert_eq!(cursor.position(&[], None), from);
+        assert_eq!(cursor.position(&definition(), None), from);
         cursor.mark_due(Some(Timestamp(4)));
-        cursor.record(&[], from, scan(NOW, None));
+        cursor.record(&definition(), from, scan(NOW, None));
         assert_eq!(start(&cursor), None);
     }
 
     #[test]
     fn clock_set_back_forces_a_full_scan() {
         let cursor = ClaimCursor::default();
-        cursor.record(&[], None, scan(NOW, None));
-        assert_eq!(cursor.position(&[], Some(Timestamp(NOW - 1))), None);
-        cursor.record(&[], cursor.position(&[], None), scan(NOW - 1, None));
+        cursor.record(&definition(), None, scan(NOW, None));
+        assert_eq!(cursor.position(&definition(), Some(Timestamp(NOW - 1))), None);
+        cursor.record(&definition(), cursor.position(&definition(), None), scan(NOW - 1, None));
         assert_eq!(start(&cursor), None);
     }
 }

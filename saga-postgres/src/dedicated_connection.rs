@@ -93,6 +93,13 @@ impl DedicatedConnection {
         self.connection = None;
     }
 
+    /// Makes plans read an index in order. A plan that was cached while the table was small might sort instead, and
+    /// then read a whole backlog to find its oldest runs.
+    pub(crate) fn prefer_ordered_indexes(&mut self) {
+        self.session = self.session.clone().with(&[("enable_sort", "off")]);
+        self.connection = None;
+    }
+
     /// Starts to count commits, so that the outcome of a commit can be looked up if its response is lost. Also deletes
     /// counters unused for a week.
     pub(crate) async fn count_commits(&mut self, schema: &str) -> Result<(), Fault> {

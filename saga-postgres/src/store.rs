@@ -13,6 +13,7 @@ use crate::writer::Writer;
 use crate::{pooler, schema};
 use saga_store::StoreError;
 use saga_store::backend::Kernel;
+use saga_store::backend::backlog::Backlog;
 use saga_store::outbox::Targets;
 use sqlx::PgPool;
 use std::fmt;
@@ -112,6 +113,7 @@ impl PgOptions {
             dedicated
         };
         let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
+        claims.prefer_ordered_indexes();
         check_own_sessions(&mut dedicated, &mut claims, timeout).await?;
         schema::check_durability(&mut dedicated, durable_storage).await.map_err(Fault::into_store_error)?;
         let newest = if existing {
@@ -131,6 +133,7 @@ impl PgOptions {
             pool: Pool::new(servers.clone(), Arc::clone(&operators)),
             claims: Arc::new(Mutex::new(claims)),
             cursor,
+            backlog: Backlog::for_concurrent_writers(),
             leases: Arc::new(Mutex::new(planned())),
             journals: Arc::new(Mutex::new(planned())),
             operators,

@@ -175,10 +175,10 @@ async fn appends_are_hot_updates() {
     assert!(hot_updates >= 90, "{hot_updates} of 100 updates were HOT");
 }
 
-/// One tenant has a backlog, others have sleeping runs, and one has a run that just became due. A claim finds that run
-/// without reading or locking the backlog.
+/// One tenant has a backlog, others have sleeping runs, and one has a run that just became due. A claim finds that run.
+/// Only the first claim reads the backlog, and none locks it.
 #[tokio::test(flavor = "multi_thread")]
-async fn claim_does_not_scan_a_backlog() {
+async fn only_the_first_claim_reads_a_backlog() {
     let cluster = Cluster::with(&["autovacuum=off"]).unwrap();
     let url = cluster.url();
     let store = PgStore::open(&url).await.unwrap();
@@ -200,7 +200,12 @@ async fn claim_does_not_scan_a_backlog() {
         claim(&store, "w1", 0).await.unwrap();
         query_number(&url, read).await
     };
-    for (limits, statistics) in [(TenantLimits::none(), ""), (TenantLimits::each(50), "ANALYZE saga.saga_runs")] {
+    let claims = [
+        (TenantLimits::none(), "", 32_000),
+        (TenantLimits::none(), "", 2_000),
+        (TenantLimits::each(50), "ANALYZE saga.saga_runs", 2_000),
+    ];
+    for (limits, statistics, most) in claims {
         run_sql(&url, statistics).await;
         run_sql(&url, "UPDATE saga.saga_runs SET worker = NULL, due = clock_timestamp() - interval '1 second' WHERE tenant = 'late'").await;
         let before = settled().await;
@@ -209,6 +214,6 @@ async fn claim_does_not_scan_a_backlog() {
         let tenants: Vec<&str> = claimed.iter().map(|claimed| claimed.row.tenant.as_str()).collect();
         assert_eq!(tenants, ["late", "flood", "flood", "flood"]);
         let read = settled().await - before;
-        assert!((4..2_000).contains(&read), "{read} rows were read");
+        assert!((4..most).contains(&read), "{read} rows were read");
     }
 }

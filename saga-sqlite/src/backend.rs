@@ -10,6 +10,7 @@ use crate::writer::{Priority, Savepoints, Writer, atomically};
 use crate::{claim, load, mutation, orphans, query, wal, write_back};
 use rusqlite::Connection;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::backlog::Backlog;
 use saga_store::backend::{
     Backend, Job, JobOutput, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, TypedQuery, execute,
     run_blocking,
@@ -30,6 +31,7 @@ pub(crate) struct SqliteBackend {
     pub(crate) readers: Readers,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) jumps: Arc<Pace>,
+    pub(crate) backlog: Backlog,
     pub(crate) takeover: Arc<Takeover>,
     pub(crate) updates: Arc<SharedUpdates>,
 }
@@ -121,10 +123,11 @@ impl Backend for SqliteBackend {
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         let (jumps, steady, takeover) = (Arc::clone(&self.jumps), self.clock.steady(), Arc::clone(&self.takeover));
+        let backlog = self.backlog.clone();
         let claimed = self.write(Priority::Normal, move |connection, now| {
             let lease_time = jumps.judged(now, steady, claim.lease);
             let dead = takeover.dead_leases(connection, &claim, now)?;
-            claim::claim(connection, &claim, dead, now, lease_time)
+            claim::claim(connection, &backlog, &claim, dead, (now, lease_time))
         });
         Box::pin(async move { claimed.await.inspect(|claimed| self.updates.claimed(claimed)) })
     }

@@ -5,62 +5,55 @@ use crate::fault::{Fault, exactly_one};
 use crate::rows::RUN;
 use crate::takeover::DeadLease;
 use crate::write_back::put_review;
-use rusqlite::{Connection, OptionalExtension, params};
+use rusqlite::{Connection, OptionalExtension, ToSql, params, params_from_iter};
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::columns::InvalidColumn;
-use saga_store::backend::{DueRuns, run_blocking, select_due};
+use saga_store::backend::backlog::{Backlog, DueRun, Position, Queues, Scan, Share, Stage, Taken};
+use saga_store::backend::columns::{FromColumns, InvalidColumn};
+use saga_store::backend::run_blocking;
 use saga_store::{Claim, Claimed, DefinitionRow, RunRow, rules};
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
+use std::sync::LazyLock;
 
-/// Selects the due runs of one definition from a partial index. It skips runs that the worker `?6` holds, and runs
-/// whose lease has not expired by `?7`.
-pub(crate) const OLDEST: &str = "SELECT r.due, r.run, r.rowid, r.tenant FROM saga_runs r INDEXED BY saga_runs_open \
-     WHERE r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND r.due <= ?4 \
-     AND r.ended = 0 AND (r.worker IS NULL OR r.worker <> ?6 AND r.due <= ?7) ORDER BY r.due, r.run LIMIT ?5";
+/// The condition for the due runs of one definition, from the position `?4, ?5`. It skips runs that the worker `?7`
+/// holds, and runs whose lease has not expired by `?8`.
+const DUE: &str = "r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND (r.due, r.run) >= (?4, ?5) \
+    AND r.ended = 0 AND (r.worker IS NULL OR r.worker <> ?7 AND r.due <= ?8)";
 
-/// Like [`OLDEST`], for the tenant `?8`.
-pub(crate) const OLDEST_OF_TENANT: &str = "SELECT r.due, r.run, r.rowid, r.tenant FROM saga_runs r INDEXED BY saga_runs_turns \
-     WHERE r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND r.tenant = ?8 AND r.due <= ?4 \
-     AND r.ended = 0 AND (r.worker IS NULL OR r.worker <> ?6 AND r.due <= ?7) ORDER BY r.due, r.run LIMIT ?5";
+static SCAN: LazyLock<String> = LazyLock::new(|| {
+    let stage = Stage::SQL;
+    format!(
+        "SELECT r.rowid, r.due, r.run, r.tenant, {stage} FROM saga_runs r INDEXED BY saga_runs_open
+         WHERE {DUE} AND r.due <= ?6 ORDER BY r.due, r.run"
+    )
+});
 
-/// The next tenant with runs that can become due.
-pub(crate) const NEXT_TENANT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
-     WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due IS NOT NULL AND tenant > ?4 ORDER BY tenant LIMIT 1";
-
-const FIRST_TENANT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
-     WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due IS NOT NULL ORDER BY tenant LIMIT 1";
+static SHARE: LazyLock<String> = LazyLock::new(|| {
+    let stage = Stage::SQL;
+    format!(
+        "SELECT r.rowid, r.due, r.run FROM saga_runs r INDEXED BY saga_runs_turns
+         WHERE {DUE} AND (r.due, r.run) <= (?9, ?10) AND +r.due <= ?6 AND r.tenant = ?11 AND {stage} = ?12
+         ORDER BY r.due, r.run"
+    )
+});
 
 const LEASED: &str = "SELECT tenant, count(*) FROM saga_runs INDEXED BY saga_runs_leased \
      WHERE worker IS NOT NULL AND due > ?1 GROUP BY tenant";
 
-/// Leases due runs, and then the runs in `dead`. The lease of another worker counts as expired only if it ended by
+/// Leases the runs in `dead`, and then due runs. The lease of another worker counts as expired only if it ended by
 /// `lease_time`.
 pub(crate) fn claim(
     connection: &Connection,
+    backlog: &Backlog,
     claim: &Claim,
     dead: Vec<DeadLease>,
-    now: Timestamp,
-    lease_time: Timestamp,
+    (now, lease_time): (Timestamp, Timestamp),
 ) -> Result<Vec<Claimed>, Fault> {
-    let due = &mut Due { connection, definitions: &claim.definitions, worker: &claim.worker.0, dead, now, lease_time };
-    let (limit, mut claimed, mut seen) = (claim.limit as usize, Vec::new(), HashSet::new());
-    // Repeat the lookup, so that undecodable rows do not count towards the limit.
-    while claimed.len() < limit {
-        due.dead.retain(|lease| !seen.contains(&lease.row));
-        let mut found = run_blocking(select_due(due, claim, limit - claimed.len()))?;
-        // Skip rows seen before: at the latest representable time, a quarantined row is due again at once.
-        found.retain(|row| seen.insert(*row));
-        if found.is_empty() {
-            break;
-        }
-        for row in found {
-            match summary(connection, row)? {
-                Ok(run) => claimed.push(lease(connection, row, claim.grant(run, now))?),
-                Err(cause) => quarantine_unreadable(connection, row, &cause, now)?,
-            }
-        }
-    }
+    let due = &mut Due { connection, claim, now, lease_time };
+    let mut claimed = due.take_over(dead)?;
+    let rest =
+        Claim { limit: claim.limit.saturating_sub(u32::try_from(claimed.len()).unwrap_or(u32::MAX)), ..claim.clone() };
+    claimed.extend(run_blocking(backlog.claim(due, &rest, now))?);
     Ok(claimed)
 }
 
@@ -129,53 +122,74 @@ fn quarantine_unreadable(
 
 struct Due<'a> {
     connection: &'a Connection,
-    definitions: &'a [DefinitionRow],
-    worker: &'a str,
-    dead: Vec<DeadLease>,
+    claim: &'a Claim,
     now: Timestamp,
     lease_time: Timestamp,
 }
 
-impl DueRuns for Due<'_> {
-    /// The row ID, because the run's ID may be damaged.
-    type Run = i64;
-    type Error = Fault;
+/// Decoded rows, each with its row ID, which identifies a run even if the run's ID is damaged.
+type Found<T> = Vec<(i64, Result<T, InvalidColumn>)>;
 
-    async fn oldest(&mut self, tenant: Option<&str>, limit: usize) -> Result<Vec<(String, i64)>, Fault> {
-        let mut found: Vec<(i64, String, i64, String)> = Vec::new();
-        let mut statement = self.connection.prepare_cached(if tenant.is_some() { OLDEST_OF_TENANT } else { OLDEST })?;
-        for definition in self.definitions {
-            let DefinitionRow { saga, version, fingerprint } = definition;
-            let (fingerprint, limit) = (fingerprint.to_string(), to_i64(limit as u64));
-            let (now, lease_time, worker) = (self.now.0, self.lease_time.0, self.worker);
-            let mut rows = match tenant {
-                Some(tenant) => {
-                    statement.query(params![saga, version, fingerprint, now, limit, worker, lease_time, tenant])?
-                }
-                None => statement.query(params![saga, version, fingerprint, now, limit, worker, lease_time])?,
-            };
-            while let Some(row) = rows.next()? {
-                found.push((row.get(0)?, lossy(row, 1), row.get(2)?, lossy(row, 3)));
-            }
-        }
-        found.sort();
-        let dead = self.dead.iter().filter(|lease| tenant.is_none_or(|tenant| tenant == lease.tenant));
-        let dead = dead.map(|lease| (lease.tenant.clone(), lease.row));
-        Ok(found.into_iter().map(|(_, _, row, tenant)| (tenant, row)).chain(dead).take(limit).collect())
+impl Due<'_> {
+    /// Runs [`SCAN`] or [`SHARE`]. `more` holds the parameters after those of [`DUE`].
+    fn find<T: FromColumns>(
+        &self,
+        sql: &str,
+        (definition, from): (&DefinitionRow, Option<Position>),
+        more: &[&dyn ToSql],
+        limit: u32,
+    ) -> Result<Found<T>, Fault> {
+        let (due, run) = from.map_or((i64::MIN, String::new()), |(due, run)| (due.0, run.to_string()));
+        let (fingerprint, worker) = (definition.fingerprint.to_string(), &self.claim.worker.0);
+        let own =
+            params![definition.saga, definition.version, fingerprint, due, run, self.now.0, worker, self.lease_time.0];
+        let mut statement = self.connection.prepare_cached(sql)?;
+        let rows =
+            statement.query_map(params_from_iter(own.iter().chain(more)), |row| Ok((row.get(0)?, decode(row, 1))))?;
+        Ok(rows.take(limit as usize).collect::<Result<_, _>>()?)
     }
 
-    async fn next_tenant(&mut self, after: Option<&str>) -> Result<Option<String>, Fault> {
-        let mut tenants = Vec::new();
-        let mut statement = self.connection.prepare_cached(if after.is_some() { NEXT_TENANT } else { FIRST_TENANT })?;
-        for DefinitionRow { saga, version, fingerprint } in self.definitions {
-            let fingerprint = fingerprint.to_string();
-            let mut rows = match after {
-                Some(after) => statement.query(params![saga, version, fingerprint, after])?,
-                None => statement.query(params![saga, version, fingerprint])?,
-            };
-            tenants.extend(rows.next()?.map(|row| lossy(row, 0)));
+    /// Leases a run, or quarantines it if its row cannot be decoded.
+    fn take(&self, row: i64) -> Result<Option<Claimed>, Fault> {
+        match summary(self.connection, row)? {
+            Ok(run) => lease(self.connection, row, self.claim.grant(run, self.now)).map(Some),
+            Err(cause) => quarantine_unreadable(self.connection, row, &cause, self.now).map(|()| None),
         }
-        Ok(tenants.into_iter().min())
+    }
+
+    /// Leases the runs of dead workers, within the tenants' limits.
+    fn take_over(&mut self, dead: Vec<DeadLease>) -> Result<Vec<Claimed>, Fault> {
+        let is_limited = !dead.is_empty() && !self.claim.limits.is_none();
+        let mut leased = if is_limited { run_blocking(self.leased())? } else { HashMap::new() };
+        for lease in &dead {
+            leased.entry(lease.tenant.clone()).and_modify(|count| *count = count.saturating_sub(1));
+        }
+        let mut claimed = Vec::new();
+        for DeadLease { row, tenant } in dead {
+            if self.claim.limits.room(&tenant, leased.get(&tenant).copied().unwrap_or(0), 1) > 0 {
+                *leased.entry(tenant).or_default() += 1;
+                claimed.extend(self.take(row)?);
+            }
+        }
+        Ok(claimed)
+    }
+}
+
+impl Queues for Due<'_> {
+    type Error = Fault;
+
+    async fn scan(&mut self, scans: &[Scan]) -> Result<Vec<Vec<DueRun>>, Fault> {
+        let scan = |Scan { definition, from, limit, .. }: &Scan| {
+            let mut runs = Vec::new();
+            for (row, decoded) in self.find(&SCAN, (definition, *from), &[], *limit)? {
+                match decoded {
+                    Ok((position, tenant, stage)) => runs.push(DueRun::new(position, tenant, stage)),
+                    Err(cause) => quarantine_unreadable(self.connection, row, &cause, self.now)?,
+                }
+            }
+            Ok(runs)
+        };
+        scans.iter().map(scan).collect()
     }
 
     async fn leased(&mut self) -> Result<HashMap<String, usize>, Fault> {
@@ -186,10 +200,16 @@ impl DueRuns for Due<'_> {
             let count: i64 = row.get(1)?;
             held.insert(lossy(row, 0), usize::try_from(count).unwrap_or(usize::MAX));
         }
-        for lease in &self.dead {
-            held.entry(lease.tenant.clone()).and_modify(|count: &mut usize| *count = count.saturating_sub(1));
-        }
         Ok(held)
+    }
+
+    async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, Fault> {
+        let lease = |Share { definition, tenant, stage, first, last, limit, .. }: &Share| {
+            let more = params![last.0.0, last.1.to_string(), tenant, stage.name()];
+            let found = self.find(&SHARE, (definition, Some(*first)), more, *limit)?;
+            found.into_iter().map(|(row, position)| Ok((position.unwrap_or(*first), self.take(row)?))).collect()
+        };
+        shares.iter().map(lease).collect()
     }
 }
 
@@ -211,19 +231,17 @@ mod tests {
     #[test]
     fn a_claim_uses_the_partial_indexes_without_sorting() {
         let searches = [
-            plan(OLDEST, &[&"approval", &1, &"f", &7, &10, &"w", &7]),
-            plan(OLDEST_OF_TENANT, &[&"approval", &1, &"f", &7, &10, &"w", &7, &"t"]),
-            plan(NEXT_TENANT, &[&"approval", &1, &"f", &"t"]),
-            plan(FIRST_TENANT, &[&"approval", &1, &"f"]),
+            plan(&SCAN, &[&"approval", &1, &"f", &0, &"", &7, &"w", &7]),
+            plan(&SHARE, &[&"approval", &1, &"f", &0, &"", &7, &"w", &7, &7, &"z", &"t", &"new"]),
         ];
         let definition = "saga=? AND version=? AND fingerprint=?";
         assert_eq!(
             searches.concat(),
             [
-                format!("SEARCH r USING INDEX saga_runs_open ({definition} AND due<?)"),
-                format!("SEARCH r USING INDEX saga_runs_turns ({definition} AND tenant=? AND due<?)"),
-                format!("SEARCH saga_runs USING COVERING INDEX saga_runs_turns ({definition} AND tenant>?)"),
-                format!("SEARCH saga_runs USING COVERING INDEX saga_runs_turns ({definition})"),
+                format!("SEARCH r USING INDEX saga_runs_open ({definition} AND (due,run)>(?,?) AND due<?)"),
+                format!(
+                    "SEARCH r USING INDEX saga_runs_turns ({definition} AND tenant=? AND (due,run)>(?,?) AND (due,run)<(?,?))"
+                ),
             ]
         );
     }

@@ -12,6 +12,7 @@ use crate::writer::Writer;
 use crate::{file_system, schema};
 use saga_model::run::RunId;
 use saga_store::backend::Kernel;
+use saga_store::backend::backlog::Backlog;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
 use std::fmt;
 use std::path::Path;
@@ -100,6 +101,7 @@ impl SqliteOptions {
             readers,
             clock,
             jumps: Arc::default(),
+            backlog: Backlog::new(),
             takeover,
             updates,
         };

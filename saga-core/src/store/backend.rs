@@ -14,7 +14,8 @@
 //!    [`unsupported`] from the wildcard arm.
 //! 3. **[`Transaction::store`]**, which inserts and updates runs, entries, items and reviews.
 //! 4. **[`Backend::transact`]**, which opens a transaction, calls [`Job::run`], commits, and retries after a conflict.
-//! 5. **[`Backend::claim`] and [`Backend::renew`].** [`select_due`] keeps claims fair among tenants.
+//! 5. **[`Backend::claim`] and [`Backend::renew`].** [`select_due`] keeps claims fair among tenants. A
+//!    [`Backlog`](backlog::Backlog) also isolates sagas from each other, and prefers started runs.
 //! 6. **A test** that runs the conformance suite (feature `conformance`) with `Fresh::with_operators`.
 //!
 //! For speed, override [`Backend::commit`] with a [fast path](Operation::fast_path).
@@ -95,11 +96,11 @@
 
 #[doc(hidden)]
 pub use saga_store::backend::OperationStore;
-pub use saga_store::backend::columns;
 pub use saga_store::backend::{
     Assignment, Backend, DueRuns, Handover, Job, JobOutput, Kernel, Load, Mutation, NoticeSchedule, OpenReview,
     Operation, Outcome, Query, Responder, Rows, SEARCHED_KINDS, Transaction, TypedLoad, TypedQuery, execute,
     execute_write, fast_path_candidates, run_blocking, select_due, unsupported,
 };
+pub use saga_store::backend::{backlog, columns};
 pub use saga_store::rules::{UNREADABLE_RETRY, unreadable_review, unreadable_row};
 pub use saga_store::{MemoryBackend, impl_store};

@@ -1,7 +1,6 @@
 //! Fairness among tenants: round-robin order and concurrency limits.
-//!
-//! A store either passes its due runs to [`in_turn`], or expresses the same order in SQL.
 
+use crate::Claimed;
 use std::collections::BTreeMap;
 
 /// Per-tenant limits on the number of runs that all workers of a store execute at once. The default is unlimited.
@@ -23,6 +22,7 @@ use std::collections::BTreeMap;
 pub struct TenantLimits {
     each: Option<u32>,
     named: BTreeMap<String, u32>,
+    skips_runs_without_tenant: bool,
 }
 
 impl TenantLimits {
@@ -33,7 +33,7 @@ impl TenantLimits {
 
     /// Limits each tenant to `most` runs, unless [`TenantLimits::and`] overrides that.
     pub fn each(most: u32) -> TenantLimits {
-        TenantLimits { each: Some(most), named: BTreeMap::new() }
+        TenantLimits { each: Some(most), ..TenantLimits::default() }
     }
 
     /// Sets the limit of one tenant. A limit of 0 suspends its runs until the limit is changed.
@@ -41,6 +41,13 @@ impl TenantLimits {
     pub fn and(mut self, tenant: impl Into<String>, most: u32) -> TenantLimits {
         self.named.insert(tenant.into(), most);
         self
+    }
+
+    /// Leaves no [room](TenantLimits::room) for a tenant, or for the runs without one if `tenant` is empty.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn skip(self, tenant: &str) -> TenantLimits {
+        if tenant.is_empty() { TenantLimits { skips_runs_without_tenant: true, ..self } } else { self.and(tenant, 0) }
     }
 
     /// Returns the limit that applies to a tenant, if any.
@@ -60,14 +67,25 @@ impl TenantLimits {
 
     /// Returns whether no tenant is limited.
     pub fn is_none(&self) -> bool {
-        self.each.is_none() && self.named.is_empty()
+        self.each.is_none() && self.named.is_empty() && !self.skips_runs_without_tenant
     }
 
     /// Returns how many more runs may be claimed for a tenant that has `held` leased runs, capped at `limit`.
     pub fn room(&self, tenant: &str, held: usize, limit: usize) -> usize {
+        if tenant.is_empty() && self.skips_runs_without_tenant {
+            return 0;
+        }
         let most = self.of(tenant).map_or(usize::MAX, |most| usize::try_from(most).unwrap_or(usize::MAX));
         most.saturating_sub(held).min(limit)
     }
+}
+
+/// Sorts the runs of a claim as [`in_turn`] does.
+pub(crate) fn in_claim_order(mut claimed: Vec<Claimed>, after: &str) -> Vec<Claimed> {
+    claimed.sort_by_key(|claimed| (claimed.due, claimed.row.run));
+    let mut by_tenant: BTreeMap<String, Vec<Claimed>> = BTreeMap::new();
+    claimed.into_iter().for_each(|claimed| by_tenant.entry(claimed.row.tenant.clone()).or_default().push(claimed));
+    in_turn(by_tenant, after, usize::MAX)
 }
 
 /// Returns up to `limit` runs in round-robin order: the first run of each tenant, then the second, and so on. Each

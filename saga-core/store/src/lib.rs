@@ -169,7 +169,7 @@ pub trait Store: Any + Send + Sync {
 
     /// Leases due runs whose definition the worker has, and increments their fences. Tenants are served
     /// [round-robin](in_turn), each in order of due time. [`Claim::limits`] also counts the runs that other workers
-    /// hold.
+    /// hold. The built-in stores first divide a claim among sagas, and prefer started runs: see [`backend::backlog`].
     ///
     /// A run whose lease has expired is due. Ended runs, and runs in review with an empty inbox, are never due.
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;

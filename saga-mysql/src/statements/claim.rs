@@ -4,15 +4,15 @@ use super::changes::push_reviews;
 use super::filter::{any_definition, is_definition};
 use super::select::RUNS;
 use super::workers::BY_ID;
-use crate::connection::{Fault, Pipeline, Row, Sql, all, list, sql};
+use crate::connection::{Fault, Pipeline, Sql, all, list, sql};
+use saga_core::store::backend::backlog::{Backlog, DueRun, Position, Queues, Scan, Share, Stage, Taken};
 use saga_core::store::backend::columns::FromColumns;
-use saga_core::store::backend::{DueRuns, UNREADABLE_RETRY, select_due, unreadable_review, unreadable_row};
-use saga_core::store::{Claim, Claimed, DefinitionRow, RunRow, rules};
+use saga_core::store::backend::{UNREADABLE_RETRY, unreadable_review, unreadable_row};
+use saga_core::store::{Claim, Claimed, RunRow, rules};
 use saga_core::{RunId, Timestamp};
 use std::collections::HashMap;
 
-/// How often a claim chooses again because runs were locked, as by an application's open transaction.
-const MAX_ROUNDS: usize = 3;
+const STAGE: &str = Stage::SQL;
 
 /// Returns whether any run of the claim's definitions is due. Most polls end here, without a transaction.
 pub(crate) async fn is_any_due(pipeline: &mut Pipeline<'_>, claim: &Claim, now: Timestamp) -> Result<bool, Fault> {
@@ -28,82 +28,69 @@ pub(crate) fn lock(pipeline: &mut Pipeline<'_>) {
 /// Claims runs in an open transaction, after [`lock`]. Other workers' leases have expired if they end by `lease_time`.
 pub(crate) async fn claim(
     pipeline: &mut Pipeline<'_>,
+    backlog: &Backlog,
     claim: &Claim,
     (now, lease_time): (Timestamp, Timestamp),
 ) -> Result<Vec<Claimed>, Fault> {
-    let (mut claimed, until) = (Vec::new(), now.plus(claim.lease));
-    let mut is_due = sql!("due <= ? AND (worker IS NULL OR worker <> ? AND due <= ?)", now, claim.worker, lease_time);
-    let lease =
-        sql!("fence = fence + 1, claims = LEAST(claims + 1, ?), worker = ?, due = ?", u32::MAX, claim.worker, until);
-    for _ in 0..MAX_ROUNDS {
-        let mut due = Due { pipeline, definitions: claim.definitions.iter().collect(), is_due: is_due.clone(), now };
-        let chosen = select_due(&mut due, claim, claim.limit as usize - claimed.len()).await?;
-        let still_due = sql!("run IN (?) AND ?", list(&chosen), is_due);
-        let rows =
-            pipeline.fetch(sql!("{RUNS} FORCE INDEX (PRIMARY) WHERE ? FOR UPDATE SKIP LOCKED", still_due)).await?;
-        let locked: HashMap<RunId, Row> = all(&rows)?.into_iter().zip(rows).collect();
-        pipeline.push(sql!("UPDATE {BY_ID} SET ? WHERE run IN (?)", lease, list(locked.keys())));
-        for (run, stored) in chosen.iter().filter_map(|run| locked.get_key_value(run)) {
-            match RunRow::from_row(stored) {
-                Ok(row) => claimed.push(claim.grant(row, now)),
-                Err(cause) => quarantine(pipeline, *run, &unreadable_row(cause), now).await?,
-            }
-        }
-        if locked.len() == chosen.len() {
-            break;
-        }
-        is_due = sql!("? AND run NOT IN (?)", is_due, list(&chosen));
-    }
-    Ok(claimed)
+    let is_due = sql!("due <= ? AND (worker IS NULL OR worker <> ? AND due <= ?)", now, claim.worker, lease_time);
+    backlog.claim(&mut Due { pipeline, claim, is_due, now }, claim, now).await
 }
 
 struct Due<'a, 'c> {
     pipeline: &'a mut Pipeline<'c>,
-    /// The definitions that may have due runs.
-    definitions: Vec<&'a DefinitionRow>,
+    claim: &'a Claim,
     is_due: Sql,
     now: Timestamp,
 }
 
-/// Decodes text even if it is damaged, so that its run reaches the quarantine.
+/// Decodes text even if it is damaged.
 fn lossy(text: Vec<u8>) -> String {
     String::from_utf8_lossy(&text).into_owned()
 }
 
-impl DueRuns for Due<'_, '_> {
-    type Run = RunId;
+/// Compares a run's position with `operator`, which is `<` or `>`, or for equality. The servers use no index range for
+/// a comparison of rows.
+fn compare(operator: &str, (due, run): Position) -> Sql {
+    sql!("(due {operator} ? OR due = ? AND run {operator}= ?)", due, due, run)
+}
+
+impl Queues for Due<'_, '_> {
     type Error = Fault;
 
-    async fn oldest(&mut self, tenant: Option<&str>, limit: usize) -> Result<Vec<(String, RunId)>, Fault> {
-        let range = tenant.map_or(sql!("(by_due) WHERE TRUE"), |tenant| sql!("(by_tenant) WHERE tenant = ?", tenant));
-        let statements = self.definitions.iter().map(|definition| {
-            let rest = sql!("? AND ended = 0 AND ? AND ?", range, is_definition(definition), self.is_due);
-            sql!(
-                "SELECT GREATEST(due, 0), run, tenant FROM saga_runs FORCE INDEX ? ORDER BY due, run LIMIT ?",
-                rest,
-                limit
-            )
-        });
-        let results = self.pipeline.fetch_each(statements.collect()).await?;
-        let mut found = results.iter().map(|rows| tenant.is_some() || !rows.is_empty());
-        self.definitions.retain(|_| found.next() == Some(true));
-        let mut runs: Vec<(Timestamp, RunId, Vec<u8>)> = all(&Vec::from_iter(results.into_iter().flatten()))?;
-        runs.sort_unstable();
-        Ok(runs.into_iter().take(limit).map(|(_, run, tenant)| (lossy(tenant), run)).collect())
+    async fn scan(&mut self, scans: &[Scan]) -> Result<Vec<Vec<DueRun>>, Fault> {
+        let select = |Scan { definition, from, limit, .. }: &Scan| {
+            let from = from.map_or(sql!("TRUE"), |from| compare(">", from));
+            let rest =
+                sql!("? AND ? AND ? ORDER BY due, run LIMIT ?", is_definition(definition), from, self.is_due, limit);
+            sql!("SELECT run, due, tenant, {STAGE} FROM saga_runs r FORCE INDEX (by_due) WHERE ended = 0 AND ?", rest)
+        };
+        let mut found = Vec::new();
+        for rows in self.pipeline.fetch_each(scans.iter().map(select).collect()).await? {
+            let mut runs = Vec::new();
+            for (run, row) in all(&rows)?.into_iter().zip(rows) {
+                match <(RunId, Timestamp, String, Stage)>::from_row(&row) {
+                    Ok((_, due, tenant, stage)) => runs.push(DueRun::new((due, run), tenant, stage)),
+                    Err(_) => quarantine_undecodable(self.pipeline, &[run], self.now).await?,
+                }
+            }
+            found.push(runs);
+        }
+        Ok(found)
     }
 
-    async fn next_tenant(&mut self, after: Option<&str>) -> Result<Option<String>, Fault> {
-        // Reads a bounded number of index entries. If none of them is due, the search goes on at the last one's tenant.
-        let later = after.map_or(sql!("TRUE"), |after| sql!("tenant > ?", after));
-        let sql = sql!(
-            "SELECT COALESCE(MIN(IF(due <= ? AND ?, tenant, NULL)), MAX(tenant)) FROM (
-                 SELECT tenant, saga, version, fingerprint, due FROM saga_runs FORCE INDEX (by_tenant)
-                 WHERE ended = 0 AND ? ORDER BY tenant LIMIT 100) r",
-            self.now,
-            any_definition(self.definitions.iter().copied()),
-            later
-        );
-        Ok(self.pipeline.select::<Option<_>>(sql).await?.pop().flatten().map(lossy))
+    /// Selects without locks first, because a locking read would also lock the rows that it passes over.
+    async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, Fault> {
+        let select = |Share { definition, tenant, stage, first, last, limit, .. }: &Share| {
+            let queue = sql!("tenant = ? AND ? AND {STAGE} = ?", tenant, is_definition(definition), stage);
+            let range = sql!("? AND ? AND ?", compare(">", *first), compare("<", *last), self.is_due);
+            let rest = sql!("ended = 0 AND ? AND ? ORDER BY due, run LIMIT ?", queue, range, limit);
+            sql!("SELECT due, run FROM saga_runs r FORCE INDEX (by_tenant) WHERE ?", rest)
+        };
+        let found = self.pipeline.fetch_each(shares.iter().map(select).collect()).await?;
+        let found: Vec<Vec<Position>> = found.iter().map(|rows| all(rows)).collect::<Result<_, _>>()?;
+        let mut claimed = self.lease_unlocked(found.iter().flatten().map(|(_, run)| *run).collect()).await?;
+        let mut taken = |position: Position| (position, claimed.remove(&position.1));
+        Ok(found.into_iter().map(|positions| positions.into_iter().map(&mut taken).collect()).collect())
     }
 
     async fn leased(&mut self) -> Result<HashMap<String, usize>, Fault> {
@@ -111,6 +98,34 @@ impl DueRuns for Due<'_, '_> {
         let sql =
             sql!("SELECT tenant, COUNT(*) FROM saga_runs FORCE INDEX (by_worker) WHERE ? GROUP BY tenant", is_leased);
         Ok(self.pipeline.select(sql).await?.into_iter().map(|(tenant, count)| (lossy(tenant), count)).collect())
+    }
+}
+
+impl Due<'_, '_> {
+    /// Leases the runs that are still due, except those that are locked, as by an application's open transaction.
+    async fn lease_unlocked(&mut self, runs: Vec<RunId>) -> Result<HashMap<RunId, Claimed>, Fault> {
+        let (Due { pipeline, claim, is_due, now }, mut claimed) = (self, HashMap::new());
+        if runs.is_empty() {
+            return Ok(claimed);
+        }
+        let still_due = sql!("run IN (?) AND ?", list(runs), *is_due);
+        let rows =
+            pipeline.fetch(sql!("{RUNS} FORCE INDEX (PRIMARY) WHERE ? FOR UPDATE SKIP LOCKED", still_due)).await?;
+        let (locked, until): (Vec<RunId>, _) = (all(&rows)?, now.plus(claim.lease));
+        let lease = sql!(
+            "fence = fence + 1, claims = LEAST(claims + 1, ?), worker = ?, due = ?",
+            u32::MAX,
+            claim.worker,
+            until
+        );
+        pipeline.push(sql!("UPDATE {BY_ID} SET ? WHERE run IN (?)", lease, list(&locked)));
+        for (run, stored) in locked.into_iter().zip(rows) {
+            match RunRow::from_row(&stored) {
+                Ok(row) => drop(claimed.insert(run, claim.grant(row, *now))),
+                Err(cause) => quarantine(pipeline, run, &unreadable_row(cause), *now).await?,
+            }
+        }
+        Ok(claimed)
     }
 }
 

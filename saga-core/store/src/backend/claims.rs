@@ -1,4 +1,4 @@
-//! Fair selection of due runs, for backends that do not express it in one SQL statement.
+//! The simpler way to choose due runs: round-robin among tenants, without regard to sagas or stages.
 
 use crate::{Claim, in_turn};
 use std::collections::{BTreeMap, HashMap};

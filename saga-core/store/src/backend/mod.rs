@@ -7,6 +7,7 @@
 //! Some rules are also in the backends: claims and fast paths (for speed), the outbox and blobs (separate traits), and
 //! PostgreSQL's SQL functions (users call them from their own SQL and transactions).
 
+pub mod backlog;
 mod claims;
 pub mod columns;
 mod kernel;
@@ -55,7 +56,8 @@ pub trait Backend: Send + Sync + 'static {
     /// the job again only if it [is repeatable](Job::is_repeatable) or is known not to have committed.
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>>;
 
-    /// Leases due runs to a worker, as [`Store::claim`](crate::Store::claim) describes. [`select_due`] chooses them.
+    /// Leases due runs to a worker, as [`Store::claim`](crate::Store::claim) describes. A
+    /// [`Backlog`](backlog::Backlog) chooses them. [`select_due`] needs less code, but rotates only among tenants.
     ///
     /// The claim's definitions are sorted and distinct. For each run, increment `fence` and `claims`, set `worker`, and
     /// set `due` to the end of the lease, as [`Claim::grant`] does. Concurrent claims must get different runs, and

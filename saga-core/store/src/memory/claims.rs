@@ -1,40 +1,61 @@
 //! Claims and lease renewals of the memory backend.
 
 use super::Tables;
-use crate::backend::{DueRuns, run_blocking, select_due};
+use crate::backend::backlog::{Backlog, DueRun, Position, Queues, Scan, Share, Stage, Taken};
+use crate::backend::run_blocking;
 use crate::working::table::RunTable;
 use crate::{Claim, Claimed, Lease, RunRow, StoreError, WorkerId};
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::Timestamp;
 use std::collections::HashMap;
 use std::ops::Bound;
 
 struct Due<'a> {
-    table: &'a RunTable,
+    table: &'a mut RunTable,
     claim: &'a Claim,
     now: Timestamp,
     /// The time to compare other workers' lease expiries with: see [`crate::Pace`].
     lease_time: Timestamp,
 }
 
-impl DueRuns for Due<'_> {
-    type Run = RunId;
+impl Due<'_> {
+    /// Returns the runs at these ascending positions that the claim can take.
+    fn claimable(&self, positions: impl Iterator<Item = Position>) -> impl Iterator<Item = DueRun> {
+        positions.take_while(|(due, _)| *due <= self.now).filter_map(|(due, run)| {
+            let record = self.table.runs.get(&run)?;
+            let is_lost = |worker: &WorkerId| *worker != self.claim.worker && due <= self.lease_time;
+            let stage = Stage::of(record.row.state, record.cancel.is_some(), record.row.fence);
+            let RunRow { tenant, worker, .. } = &record.row;
+            worker.as_ref().is_none_or(is_lost).then(|| DueRun::new((due, run), tenant.clone(), stage))
+        })
+    }
+}
+
+impl Queues for Due<'_> {
     type Error = StoreError;
 
-    async fn oldest(&mut self, tenant: Option<&str>, limit: usize) -> Result<Vec<(String, RunId)>, StoreError> {
-        let index = tenant.map_or(Some(&self.table.due), |tenant| self.table.due_by_tenant.get(tenant));
-        let due = index.into_iter().flatten().take_while(|(due, _)| *due <= self.now);
-        let is_claimable = |row: &&RunRow| {
-            let is_lost = |worker: &WorkerId| *worker != self.claim.worker && row.due <= Some(self.lease_time);
-            self.claim.definitions.contains(&row.definition) && row.worker.as_ref().is_none_or(is_lost)
+    async fn scan(&mut self, scans: &[Scan]) -> Result<Vec<Vec<DueRun>>, StoreError> {
+        let scan = |Scan { definition, from, limit }: &Scan| {
+            let range = (from.map_or(Bound::Unbounded, Bound::Included), Bound::Unbounded);
+            let index = self.table.due_by_definition.get(definition);
+            let positions = index.into_iter().flat_map(|index| index.all.range(range)).copied();
+            self.claimable(positions).take(*limit as usize).collect()
         };
-        let rows = due.filter_map(|(_, run)| Some(&self.table.runs.get(run)?.row)).filter(is_claimable);
-        Ok(rows.take(limit).map(|row| (row.tenant.clone(), row.run)).collect())
+        Ok(scans.iter().map(scan).collect())
     }
 
-    async fn next_tenant(&mut self, after: Option<&str>) -> Result<Option<String>, StoreError> {
-        let range = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded);
-        let mut tenants = self.table.due_by_tenant.range::<str, _>(range);
-        Ok(tenants.find(|(_, runs)| !runs.is_empty()).map(|(tenant, _)| tenant.clone()))
+    async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, StoreError> {
+        let lease = |Share { definition, tenant, stage, first, last, limit }: &Share| {
+            let range = || (tenant.clone(), *first)..=(tenant.clone(), *last);
+            let index = self.table.due_by_definition.get(definition);
+            let positions = index.into_iter().flat_map(|index| index.by_tenant.range(range()));
+            let runs = self.claimable(positions.map(|(_, position)| *position)).filter(|run| run.stage == *stage);
+            let runs = Vec::from_iter(runs.take(*limit as usize));
+            let Claim { worker, lease, .. } = self.claim;
+            runs.into_iter()
+                .map(|run| (run.position, self.table.lease(run.position.1, worker, *lease, self.now)))
+                .collect()
+        };
+        Ok(shares.iter().map(lease).collect())
     }
 
     async fn leased(&mut self) -> Result<HashMap<String, usize>, StoreError> {
@@ -51,13 +72,12 @@ impl DueRuns for Due<'_> {
 impl Tables {
     pub(super) fn claim(
         &mut self,
+        backlog: &Backlog,
         claim: &Claim,
         now: Timestamp,
         lease_time: Timestamp,
     ) -> Result<Vec<Claimed>, StoreError> {
-        let due = &mut Due { table: &self.runs, claim, now, lease_time };
-        let runs = run_blocking(select_due(due, claim, claim.limit as usize))?;
-        Ok(runs.into_iter().filter_map(|run| self.runs.lease(run, &claim.worker, claim.lease, now)).collect())
+        run_blocking(backlog.claim(&mut Due { table: &mut self.runs, claim, now, lease_time }, claim, now))
     }
 
     pub(super) fn renew(&mut self, worker: &WorkerId, until: Timestamp) -> Vec<Lease> {

@@ -6,6 +6,7 @@ mod mutations;
 mod queries;
 
 use crate::audit::AuditEntry;
+use crate::backend::backlog::Backlog;
 use crate::backend::{
     Assignment, Backend, Job, JobOutput, Kernel, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, execute,
     run_blocking,
@@ -83,6 +84,7 @@ pub struct MemoryBackend {
     tables: Arc<Mutex<Tables>>,
     clock: Arc<dyn Clock>,
     jumps: Arc<Pace>,
+    backlog: Backlog,
     updates: RunUpdates,
     /// Wakes the idle workers after a write.
     written: Arc<Notify>,
@@ -119,8 +121,8 @@ struct Tx<'a> {
 impl MemoryBackend {
     /// Creates an empty backend that uses this clock.
     pub fn new(clock: impl Clock) -> MemoryBackend {
-        let (tables, jumps, updates, written) = Default::default();
-        MemoryBackend { tables, clock: Arc::new(clock), jumps, updates, written }
+        let (tables, jumps, backlog, updates, written) = Default::default();
+        MemoryBackend { tables, clock: Arc::new(clock), jumps, backlog, updates, written }
     }
 
     /// Locks the tables, and reads the clock.
@@ -170,7 +172,10 @@ impl Backend for MemoryBackend {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        self.with(|tx| tx.tables.claim(&claim, tx.now, self.jumps.judged(tx.now, self.clock.steady(), claim.lease)))
+        self.with(|tx| {
+            let lease_time = self.jumps.judged(tx.now, self.clock.steady(), claim.lease);
+            tx.tables.claim(&self.backlog, &claim, tx.now, lease_time)
+        })
     }
 
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {

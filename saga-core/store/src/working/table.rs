@@ -2,8 +2,9 @@
 
 use super::{LoadedRun, ToTell};
 use crate::Claim;
+use crate::backend::backlog::Position;
 use crate::item_kind::ItemKind;
-use crate::rows::{Claimed, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
+use crate::rows::{Claimed, DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 use crate::rules::Standing;
 use crate::writes::NewEntry;
 use saga_model::journal::Reason;
@@ -17,9 +18,10 @@ pub(crate) struct RunTable {
     pub(crate) runs: RunMap<RunRecord>,
     /// Indexed by tenant and key.
     pub(crate) keys: HashMap<(String, String), RunId>,
-    /// The runs that have a due time. Claims scan only this index.
-    pub(crate) due: BTreeSet<(Timestamp, RunId)>,
-    pub(crate) due_by_tenant: BTreeMap<String, BTreeSet<(Timestamp, RunId)>>,
+    /// The runs that have a due time.
+    pub(crate) due: BTreeSet<Position>,
+    /// The same runs, for claims.
+    pub(crate) due_by_definition: HashMap<DefinitionRow, DueIndex>,
     pub(crate) created: BTreeSet<(Timestamp, RunId)>,
     /// All IDs, for range lookups.
     pub(crate) ids: BTreeSet<RunId>,
@@ -28,6 +30,13 @@ pub(crate) struct RunTable {
     pub(crate) notices: BTreeMap<(RunId, u32), ToTell>,
     /// The ended turn of an endless saga whose inbox has an item, by tenant, key and the item's deduplication ID.
     pub(crate) remembered: HashMap<(String, String, String), RunId>,
+}
+
+/// The runs of one definition that have a due time.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct DueIndex {
+    pub(crate) all: BTreeSet<Position>,
+    pub(crate) by_tenant: BTreeSet<(String, Position)>,
 }
 
 #[derive(Debug, Clone)]
@@ -154,15 +163,19 @@ impl RunTable {
     /// Sets a run's worker and due time, and updates the indexes.
     pub(crate) fn set_lease(&mut self, run: RunId, worker: Option<WorkerId>, due: Option<Timestamp>) {
         let Some(record) = self.runs.get_mut(&run) else { return };
-        if let Some(before) = record.row.due {
-            self.due.remove(&(before, run));
-            if let Some(runs) = self.due_by_tenant.get_mut(&record.row.tenant) {
-                runs.remove(&(before, run));
+        if record.row.due != due {
+            let RunRow { definition, tenant, .. } = &record.row;
+            let index = self.due_by_definition.entry(definition.clone()).or_default();
+            if let Some(before) = record.row.due {
+                self.due.remove(&(before, run));
+                index.all.remove(&(before, run));
+                index.by_tenant.remove(&(tenant.clone(), (before, run)));
             }
-        }
-        if let Some(due) = due {
-            self.due.insert((due, run));
-            self.due_by_tenant.entry(record.row.tenant.clone()).or_default().insert((due, run));
+            if let Some(due) = due {
+                self.due.insert((due, run));
+                index.all.insert((due, run));
+                index.by_tenant.insert((tenant.clone(), (due, run)));
+            }
         }
         (record.row.worker, record.row.due) = (worker, due);
     }

@@ -1,6 +1,7 @@
 //! The conversion traits, and their implementations for single values, options and tuples.
 
 use crate::WorkerId;
+use crate::backend::backlog::Stage;
 use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
 use saga_model::exchange::FailureReport;
@@ -175,6 +176,8 @@ values! {
         "16 lowercase hexadecimal digits";
     State: |state, out| out.text(state.name()),
         |from| from.text().as_deref().and_then(State::named), "the name of a state";
+    Stage: |stage, out| out.text(stage.name()),
+        |from| from.text().as_deref().and_then(Stage::named), "the name of a stage";
     Reason: |reason, out| out.text(reason.name()),
         |from| from.text().as_deref().and_then(Reason::named), "the name of a reason";
     Action: |action, out| out.text(action.name()),

@@ -6,6 +6,7 @@ use super::operations::{Kind, Operation, OperationStore, Outcome};
 use super::{Kernel, Reader, retention};
 use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
 use crate::backend::{Backend, Mutation, OpenReview, Query};
+use crate::fairness::in_claim_order;
 use crate::updates::updated_run;
 use crate::{
     Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow,
@@ -116,7 +117,9 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        self.backend.claim(Claim { limit: capped(claim.limit), definitions: distinct(claim.definitions), ..claim })
+        let after = claim.after.clone();
+        let claim = Claim { limit: capped(claim.limit), definitions: distinct(claim.definitions), ..claim };
+        then(self.backend.claim(claim), move |claimed| Ok(in_claim_order(claimed, &after)))
     }
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {

@@ -1,0 +1,63 @@
+//! A lane: the due runs of one definition and stage, as one queue per tenant.
+
+use super::queues::Position;
+use saga_model::run::{RunId, Timestamp};
+use std::collections::BTreeMap;
+use std::ops::Bound::{Excluded, Included, Unbounded};
+use uuid::Uuid;
+
+/// The positions between which a queue has its runs. Other workers may have claimed them since.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Extent {
+    pub(super) first: Position,
+    pub(super) last: Position,
+}
+
+#[derive(Debug)]
+pub(super) struct Lane {
+    /// The virtual time of the lane's next run. The lane with the earliest goes next.
+    pub(super) turn: u64,
+    /// The position of the run that opened the lane. It orders lanes with the same turn.
+    pub(super) opened: Position,
+    /// The tenant that was served last.
+    pub(super) after: String,
+    queues: BTreeMap<String, Extent>,
+}
+
+impl Lane {
+    pub(super) fn new(turn: u64, opened: Position, after: String) -> Lane {
+        Lane { turn, opened, after, queues: BTreeMap::new() }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.queues.is_empty()
+    }
+
+    /// Records a due run. Adding it again changes nothing.
+    pub(super) fn add(&mut self, tenant: String, position: Position) {
+        let extent = self.queues.entry(tenant).or_insert(Extent { first: position, last: position });
+        *extent = Extent { first: extent.first.min(position), last: extent.last.max(position) };
+    }
+
+    /// Returns the queues in round-robin order.
+    pub(super) fn in_turn(&self) -> impl Iterator<Item = (&String, &Extent)> {
+        let after = self.after.as_str();
+        let later = self.queues.range::<str, _>((Excluded(after), Unbounded));
+        later.chain(self.queues.range::<str, _>((Unbounded, Included(after))))
+    }
+
+    /// Records that a tenant's queue was served up to `position`, or for `None`, that it is empty.
+    pub(super) fn advance(&mut self, tenant: &str, position: Option<Position>) {
+        match (self.queues.get_mut(tenant), position) {
+            (Some(extent), Some(position)) if position < extent.last => extent.first = successor(position),
+            _ => drop(self.queues.remove(tenant)),
+        }
+    }
+}
+
+fn successor((due, run): Position) -> Position {
+    match run.0.as_u128().checked_add(1) {
+        Some(next) => (due, RunId(Uuid::from_u128(next))),
+        None => (Timestamp(due.0.saturating_add(1)), RunId(Uuid::nil())),
+    }
+}
