@@ -11,6 +11,7 @@ use crate::runtime::leases::HeldLease;
 use crate::runtime::limit_queue::{ParkedTickets, RunTickets, Ticket};
 use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
+use crate::runtime::slots::Holder;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::{AttemptStart, LimitedCall};
 use saga_model::journal::Phase;
@@ -141,7 +142,8 @@ impl RunDriver {
             self.tickets = None;
         } else if let WaitResult::Decide = self.wait_in_memory(shared, until, &reason).await? {
             if !shared.is_stopping() {
-                shared.slots.next_slot().await.into_iter().for_each(|slot| self.lease.hold_slot(slot));
+                let slot = shared.slots.acquire(Holder::claimed(&self.run.saga, &self.run.tenant)).await;
+                slot.into_iter().for_each(|slot| self.lease.hold_slot(slot));
             }
             return Ok(());
         }
@@ -155,7 +157,7 @@ impl RunDriver {
         until: Option<Timestamp>,
         reason: &str,
     ) -> Result<WaitResult, Stop> {
-        shared.leases.release_slot(&self.lease);
+        self.lease.release_slot();
         let (started, now) = (Instant::now(), shared.clock.now());
         let parks_at = self.keeps_lease_for(shared).map(|duration| started + duration);
         let mut reports_at = Some(started + REPORT_AFTER);

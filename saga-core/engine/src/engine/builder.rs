@@ -263,6 +263,7 @@ impl EngineBuilder<()> {
         let now = self.store.now().await?;
         let paused = PausedSagas::default();
         paused.replace(self.store.paused().await?);
+        let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
             key_forms: (!self.random.is_simulated()).then(|| WorkerForms::new(self.store.clone(), worker.clone())),
@@ -281,7 +282,7 @@ impl EngineBuilder<()> {
             review_opened: Notify::new(),
             encoding: self.encoding,
             random: self.random,
-            slots: Arc::new(Slots::new(self.settings.concurrency)),
+            slots,
             crash_throttle: CrashThrottle::new(self.settings.concurrency),
             unsent: Default::default(),
             paused_time: Default::default(),

@@ -12,6 +12,7 @@ use crate::client::start::{StartOptions, StartRun, UntypedStart, typed};
 use crate::client::untyped_handle::UntypedHandle;
 use crate::driver::{CreateResult, PendingCreate, RunDriver};
 use crate::runtime::registry::RegisteredSaga;
+use crate::runtime::slots::Slot;
 use crate::storage::new_run::PreparedRun;
 use crate::worker::{Worker, drive_run};
 use saga_model::journal::Delay;
@@ -20,7 +21,7 @@ use saga_store::StoreError;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{OwnedSemaphorePermit, oneshot};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 impl<P: Send + Sync + 'static> Engine<P> {
@@ -38,7 +39,8 @@ impl<P: Send + Sync + 'static> Engine<P> {
     pub async fn begin(&self, prepared: PreparedRun) -> Result<CreateResult, StoreError> {
         let missing = || StoreError::Unavailable("this worker is at capacity, or does not have the saga".to_owned());
         let registered = self.worker.shared.registry.get(&prepared.new.definition).ok_or_else(missing)?;
-        let slot = self.worker.shared.slots.acquire_for_start().ok_or_else(missing)?;
+        let slot = self.worker.shared.slots.acquire_for_start(&prepared.run.saga, &prepared.run.tenant);
+        let slot = slot.ok_or_else(missing)?;
         spawn_driver(&self.worker, prepared, registered, slot).await
     }
 }
@@ -129,13 +131,14 @@ impl<'a> UntypedEngine<'a> {
         let (shared, client) = (&self.worker.shared, self.client.clone());
         let (saga, reader, definition, or_existing) = (start.saga, start.reader, &start.row, start.or_existing);
         // If the tenant has a limit, enqueue the run: only the store knows how many runs of the tenant are in flight.
-        let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
+        let tenant = options.tenant.as_deref().unwrap_or_default();
+        let is_limited = shared.settings.tenants.of(tenant).is_some();
         let must_enqueue = is_limited
             || options.delay.is_some()
             || shared.is_stopping()
             || !shared.can_renew()
             || shared.paused.has(definition);
-        let slot = if must_enqueue { None } else { shared.slots.acquire_for_start() };
+        let slot = if must_enqueue { None } else { shared.slots.acquire_for_start(&definition.saga, tenant) };
         let registered = shared.registry.get(definition);
         if registered.is_none() {
             info!(saga = definition.saga, "this engine does not run the saga: the run waits for a worker that does");
@@ -169,7 +172,7 @@ fn spawn_driver(
     worker: &Worker,
     prepared: PreparedRun,
     registered: Arc<RegisteredSaga>,
-    slot: OwnedSemaphorePermit,
+    slot: Slot,
 ) -> impl Future<Output = Result<CreateResult, StoreError>> + use<> {
     let PreparedRun { new, first, run } = prepared;
     let (leases, length) = (&worker.shared.leases, worker.shared.settings.lease);

@@ -3,6 +3,7 @@
 //! A lease is timed on the process's monotonic clock, starting before the request that acquired it. It therefore
 //! expires in this process before it expires in the store.
 
+use super::slots::Slot;
 use crate::sync::Mutex;
 use crate::telemetry::blocked_threads::StepPolls;
 use saga_model::run::{RunId, RunMap, Timestamp};
@@ -11,7 +12,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
-use tokio::sync::{Notify, OwnedSemaphorePermit, SetOnce};
+use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
 
 /// An estimate of the store's clock: the last reading plus the time since.
@@ -50,7 +51,7 @@ pub(crate) struct HeldLease {
     /// Inbox items that this worker has committed itself, and so need not read.
     delivered: Mutex<Vec<InboxItem>>,
     /// The run's concurrency slot.
-    slot: Mutex<Option<OwnedSemaphorePermit>>,
+    slot: Mutex<Option<Slot>>,
     /// Notified when the inbox or the lease changes, or the worker stops. Only the run's driver listens.
     pub(crate) changed: Notify,
     /// Notified when this worker commits a write for the run.
@@ -98,8 +99,13 @@ impl HeldLease {
     }
 
     /// Holds `slot` until it is released or the lease is removed.
-    pub(crate) fn hold_slot(&self, slot: OwnedSemaphorePermit) {
+    pub(crate) fn hold_slot(&self, slot: Slot) {
         *self.slot.lock() = Some(slot);
+    }
+
+    pub(crate) fn release_slot(&self) {
+        let slot = self.slot.lock().take();
+        drop(slot);
     }
 
     fn confirmed_before(&self, requested_at: Instant) -> bool {
@@ -110,8 +116,6 @@ impl HeldLease {
 #[derive(Debug, Default)]
 pub(crate) struct HeldLeases {
     runs: Mutex<RunMap<Arc<HeldLease>>>,
-    /// Notified when a slot becomes free.
-    pub(crate) freed: Notify,
     /// Notified when a lease is added.
     pub(crate) taken: Notify,
     pub(crate) polls: Arc<StepPolls>,
@@ -177,14 +181,7 @@ impl HeldLeases {
             }
         });
         // Free the slot now, because a caller that sees this run end may start the next one immediately.
-        self.release_slot(lease);
-    }
-
-    pub(crate) fn release_slot(&self, lease: &HeldLease) {
-        if let Some(slot) = lease.slot.lock().take() {
-            drop(slot);
-            self.freed.notify_one();
-        }
+        lease.release_slot();
     }
 
     /// Returns a guard that removes the lease on drop, including during a panic.
@@ -206,8 +203,8 @@ impl HeldLeases {
         Arc::strong_count(&self.pending_claims) == 1 && self.count() == 0
     }
 
-    pub(crate) fn has_slot(&self, run: RunId, matches: impl FnOnce(&OwnedSemaphorePermit) -> bool) -> bool {
-        self.with(|runs| runs.get(&run).is_some_and(|lease| lease.slot.lock().as_ref().is_some_and(matches)))
+    pub(crate) fn has_slot(&self, run: RunId) -> bool {
+        self.with(|runs| runs.get(&run).is_some_and(|lease| lease.slot.lock().is_some()))
     }
 
     /// Wakes all drivers, so that they notice a stop or a lost lease.
@@ -285,25 +282,22 @@ impl Drop for LeaseGuard {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tokio::sync::Semaphore;
+    use crate::runtime::slots::Slots;
 
     #[test]
     fn guard_frees_its_slot_after_the_run_is_reclaimed() {
-        let (leases, slots, run) = (Arc::new(HeldLeases::default()), Arc::new(Semaphore::new(2)), RunId::fresh());
+        let (leases, slots, run) = (Arc::new(HeldLeases::default()), Slots::new(2, 1), RunId::fresh());
         let claimed = |fence| {
             let lease = leases.add(run, fence, 0, Instant::now(), Duration::from_secs(9));
-            lease.hold_slot(slots.clone().try_acquire_owned().unwrap());
+            lease.hold_slot(slots.try_unassigned().unwrap());
             (leases.guard(run, &lease), lease)
         };
         // A parked driver keeps its lease object alive.
         let ((first, _kept), (second, _also_kept)) = (claimed(1), claimed(2));
         drop(first);
-        assert!(
-            slots.available_permits() == 1 && leases.has(run),
-            "only the first slot is freed, and the second lease is kept"
-        );
+        assert!(slots.open() == 1 && leases.has(run), "only the first slot is freed, and the second lease is kept");
         drop(second);
-        assert!(slots.available_permits() == 2 && !leases.has(run));
+        assert!(slots.open() == 2 && !leases.has(run));
     }
 
     #[test]

@@ -446,6 +446,11 @@ impl Registry {
         self.sagas.values().filter(has_amounts).map(|saga| saga.definition.name).collect()
     }
 
+    /// Returns the number of sagas, counting all versions of one as one.
+    pub(crate) fn saga_count(&self) -> usize {
+        self.sagas.keys().map(|row| &row.saga).collect::<BTreeSet<_>>().len()
+    }
+
     pub(crate) fn rows(&self) -> Vec<DefinitionRow> {
         self.sorted().map(|saga| saga.row.clone()).chain(self.taken_over.lock().keys().cloned()).collect()
     }

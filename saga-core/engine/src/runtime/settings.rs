@@ -19,8 +19,8 @@ pub struct Settings {
     pub poll: Duration,
     /// The most runs that the worker executes at once. Defaults to 128.
     ///
-    /// If you start runs on this engine and `concurrency` is at least 8, one slot in eight is reserved for those runs,
-    /// so that a new run does not queue behind all due ones.
+    /// If `concurrency` is at least 8, one slot in eight is a reserve for the sagas and tenants that hold few slots, and
+    /// for runs that are started on this engine. A backlog or a hanging service therefore cannot block all others.
     pub concurrency: usize,
     /// The most runs of one tenant that all workers of the store execute at once. By default there is no limit.
     pub tenants: TenantLimits,

@@ -1,13 +1,21 @@
 //! The slots that limit how many runs this worker executes at once.
 //!
-//! Once a caller has started a run on this worker, one slot in eight is reserved for such runs, which would otherwise
-//! queue behind every due run. The other slots are first come, first served. While callers are starting runs, the
-//! worker claims fewer runs at a time: claimed runs share commits with the new runs, and would slow down those callers.
+//! Seven slots in eight are *open* to any run. The others are a *reserve* for the sagas that hold few slots, so that a
+//! backlog or a hanging service cannot block them. A saga leaves a quarter of the reserve that it finds, so several can
+//! hang. Half of the reserve is also for the tenants that hold few of a saga's slots. Runs that are started on this
+//! worker count separately, so they do not wait for the claimed runs of their own saga.
+//!
+//! While callers are starting runs, the worker claims fewer runs at a time: claimed runs share commits with the new
+//! runs, and would slow down those callers.
 
 use crate::sync::Mutex;
+use saga_store::DefinitionRow;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use std::task::{Context, Poll};
+use tokio::sync::{Notify, oneshot};
 
 const RESERVE_ONE_IN: usize = 8;
 
@@ -17,45 +25,156 @@ const SMALL_CLAIMS: usize = 16;
 /// The minimum size of a small claim, because each claim has a fixed cost.
 const SMALLEST_CLAIM: usize = 16;
 
+/// Returns how many of `free` reserved slots can go to runs whose saga or tenant already has `held` slots. It gets
+/// another one while it holds fewer than three for each free one.
+fn allowance(held: usize, free: usize) -> usize {
+    (3 * free).saturating_sub(held).div_ceil(4)
+}
+
+/// What a slot counts against.
+#[derive(Debug, Clone)]
+pub(crate) struct Holder {
+    saga: String,
+    tenant: String,
+    /// Whether the run was started on this worker, and not claimed.
+    is_local: bool,
+}
+
+impl Holder {
+    pub(crate) fn claimed(saga: &str, tenant: &str) -> Holder {
+        Holder { saga: saga.to_owned(), tenant: tenant.to_owned(), is_local: false }
+    }
+}
+
+/// Numbers of slots: those of claimed runs, and those of local ones.
+type Counts = [usize; 2];
+
+/// The slots of one saga.
+#[derive(Debug, Default)]
+struct Held {
+    all: Counts,
+    by_tenant: BTreeMap<String, Counts>,
+}
+
+#[derive(Debug)]
+struct State {
+    free: usize,
+    reserve: usize,
+    /// Whether the worker has several sagas.
+    is_shared: bool,
+    held: BTreeMap<String, Held>,
+    /// Leased runs without a slot, in order of arrival. None of them may take a slot that is free.
+    waiting: VecDeque<(Holder, oneshot::Sender<Slot>)>,
+}
+
+impl State {
+    /// Returns the free slots in the half of the reserve that is also for tenants.
+    fn free_for_tenants(&self) -> usize {
+        self.free.saturating_sub(self.reserve / 2)
+    }
+
+    fn saga_allowance(&self, saga: &str, is_local: bool) -> usize {
+        let [claimed, local] = self.held.get(saga).map_or([0, 0], |held| held.all);
+        allowance(if is_local { local } else { claimed + local }, self.free)
+    }
+
+    fn admits(&self, Holder { saga, tenant, is_local }: &Holder) -> bool {
+        let of_tenant = || self.held.get(saga).and_then(|held| held.by_tenant.get(tenant)).copied().unwrap_or_default();
+        let has_no_rival = *is_local && !self.is_shared && tenant.is_empty();
+        self.free > if has_no_rival { 0 } else { self.reserve }
+            || self.saga_allowance(saga, *is_local) > 0
+            || allowance(of_tenant()[usize::from(*is_local)], self.free_for_tenants()) > 0
+    }
+
+    fn count(&mut self, Holder { saga, tenant, is_local }: &Holder, change: isize) {
+        if !self.held.contains_key(saga) {
+            self.held.insert(saga.clone(), Held::default());
+        }
+        let Some(held) = self.held.get_mut(saga) else { return };
+        let of_tenant = held.by_tenant.entry(tenant.clone()).or_default();
+        for counts in [&mut held.all, &mut *of_tenant] {
+            counts[usize::from(*is_local)] = counts[usize::from(*is_local)].saturating_add_signed(change);
+        }
+        if *of_tenant == [0, 0] {
+            held.by_tenant.remove(tenant);
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct Slots {
-    for_all: Arc<Semaphore>,
-    for_starts: Arc<Semaphore>,
-    /// The number of slots that have yet to be moved to `for_starts`.
-    owed: Mutex<usize>,
+    state: Mutex<State>,
+    /// Notified when a slot becomes free. Only the claim loop listens.
+    pub(crate) freed: Notify,
     small_claim: usize,
     small_claims_left: AtomicUsize,
 }
 
+/// The runs that a claim may request for the reserve.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Opening {
+    pub(crate) definitions: Vec<DefinitionRow>,
+    pub(crate) skipped_tenants: BTreeSet<String>,
+    pub(crate) limit: usize,
+}
+
 impl Slots {
-    pub(crate) fn new(size: usize) -> Slots {
-        Slots {
-            for_all: Arc::new(Semaphore::new(size)),
-            for_starts: Arc::new(Semaphore::new(0)),
-            owed: Mutex::new(size / RESERVE_ONE_IN),
-            small_claim: (size / RESERVE_ONE_IN).max(SMALLEST_CLAIM),
+    pub(crate) fn new(size: usize, sagas: usize) -> Arc<Slots> {
+        let (reserve, held, waiting) = (size / RESERVE_ONE_IN, BTreeMap::new(), VecDeque::new());
+        Arc::new(Slots {
+            state: Mutex::new(State { free: size, reserve, is_shared: sagas > 1, held, waiting }),
+            freed: Notify::new(),
+            small_claim: reserve.max(SMALLEST_CLAIM),
             small_claims_left: AtomicUsize::new(0),
-        }
+        })
+    }
+
+    fn grant(self: &Arc<Self>, state: &mut State, holder: Option<Holder>) -> Slot {
+        state.free -= 1;
+        holder.iter().for_each(|holder| state.count(holder, 1));
+        Slot { slots: self.clone(), holder }
     }
 
     /// Tries to acquire a slot for a run that is started on this worker.
-    pub(crate) fn acquire_for_start(&self) -> Option<OwnedSemaphorePermit> {
-        {
-            let mut owed = self.owed.lock();
-            if *owed > 0 {
-                let free = self.for_all.forget_permits(*owed);
-                self.for_starts.add_permits(free);
-                *owed -= free;
-            }
-        }
-        let slot = self.for_starts.clone().try_acquire_owned().ok().or_else(|| self.slot());
-        // A new run that gets no slot is claimed after the runs that are already due. Small claims would only delay it.
+    pub(crate) fn acquire_for_start(self: &Arc<Self>, saga: &str, tenant: &str) -> Option<Slot> {
+        let (holder, mut state) = (Holder { is_local: true, ..Holder::claimed(saga, tenant) }, self.state.lock());
+        let slot = state.admits(&holder).then(|| self.grant(&mut state, Some(holder)));
+        // A new run that gets no slot has to be claimed. Small claims would only delay it.
         self.small_claims_left.store(if slot.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
         slot
     }
 
-    pub(crate) fn available_for_claims(&self) -> usize {
-        self.for_all.available_permits()
+    /// Tries to acquire an open slot for a run that is not known yet.
+    pub(crate) fn try_unassigned(self: &Arc<Self>) -> Option<Slot> {
+        let mut state = self.state.lock();
+        (state.free > state.reserve).then(|| self.grant(&mut state, None))
+    }
+
+    /// Acquires a slot for a leased run, or queues the run for one.
+    pub(crate) fn acquire(self: &Arc<Self>, holder: Holder) -> SlotRequest {
+        let mut state = self.state.lock();
+        if state.admits(&holder) {
+            return SlotRequest::Granted(Some(self.grant(&mut state, Some(holder))));
+        }
+        let (sender, receiver) = oneshot::channel();
+        state.waiting.push_back((holder, sender));
+        SlotRequest::Queued(receiver)
+    }
+
+    /// Returns the number of free slots that any run may take.
+    pub(crate) fn open(&self) -> usize {
+        let state = self.state.lock();
+        state.free.saturating_sub(state.reserve)
+    }
+
+    pub(crate) fn is_full(&self) -> bool {
+        self.open() == 0
+    }
+
+    pub(crate) async fn wait_for_open(&self) {
+        while self.is_full() {
+            self.freed.notified().await;
+        }
     }
 
     /// Returns how many of the `free` slots the next claim should request.
@@ -65,72 +184,173 @@ impl Slots {
         if small.is_ok() { free.min(self.small_claim) } else { free }
     }
 
-    /// Returns whether a claimed run can use this slot once it is free.
-    pub(crate) fn is_for_claims(&self, slot: &OwnedSemaphorePermit) -> bool {
-        Arc::ptr_eq(slot.semaphore(), &self.for_all)
+    /// Returns the claim for the sagas that hold few slots, if there are any.
+    pub(crate) fn opening_for_sagas(&self, mut definitions: Vec<DefinitionRow>) -> Option<Opening> {
+        let state = self.state.lock();
+        definitions.retain(|row| state.saga_allowance(&row.saga, false) > 0);
+        let limit = definitions.iter().map(|row| state.saga_allowance(&row.saga, false)).min()?;
+        Some(Opening { definitions, skipped_tenants: BTreeSet::new(), limit })
     }
 
-    pub(crate) fn is_full(&self) -> bool {
-        self.available_for_claims() == 0
+    /// Returns the claim for the tenants that hold few slots of the other sagas, if there is room for any.
+    pub(crate) fn opening_for_tenants(&self, mut definitions: Vec<DefinitionRow>) -> Option<Opening> {
+        let state = self.state.lock();
+        // A store may ignore the skipped tenants. Their runs then wait for a slot, and must not pile up.
+        let has_waiting = |saga: &str| state.waiting.iter().any(|(holder, _)| holder.saga == saga);
+        definitions.retain(|row| state.saga_allowance(&row.saga, false) == 0 && !has_waiting(&row.saga));
+        let (free, mut skipped_tenants) = (state.free_for_tenants(), BTreeSet::new());
+        let mut limit = allowance(0, free);
+        for (tenant, [claimed, _]) in
+            definitions.iter().filter_map(|row| state.held.get(&row.saga)).flat_map(|held| &held.by_tenant)
+        {
+            match allowance(*claimed, free) {
+                0 => drop(skipped_tenants.insert(tenant.clone())),
+                more => limit = limit.min(more),
+            }
+        }
+        (limit > 0 && !definitions.is_empty()).then_some(Opening { definitions, skipped_tenants, limit })
     }
+}
 
-    /// Tries to acquire a slot for a claimed run.
-    pub(crate) fn slot(&self) -> Option<OwnedSemaphorePermit> {
-        self.for_all.clone().try_acquire_owned().ok()
+/// One slot, which is free again when this is dropped.
+#[derive(Debug)]
+pub(crate) struct Slot {
+    slots: Arc<Slots>,
+    holder: Option<Holder>,
+}
+
+impl Slot {
+    /// Gives an unassigned slot to a run.
+    pub(crate) fn assign(mut self, holder: Holder) -> SlotRequest {
+        self.slots.state.lock().count(&holder, 1);
+        self.holder = Some(holder);
+        SlotRequest::Granted(Some(self))
     }
+}
 
-    /// Waits for a slot for a claimed run.
-    pub(crate) async fn next_slot(&self) -> Option<OwnedSemaphorePermit> {
-        // The semaphore is never closed.
-        self.for_all.clone().acquire_owned().await.ok()
+impl Drop for Slot {
+    fn drop(&mut self) {
+        let mut state = self.slots.state.lock();
+        state.free += 1;
+        self.holder.iter().for_each(|holder| state.count(holder, -1));
+        let mut granted = Vec::new();
+        while let Some(next) = state.waiting.iter().position(|(holder, _)| state.admits(holder))
+            && let Some((holder, sender)) = state.waiting.remove(next)
+        {
+            if !sender.is_closed() {
+                granted.push((sender, self.slots.grant(&mut state, Some(holder))));
+            }
+        }
+        // A slot whose run has stopped waiting is dropped here, which needs the lock.
+        drop(state);
+        granted.into_iter().for_each(|(sender, slot)| drop(sender.send(slot)));
+        self.slots.freed.notify_one();
+    }
+}
+
+/// A slot, or a place in the queue for one. Awaiting it gives `None` only if the worker is gone.
+#[derive(Debug)]
+pub(crate) enum SlotRequest {
+    Granted(Option<Slot>),
+    Queued(oneshot::Receiver<Slot>),
+}
+
+impl Future for SlotRequest {
+    type Output = Option<Slot>;
+
+    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Slot>> {
+        match self.get_mut() {
+            SlotRequest::Granted(slot) => Poll::Ready(slot.take()),
+            SlotRequest::Queued(receiver) => Pin::new(receiver).poll(context).map(Result::ok),
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Slots;
+    use super::*;
+    use saga_model::definition::Fingerprint;
 
-    #[test]
-    fn slots_are_reserved_after_the_first_start() {
-        let slots = Slots::new(16);
-        assert_eq!(slots.available_for_claims(), 16);
-        drop(slots.acquire_for_start());
-        let claimed: Vec<_> = (0..16).filter_map(|_| slots.slot()).collect();
-        assert_eq!((claimed.len(), slots.available_for_claims()), (14, 0));
-        let started: Vec<_> = (0..16).filter_map(|_| slots.acquire_for_start()).collect();
-        assert_eq!(started.len(), 2);
+    /// Takes slots for claimed runs until they are refused.
+    fn claim_all(slots: &Arc<Slots>, saga: &str, tenant: &str) -> Vec<Slot> {
+        let next = || match slots.acquire(Holder::claimed(saga, tenant)) {
+            SlotRequest::Granted(slot) => slot,
+            SlotRequest::Queued(_) => None,
+        };
+        std::iter::from_fn(next).collect()
+    }
+
+    fn start_all(slots: &Arc<Slots>, saga: &str, tenant: &str) -> Vec<Slot> {
+        std::iter::from_fn(|| slots.acquire_for_start(saga, tenant)).collect()
+    }
+
+    fn row(saga: &str) -> DefinitionRow {
+        DefinitionRow { saga: saga.to_owned(), version: 1, fingerprint: Fingerprint(0) }
     }
 
     #[test]
-    fn slow_starts_leave_the_other_slots_to_claims() {
-        let slots = Slots::new(16);
-        let started: Vec<_> = (0..14).filter_map(|_| slots.acquire_for_start()).collect();
-        assert_eq!((started.len(), slots.available_for_claims()), (14, 2));
+    fn each_hanging_saga_leaves_slots_for_the_next() {
+        let slots = Slots::new(128, 4);
+        let held = ["a", "b", "c", "d"].map(|saga| claim_all(&slots, saga, ""));
+        assert_eq!(held.each_ref().map(Vec::len), [112, 12, 3, 1]);
     }
 
     #[test]
-    fn full_worker_reserves_slots_as_they_become_free() {
-        let slots = Slots::new(8);
-        let mut claimed: Vec<_> = (0..8).filter_map(|_| slots.slot()).collect();
-        assert!(slots.acquire_for_start().is_none());
-        claimed.pop();
-        drop(slots.acquire_for_start());
-        assert_eq!(slots.available_for_claims(), 0);
+    fn tenants_of_one_saga_leave_half_of_the_reserve_to_other_sagas() {
+        let slots = Slots::new(128, 2);
+        let held = ["a", "b", "c", "d"].map(|tenant| claim_all(&slots, "mail", tenant));
+        assert_eq!(held.each_ref().map(Vec::len), [112, 6, 2, 0]);
+        assert_eq!(claim_all(&slots, "checkout", "a").len(), 6);
+    }
+
+    #[test]
+    fn backlog_leaves_slots_to_local_starts_of_its_own_saga() {
+        let slots = Slots::new(128, 2);
+        let claimed = claim_all(&slots, "mail", "");
+        assert_eq!((claimed.len(), start_all(&slots, "mail", "").len()), (112, 12));
+    }
+
+    #[test]
+    fn local_starts_take_every_slot_only_if_nothing_else_could_need_one() {
+        let most = |sagas, tenant| start_all(&Slots::new(128, sagas), "mail", tenant).len();
+        assert_eq!([most(1, ""), most(1, "a"), most(2, "")], [128, 112, 112]);
+    }
+
+    #[test]
+    fn small_worker_has_no_reserve() {
+        assert_eq!(claim_all(&Slots::new(7, 2), "mail", "").len(), 7);
+    }
+
+    #[tokio::test]
+    async fn waiting_run_gets_the_next_slot_that_it_may_take() {
+        let slots = Slots::new(16, 2);
+        let (mut mail, other) = (claim_all(&slots, "mail", ""), slots.acquire_for_start("checkout", ""));
+        let waiting = slots.acquire(Holder::claimed("mail", ""));
+        assert_eq!(slots.opening_for_tenants(vec![row("mail")]), None);
+        drop(other);
+        assert_eq!(slots.state.lock().free, 2, "the reserve is not for this saga");
+        mail.pop();
+        assert!(slots.is_full() && waiting.await.is_some());
+    }
+
+    #[test]
+    fn claims_for_the_reserve_leave_out_what_fills_the_worker() {
+        let (slots, rows) = (Slots::new(128, 2), || vec![row("checkout"), row("mail")]);
+        let _held = Vec::from_iter((0..112).map(|_| slots.acquire(Holder::claimed("mail", "a"))));
+        let opening = |saga, skipped: &[&str], limit| {
+            let skipped_tenants = skipped.iter().map(|tenant| (*tenant).to_owned()).collect();
+            Some(Opening { definitions: vec![row(saga)], skipped_tenants, limit })
+        };
+        assert_eq!(slots.opening_for_sagas(rows()), opening("checkout", &[], 12));
+        assert_eq!(slots.opening_for_tenants(rows()), opening("mail", &["a"], 6));
     }
 
     #[test]
     fn claims_are_small_for_a_while_after_a_start() {
-        let slots = Slots::new(256);
+        let slots = Slots::new(256, 1);
         assert_eq!(slots.claim_size(200), 200);
-        drop(slots.acquire_for_start());
+        drop(slots.acquire_for_start("mail", ""));
         let sizes: Vec<usize> = (0..17).map(|_| slots.claim_size(200)).collect();
         assert_eq!(sizes, [&[32; 16][..], &[200]].concat());
-    }
-
-    #[test]
-    fn single_slot_is_not_reserved() {
-        let slots = Slots::new(1);
-        drop(slots.acquire_for_start());
-        assert_eq!(slots.available_for_claims(), 1);
     }
 }

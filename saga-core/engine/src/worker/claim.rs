@@ -4,10 +4,11 @@ use super::resume::{ClaimedRun, resume_claimed};
 use super::{Worker, with_lease_timeout};
 use crate::runtime::paused_time::ClockMonitor;
 use crate::runtime::polling::WakeupPacer;
+use crate::runtime::slots::{Opening, Slots};
 use crate::runtime::vitals::Request;
 use crate::storage::writer::Claimant;
 use saga_model::contract::duration::LONGEST;
-use saga_store::{Claim, Claimed, limits};
+use saga_store::{Claim, Claimed, DefinitionRow, TenantLimits, limits};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,54 +29,128 @@ const MAX_PAUSE: Duration = Duration::from_millis(20);
 /// the backlog without bound.
 const MAX_DELAY: Duration = Duration::from_secs(10);
 
+/// When only reserved slots are free, the worker waits this long for another one before it claims runs for them.
+const RESERVE_DELAY: Duration = Duration::from_millis(20);
+
 /// Claims due runs until a stop is requested.
 pub(crate) async fn claim_loop(worker: Worker) {
     let shared = &worker.shared;
-    // The tenant that was served last.
-    let mut after = String::new();
     let mut clocks = ClockMonitor::new();
-    let mut is_behind = false;
+    let mut claims = Claims { worker: &worker, after: String::new(), is_behind: false };
     let (mut wakeups, mut was_woken) = (WakeupPacer::default(), false);
     // This loop owns the claimant, so direct claims end with it.
     let claimant: Arc<dyn Claimant> = Arc::new(worker.clone());
     shared.writer.offer_to(&claimant);
-    loop {
+    while !shared.is_stopping() {
         if !shared.random.is_simulated() {
             clocks.catch_up(&*shared.store, &shared.paused_time, shared.settings.poll).await;
         }
-        // Wait for free slots without acquiring them. Otherwise a run that is started on this worker meanwhile would
-        // find no slot, and would have to wait for a claim.
-        let free = loop {
-            shared.vitals.beat(TASK);
-            match if shared.can_renew() { shared.slots.available_for_claims() } else { 0 } {
-                0 => tokio::select! {
-                    biased;
-                    () = shared.stop_requested() => return,
-                    () = shared.leases.freed.notified() => {}
-                    // A failed start frees its slot without a notification.
-                    () = tokio::time::sleep(shared.settings.poll) => {}
-                },
-                free => break free.min(MAX_CLAIM),
-            }
-            // Without further claims, nothing would show that the store has recovered.
-            shared.vitals.forget_error(Request::Claim);
+        shared.vitals.beat(TASK);
+        // Subscribe before the claim, so that a change during it is not missed.
+        let changed = shared.store.changed();
+        // Claims do not acquire their slots in advance. A run that is started on this worker meanwhile would find none.
+        let open = shared.slots.open();
+        let taken = match (shared.can_renew(), open) {
+            (false, _) => None,
+            (true, 0) => claims.fill_reserve().await,
+            (true, open) => Some(claims.fill_open(open).await),
         };
-        let limit = if is_behind { free } else { shared.slots.claim_size(free) };
+        match taken {
+            // Without further claims, nothing would show that the store has recovered.
+            None => shared.vitals.forget_error(Request::Claim),
+            Some(taken) if std::mem::take(&mut was_woken) || taken != Taken::None => {
+                wakeups.record(taken != Taken::None)
+            }
+            Some(_) => {}
+        }
+        if taken == Some(Taken::All) {
+            if open > 0 && shared.slots.is_full() {
+                // After a timeout, the reserve is next.
+                let _ = tokio::time::timeout(RESERVE_DELAY, shared.slots.wait_for_open()).await;
+            }
+            continue;
+        }
+        // Jitter keeps the workers of one store from polling in lockstep.
+        let poll = match shared.random.is_simulated() {
+            true => LONGEST,
+            false => {
+                let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.random.jitter());
+                shared.paused_time.adjust(poll, shared.clock.now())
+            }
+        };
+        tokio::select! {
+            biased;
+            () = shared.paused_time.sleep(poll) => {}
+            () = shared.slots.freed.notified(), if open == 0 || taken.is_none() => {}
+            () = shared.due.notified(), if taken.is_some() => {}
+            () = shared.paused_time.due_changed(), if taken.is_some() && !shared.random.is_simulated() => {}
+            () = wakeups.pace(changed), if taken.is_some() => was_woken = true,
+            () = shared.stop_requested() => {}
+        }
+    }
+}
+
+/// How many of the requested runs a claim got.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Taken {
+    None,
+    Some,
+    All,
+}
+
+struct Claims<'a> {
+    worker: &'a Worker,
+    /// The tenant that was served last.
+    after: String,
+    /// Whether the last claim had a run that was later than [`MAX_DELAY`].
+    is_behind: bool,
+}
+
+impl Claims<'_> {
+    fn definitions(&self) -> Vec<DefinitionRow> {
+        let shared = &self.worker.shared;
+        shared.registry.rows().into_iter().filter(|row| !shared.paused.has(row)).collect()
+    }
+
+    /// Claims any runs for the `open` slots.
+    async fn fill_open(&mut self, open: usize) -> Taken {
+        let (shared, free, started) = (&self.worker.shared, open.min(MAX_CLAIM), Instant::now());
+        let limit = if self.is_behind { free } else { shared.slots.claim_size(free) };
+        let taken = self.claim(self.definitions(), limit, shared.settings.tenants.clone()).await;
+        if taken == Taken::All && limit < free {
+            tokio::time::sleep((started.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE)).await;
+        }
+        taken
+    }
+
+    /// Claims runs of the sagas and tenants that may use the reserve. Returns `None` if there are none.
+    async fn fill_reserve(&mut self) -> Option<Taken> {
+        let (shared, mut taken) = (&self.worker.shared, None);
+        for opening in [Slots::opening_for_sagas, Slots::opening_for_tenants] {
+            if let Some(Opening { definitions, skipped_tenants, limit }) = opening(&shared.slots, self.definitions()) {
+                let limits =
+                    skipped_tenants.iter().fold(shared.settings.tenants.clone(), |limits, name| limits.skip(name));
+                taken = taken.max(Some(self.claim(definitions, limit.min(MAX_CLAIM), limits).await));
+            }
+        }
+        taken
+    }
+
+    async fn claim(&mut self, definitions: Vec<DefinitionRow>, limit: usize, limits: TenantLimits) -> Taken {
+        let (worker, shared) = (self.worker, &self.worker.shared);
         // Taken before the check, so that a stop either is seen here or waits for the claim.
         let pending = shared.leases.expect_claim();
         if shared.is_stopping() {
-            return;
+            return Taken::None;
         }
-        // Subscribe before the claim, so that a change during it is not missed.
-        let changed = shared.store.changed();
         let requested_at = Instant::now();
         let claim = Claim {
             worker: shared.worker.clone(),
             lease: shared.settings.lease,
             limit: u32::try_from(limit).unwrap_or(1),
-            definitions: shared.registry.rows().into_iter().filter(|row| !shared.paused.has(row)).collect(),
-            after: after.clone(),
-            limits: shared.settings.tenants.clone(),
+            definitions,
+            after: self.after.clone(),
+            limits,
         };
         let claimed = with_lease_timeout(shared, shared.store.claim(claim)).await;
         shared.vitals.observe(Request::Claim, &claimed);
@@ -83,38 +158,14 @@ pub(crate) async fn claim_loop(worker: Worker) {
             warn!(%error, "could not claim runs; the worker tries again");
             Vec::new()
         });
-        if std::mem::take(&mut was_woken) || !claimed.is_empty() {
-            wakeups.record(!claimed.is_empty());
-        }
-        let full = claimed.len() == limit;
-        is_behind = claimed.iter().any(|claimed| claimed.due.plus(MAX_DELAY) < claimed.at);
-        after = last_served(&claimed).unwrap_or(after);
-        let claimed_runs: Vec<ClaimedRun> =
-            claimed.into_iter().map(|claimed| ClaimedRun::of(&worker, claimed, requested_at, None)).collect();
+        self.is_behind = claimed.iter().any(|claimed| claimed.due.plus(MAX_DELAY) < claimed.at);
+        let Some(last) = last_served(&claimed) else { return Taken::None };
+        self.after = last;
+        let taken = if claimed.len() == limit { Taken::All } else { Taken::Some };
+        let claimed_runs = claimed.into_iter().map(|claimed| ClaimedRun::of(worker, claimed, requested_at, None));
+        tokio::spawn(resume_claimed(worker.clone(), claimed_runs.collect()));
         drop(pending);
-        if !claimed_runs.is_empty() {
-            tokio::spawn(resume_claimed(worker.clone(), claimed_runs));
-        }
-        if !full {
-            // Jitter keeps the workers of one store from polling in lockstep.
-            let poll = match shared.random.is_simulated() {
-                true => LONGEST,
-                false => {
-                    let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.random.jitter());
-                    shared.paused_time.adjust(poll, shared.clock.now())
-                }
-            };
-            tokio::select! {
-                biased;
-                () = shared.paused_time.sleep(poll) => {}
-                () = shared.due.notified() => {}
-                () = shared.paused_time.due_changed(), if !shared.random.is_simulated() => {}
-                () = wakeups.pace(changed) => was_woken = true,
-                () = shared.stop_requested() => return,
-            }
-        } else if limit < free {
-            tokio::time::sleep((requested_at.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE)).await;
-        }
+        taken
     }
 }
 

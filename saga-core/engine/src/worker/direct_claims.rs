@@ -5,10 +5,10 @@
 
 use super::Worker;
 use super::resume::{ClaimedRun, load_and_drive};
+use crate::runtime::slots::Slot;
 use crate::storage::writer::{ClaimRequest, Claimant};
 use saga_model::run::RunId;
 use saga_store::{Delivery, DirectClaim, LeaseAction, RelatedWrite, Write};
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 impl Claimant for Worker {
@@ -24,7 +24,7 @@ impl Claimant for Worker {
             return None;
         }
         let inherited = usize::from(self.inherits_slot(write));
-        let slots: Vec<_> = std::iter::from_fn(|| shared.slots.slot()).take(runs.len() - inherited).collect();
+        let slots: Vec<_> = std::iter::from_fn(|| shared.slots.try_unassigned()).take(runs.len() - inherited).collect();
         let capacity = slots.len() + inherited;
         if capacity == 0 {
             runs.retain(|run| shared.leases.has(*run));
@@ -65,11 +65,10 @@ impl Worker {
             Write::Post(post) => post.run,
             _ => return false,
         };
-        let slots = &self.shared.slots;
-        !slots.is_full() && self.shared.leases.has_slot(releasing, |slot| slots.is_for_claims(slot))
+        !self.shared.slots.is_full() && self.shared.leases.has_slot(releasing)
     }
 
-    fn receive(&self, deliveries: Vec<Delivery>, mut slots: Vec<OwnedSemaphorePermit>, requested_at: Instant) {
+    fn receive(&self, deliveries: Vec<Delivery>, mut slots: Vec<Slot>, requested_at: Instant) {
         let leases = &self.shared.leases;
         for Delivery { run, claimed, journal, items } in deliveries {
             let claimed = claimed.map(|claimed| ClaimedRun::of(self, claimed, requested_at, slots.pop()));
@@ -77,10 +76,6 @@ impl Worker {
             if let Some(claimed) = claimed {
                 tokio::spawn(load_and_drive(self.clone(), claimed.with_prefix(journal)));
             }
-        }
-        if !slots.is_empty() {
-            drop(slots);
-            leases.freed.notify_one();
         }
     }
 }

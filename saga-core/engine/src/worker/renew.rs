@@ -48,7 +48,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
         match renewed {
             Ok(leases) => {
                 if !shared.renews.swap(true, Ordering::AcqRel) {
-                    shared.leases.freed.notify_one();
+                    shared.slots.freed.notify_one();
                 }
                 shared.leases.renewed(&leases, requested_at, shared.settings.lease);
                 // A run that was just claimed has no driver yet, so release only leases that two renewals find unheld.

@@ -3,6 +3,7 @@
 use super::{Worker, drive_run};
 use crate::driver::RunDriver;
 use crate::runtime::leases::{HeldLease, LeaseGuard};
+use crate::runtime::slots::{Holder, Slot, SlotRequest};
 use crate::storage::codec::LoadError;
 use crate::telemetry::metrics::count_store_error;
 use saga_model::decide::CRASH_LIMIT;
@@ -12,7 +13,6 @@ use saga_store::{Claimed, RunRow, StoredEntry, WorkerId};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 /// How long a claimed run waits for its previous driver to park, before it reads its journal instead.
@@ -25,7 +25,7 @@ pub(super) struct ClaimedRun {
     /// The worker that has lost the run, and the end of its lease.
     previous_lease: Option<(WorkerId, Timestamp)>,
     guard: LeaseGuard,
-    slot: Option<OwnedSemaphorePermit>,
+    slot: SlotRequest,
     /// The parked driver, if it is still cached.
     cached: Option<Box<RunDriver>>,
     /// Completes when the run's previous driver has parked, if that driver was still active at the claim.
@@ -40,7 +40,7 @@ impl ClaimedRun {
         Worker { shared, parked }: &Worker,
         claimed: Claimed,
         requested_at: Instant,
-        slot: Option<OwnedSemaphorePermit>,
+        slot: Option<Slot>,
     ) -> ClaimedRun {
         shared.claims.record(&claimed);
         shared.clock.observe(claimed.at);
@@ -52,7 +52,11 @@ impl ClaimedRun {
         let lease = shared.leases.add(row.run, row.fence, row.inbox_last, requested_at, shared.settings.lease);
         lease.confirm();
         let guard = shared.leases.guard(row.run, &lease);
-        let slot = slot.or_else(|| shared.slots.slot());
+        let holder = Holder::claimed(&row.definition.saga, &row.tenant);
+        let slot = match slot {
+            Some(slot) => slot.assign(holder),
+            None => shared.slots.acquire(holder),
+        };
         let cached = parked.take(row.run).filter(|cached| cached.is_prefix_of(&row));
         ClaimedRun { row, lease, previous_lease, guard, slot, cached, parking, prefix: Vec::new() }
     }
@@ -129,12 +133,8 @@ async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Bo
     {
         cached = parked.take(row.run).filter(|cached| cached.is_prefix_of(&row));
     }
-    let slot = match slot {
-        Some(slot) => Some(slot),
-        // Other runs took the free slots first. Keep the lease and wait for the next one.
-        None => shared.slots.next_slot().await,
-    };
-    slot.into_iter().for_each(|slot| lease.hold_slot(slot));
+    // If other runs took the free slots first, keep the lease and wait for the next one.
+    slot.await.into_iter().for_each(|slot| lease.hold_slot(slot));
     let loaded = match (shared.registry.get(&row.definition), cached) {
         (None, _) => {
             let cause = format!("this worker has not registered {} v{}", row.definition.saga, row.definition.version);
