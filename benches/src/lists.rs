@@ -1,5 +1,6 @@
 //! The latency of operators' queries on a store with many runs. Each should take less than a second.
 
+use crate::harness::copies::create;
 use crate::harness::database::{Database, StoreKind};
 use crate::harness::report::{Spread, table};
 use crate::{Options, Result};
@@ -10,7 +11,7 @@ use saga_core::definition::Fingerprint;
 use saga_core::journal::Reason;
 use saga_core::operator::open_states;
 use saga_core::store::{
-    DefinitionRow, Due, LeaseAction, NewEntry, NewRun, OperatorStore, Page, ReviewFilter, RunFilter, Write,
+    DefinitionRow, Due, LeaseAction, NewEntry, NewRun, OperatorStore, Page, ReviewFilter, RunFilter,
 };
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
@@ -89,15 +90,6 @@ async fn measure_store(name: &str, store: &dyn OperatorStore, options: &Options)
 pub(crate) async fn fill(store: &dyn OperatorStore, runs: u32, is_open: impl Fn(u32) -> bool) -> Result<()> {
     let body = format!(r#"{{"started":"{}"}}"#, "x".repeat(PAYLOAD)).into_bytes();
     create(store, runs, |number| new_run(number, is_open(number), &body)).await
-}
-
-/// Creates `runs` runs, 500 per commit.
-pub(crate) async fn create(store: &dyn OperatorStore, runs: u32, new: impl Fn(u32) -> NewRun) -> Result<()> {
-    for first in (0..runs).step_by(500) {
-        let writes = (first..(first + 500).min(runs)).map(|number| Write::Create(new(number))).collect();
-        store.commit(writes).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
-    }
-    Ok(())
 }
 
 fn new_run(number: u32, is_open: bool, body: &[u8]) -> NewRun {

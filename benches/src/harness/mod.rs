@@ -2,10 +2,12 @@
 
 pub(crate) mod closed_loop;
 pub(crate) mod comparison;
+pub(crate) mod copies;
 mod cpu;
 pub(crate) mod database;
 mod disk;
 pub(crate) mod driver;
+pub(crate) mod memory;
 pub(crate) mod report;
 pub(crate) mod selection;
 pub(crate) mod sqlite_counts;

@@ -1,9 +1,9 @@
 //! Memory growth while a large blob passes from one step to the next, through the store's blob table.
 
 use super::Figures;
-use super::memory::resident;
 use crate::Result;
 use crate::harness::database::Database;
+use crate::harness::memory::resident;
 use crate::harness::report::{Spread, Threshold};
 use saga_core::blobs::{Blob, BlobError, Blobs};
 use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, saga, step};

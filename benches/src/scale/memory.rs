@@ -5,6 +5,7 @@
 
 use super::Figures;
 use crate::harness::database::{self, Database};
+use crate::harness::memory::resident;
 use crate::harness::report::{Spread, Threshold};
 use crate::workload::sagas;
 use crate::{Options, Result};
@@ -43,12 +44,4 @@ pub(crate) async fn print(options: &Options) -> Result<bool> {
     let per_active_run = (resident()? - before) / f64::from(RUNS);
     println!("{per_waiting_run} {per_active_run}");
     Ok(true)
-}
-
-/// Returns the resident memory of this process in bytes. Linux only.
-pub(super) fn resident() -> Result<f64> {
-    let status = std::fs::read_to_string("/proc/self/status")?;
-    let line =
-        status.lines().find_map(|line| line.strip_prefix("VmRSS:")).ok_or("this system does not report VmRSS")?;
-    Ok(line.trim().trim_end_matches(" kB").parse::<f64>()? * 1_024.0)
 }

@@ -1,9 +1,9 @@
 //! An endless saga over 100,000 turns: the time and memory of its late turns, relative to its early ones.
 
 use super::Figures;
-use super::memory::resident;
 use crate::Result;
 use crate::harness::database::Database;
+use crate::harness::memory::resident;
 use crate::harness::report::{Spread, Threshold};
 use saga_core::{Engine, PlainFailure, Saga, StepCx, continue_as_new, saga, step};
 use std::time::Instant;

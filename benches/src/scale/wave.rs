@@ -4,13 +4,13 @@
 
 use super::Figures;
 use crate::harness::closed_loop;
+use crate::harness::copies::Template;
 use crate::harness::database::Database;
 use crate::harness::report::{Spread, Threshold};
 use crate::workload::sagas;
-use crate::{Options, Result, lists};
-use saga_core::decide::RunSummary;
-use saga_core::store::{Due, LeaseAction, NewEntry, NewRun, OperatorStore, RunRow, StoredEntry};
-use saga_core::{Engine, RunId};
+use crate::{Options, Result};
+use saga_core::Engine;
+use saga_core::store::{Due, OperatorStore};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -22,7 +22,7 @@ const WAKE_ONE_IN: u32 = 100;
 pub(super) async fn measure(options: &Options, database: &Database) -> Result<Figures> {
     let store = database.open().await?;
     let engine = sagas::engine(store.clone(), CONCURRENCY).await?;
-    let sleeper = Sleeper::record(&engine, &*store).await?;
+    let sleeper = record_sleeper(&engine, &*store).await?;
     let wakes = (options.runs / WAKE_ONE_IN).max(1);
     sleeper.copy(&*store, options.runs.saturating_sub(wakes), Due::After(Duration::from_secs(86_400))).await?;
     let (mut latencies, mut rates) = (Vec::new(), Vec::new());
@@ -46,63 +46,16 @@ pub(super) async fn measure(options: &Options, database: &Database) -> Result<Fi
     ])
 }
 
-/// The stored form of a sleeping run, as a template for copies.
-struct Sleeper {
-    row: RunRow,
-    journal: Vec<NewEntry>,
-}
-
-impl Sleeper {
-    /// Starts a run and records its stored form while it sleeps. Then waits for the run to finish, which shows that its
-    /// copies can finish too.
-    async fn record(engine: &Engine, store: &dyn OperatorStore) -> Result<Sleeper> {
-        let run = engine.start(sagas::sleeps()).await?;
-        let row = loop {
-            let row = store.run(run.id()).await?.ok_or("the run is gone")?;
-            if row.worker.is_none() {
-                break row;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        };
-        let stored = store.journal(row.run, 0, u32::try_from(row.length)?).await?;
-        let entry = |entry: StoredEntry| NewEntry {
-            // `kind` must be `'static`. This leaks a few strings, once per process.
-            kind: entry.kind.leak(),
-            call: entry.call,
-            step: entry.step,
-            body: entry.body,
-        };
-        let _ = run.outcome().await?;
-        Ok(Sleeper { row, journal: stored.into_iter().map(entry).collect() })
+/// Starts a run and records its stored form while it sleeps. Then waits for the run to finish, which shows that its
+/// copies can finish too.
+async fn record_sleeper(engine: &Engine, store: &dyn OperatorStore) -> Result<Template> {
+    let run = engine.start(sagas::sleeps()).await?;
+    while store.run(run.id()).await?.ok_or("the run is gone")?.worker.is_some() {
+        tokio::time::sleep(Duration::from_millis(10)).await;
     }
-
-    async fn copy(&self, store: &dyn OperatorStore, runs: u32, due: Due) -> Result<()> {
-        lists::create(store, runs, |_| self.new_run(due)).await
-    }
-
-    fn new_run(&self, due: Due) -> NewRun {
-        let (row, run) = (self.row.clone(), RunId::fresh());
-        NewRun {
-            run,
-            tenant: row.tenant,
-            key: run.to_string(),
-            definition: row.definition,
-            owner: row.owner,
-            input_digest: String::new(),
-            input_size: 0,
-            entries: self.journal.clone(),
-            head: RunSummary {
-                state: row.state,
-                step: row.step,
-                why: row.why,
-                error: row.error,
-                past_pivot: row.past_pivot,
-                until: None,
-            },
-            claim: None,
-            then: LeaseAction::Release(due),
-        }
-    }
+    let template = Template::record(store, run.id()).await?;
+    let _ = run.outcome().await?;
+    Ok(template)
 }
 
 /// The performance of new sagas during one period.
