@@ -4,11 +4,9 @@
 //! client, including their polling and lease renewals. Concurrent sagas share commits, so their counts are fractions
 //! that depend on timing.
 
-mod postgres;
-mod proxy;
-
 use super::shapes::{self, Case};
 use crate::harness::closed_loop::Amount;
+use crate::harness::counted_postgres::Server;
 use crate::harness::database::{Database, StoreKind};
 use crate::harness::report::{Report, table};
 use crate::harness::sqlite_counts::{Counting, SqliteCounts};
@@ -66,7 +64,7 @@ async fn count_sqlite(options: &Options, case: Case) -> Result<Figure> {
 }
 
 async fn count_postgres(options: &Options, case: Case) -> Result<Figure> {
-    let server = postgres::Server::start().await?;
+    let server = Server::start().await?;
     let deployment = Deployment::start_counted(&server.url(), case.shape, case.at_once).await?;
     let [commits, statements, nested, round_trips] =
         per_saga(options, deployment, async |_: &mut Deployment| server.totals().await).await?;

@@ -1,8 +1,8 @@
 //! A PostgreSQL server whose work is counted. It needs version 15 or newer, with the standard extensions.
 
+use super::database::SETTINGS;
 use super::proxy::Proxy;
 use crate::Result;
-use crate::harness::database::SETTINGS;
 use saga_cluster::Cluster;
 use tokio_postgres::{Client, NoTls};
 
@@ -15,7 +15,7 @@ const COMMITS: &str = "
 
 const NESTED_STATEMENTS: &str = "SELECT coalesce(sum(calls), 0)::int8 FROM pg_stat_statements WHERE NOT toplevel";
 
-pub(super) struct Server {
+pub(crate) struct Server {
     proxy: Proxy,
     /// A direct connection, which the proxy does not count.
     observer: Client,
@@ -25,7 +25,7 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) async fn start() -> Result<Server> {
+    pub(crate) async fn start() -> Result<Server> {
         let needs = "counting needs PostgreSQL 15 or newer, with pg_stat_statements and pg_walinspect";
         let cluster =
             Cluster::with(&[&SETTINGS[..], &TRACKING].concat()).map_err(|error| format!("{needs}: {error}"))?;
@@ -38,12 +38,12 @@ impl Server {
     }
 
     /// Returns the URL for the connections to count.
-    pub(super) fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("postgres://postgres@127.0.0.1:{}/postgres?sslmode=disable", self.proxy.port())
     }
 
     /// Returns the commits, statements, nested statements and round trips so far.
-    pub(super) async fn totals(&self) -> Result<[u64; 4]> {
+    pub(crate) async fn totals(&self) -> Result<[u64; 4]> {
         let (statements, round_trips) = self.proxy.totals();
         let commits: i64 = self.observer.query_one(COMMITS, &[&self.log_start]).await?.try_get(0)?;
         let nested: i64 = self.observer.query_one(NESTED_STATEMENTS, &[]).await?.try_get(0)?;
