@@ -14,6 +14,7 @@ cluster the cost of a synchronous standby, and two shards compared with one
 profile a fixed number of sagas of one shape on one store, for use with a profiler
     --rounds N     number of rounds per measurement (default 5)
     --seconds S    duration of each measurement, from 0.1 to 600 (default 1.5 for speed, otherwise 3)
+                   peers: default 10, after a warm-up of half as long
     --runs N       lists, scale, profile: number of runs (default 100000)
     --at-once N    profile: number of concurrent sagas (default 16)
     --items N      profile: number of items in each run of steps, children, loop or replay (default 1000)
@@ -39,6 +40,8 @@ measure it, and cluster measures only postgres.";
 pub(crate) struct Options {
     pub(crate) rounds: usize,
     pub(crate) length: Duration,
+    /// The value of `--seconds`, for the measurements that have their own default.
+    pub(crate) seconds: Option<Duration>,
     pub(crate) runs: u32,
     pub(crate) at_once: usize,
     pub(crate) items: u32,
@@ -59,6 +62,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Option<(String, Options)>, lex
     let mut options = Options {
         rounds: 5,
         length: Duration::ZERO,
+        seconds: None,
         runs: 100_000,
         at_once: 16,
         items: 1_000,
@@ -91,11 +95,13 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Option<(String, Options)>, lex
         }
     }
     let benchmark = benchmark.ok_or("a benchmark name is required")?;
+    let is_given = seconds.is_some();
     // `speed` has many more measurements than the others.
     let seconds = seconds.unwrap_or(if benchmark == "speed" { 1.5 } else { 3.0 });
     if !(0.1..=600.0).contains(&seconds) {
         return Err(format!("--seconds: expected a number from 0.1 to 600, found {seconds}").into());
     }
     options.length = Duration::from_secs_f64(seconds);
+    options.seconds = is_given.then_some(options.length);
     Ok(Some((benchmark, options)))
 }

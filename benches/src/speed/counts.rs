@@ -77,7 +77,7 @@ async fn per_saga<const N: usize>(
     mut deployment: Deployment,
     totals: impl AsyncFn(&mut Deployment) -> Result<[u64; N]>,
 ) -> Result<[f64; N]> {
-    deployment.warm_up(options.length).await?;
+    deployment.warm_up(options.length / 5).await?;
     let before = totals(&mut deployment).await?;
     let sagas = deployment.run(Amount::lasting(options.length)).await?.latencies.len();
     let after = totals(&mut deployment).await?;

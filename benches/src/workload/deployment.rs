@@ -38,7 +38,7 @@ impl Deployment {
         self.load(self.at_once, amount).await
     }
 
-    /// Opens the connections and prepares the statements for a measurement of this length.
+    /// Opens the connections and prepares the statements, by running sagas for this long.
     pub(crate) async fn warm_up(&mut self, length: Duration) -> Result<()> {
         let (at_once, amount) = warm_up_load(self.at_once, length);
         self.load(at_once, amount).await.map(drop)
@@ -66,10 +66,10 @@ impl Deployment {
     }
 }
 
-/// Returns the concurrency and the amount of the warm-up for a measurement. The concurrency is capped, because 2,000
+/// Returns the concurrency and the amount of a warm-up of this length. The concurrency is capped, because 2,000
 /// sagas would take a slow engine as long as the measurement itself.
 pub(crate) fn warm_up_load(at_once: usize, length: Duration) -> (usize, Amount) {
-    (at_once.min(32), Amount::lasting(length / 5))
+    (at_once.min(32), Amount::lasting(length))
 }
 
 /// Measures a shape on a new worker, after a warm-up.
@@ -77,10 +77,11 @@ pub(crate) async fn measure(
     database: &Database,
     shape: Shape,
     at_once: usize,
+    warm_up: Duration,
     length: Duration,
 ) -> Result<Measurement> {
     let mut deployment = Deployment::start(database, shape, at_once).await?;
-    deployment.warm_up(length).await?;
+    deployment.warm_up(warm_up).await?;
     let measured = Measurement::of(deployment.run(Amount::lasting(length))).await;
     deployment.stop().await;
     measured

@@ -23,6 +23,10 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+/// The default length of a measurement. The warm-up takes half as long. Engines with a JIT compiler or with adaptive
+/// polling need that long to reach their steady rate.
+const LENGTH: Duration = Duration::from_secs(10);
+
 pub(super) type Case = (Peer, shapes::Case);
 
 /// A peer, or `None` for this library.
@@ -99,7 +103,7 @@ pub(super) async fn measure(options: &Options, cases: &[Case]) -> Result<Report>
         let plan: Vec<_> = plan.iter().collect();
         for round in 0..options.rounds {
             for (&contender, cases) in in_order_of(round, &plan) {
-                results.add_round(contender, order(round, cases), options.length).await?;
+                results.add_round(contender, order(round, cases), options.seconds.unwrap_or(LENGTH)).await?;
             }
         }
     }
@@ -167,11 +171,12 @@ impl Session {
 
     async fn measure(&mut self, case: shapes::Case, length: Duration) -> Result<Measurement> {
         let shapes::Case { shape, at_once, .. } = case;
+        let warm_up = length / 2;
         match self {
-            Session::Ours(database) => deployment::measure(database, shape, at_once, length).await,
+            Session::Ours(database) => deployment::measure(database, shape, at_once, warm_up, length).await,
             Session::Peer(peer) => {
                 peer.prepare(shape, at_once).await?;
-                let (tasks, amount) = deployment::warm_up_load(at_once, length);
+                let (tasks, amount) = deployment::warm_up_load(at_once, warm_up);
                 peer.run(shape, tasks, amount).await?;
                 Measurement::of(peer.run(shape, at_once, Amount::lasting(length))).await
             }
