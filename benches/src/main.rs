@@ -1,4 +1,4 @@
-//! The benchmarks behind `cargo xtask bench speed`, `scale`, `cluster`, `lists` and `profile`.
+//! The benchmarks behind `cargo xtask bench speed`, `scale`, `load`, `cluster`, `lists` and `profile`.
 //!
 //! Compare ratios within one run. Absolute times mostly show how busy the machine was.
 
@@ -7,6 +7,7 @@
 mod cluster;
 mod harness;
 mod lists;
+mod load;
 mod options;
 mod profile;
 mod scale;
@@ -37,6 +38,7 @@ async fn main() -> ExitCode {
         "speed" => speed::measure(&options).await,
         "lists" => lists::measure(&options).await,
         "scale" => scale::measure(&options).await,
+        "load" => load::measure(&options).await,
         "cluster" => cluster::measure(&options).await,
         "profile" => profile::run(&options).await,
         // Internal commands that the benchmarks run as child processes.

@@ -10,12 +10,15 @@ pub(crate) const USAGE: &str = "\
 speed   throughput, latency and database work for each shape of saga
 lists   lists, filters and counts on a store with many runs
 scale   long sagas, many runs, many workers, memory use, a restart
+load    counts under backlogs, hanging services, long queues and large stores, each at two sizes
 cluster the cost of a synchronous standby, and two shards compared with one
 profile a fixed number of sagas of one shape on one store, for use with a profiler
     --rounds N     number of rounds per measurement (default 5)
     --seconds S    duration of each measurement, from 0.1 to 600 (default 1.5 for speed, otherwise 3)
                    peers: default 10, after a warm-up of half as long
+                   load: shortens the periods of observation, and the soak test (default 600)
     --runs N       lists, scale, profile: number of runs (default 100000)
+                   load: scales the large sizes by N / 100000; a small size is at most a tenth of the large one
     --at-once N    profile: number of concurrent sagas (default 16)
     --items N      profile: number of items in each run of steps, children, loop or replay (default 1000)
     --only WORDS   run only the measurements with these words, such as `signal,child,sqlite,64`
@@ -32,8 +35,14 @@ Words of one kind are alternatives. The words of speed and profile are:
     peer           dbos, durare, restate, temporal
 profile takes one shape (default plain) and one store (default memory).
 
+The words of load are the stores sqlite, postgres and mysql, and these scenarios:
+    all stores     backlog, hang, queue, rate, payroll, payload
+    postgres       keys, tenants, snapshot, history, fleet; soak, which runs only if it is named
+
 The store mysql runs on MariaDB, or on the `mysqld` whose path is in SAGA_MYSQL. The tables counts and peers do not
 measure it, and cluster measures only postgres.";
+
+pub(crate) const DEFAULT_RUNS: u32 = 100_000;
 
 /// The command-line options.
 #[derive(Debug, Clone)]
@@ -63,7 +72,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Option<(String, Options)>, lex
         rounds: 5,
         length: Duration::ZERO,
         seconds: None,
-        runs: 100_000,
+        runs: DEFAULT_RUNS,
         at_once: 16,
         items: 1_000,
         only: Selection::default(),

@@ -52,9 +52,10 @@ usage: cargo xtask <task>
       --assert           exit with status 1 if a goal is missed
   bench speed [..]       measure throughput, latency and commits for each shape of saga; with --peers, also other engines
   bench scale [..]       measure long sagas, many runs and workers, memory use, and a restart with thousands of open runs
+  bench load [..]        count the work and the delays under backlogs, hanging services, long queues and large stores
   bench cluster [..]     measure the cost of a synchronous standby, and two shards against one
   bench lists [..]       measure lists, filters and counts on a large store
-  bench profile [..]     run a fixed number of sagas for a profiler; `bench profile --help` lists the options of all five";
+  bench profile [..]     run a fixed number of sagas for a profiler; `bench profile --help` lists the options of all six";
 
 /// A task and its options.
 #[derive(Debug, PartialEq, Eq)]
@@ -196,11 +197,15 @@ fn parse_bench(mut parser: Parser) -> Result<Task, lexopt::Error> {
     match parser.next()? {
         Some(Arg::Value(name)) if name == "compile" => {}
         Some(Arg::Value(name))
-            if ["speed", "scale", "cluster", "lists", "profile"].iter().any(|known| name == *known) =>
+            if ["speed", "scale", "load", "cluster", "lists", "profile"].iter().any(|known| name == *known) =>
         {
             return Ok(Task::Bench(std::iter::once(name).chain(parser.raw_args()?).collect()));
         }
-        _ => return Err("expected a benchmark: `compile`, `speed`, `scale`, `cluster`, `lists` or `profile`".into()),
+        _ => {
+            return Err(
+                "expected a benchmark: `compile`, `speed`, `scale`, `load`, `cluster`, `lists` or `profile`".into()
+            );
+        }
     }
     let mut options = Options::default();
     let mut only = Vec::new();

@@ -35,6 +35,12 @@ impl Template {
         Ok(Template { row, journal: stored.into_iter().map(entry).collect() })
     }
 
+    /// Keeps only the first journal entry, which makes copies cheaper. It suits runs whose journals are never read.
+    pub(crate) fn without_steps(mut self) -> Template {
+        self.journal.truncate(1);
+        self
+    }
+
     pub(crate) async fn copy(&self, store: &dyn OperatorStore, runs: u32, due: Due) -> Result<()> {
         create(store, runs, |_| self.new_run(due)).await
     }

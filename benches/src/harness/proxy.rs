@@ -1,13 +1,17 @@
-//! A proxy that counts statements and round trips in PostgreSQL's wire protocol. It does not support TLS.
+//! A proxy that counts statements and round trips in PostgreSQL's wire protocol, and can add network delay.
+//! It does not support TLS.
 
 use crate::Result;
 use std::io;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader, BufWriter};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc::unbounded_channel;
 use tokio::task::JoinHandle;
+use tokio::time::Instant;
 
 #[derive(Debug, Default)]
 struct Counters {
@@ -22,15 +26,15 @@ pub(super) struct Proxy {
 }
 
 impl Proxy {
-    /// Forwards connections to a port on the loopback interface.
-    pub(super) async fn start(server: u16) -> Result<Proxy> {
+    /// Forwards connections to a port on the loopback interface, and adds `delay` to each round trip.
+    pub(super) async fn start(server: u16, delay: Duration) -> Result<Proxy> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let (port, counters) = (listener.local_addr()?.port(), Arc::<Counters>::default());
         let shared = counters.clone();
         let listener = tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
                 // An error closes the connection, and the store reports that.
-                tokio::spawn(forward(client, server, shared.clone()));
+                tokio::spawn(forward(client, server, delay, shared.clone()));
             }
         });
         Ok(Proxy { port, counters, listener })
@@ -52,15 +56,43 @@ impl Drop for Proxy {
     }
 }
 
-async fn forward(mut client: TcpStream, server: u16, counters: Arc<Counters>) -> io::Result<()> {
+async fn forward(mut client: TcpStream, server: u16, delay: Duration, counters: Arc<Counters>) -> io::Result<()> {
     let mut server = TcpStream::connect((Ipv4Addr::LOCALHOST, server)).await?;
     client.set_nodelay(true)?;
     server.set_nodelay(true)?;
-    let ((mut from_client, to_client), (from_server, mut to_server)) = (client.split(), server.split());
+    let ((from_client, to_client), (from_server, to_server)) = (client.split(), server.split());
     tokio::select! {
-        sent = tokio::io::copy(&mut from_client, &mut to_server) => sent.map(drop),
+        sent = delay_requests(from_client, to_server, delay) => sent,
         received = count_responses(from_server, to_client, &counters) => received,
     }
+}
+
+/// Copies the client's bytes until the connection closes. Reading continues during the delay, so that pipelined
+/// requests wait concurrently, as they would on a network.
+async fn delay_requests(
+    mut client: impl AsyncRead + Unpin,
+    mut server: impl AsyncWrite + Unpin,
+    delay: Duration,
+) -> io::Result<()> {
+    if delay.is_zero() {
+        return tokio::io::copy(&mut client, &mut server).await.map(drop);
+    }
+    let (sender, mut in_transit) = unbounded_channel();
+    let read = async move {
+        let mut buffer = vec![0; 16_384];
+        while let length @ 1.. = client.read(&mut buffer).await? {
+            sender.send((Instant::now() + delay, buffer[..length].to_vec())).map_err(io::Error::other)?;
+        }
+        io::Result::Ok(())
+    };
+    let write = async {
+        while let Some((arrival, bytes)) = in_transit.recv().await {
+            tokio::time::sleep_until(arrival).await;
+            server.write_all(&bytes).await?;
+        }
+        Ok(())
+    };
+    tokio::try_join!(read, write).map(drop)
 }
 
 /// Copies the server's messages until the connection closes. Each has a type byte, and a length that includes itself.
@@ -96,6 +128,14 @@ async fn count_responses(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn delivers_delayed_requests_after_the_client_has_closed() {
+        let (started, delay, mut forwarded) = (Instant::now(), Duration::from_millis(5), Vec::new());
+        delay_requests(b"first".chain(&b" second"[..]), &mut forwarded, delay).await.unwrap();
+        assert_eq!(forwarded, b"first second");
+        assert!(started.elapsed() >= delay);
+    }
 
     #[tokio::test]
     async fn counts_messages_and_not_the_bytes_in_their_bodies() {

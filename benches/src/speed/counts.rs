@@ -64,7 +64,7 @@ async fn count_sqlite(options: &Options, case: Case) -> Result<Figure> {
 }
 
 async fn count_postgres(options: &Options, case: Case) -> Result<Figure> {
-    let server = Server::start().await?;
+    let server = Server::start(&[]).await?;
     let deployment = Deployment::start_counted(&server.url(), case.shape, case.at_once).await?;
     let [commits, statements, nested, round_trips] =
         per_saga(options, deployment, async |_: &mut Deployment| server.totals().await).await?;

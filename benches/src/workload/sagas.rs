@@ -166,7 +166,7 @@ pub(crate) async fn steps(engine: Arc<Engine>, count: u32) -> Result<()> {
 }
 
 /// Fails unless a run has completed with the expected output.
-pub(super) fn expect_completed<T: PartialEq + Debug, E: Debug>(outcome: RunOutcome<T, E>, expected: T) -> Result<()> {
+pub(crate) fn expect_completed<T: PartialEq + Debug, E: Debug>(outcome: RunOutcome<T, E>, expected: T) -> Result<()> {
     match outcome {
         RunOutcome::Completed(output) if output == expected => Ok(()),
         other => Err(format!("expected a run to complete with {expected:?}, but it ended as {other:?}").into()),

@@ -6,7 +6,8 @@ use super::sagas::{Never, expect_completed, find, payload, publish, record, rele
 use crate::Result;
 use saga_core::store::Store;
 use saga_core::{
-    Client, Done, Engine, Limit, PlainFailure, Saga, Settings, Signal, StepCx, StepError, child, saga, signal, step,
+    Client, Done, Engine, EngineBuilder, Limit, PlainFailure, Saga, Settings, Signal, StepCx, StepError, child, saga,
+    signal, step,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -48,20 +49,23 @@ impl Shape {
         let mut settings = Settings::default();
         let runs_per_saga = if matches!(self, Shape::Child | Shape::Realistic) { 2 } else { 1 };
         settings.concurrency = settings.concurrency.max(at_once * runs_per_saga);
-        let builder = Engine::builder(store, ()).settings(settings);
-        let builder = match self {
+        Ok(self.register(Engine::builder(store, ()).settings(settings)).start().await?)
+    }
+
+    /// Adds the sagas of this shape to a worker.
+    pub(crate) fn register(self, builder: EngineBuilder<()>) -> EngineBuilder<()> {
+        match self {
             Shape::Plain | Shape::Client => builder.saga::<three_steps>(),
             Shape::Signal => builder.saga::<with_signal>(),
             Shape::Child => builder.saga::<with_child>().saga::<one_step>(),
             Shape::Exclusive => builder.saga::<with_key>(),
             Shape::Limit => builder.saga::<with_limit>(),
             Shape::Realistic => builder.saga::<realistic>().saga::<one_slow_step>(),
-        };
-        Ok(builder.start().await?)
+        }
     }
 
     /// Starts one saga on the worker itself, and checks its outcome.
-    pub(super) async fn run(self, engine: Arc<Engine>) -> Result<()> {
+    pub(crate) async fn run(self, engine: Arc<Engine>) -> Result<()> {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
         match self {
@@ -93,7 +97,7 @@ impl fmt::Display for Shape {
 }
 
 /// Starts one plain saga for any worker to execute, and checks its outcome.
-pub(super) async fn run_by_client(client: Client) -> Result<()> {
+pub(crate) async fn run_by_client(client: Client) -> Result<()> {
     expect_completed(client.start(three_steps(payload())).await?.outcome().await?, ())
 }
 
