@@ -6,7 +6,7 @@ use crate::storage::{codec, reviews};
 use saga_model::decide::{RunSummary, State};
 use saga_model::journal::{Decision, Entry, Run};
 use saga_model::run::Timestamp;
-use saga_store::{Append, LeaseAction, NewEntry, RegisterChange, RelatedWrite, ReviewChange};
+use saga_store::{Append, InboxPost, LeaseAction, NewEntry, RegisterChange, RelatedWrite, ReviewChange};
 
 /// The number of buffered entries that forces a commit. It is well below the limit of one append.
 const MAX_BUFFERED: usize = 256;
@@ -54,6 +54,13 @@ impl JournalBuffer {
         self.entries.push(entry);
         self.encoded.push(encoded);
         self.related.append(&mut related);
+    }
+
+    /// Adds a message to the commit, unless it already has one for that run.
+    pub(super) fn post_once(&mut self, post: InboxPost) {
+        if !self.related.iter().any(|related| matches!(related, RelatedWrite::Tell(known) if known.run == post.run)) {
+            self.related.push(RelatedWrite::Tell(Box::new(post)));
+        }
     }
 
     pub(super) fn entries(&self) -> &[Entry] {

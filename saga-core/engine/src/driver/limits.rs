@@ -1,22 +1,20 @@
 //! Gets permits for the calls that `decide` reports as blocked by a rate or concurrency limit. Each blocked attempt
 //! holds a ticket: a place in the limit's queue, which becomes the permit when it is granted.
 //!
-//! A run that has nothing to do but wait for a permit gives up its slot. It normally keeps its lease, which is cheaper
-//! than claiming it again. If its tenant has a limit on concurrent runs, the run releases the lease too, because stores
-//! count leases against that limit. The run's tickets are then *parked*: they keep their places in the worker's queues.
+//! A run that has nothing to do but wait for a permit gives up its slot. It keeps its lease only while the permit is
+//! near, and not if its tenant has a limit on concurrent runs, because stores count leases against that limit. Otherwise
+//! it joins the limit's stored queue, from which `worker/limits` wakes it.
 
 use super::{RunDriver, Stop};
 use crate::authoring::step_table::AttemptFuture;
-use crate::runtime::leases::HeldLease;
-use crate::runtime::limit_queue::{ParkedTickets, RunTickets, Ticket};
-use crate::runtime::run_waker::RunWaker;
+use crate::runtime::limit_queue::{MAX_QUEUE_LEN, RESERVED, RunTickets, Ticket};
+use crate::runtime::limit_waiters::Waiter;
 use crate::runtime::shared::Shared;
 use crate::runtime::slots::Holder;
-use saga_model::decide::directive::Directive;
 use saga_model::decide::{AttemptStart, LimitedCall};
 use saga_model::journal::Phase;
-use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_store::{Due, LeaseAction, Store, StoreError};
+use saga_model::run::{CallNumber, Timestamp};
+use saga_store::{Due, LeaseAction};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,17 +23,9 @@ use tokio::time::Instant;
 /// After a run has waited this long, its summary names the limit as the reason.
 const REPORT_AFTER: Duration = Duration::from_millis(50);
 
-/// The most attempts that wait in a worker's memory at one limit. Further runs wait in the store.
-const MAX_QUEUE_LEN: usize = 1_000;
-
-/// How long a run waits in the store before it is rechecked, unless woken first. Jitter shortens this by up to half.
-const RECHECK: Duration = Duration::from_secs(10);
-
-/// How long a permit is reserved for a run that was woken and has not been claimed yet.
-const RESERVED: Duration = Duration::from_secs(1);
-
-/// How often the worker checks, during a reservation, whether the run has been claimed.
-const RESERVATION_POLL: Duration = Duration::from_millis(50);
+/// How long a run keeps its lease without a sign that its permit is near. A little more than the common period of one
+/// second, in which a rate admits nothing.
+const KEEPS_LEASE: Duration = Duration::from_millis(1_200);
 
 /// A run's tickets in the queues of its limits.
 #[derive(Default)]
@@ -64,15 +54,6 @@ impl RunDriver {
         shared.paused.has(&self.registered.row)
     }
 
-    /// Takes back the tickets that the run left in this worker when it released its lease.
-    pub(super) fn resume_tickets(&mut self, shared: &Shared) {
-        if !self.registered.limited.is_empty()
-            && let Some(unsent) = shared.parked_tickets.resume(self.id(), &self.lease)
-        {
-            self.tickets.get_or_insert_default().unsent = unsent;
-        }
-    }
-
     pub(super) fn note_permit_wakeup(&mut self, at: Timestamp) {
         self.tickets.get_or_insert_default().woken = Some(at);
     }
@@ -96,8 +77,13 @@ impl RunDriver {
             let count = queued.entry(queue.limit.name).or_default();
             *count += 1;
             // A run with many branches must not fill the queue ahead of later runs.
-            let join = || (*count <= queue.burst()).then(|| queue.join(attempt.is_undo, since, self.lease.clone()));
-            tickets.unsent.extend(before.remove(attempt).or_else(join).map(|ticket| (*attempt, ticket)));
+            let join =
+                || (*count <= queue.burst()).then(|| queue.join(attempt.is_undo, since, Some(self.lease.clone())));
+            let reserved =
+                || shared.reserved_tickets.take((self.run.id, queue.limit.name, attempt.is_undo), &self.lease);
+            tickets
+                .unsent
+                .extend(before.remove(attempt).or_else(reserved).or_else(join).map(|ticket| (*attempt, ticket)));
         }
     }
 
@@ -138,9 +124,9 @@ impl RunDriver {
         };
         let reason = format!("waits for its turn at the limit `{limit}`");
         self.persist(shared, LeaseAction::Keep, true).await?;
-        if self.waiting().all(|ticket| ticket.is_preceded_by(MAX_QUEUE_LEN)) {
-            self.tickets = None;
-        } else if let WaitResult::Decide = self.wait_in_memory(shared, until, &reason).await? {
+        if !self.waiting().all(|ticket| ticket.is_preceded_by(MAX_QUEUE_LEN))
+            && let WaitResult::Decide = self.wait_in_memory(shared, until, &reason).await?
+        {
             if !shared.is_stopping() {
                 let slot = shared.slots.acquire(Holder::claimed(&self.run.saga, &self.run.tenant)).await;
                 slot.into_iter().for_each(|slot| self.lease.hold_slot(slot));
@@ -159,7 +145,7 @@ impl RunDriver {
     ) -> Result<WaitResult, Stop> {
         self.lease.release_slot();
         let (started, now) = (Instant::now(), shared.clock.now());
-        let parks_at = self.keeps_lease_for(shared).map(|duration| started + duration);
+        let mut parks_at = self.keeps_lease_for(shared).map(|duration| started + duration);
         let mut reports_at = Some(started + REPORT_AFTER);
         let until = until.and_then(|until| started.checked_add(until.since(now)));
         loop {
@@ -175,7 +161,10 @@ impl RunDriver {
                 return Ok(WaitResult::Decide);
             }
             if parks_at.is_some_and(|at| at <= now) && self.waiting().all(Ticket::is_answered) {
-                return Ok(WaitResult::Park);
+                if !self.should_keep_lease(shared) {
+                    return Ok(WaitResult::Park);
+                }
+                parks_at = Some(now + KEEPS_LEASE);
             }
             if reports_at.take_if(|at| *at <= now).is_some() {
                 // Refresh the paused sagas early, or the summary might name the limit when a pause is the real reason.
@@ -197,77 +186,47 @@ impl RunDriver {
         }
     }
 
-    /// Returns how long a waiting run may keep its lease, or `None` if there is no bound.
+    fn woken(&self) -> Option<Timestamp> {
+        self.tickets.as_ref()?.woken
+    }
+
+    /// Returns how long a waiting run keeps its lease in any case, or `None` if there is no bound.
     fn keeps_lease_for(&self, shared: &Shared) -> Option<Duration> {
-        shared.settings.tenants.of(&self.run.tenant)?;
-        let Some(woken) = self.tickets.as_ref().and_then(|tickets| tickets.woken) else { return Some(Duration::ZERO) };
-        // If the tenant is busy, the run may be claimed too late for its reserved permit every time. To avoid starving,
-        // a run that missed its permit and is first in the queue keeps its lease indefinitely.
-        let missed_its_permit = shared.clock.now().since(woken) >= RESERVED;
-        // Other woken runs keep the lease for `RESERVED`, because another worker may be about to release a permit.
-        (!missed_its_permit || self.waiting().all(|ticket| ticket.is_preceded_by(1))).then_some(RESERVED)
+        let has_limited_tenant = shared.settings.tenants.of(&self.run.tenant).is_some();
+        let Some(woken) = self.woken() else {
+            return Some(if has_limited_tenant { Duration::ZERO } else { KEEPS_LEASE });
+        };
+        // A run may be claimed too late for its reserved permit every time, or by another worker. To avoid starving, a run
+        // that missed its permit and is first in the queue keeps its lease indefinitely.
+        let missed_its_permit = !has_limited_tenant || shared.clock.now().since(woken) >= RESERVED;
+        let is_first = self.waiting().any(|ticket| !ticket.is_preceded_by(1));
+        // Other woken runs keep the lease for a while, because another worker may be about to release a permit.
+        (!missed_its_permit || !is_first).then_some(KEEPS_LEASE)
     }
 
-    /// Releases the lease. The tickets keep their places, and a grant wakes the run.
+    /// Returns whether a permit is so near that releasing the lease would cost more than keeping it.
+    fn should_keep_lease(&self, shared: &Shared) -> bool {
+        shared.settings.tenants.of(&self.run.tenant).is_none()
+            && self.waiting().any(|ticket| !ticket.is_preceded_by(ticket.queue().pace()))
+    }
+
+    /// Joins the stored queue of each limit that the run waits at, and releases the lease.
     async fn wait_in_store(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
-        let recheck = shared.clock.now().plus(RECHECK.mul_f64(0.5 + shared.random.jitter() / 2.0));
-        let due = until.map_or(recheck, |until| until.min(recheck));
-        shared.paused_time.note_due(due);
-        // Park the tickets before releasing the lease, because the next claim can follow immediately.
-        let reservation = self.tickets.take().map(|tickets| {
-            shared.parked_tickets.park(self.id(), self.lease.fence, tickets.unsent);
-            Reservation { run: self.id(), lease: self.lease.clone(), parked: shared.parked_tickets.clone() }
-        });
-        if let Err(stop) = self.persist(shared, LeaseAction::Release(Due::At(due)), true).await {
-            self.resume_tickets(shared);
-            return Err(stop);
+        let (run, fence, inbox_seen) = (self.id(), self.lease.fence, self.inbox.seen);
+        let mut places = BTreeMap::new();
+        for ticket in self.waiting() {
+            let (limit, is_undo, since) = (ticket.limit().to_owned(), ticket.is_undo(), ticket.since());
+            let place = || (ticket.queue().clone(), Waiter { limit, is_undo, since, run, fence, inbox_seen });
+            places.entry((ticket.limit(), is_undo)).or_insert_with(place);
         }
-        if let Some(reservation) = reservation {
-            let (store, waker) = (shared.store.clone(), RunWaker::of(shared));
-            tokio::spawn(async move {
-                // Ignore a timeout: by then the run is overdue, so another worker has claimed it or none can claim it.
-                if let Ok(Err(error)) = tokio::time::timeout(2 * RECHECK, reservation.serve(&*store, waker)).await {
-                    warn!(run = %reservation.run, %error, "could not wake a run that waits at a limit");
-                }
-            });
-        }
-        Err(Stop::Parked)
-    }
-}
-
-/// The parked tickets of one run. They are discarded when this is dropped, unless the run has taken them back.
-struct Reservation {
-    run: RunId,
-    /// The lease that the run has released. Grants still notify it.
-    lease: Arc<HeldLease>,
-    parked: Arc<ParkedTickets>,
-}
-
-impl Reservation {
-    /// Waits for a grant, wakes the run, and reserves the permit until a worker has claimed the run.
-    async fn serve(&self, store: &dyn Store, waker: RunWaker) -> Result<(), StoreError> {
-        let (run, fence) = (self.run, self.lease.fence);
-        while self.parked.is_granted(run, fence) == Some(false) {
-            self.lease.changed.notified().await;
-        }
-        let (until, mut is_woken) = (Instant::now() + RESERVED, false);
-        while self.parked.is_granted(run, fence).is_some() && Instant::now() < until {
-            let is_claimed = store.run(run).await?.is_none_or(|row| row.fence != fence || row.state.is_terminal());
-            if !is_claimed && !std::mem::replace(&mut is_woken, true) {
-                waker.wake(run, Directive::PermitGranted).await?;
+        // Join first. If the run is woken before it has released its lease, the store refuses the release.
+        for (queue, waiter) in places.values() {
+            if let Some(registers) = shared.store.registers() {
+                waiter.join(registers).await?;
             }
-            // If this worker claimed the run, the sleep gives the run time to take its tickets back.
-            tokio::time::sleep(RESERVATION_POLL).await;
-            if is_claimed {
-                break;
-            }
+            queue.stored.notify_one();
         }
-        Ok(())
-    }
-}
-
-impl Drop for Reservation {
-    fn drop(&mut self) {
-        self.parked.discard(self.run, self.lease.fence);
+        self.tickets = None;
+        self.park(shared, until, self.last_resort(shared)).await
     }
 }

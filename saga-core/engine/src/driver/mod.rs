@@ -20,6 +20,7 @@ mod limits;
 mod load;
 mod non_blocking_reviews;
 mod once;
+mod parking;
 mod perform;
 mod persist;
 mod turns;
@@ -161,7 +162,6 @@ impl RunDriver {
     ///
     /// Returns the driver of a suspended run, which may be cached for the next claim.
     pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared) -> Option<Box<Self>> {
-        self.resume_tickets(shared);
         let mut startup = self.record_metadata(shared).and_then(|()| self.record_unsent(shared));
         loop {
             let result = match std::mem::replace(&mut startup, Ok(())) {

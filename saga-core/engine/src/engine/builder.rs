@@ -290,7 +290,7 @@ impl EngineBuilder<()> {
             paused,
             claims: ClaimStats::new(),
             limits: limits.into_iter().map(|(name, limit)| (name, Queue::new(limit))).collect(),
-            parked_tickets: Arc::default(),
+            reserved_tickets: Default::default(),
             key_scans: Default::default(),
             vitals: Default::default(),
             settings: self.settings,

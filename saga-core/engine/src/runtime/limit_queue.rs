@@ -11,7 +11,7 @@ use saga_model::run::{RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -29,6 +29,15 @@ const BUSY_AFTER: u32 = 8;
 
 /// A rate with a longer period has no spare permits, because those of a dead worker count for one more period.
 const LONGEST_PERIOD_WITH_SPARES: Duration = Duration::from_secs(10);
+
+/// The most attempts that wait in a worker's memory at one limit. Further runs wait in the store.
+pub(crate) const MAX_QUEUE_LEN: usize = 1_000;
+
+/// How long a ticket is reserved for a run that was woken and has not been claimed yet.
+pub(crate) const RESERVED: Duration = Duration::from_secs(1);
+
+/// The period over which a queue measures how fast it moves.
+const RECENT: Duration = Duration::from_secs(2);
 
 /// How much of a limit a worker uses, and how much more it requests.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,6 +70,12 @@ pub(crate) struct Queue {
     state: Mutex<State>,
     /// Notified when the usage has changed.
     pub(crate) changed: Notify,
+    /// Notified when a run of this worker has joined the limit's stored queue.
+    pub(crate) stored: Notify,
+    /// Notified when a ticket is granted that stands for a run in the stored queue.
+    pub(crate) proxy_granted: Notify,
+    /// The number of runs in the stored queue that have no ticket here, as far as they were counted.
+    pub(crate) unlisted: AtomicU32,
 }
 
 /// The time at which an attempt started to wait, and the number of its ticket.
@@ -68,8 +83,11 @@ type Position = (Timestamp, u64);
 
 #[derive(Default)]
 struct State {
-    /// The waiting undos and the other waiting attempts, each with the lease through which its run is woken.
-    waiting: [BTreeMap<Position, Arc<HeldLease>>; 2],
+    /// The waiting undos and the other waiting attempts, each with the lease through which its run is woken. A run in
+    /// the stored queue has none.
+    waiting: [BTreeMap<Position, Option<Arc<HeldLease>>>; 2],
+    /// The times at which waiting attempts were admitted within the last [`RECENT`].
+    admitted: VecDeque<Instant>,
     /// The number of the next ticket.
     next: u64,
     /// Tickets with a lower number have been compared with the free capacity at least once.
@@ -117,7 +135,8 @@ pub(crate) struct Snapshot {
 
 impl Queue {
     pub(crate) fn new(limit: Limit) -> Arc<Queue> {
-        Arc::new(Queue { limit, state: Mutex::default(), changed: Notify::new() })
+        let (state, changed, stored, proxy_granted, unlisted) = Default::default();
+        Arc::new(Queue { limit, state, changed, stored, proxy_granted, unlisted })
     }
 
     /// Returns the most attempts that the limit can admit at once.
@@ -125,8 +144,16 @@ impl Queue {
         self.limit.max_concurrent.into_iter().chain(self.limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
     }
 
+    /// Returns how many attempts the queue can be expected to admit within [`RECENT`].
+    pub(crate) fn pace(&self) -> usize {
+        let (mut state, now) = (self.state.lock(), Instant::now());
+        while state.admitted.pop_front_if(|at| *at + RECENT <= now).is_some() {}
+        // A rate with a long period admits a burst, and then nothing.
+        if self.limit.rate.is_some_and(|(_, period)| period > RECENT) { 0 } else { state.admitted.len() }
+    }
+
     /// Queues an attempt. `since` is the time at which it started to wait.
-    pub(crate) fn join(self: &Arc<Queue>, is_undo: bool, since: Timestamp, run: Arc<HeldLease>) -> Ticket {
+    pub(crate) fn join(self: &Arc<Queue>, is_undo: bool, since: Timestamp, run: Option<Arc<HeldLease>>) -> Ticket {
         let (mut state, lane) = (self.state.lock(), usize::from(!is_undo));
         let position = (since, state.next);
         state.next += 1;
@@ -207,13 +234,15 @@ impl Queue {
             state.spares -= u32::from(admitted >= attempts);
             state.under_way += 1;
             state.unsent += 1;
-            run.changed.notify_one();
+            state.admitted.push_back(Instant::now());
+            run.as_ref().map_or(&self.proxy_granted, |run| &run.changed).notify_one();
         }
+        state.admitted.drain(..state.admitted.len().saturating_sub(MAX_QUEUE_LEN));
         let new = state.answered..snapshot.issued;
         if !new.is_empty() {
             state.answered = new.end;
             let refused = state.waiting.iter().flatten().filter(|((_, number), _)| new.contains(number));
-            refused.for_each(|(_, run)| run.changed.notify_one());
+            refused.filter_map(|(_, run)| run.as_ref()).for_each(|run| run.changed.notify_one());
         }
     }
 }
@@ -232,16 +261,31 @@ impl Ticket {
         self.position.1 < self.queue.state.lock().answered
     }
 
-    /// Returns whether this is not an undo and at least `others` attempts wait ahead of it.
+    /// Returns whether at least `others` attempts wait ahead of this one.
     pub(crate) fn is_preceded_by(&self, others: usize) -> bool {
-        let lane = &self.queue.state.lock().waiting[1];
-        self.lane == 1 && lane.len() > others && lane.range(..self.position).take(others).count() == others
+        let waiting = &self.queue.state.lock().waiting;
+        let others = others.saturating_sub(if self.is_undo() { 0 } else { waiting[0].len() });
+        let lane = &waiting[self.lane];
+        lane.len() >= others && lane.range(..self.position).take(others).count() == others
+    }
+
+    pub(crate) fn is_undo(&self) -> bool {
+        self.lane == 0
+    }
+
+    /// Returns the time at which the attempt started to wait.
+    pub(crate) fn since(&self) -> Timestamp {
+        self.position.0
+    }
+
+    pub(crate) fn queue(&self) -> &Arc<Queue> {
+        &self.queue
     }
 
     /// Sets the lease through which a grant wakes the run.
     fn set_lease(&self, run: &Arc<HeldLease>) {
         if let Some(before) = self.queue.state.lock().waiting[self.lane].get_mut(&self.position) {
-            *before = run.clone();
+            *before = Some(run.clone());
         }
     }
 
@@ -270,34 +314,29 @@ impl Drop for Ticket {
 /// The tickets of one run's attempts that have not started.
 pub(crate) type RunTickets = BTreeMap<LimitedCall, Ticket>;
 
-/// The tickets of runs that have released their leases to wait, each with the fence of that lease.
+/// The tickets of the runs that this worker has woken, and that have not been claimed yet.
 #[derive(Default)]
-pub(crate) struct ParkedTickets(Mutex<BTreeMap<RunId, (u64, RunTickets)>>);
+pub(crate) struct ReservedTickets(Mutex<BTreeMap<Reservation, Ticket>>);
 
-impl ParkedTickets {
-    pub(crate) fn park(&self, run: RunId, fence: u64, tickets: RunTickets) {
-        self.0.lock().insert(run, (fence, tickets));
+/// A run, the name of a limit, and whether the ticket is for an undo.
+pub(crate) type Reservation = (RunId, &'static str, bool);
+
+impl ReservedTickets {
+    pub(crate) fn reserve(&self, reservation: Reservation, ticket: Ticket) {
+        self.0.lock().insert(reservation, ticket);
     }
 
-    /// Returns the tickets of a run that this worker has claimed again.
-    pub(crate) fn resume(&self, run: RunId, lease: &Arc<HeldLease>) -> Option<RunTickets> {
-        let (_, tickets) = self.0.lock().remove(&run)?;
-        tickets.values().for_each(|ticket| ticket.set_lease(lease));
-        Some(tickets)
+    /// Returns the ticket of a run that this worker has claimed.
+    pub(crate) fn take(&self, reservation: Reservation, lease: &Arc<HeldLease>) -> Option<Ticket> {
+        self.0.lock().remove(&reservation).inspect(|ticket| ticket.set_lease(lease))
     }
 
-    /// Returns whether any ticket that was parked under this fence is granted, or `None` if they are gone.
-    pub(crate) fn is_granted(&self, run: RunId, fence: u64) -> Option<bool> {
-        let runs = self.0.lock();
-        let (_, tickets) = runs.get(&run).filter(|(parked, _)| *parked == fence)?;
-        Some(tickets.values().any(Ticket::is_granted))
+    pub(crate) fn has(&self, reservation: Reservation) -> bool {
+        self.0.lock().contains_key(&reservation)
     }
 
-    pub(crate) fn discard(&self, run: RunId, fence: u64) {
-        let mut runs = self.0.lock();
-        if runs.get(&run).is_some_and(|(parked, _)| *parked == fence) {
-            runs.remove(&run);
-        }
+    pub(crate) fn discard(&self, reservation: Reservation) {
+        self.0.lock().remove(&reservation);
     }
 
     pub(crate) fn clear(&self) {
@@ -308,11 +347,9 @@ impl ParkedTickets {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::runtime::leases::HeldLeases;
 
     fn join(queue: &Arc<Queue>) -> Ticket {
-        let lease = HeldLeases::default().add(RunId::fresh(), 1, 0, Instant::now(), Duration::from_secs(9));
-        queue.join(false, Timestamp(0), lease)
+        queue.join(false, Timestamp(0), None)
     }
 
     /// Returns a queue after `attempts` attempts and an exchange that granted all the spare permits that it wanted.

@@ -3,12 +3,14 @@
 
 pub mod body;
 pub(crate) mod completion;
+pub(crate) mod concurrent;
 pub(crate) mod crash_throttle;
 pub(crate) mod findings;
 mod input_uses;
 pub(crate) mod key_scans;
 pub(crate) mod leases;
 pub(crate) mod limit_queue;
+pub(crate) mod limit_waiters;
 pub(crate) mod names;
 pub(crate) mod namesakes;
 pub(crate) mod overrides;

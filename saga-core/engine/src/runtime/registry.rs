@@ -432,10 +432,6 @@ impl Registry {
         all.all(|limit| *limits.entry(limit.name).or_insert(limit) == limit).then_some(limits)
     }
 
-    pub(crate) fn has_exclusive(&self) -> bool {
-        self.sagas.values().any(|saga| saga.exclusive.is_some())
-    }
-
     pub(crate) fn has_once(&self) -> bool {
         self.sagas.values().any(|saga| !saga.once.is_empty())
     }

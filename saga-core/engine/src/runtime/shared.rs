@@ -4,7 +4,7 @@ use super::completion::{Completion, CompletionWaiters, Ending};
 use super::crash_throttle::CrashThrottle;
 use super::key_scans::KeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
-use super::limit_queue::{ParkedTickets, Queue};
+use super::limit_queue::{Queue, ReservedTickets};
 use super::paused_time::PausedTime;
 use super::random::Random;
 use super::registry::Registry;
@@ -62,7 +62,7 @@ pub(crate) struct Shared {
     pub(crate) claims: ClaimStats,
     /// The queues, by the name of their limit.
     pub(crate) limits: BTreeMap<&'static str, Arc<Queue>>,
-    pub(crate) parked_tickets: Arc<ParkedTickets>,
+    pub(crate) reserved_tickets: ReservedTickets,
     pub(crate) key_scans: KeyScans,
     /// `None` in a simulation, which then reports mismatched forms as a mistake.
     pub(crate) key_forms: Option<Arc<WorkerForms>>,

@@ -58,6 +58,7 @@ impl Worker {
         ];
         for queue in shared.limits.values() {
             loops.push(spawn(shared, "limits", limits::limit_loop(shared.clone(), queue.clone())));
+            loops.push(spawn(shared, "limits", limits::stored_queue_loop(shared.clone(), queue.clone())));
         }
         if !shared.random.is_simulated() {
             shared.leases.polls.watch();

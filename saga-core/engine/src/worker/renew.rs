@@ -92,8 +92,13 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             continue;
         }
         let pause = shared.settings.renew;
-        let idle = shared.leases.count() == 0;
-        let pause = if idle { shared.paused_time.adjust(pause, shared.clock.now()) } else { pause };
+        if shared.leases.count() == 0 && shared.paused_time.is_paused() {
+            // The longer pause could outlast a lease that the worker takes meanwhile.
+            let idle = shared.paused_time.adjust(pause, shared.clock.now());
+            if tokio::time::timeout(idle, shared.leases.taken.notified()).await.is_err() {
+                continue;
+            }
+        }
         tokio::time::sleep(pause).await;
     }
 }

@@ -1,5 +1,7 @@
-//! Opens reviews for runs whose saga no worker has registered, and removes leftover registers and blobs.
+//! Opens reviews for runs whose saga no worker has registered, repeats lost wakeups, and removes leftover registers
+//! and blobs.
 
+use super::limits::wake_without_limit;
 use crate::driver::{sweep_claims, sweep_keys};
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
@@ -36,11 +38,13 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
                 Err(error) => warn!(%error, "could not remove the `once` claims that have ended"),
             }
         }
-        if shared.registry.has_exclusive() {
-            match sweep_keys(&shared, next_key.as_deref()).await {
-                Ok(next) => next_key = next,
-                Err(error) => warn!(%error, "could not remove the `exclusive` registers of runs that have ended"),
-            }
+        // A worker without keys or limits sweeps them too, because a deploy may have removed the last one.
+        match sweep_keys(&shared, next_key.as_deref()).await {
+            Ok(next) => next_key = next,
+            Err(error) => warn!(%error, "could not check the queues of `exclusive` keys"),
+        }
+        if let Err(error) = wake_without_limit(&shared).await {
+            warn!(%error, "could not check the queues of limits");
         }
     }
 }

@@ -1,6 +1,9 @@
-//! An `exclusive` key has one holder, even among siblings and across turns, and the oldest run gets it first.
+//! An `exclusive` key has one holder, even among siblings and across turns, and the oldest run gets it first and
+//! without delay.
 
-use super::commit::Commit;
+use super::commit::{Commit, TOLERANCE};
+use crate::choice::Choice;
+use crate::choice::event::Kind;
 use crate::context::Context;
 use crate::record::Generation;
 use crate::runs::{RunSnapshot, Runs};
@@ -69,6 +72,24 @@ fn may_still_write(context: &Context, run: &RunSnapshot) -> bool {
     };
     let mut calls = record.faults.in_progress().map(|(call, _)| call).chain(killed);
     run.row.state != State::Abandoned && calls.any(|(id, call)| id == run.id && !is_deduplicated(call))
+}
+
+/// Finds a lost wakeup: a run that gets its key long after the last change of any run.
+pub(super) fn check_delay(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
+    let (name, value) = key_of(context, run).filter(|_| commit.creates_the_first_call())?;
+    // After a fault or an operator's action, it may take a sweep to wake the run. A limit may delay it too.
+    let may_delay = |choice| match choice {
+        Choice::Event(event) => event.kind != Kind::Compete,
+        choice => {
+            !matches!(choice, Choice::Go | Choice::Cancel | Choice::Post(_) | Choice::Receive(_) | Choice::Nothing)
+        }
+    };
+    if context.chooser.has_taken(may_delay) || context.sagas.limits().next().is_some() || context.is_scheduled {
+        return None;
+    }
+    let others = runs.iter().filter(|other| other.id != run.id).map(|other| other.row.updated);
+    let waited = context.now().since(others.chain([commit.previous?]).chain(run.delayed_until).max()?);
+    (waited > TOLERANCE).then(|| format!("`{}` has waited {waited:?} for the free key `{name}` = {value}", run.saga))
 }
 
 pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {

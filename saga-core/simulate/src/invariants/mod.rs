@@ -67,6 +67,7 @@ async fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option
     pivots::check(context, runs, run, commit)
         .or_else(|| pauses::check(context, runs, run, commit))
         .or_else(|| exclusive::check(context, runs, run, commit))
+        .or_else(|| exclusive::check_delay(context, runs, run, commit))
         .or_else(|| limits::check_delay(context, run, commit))
         .or_else(|| takeovers::check(context, run))
         .or_else(|| timers::check(context, run, commit))

@@ -56,10 +56,9 @@ struct Waiter {
 
 pub(super) enum Acquired {
     Yes,
-    /// The run must wait for `blocker`. `is_next` is set if no other run waits ahead of it.
+    /// The run must wait for `blocker`.
     No {
         blocker: Member,
-        is_next: bool,
     },
     /// Another worker has claimed the run.
     Superseded,
@@ -103,7 +102,7 @@ impl Key<'_> {
             }
             let blocker = holders.blocker(member);
             if let Some(other) = blocker.filter(|_| has_made_calls) {
-                return Ok(Acquired::No { blocker: other.clone(), is_next: true });
+                return Ok(Acquired::No { blocker: other.clone() });
             }
             // Join the queue before checking again, so that a holder that ends in between finds this run and wakes it.
             if !std::mem::replace(&mut is_queued, true) {
@@ -119,7 +118,7 @@ impl Key<'_> {
             };
             let ahead = ahead.map(|waiter| waiter.member).filter(|other| other.run != member.run);
             if let Some(other) = blocker.or(ahead.as_ref()) {
-                return Ok(Acquired::No { blocker: other.clone(), is_next: ahead.is_none() });
+                return Ok(Acquired::No { blocker: other.clone() });
             }
             let take = |holders: &mut Holders| {
                 if holders.blocker(member).is_none() {
@@ -148,8 +147,8 @@ impl Key<'_> {
         Ok(())
     }
 
-    /// Removes the registers of a run that has ended, and wakes the run that is next.
-    pub(super) async fn release(&self, ended: &Applicant) -> Result<(), StoreError> {
+    /// Removes the registers of a run that has ended, and wakes the run that is next, unless that is `woken`.
+    pub(super) async fn release(&self, ended: &Applicant, woken: Option<RunId>) -> Result<(), StoreError> {
         // The key's registers share a prefix. If there is none, the key is free and no run waits for it.
         if !registers::any_with_prefix(self.registers, self.name).await? {
             return Ok(());
@@ -161,7 +160,7 @@ impl Key<'_> {
                 holders.end(run, None);
             }
         };
-        let (_, has_woken) = self.update_and_wake(None, end).await?;
+        let (_, has_woken) = self.update_and_wake(woken, end).await?;
         self.dequeue(ended).await?;
         // In earlier releases, a queue register's name has the run ID but no timestamp.
         self.registers.swap_register(&format!("{} {run}", self.name), Some(run.to_string()), None).await?;
@@ -169,7 +168,22 @@ impl Key<'_> {
             return Ok(());
         }
         // The run may have ended while it was first in the queue for a free key. The next run then needs waking.
-        self.wake_next(&self.read().await?.1, None).await
+        self.wake_next(&self.read().await?.1, woken).await
+    }
+
+    /// Returns the run that gets the key when `run` ends, if `run` is the only holder and has no next turn.
+    pub(super) async fn heir_of(&self, run: RunId) -> Result<Option<RunId>, StoreError> {
+        // One read returns the holders, and shows whether a queue follows them.
+        let page = self.registers.registers_from(self.name, 2).await?;
+        let [(holders_name, text), (queued, _)] = &page[..] else { return Ok(None) };
+        if holders_name != self.name || !queued.starts_with(self.name) {
+            return Ok(None);
+        }
+        let holders = Holders::parse(text).map_err(unreadable)?;
+        if !holders.iter().all(|holder| holder.member.run == run && holder.successors.is_empty()) {
+            return Ok(None);
+        }
+        Ok(self.first_in_queue(&holders).await?.filter(|next| self.has_begun(next)).map(|next| next.member.run))
     }
 
     pub(super) async fn read(&self) -> Result<(Option<String>, Holders), StoreError> {
@@ -229,16 +243,24 @@ impl Key<'_> {
     }
 
     async fn wake_next(&self, holders: &Holders, me: Option<RunId>) -> Result<(), StoreError> {
+        match self.next(holders).await?.filter(|next| Some(*next) != me) {
+            Some(next) => RunWaker::of(self.shared).wake(next, Directive::Wake).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the waiting run that may take the key now.
+    pub(super) async fn next(&self, holders: &Holders) -> Result<Option<RunId>, StoreError> {
         let next = match holders.family() {
             Some(family) => self.first_in_family(holders, family).await?,
             None => self.first_in_queue(holders).await?,
         };
-        // A delayed run wakes by itself at its start time.
-        let is_due = |since: Timestamp| since <= self.shared.clock.now().plus(CLOCK_LAG);
-        match next.filter(|next| Some(next.member.run) != me && next.since.is_none_or(is_due)) {
-            Some(next) => RunWaker::of(self.shared).wake(next.member.run, Directive::Wake).await,
-            None => Ok(()),
-        }
+        Ok(next.filter(|next| self.has_begun(next)).map(|next| next.member.run))
+    }
+
+    /// Returns whether a run's start time has come. A delayed run wakes by itself at that time.
+    fn has_begun(&self, waiter: &Waiter) -> bool {
+        waiter.since.is_none_or(|since| since <= self.shared.clock.now().plus(CLOCK_LAG))
     }
 
     async fn first_in_queue(&self, holders: &Holders) -> Result<Option<Waiter>, StoreError> {

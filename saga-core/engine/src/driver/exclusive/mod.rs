@@ -6,9 +6,10 @@
 mod holders;
 mod key;
 mod scan;
+mod sweep;
 mod uncontended;
 
-pub(crate) use self::scan::sweep_keys;
+pub(crate) use self::sweep::sweep_keys;
 
 use self::holders::{Hold, Member};
 use self::key::{Acquired, Applicant, Key};
@@ -18,6 +19,7 @@ use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
 use crate::storage::codec;
 use crate::storage::family;
+use saga_model::decide::directive::Directive;
 use saga_model::decide::{State, child_effects, last_arrival};
 use saga_model::definition::Values;
 use saga_model::journal::{Entry, Reason};
@@ -25,9 +27,8 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::{Due, InboxPost, LeaseAction, RelatedWrite, RunRow, StoreError};
 use std::time::Duration;
 
-/// The poll intervals of the first run in the queue, and of the other queued runs. A run that frees the key wakes the
-/// next run, so polling matters only if a worker dies between freeing and waking.
-const RECHECK: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(30));
+/// How often a run that has made calls checks on the key's holder, which may have to be recalled or may never end.
+const RIVAL_CHECK: Duration = Duration::from_secs(2);
 
 /// The driver's view of its run's exclusive key.
 #[derive(Default)]
@@ -125,8 +126,8 @@ impl RunDriver {
         if !has_made_calls || key.read().await?.1.hold_of(self.id()).is_none() {
             scan::queue_older_runs(shared, key.registers, name, me.since).await?;
         }
-        let (blocker, is_next) = match key.acquire(&me, has_made_calls, self.lease.fence).await? {
-            Acquired::No { blocker, is_next } => (blocker, is_next),
+        let blocker = match key.acquire(&me, has_made_calls, self.lease.fence).await? {
+            Acquired::No { blocker } => blocker,
             Acquired::Superseded => return Err(Stop::Gone),
             Acquired::Yes => {
                 self.key.hold = Some(Hold::Active);
@@ -140,16 +141,16 @@ impl RunDriver {
             }
             self.recall_rival(shared, &me.member, &blocker).await?;
         }
-        self.journal.wait_reason = Some(format!("waits for run {}, which has the same `{name}`", blocker.run));
-        let (now, mut interval) = (shared.clock.now(), if is_next { RECHECK.0 } else { RECHECK.1 });
-        if shared.random.is_simulated() {
+        // The reason is not updated while the queue moves, so it must stay true.
+        self.journal.wait_reason =
+            Some(format!("waits for run {} and any other earlier run with the same `{name}`", blocker.run));
+        let recheck = match has_made_calls {
             // A simulated wait can last for years, and each check costs real time.
-            interval = interval.max(now.since(self.run.updated));
-        }
-        let due = until.map_or(now.plus(interval), |until| until.min(now.plus(interval)));
-        shared.paused_time.note_due(due);
-        self.persist(shared, LeaseAction::Release(Due::At(due)), true).await?;
-        Err(Stop::Parked)
+            true if shared.random.is_simulated() => RIVAL_CHECK.max(shared.clock.now().since(self.run.updated)),
+            true => RIVAL_CHECK,
+            false => self.last_resort(shared),
+        };
+        self.park(shared, until, recheck).await
     }
 
     /// Recalls the child that blocks this run's undo, which tells that child to undo itself. An unwinding run normally
@@ -219,16 +220,30 @@ impl RunDriver {
             let (run, next) = (me.member.run, *next);
             key.update(Some(run), |holders| holders.add_successor(run, next)).await?;
         }
+        let woken = self.wake_next_with_end(shared).await;
         self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
         let released = async {
             let Some(me) = self.applicant(shared).await? else { return Ok(()) };
             let Some(key) = key_of(shared, &me) else { return Ok(()) };
-            key.release(&me).await
+            key.release(&me, woken).await
         };
         if let Err(error) = released.await {
-            warn!(run = %self.id(), %error, "could not wake the next run with the same key; that run will poll for the key");
+            warn!(run = %self.id(), %error, "could not wake the next run with the same key; the next sweep does");
         }
         Ok(())
+    }
+
+    /// Adds a wakeup of the next run in the queue to the commit that ends this run, and returns that run.
+    async fn wake_next_with_end(&mut self, shared: &Shared) -> Option<RunId> {
+        let me = self.key.applicant.as_deref().filter(|_| self.key.hold == Some(Hold::Active))?;
+        // The read must not delay the outcome for long. Without it, the release of the key wakes the next run.
+        let next = tokio::time::timeout(shared.settings.renew, key_of(shared, me)?.heir_of(me.member.run))
+            .await
+            .ok()?
+            .ok()??;
+        let wake = codec::directive_post(next, &Directive::Wake, &shared.worker.0, &shared.encoding).ok()?;
+        self.journal.post_once(wake);
+        Some(next)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Finds the runs that need a key but have not asked for it, and the registers that no run needs any more.
+//! Finds the runs that need a key but have not asked for it.
 //!
 //! Most starts write no register, because any client, transaction or other run may start a run. To keep the queue in
 //! order, a worker therefore queues every older open run before it lets a run take its key for the first time.
@@ -7,8 +7,9 @@
 //! deploy added `exclusive`. Later scans read only new runs. Runs that ask at the same time share one scan.
 
 use super::holders::{Hold, Holders, Member};
-use super::key::{Applicant, Key, PREFIX, waiting_member};
+use super::key::{Applicant, Key, PREFIX};
 use crate::authoring::{Exclusive, InputReader};
+use crate::runtime::concurrent::try_join_all;
 use crate::runtime::key_scans::KeyScan;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
@@ -16,10 +17,7 @@ use saga_model::exchange::catch_panic;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::registers::RegisterPage;
-use saga_store::{RegisterStore, RunRow, StoreError, limits, open_runs_of};
-use std::future::poll_fn;
-use std::task::Poll;
+use saga_store::{RegisterStore, RunRow, StoreError, StoredEntry, limits, open_runs_of};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -36,7 +34,7 @@ const RECENT: Duration = Duration::from_secs(60);
 const MAX_CHECK_WAIT: Duration = Duration::from_millis(50);
 
 /// How many runs are read, and queued, concurrently. Their writes can then share a commit.
-const CONCURRENCY: usize = 32;
+const CONCURRENCY: usize = 128;
 
 /// Returns the register name of the key for these inputs, or `None` if the expression cannot be evaluated.
 pub(super) fn key_name((name, value): Exclusive, tenant: &str, run: RunId, inputs: &Payload) -> Option<String> {
@@ -151,7 +149,10 @@ async fn list_unseen(
 }
 
 async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunRow]) -> Result<(), StoreError> {
-    let found = try_join_all(rows.iter().map(|row| load_unlisted(shared, registers, row)).collect()).await?;
+    let mut firsts = shared.store.journals(rows.iter().map(|row| row.run).collect(), 1).await?;
+    firsts.resize(rows.len(), Vec::new());
+    let load = |(row, first)| load_unlisted(shared, registers, row, first);
+    let found = try_join_all(rows.iter().zip(firsts).map(load).collect()).await?;
     let found: Vec<(Applicant, Option<Hold>)> = found.into_iter().flatten().collect();
     if found.is_empty() {
         return Ok(());
@@ -173,9 +174,22 @@ async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunR
     // A run that ended during the scan could not remove the registers that were just written, so remove them here.
     let ended = shared.store.ended(found.iter().map(|(run, _)| run.member.run).collect()).await?;
     for (key, (run, _)) in keys.iter().zip(&found).filter(|(_, (run, _))| ended.contains(&run.member.run)) {
-        key.release(run).await?;
+        key.release(run, None).await?;
     }
     Ok(())
+}
+
+/// Loads a run from its first entry, which is read unless it is in `first`.
+pub(super) async fn load_start(
+    shared: &Shared,
+    run: RunId,
+    mut first: Vec<StoredEntry>,
+) -> Result<Option<Run>, LoadError> {
+    if first.is_empty() {
+        first = shared.store.journal(run, 0, 1).await?;
+    }
+    shared.encoding.restore_entries(run, &mut first).await?;
+    Ok(codec::fold(None, run, &first, &shared.encoding)?)
 }
 
 /// Loads a run that is not among the holders of its key. If it has made calls, also returns the hold that it needs.
@@ -183,12 +197,12 @@ async fn load_unlisted(
     shared: &Shared,
     registers: &dyn RegisterStore,
     row: &RunRow,
+    first: Vec<StoredEntry>,
 ) -> Result<Option<(Applicant, Option<Hold>)>, StoreError> {
     let exclusive = shared.registry.exclusive_of(&row.definition).filter(|_| !row.state.is_terminal());
     let Some(exclusive) = exclusive else { return Ok(None) };
     let read = async {
-        let first = shared.encoding.read_journal(&*shared.store, row.run, 0, 1).await?;
-        let Some(run) = codec::fold(None, row.run, &first, &shared.encoding)? else { return Ok(None) };
+        let Some(run) = load_start(shared, row.run, first).await? else { return Ok(None) };
         let Some(name) = key_name(exclusive, &run.tenant, run.id, &run.inputs) else { return Ok(None) };
         if (Key { shared, registers, name: &name }).read().await?.1.hold_of(run.id).is_some() {
             return Ok(None);
@@ -206,45 +220,4 @@ async fn load_unlisted(
         Err(_) => Ok(None),
         Ok(found) => Ok(found),
     }
-}
-
-async fn try_join_all<T, F>(futures: Vec<F>) -> Result<Vec<T>, StoreError>
-where
-    F: Future<Output = Result<T, StoreError>>,
-{
-    let mut tasks: Vec<_> = futures.into_iter().map(|future| (Box::pin(future), None)).collect();
-    poll_fn(|context| {
-        for (future, output) in tasks.iter_mut().filter(|(_, output)| output.is_none()) {
-            if let Poll::Ready(result) = future.as_mut().poll(context) {
-                *output = Some(result);
-            }
-        }
-        if tasks.iter().all(|(_, output)| output.is_some()) { Poll::Ready(()) } else { Poll::Pending }
-    })
-    .await;
-    tasks.into_iter().filter_map(|(_, output)| output).collect()
-}
-
-/// Removes ended runs from one page of registers, and returns the name at which the next page starts.
-///
-/// A run normally removes its own registers. They remain if its worker dies right after the run ends, or if the run is
-/// abandoned in quarantine.
-pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
-    let Some(registers) = shared.store.registers() else { return Ok(None) };
-    let mut page = RegisterPage::read(registers, PREFIX, from).await?;
-    let is_queue_register = |name: &str| name[PREFIX.len()..].contains(' ');
-    // Checking only the first holder is enough: a register is left over only if all of its holders have ended.
-    let run_of = |name: &str, value: &str| match is_queue_register(name) {
-        true => waiting_member(value).map(|member| member.run),
-        false => Holders::parse(value).ok()?.iter().next().map(|holder| holder.member.run),
-    };
-    page.retain_ended(&*shared.store, run_of).await?;
-    for (name, value) in &page.entries {
-        if is_queue_register(name) {
-            registers.swap_register(name, Some(value.clone()), None).await?;
-        } else {
-            Key { shared, registers, name }.update(None, |_| ()).await?;
-        }
-    }
-    Ok(page.next)
 }

@@ -4,6 +4,9 @@
 //! reports all of the worker's changes and takes free capacity. A worker's share of a limit lasts as long as its lease.
 
 mod ledger;
+mod stored_queue;
+
+pub(super) use self::stored_queue::{stored_queue_loop, wake_without_limit};
 
 use self::ledger::{Ledger, REPEAT};
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
@@ -11,6 +14,7 @@ use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
 use saga_store::{RegisterStore, StoreError, registers};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -31,7 +35,8 @@ pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
     loop {
         let snapshot = queue.snapshot();
         let usage = &snapshot.usage;
-        metrics::gauge!("saga_limit_waiting", "limit" => name).set(usage.waiting[0].saturating_add(usage.waiting[1]));
+        let waiting = usage.waiting.into_iter().fold(queue.unlisted.load(Ordering::Relaxed), u32::saturating_add);
+        metrics::gauge!("saga_limit_waiting", "limit" => name).set(waiting);
         let checks_liveness = usage.is_waiting() && checked.is_none_or(|at| at.elapsed() >= LIVENESS_POLL);
         let reply = match exchange(&shared, registers, &queue, usage, snapshot.wanted_spares, checks_liveness).await {
             Ok(Some(reply)) => reply,
@@ -81,7 +86,7 @@ fn next_exchange(shared: &Shared, usage: &Usage, reply: &Reply) -> Option<Durati
 /// Reports a stopping worker's final usage, so that other workers need not wait to detect that it is gone.
 pub(crate) async fn release_shares(shared: &Shared) {
     let Some(registers) = shared.store.registers() else { return };
-    shared.parked_tickets.clear();
+    shared.reserved_tickets.clear();
     for queue in shared.limits.values() {
         queue.drop_spares();
         let usage = Usage { waiting: [0, 0], ..queue.snapshot().usage };

@@ -1,0 +1,245 @@
+//! Wakes the runs at the head of a limit's stored queue.
+//!
+//! Each worker with the limit holds a *proxy* ticket for each of the first few runs, and wakes a run when its ticket is
+//! granted or about to be. The ticket then stays reserved until the run is claimed. The cost therefore depends on how
+//! fast the queue moves, and not on its length.
+
+use crate::runtime::concurrent::try_join_all;
+use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, RESERVED, Reservation, Ticket};
+use crate::runtime::limit_waiters::{PREFIX, Waiter, prefix_of};
+use crate::runtime::run_waker::RunWaker;
+use crate::runtime::shared::Shared;
+use crate::storage::codec;
+use saga_model::decide::directive::Directive;
+use saga_model::run::RunMap;
+use saga_store::{InboxPost, RegisterStore, RunRow, StoreError, limits};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How often a worker looks for runs that other workers have queued. It also counts the queue then.
+const REFRESH: Duration = Duration::from_secs(5);
+
+/// How often a worker checks its proxies and reservations while the queue moves.
+const TICK: Duration = Duration::from_millis(50);
+
+/// The delay after an error.
+const RETRY: Duration = Duration::from_millis(400);
+
+/// Serves the stored queue of one limit until a stop is requested.
+pub(crate) async fn stored_queue_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
+    let Some(registers) = shared.store.registers() else { return };
+    let (proxies, reserved) = Default::default();
+    let head =
+        Head { shared: &shared, registers, queue: &queue, proxies, reserved, is_outdated: true, has_more: false };
+    tokio::select! {
+        biased;
+        () = shared.stop_requested() => {}
+        () = head.serve() => {}
+    }
+}
+
+struct Head<'a> {
+    shared: &'a Shared,
+    registers: &'a dyn RegisterStore,
+    queue: &'a Arc<Queue>,
+    /// By the name of the waiter's register, and therefore in the order of the queue.
+    proxies: BTreeMap<String, Proxy>,
+    /// The runs that were woken, each with the end of its reservation.
+    reserved: Vec<(Waiter, Instant)>,
+    /// Whether the queue has to be read again.
+    is_outdated: bool,
+    /// Whether the last read left waiters out.
+    has_more: bool,
+}
+
+struct Proxy {
+    waiter: Waiter,
+    ticket: Ticket,
+    /// Whether the run may wait with a lease. The lease would count against a tenant's limit.
+    may_wake_early: bool,
+}
+
+impl Head<'_> {
+    async fn serve(mut self) {
+        let (shared, queue, mut counted) = (self.shared, self.queue, Instant::now());
+        loop {
+            let counts = !shared.random.is_simulated() && counted.elapsed() >= REFRESH;
+            counted = if counts { Instant::now() } else { counted };
+            if let Err(error) = self.advance(counts).await {
+                warn!(limit = queue.limit.name, %error, "could not wake the runs that wait at a limit; the worker tries again");
+                self.is_outdated = true;
+                tokio::time::sleep(RETRY).await;
+            }
+            if self.is_outdated || self.proxies.values().any(|proxy| proxy.ticket.is_granted()) {
+                continue;
+            }
+            let is_moving = !self.reserved.is_empty() || !self.proxies.is_empty() && queue.pace() > 0;
+            tokio::select! {
+                biased;
+                () = queue.stored.notified() => self.is_outdated = true,
+                () = queue.proxy_granted.notified() => {}
+                () = tokio::time::sleep(TICK), if is_moving => {}
+                () = shared.paused_time.sleep(REFRESH.saturating_sub(counted.elapsed())), if !shared.random.is_simulated() => {}
+            }
+        }
+    }
+
+    /// Returns how many runs need a proxy, so that no free capacity has to wait for a read of the queue.
+    fn window(&self) -> usize {
+        (2 * self.queue.burst().max(self.queue.pace()).max(1)).min(MAX_QUEUE_LEN)
+    }
+
+    async fn advance(&mut self, counts: bool) -> Result<(), StoreError> {
+        if std::mem::take(&mut self.is_outdated) || counts {
+            self.read(counts).await?;
+        }
+        self.end_reservations().await?;
+        self.wake_ready().await?;
+        self.is_outdated |= self.has_more && self.proxies.len() <= self.window() / 2;
+        Ok(())
+    }
+
+    /// Makes the proxies match the start of the stored queue.
+    async fn read(&mut self, counts: bool) -> Result<(), StoreError> {
+        let (prefix, window) = (prefix_of(self.queue.limit.name), self.window());
+        let limit = u32::try_from(if counts { MAX_QUEUE_LEN } else { window }).unwrap_or(limits::LONGEST_BATCH);
+        let mut waiters = Waiter::read(self.registers, &prefix, &prefix, limit).await?;
+        self.has_more = waiters.len() >= window;
+        let unlisted = u32::try_from(waiters.len().saturating_sub(window)).unwrap_or(u32::MAX);
+        if (counts || !self.has_more) && self.queue.unlisted.swap(unlisted, Ordering::Relaxed) != unlisted {
+            self.queue.changed.notify_one();
+        }
+        waiters.truncate(window);
+        let names = BTreeSet::from_iter(waiters.iter().map(Waiter::name));
+        self.proxies.retain(|name, _| names.contains(name));
+        waiters.retain(|waiter| !self.proxies.contains_key(&waiter.name()));
+        let mut paused = Vec::new();
+        for (waiter, row) in still_waiting(self.shared, self.registers, waiters).await? {
+            // A paused saga's run cannot use a permit. It joins the queue again when the saga is resumed.
+            if self.shared.paused.has(&row.definition) {
+                paused.push(waiter);
+                continue;
+            }
+            let ticket = self.queue.join(waiter.is_undo, waiter.since, None);
+            let may_wake_early = self.shared.settings.tenants.of(&row.tenant).is_none();
+            self.proxies.insert(waiter.name(), Proxy { waiter, ticket, may_wake_early });
+        }
+        wake_all(self.shared, self.registers, &paused).await.map(drop)
+    }
+
+    /// Wakes the runs that have a permit, and those that will have one by the time they are claimed.
+    async fn wake_ready(&mut self) -> Result<(), StoreError> {
+        let (soon, mut is_near) = (self.queue.pace() / 2, true);
+        let is_ready = |_: &String, proxy: &mut Proxy| {
+            let is_granted = proxy.ticket.is_granted();
+            is_near = is_near && (is_granted || !proxy.ticket.is_preceded_by(soon));
+            is_granted || is_near && proxy.may_wake_early
+        };
+        let mut ready = BTreeMap::from_iter(self.proxies.extract_if(.., is_ready));
+        let waiters = ready.values().map(|proxy| proxy.waiter.clone()).collect();
+        let waiters = Vec::from_iter(
+            still_waiting(self.shared, self.registers, waiters).await?.into_iter().map(|(waiter, _)| waiter),
+        );
+        // Reserve first, because the claim can follow the wakeup immediately.
+        for waiter in &waiters {
+            if let Some(proxy) = ready.remove(&waiter.name()) {
+                self.shared.reserved_tickets.reserve(self.reservation(waiter), proxy.ticket);
+                self.reserved.push((waiter.clone(), Instant::now() + RESERVED));
+            }
+        }
+        drop(ready);
+        let were_first = wake_all(self.shared, self.registers, &waiters).await?;
+        for (waiter, _) in waiters.iter().zip(were_first).filter(|(_, was_first)| !was_first) {
+            // Another worker has woken the run, and reserves a permit for it.
+            self.shared.reserved_tickets.discard(self.reservation(waiter));
+        }
+        Ok(())
+    }
+
+    fn reservation(&self, waiter: &Waiter) -> Reservation {
+        (waiter.run, self.queue.limit.name, waiter.is_undo)
+    }
+
+    /// Frees the tickets of the runs that another worker has claimed, or that none has claimed in time.
+    async fn end_reservations(&mut self) -> Result<(), StoreError> {
+        let (shared, name, now) = (self.shared, self.queue.limit.name, Instant::now());
+        let reservation = |waiter: &Waiter| (waiter.run, name, waiter.is_undo);
+        self.reserved.retain(|(waiter, _)| shared.reserved_tickets.has(reservation(waiter)));
+        let rows = rows_of(shared, self.reserved.iter().map(|(waiter, _)| waiter)).await?;
+        let is_over = |(waiter, until): &mut (Waiter, Instant)| {
+            let is_elsewhere = |row: &RunRow| row.fence != waiter.fence && row.worker.as_ref() != Some(&shared.worker);
+            *until <= now || rows.get(&waiter.run).is_none_or(is_elsewhere)
+        };
+        self.reserved
+            .extract_if(.., is_over)
+            .for_each(|(waiter, _)| shared.reserved_tickets.discard(reservation(&waiter)));
+        Ok(())
+    }
+}
+
+async fn rows_of(shared: &Shared, waiters: impl Iterator<Item = &Waiter>) -> Result<RunMap<RunRow>, StoreError> {
+    let runs = Vec::from_iter(waiters.map(|waiter| waiter.run));
+    let rows = if runs.is_empty() { Vec::new() } else { shared.store.runs_by_id(runs).await? };
+    Ok(rows.into_iter().map(|row| (row.run, row)).collect())
+}
+
+/// Returns the waiters whose runs have not been claimed since they joined the queue, and removes the others from it.
+async fn still_waiting(
+    shared: &Shared,
+    registers: &dyn RegisterStore,
+    waiters: Vec<Waiter>,
+) -> Result<Vec<(Waiter, RunRow)>, StoreError> {
+    let (rows, mut waiting, mut void) = (rows_of(shared, waiters.iter()).await?, Vec::new(), Vec::new());
+    for waiter in waiters {
+        match rows.get(&waiter.run).filter(|row| row.fence == waiter.fence && !row.state.is_terminal()) {
+            Some(row) => waiting.push((waiter, row.clone())),
+            None => void.push(waiter),
+        }
+    }
+    try_join_all(void.iter().map(|waiter| waiter.leave(registers)).collect()).await?;
+    Ok(waiting)
+}
+
+/// Wakes runs, and only then removes them from the queue. Returns for each whether this worker removed it.
+async fn wake_all(shared: &Shared, registers: &dyn RegisterStore, waiters: &[Waiter]) -> Result<Vec<bool>, StoreError> {
+    let waker = &RunWaker::of(shared);
+    let wake = |waiter| wake(shared, waker, registers, waiter);
+    try_join_all(waiters.iter().map(wake).collect()).await
+}
+
+async fn wake(
+    shared: &Shared,
+    waker: &RunWaker,
+    registers: &dyn RegisterStore,
+    waiter: &Waiter,
+) -> Result<bool, StoreError> {
+    let post = codec::directive_post(waiter.run, &Directive::PermitGranted, &shared.worker.0, &shared.encoding);
+    let post = post.map_err(|error| StoreError::Unavailable(error.to_string()))?;
+    // Several workers may wake the same run.
+    let once = Some(format!("typed_sagas::permit {} {} {}", waiter.run, waiter.fence, waiter.inbox_seen));
+    waker.post(InboxPost { once, ..post }).await?;
+    waiter.leave(registers).await
+}
+
+/// Wakes the runs that this worker can execute, but that wait at a limit that it does not have. A deploy has removed or
+/// renamed that limit.
+pub(crate) async fn wake_without_limit(shared: &Shared) -> Result<(), StoreError> {
+    let Some(registers) = shared.store.registers() else { return Ok(()) };
+    let mut from = PREFIX.to_owned();
+    while let Some(first) = Waiter::read(registers, PREFIX, &from, 1).await?.pop() {
+        let prefix = prefix_of(&first.limit);
+        if !shared.limits.contains_key(first.limit.as_str()) {
+            let waiters = Waiter::read(registers, &prefix, &prefix, limits::LONGEST_BATCH).await?;
+            let waiting = still_waiting(shared, registers, waiters).await?.into_iter();
+            let own =
+                waiting.filter(|(_, row)| shared.registry.get(&row.definition).is_some()).map(|(waiter, _)| waiter);
+            wake_all(shared, registers, &Vec::from_iter(own)).await?;
+        }
+        // The names in a queue continue with a digit.
+        from = format!("{prefix}~");
+    }
+    Ok(())
+}
