@@ -1,7 +1,7 @@
 //! A sorted set of small items, such as call numbers.
 
 /// A sorted set that allocates only for a second item, which only concurrent branches have. A change moves the later
-/// items, but the journal limit bounds those to a few kilobytes.
+/// items, but those are the recent calls, which are few.
 #[derive(Debug, Clone)]
 pub enum Sorted<T> {
     /// Exactly one item.

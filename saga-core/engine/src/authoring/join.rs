@@ -93,6 +93,7 @@ macro_rules! all {
                 ended
             });
         }
+        all.announce($saga);
         all
     }};
 }
@@ -213,6 +214,11 @@ impl<'a, T, E> All<'a, T, E> {
     /// Adds a branch. Used by generated code.
     pub fn add(&mut self, future: impl Future<Output = Result<T, E>> + Send + 'a) {
         self.branches.push(Branch::new(future));
+    }
+
+    /// Tells the driver the number of branches, for the journal limit. Used by generated code.
+    pub fn announce(&self, saga: &Saga) {
+        saga.exchange.note_fan_out(self.branches.len());
     }
 
     /// Polls the woken branches in source order, and then starts further ones. Returns the number of the first branch

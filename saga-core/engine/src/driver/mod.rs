@@ -44,8 +44,8 @@ use crate::storage::{family, metadata};
 use crate::telemetry::metrics::count_reviews;
 use crate::telemetry::{spans, terminal, trace};
 use saga_model::decide::{
-    Blocker, BodyState, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation,
-    StepTypes, child_effects, dropped_input, next, to_perform,
+    Blocker, BodyState, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, Permits, Situation, StepTypes,
+    child_effects, dropped_input, journal_limit, next, to_perform,
 };
 use saga_model::journal::{Entry, Reason, Run};
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -434,7 +434,7 @@ impl RunDriver {
         if let Some(note) = shared.encoding.blobs().and_then(|_| metadata::blobs_in(&self.run, &mut entry)) {
             self.write(shared, note)?;
         }
-        let waits_with_reviews = self.waits_with_reviews();
+        let (waits_with_reviews, counted) = (self.waits_with_reviews(), self.run.counted_length());
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
         let encoded = codec::encode(&mut entry, Some(&self.run), &shared.encoding).map_err(broken)?;
         let labels = |child: &_| shared.registry.get(child)?.labels;
@@ -444,6 +444,9 @@ impl RunDriver {
             related.push(family::related_write(definition, tenant, effect, labels, &shared.encoding).map_err(broken)?);
         }
         self.log_entry(&entry);
+        if self.run.counted_length() > counted {
+            self.warn_of_full_journal();
+        }
         if self.may_have_signal_reviews()
             || !self.registered.once.is_empty()
             || self.registered.namesake.get().is_some()
@@ -472,12 +475,21 @@ impl RunDriver {
             warn!(run = %self.id(), saga = self.run.saga, reason = reason.name(), owner, "a review was opened: a person must decide");
             terminal::print_review(owner, self.id(), &format!("{}, {:?}", reason.name(), last.message));
         }
-        if self.run.length == JOURNAL_NOTICE {
-            warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: an endless saga must call `continue_as_new`");
+    }
+
+    /// Warns when the entry that was just applied has filled a quarter, or most, of the journal.
+    fn warn_of_full_journal(&self) {
+        let entries = self.run.counted_length();
+        if entries < JOURNAL_NOTICE {
+            return;
         }
-        if self.run.length == JOURNAL_WARNING {
+        let limit = journal_limit(&self.run, self.body.state());
+        if entries == limit / 4 && limit == JOURNAL_LIMIT {
+            warn!(run = %self.id(), saga = self.run.saga, limit, "a quarter of the journal is used: an endless saga must call `continue_as_new`");
+        }
+        if entries == limit / 5 * 4 {
             metrics::counter!("saga_journals_nearly_full_total", "saga" => self.run.saga.clone()).increment(1);
-            warn!(run = %self.id(), saga = self.run.saga, entries = JOURNAL_WARNING, limit = JOURNAL_LIMIT, "the journal is nearly full");
+            warn!(run = %self.id(), saga = self.run.saga, entries, limit, "the journal is nearly full");
         }
     }
 

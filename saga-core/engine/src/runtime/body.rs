@@ -123,7 +123,7 @@ impl Body {
             }
             Ok(Poll::Pending) => match self.exchange.take_requests(|request| unanswered.push(request)) {
                 Ok(()) if unanswered.is_empty() => BodyFault::NotJournaled,
-                Ok(()) => return BodyState::Pending(unanswered),
+                Ok(()) => return BodyState::Pending(unanswered.with_fan_outs(self.exchange.fan_outs())),
                 Err(fault) => fault,
             },
             Err(panic) => BodyFault::Panicked(panic_message(panic.as_ref())),

@@ -5,8 +5,9 @@
 
 use super::changed_types::{prefers_check, risk_of_step};
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
+use super::journal_limit::check_retry;
 use super::key_expiry::has_key_expired;
-use super::requests::{self, journal_limit};
+use super::requests;
 use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::unknown_outcome::{exhausted, resolve_doubt};
@@ -190,7 +191,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     let may_be_sent_again = is_read_only
         || contract.may_be_sent_again() && contract.unknown == OnUnknown::Resolve && !is_expired && is_same_request();
     let retry = || start(at, call, Phase::Forward, step);
-    let retry_after_backoff = || match journal_limit(at) {
+    let retry_after_backoff = || match check_retry(at.run, step) {
         Some(report) => {
             let reason = if step.doubt.is_some() { Reason::UnknownOutcome } else { Reason::ForwardExhausted };
             after_lost_request(at, call, || at.review(Some(call), reason, report))

@@ -19,6 +19,7 @@ pub mod effect_reports;
 mod failures;
 mod forward;
 mod inbox;
+mod journal_limit;
 mod key_expiry;
 mod late_items;
 mod late_requests;
@@ -51,6 +52,7 @@ pub use actions::{actions_aside, legal_actions};
 pub use children::{child_effects, recaller};
 pub use command::{ChildEffect, Command, Item};
 pub use inbox::left;
+pub use journal_limit::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, journal_limit};
 pub use key_expiry::is_key_expired;
 pub use late_items::{LateItem, survive_late_item};
 pub use late_requests::{last_arrival, repeats_early_undo};
@@ -76,15 +78,6 @@ use uuid::Uuid;
 
 /// A crash-loop review opens when this many consecutive attempts of one call are lost with their worker.
 pub const CRASH_LIMIT: u32 = 5;
-
-/// The journal length at which forward work stops and a review opens. Undos may still add entries.
-pub const JOURNAL_LIMIT: u64 = 10_000;
-
-/// The journal length that triggers a warning: 80% of the limit.
-pub const JOURNAL_WARNING: u64 = JOURNAL_LIMIT / 5 * 4;
-
-/// The journal length, 25% of the limit, at which logs and the run's status start to show how full the journal is.
-pub const JOURNAL_NOTICE: u64 = JOURNAL_LIMIT / 4;
 
 /// The inputs of a decision.
 #[derive(Debug)]

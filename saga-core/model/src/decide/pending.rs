@@ -1,6 +1,6 @@
 //! The requests of a body that have no answer yet.
 
-use crate::exchange::{Request, RequestKind};
+use crate::exchange::{FanOuts, Request, RequestKind};
 use crate::journal::{CallState, Run};
 use crate::run::CallNumber;
 use crate::sparse::SparseMap;
@@ -18,6 +18,7 @@ pub struct PendingRequests {
     /// The number of requests that withdraw other calls.
     withdrawals: usize,
     recorded: Option<Box<Recorded>>,
+    fan_outs: FanOuts,
 }
 
 /// An index of the requests whose results are in the journal. See [`PendingRequests::catch_up`].
@@ -45,6 +46,16 @@ impl PendingRequests {
     /// Returns whether any request waits for a signal.
     pub fn has_signal(&self) -> bool {
         self.signals > 0
+    }
+
+    /// Adds the fan-outs that the body has reached.
+    #[must_use]
+    pub fn with_fan_outs(self, fan_outs: FanOuts) -> PendingRequests {
+        PendingRequests { fan_outs, ..self }
+    }
+
+    pub(super) fn fan_outs(&self) -> &FanOuts {
+        &self.fan_outs
     }
 
     /// Adds the body's next request. If it withdraws earlier requests, placeholders replace those.

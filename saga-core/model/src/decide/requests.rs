@@ -1,7 +1,8 @@
 //! Serves the body's requests: replays an answer from the journal, or starts a new call.
 
 use super::changed_types::visible_path;
-use super::{JOURNAL_LIMIT, Next, PendingRequests, Situation, declarations};
+use super::journal_limit::check_call;
+use super::{Next, PendingRequests, Situation, declarations};
 use crate::contract::Class;
 use crate::definition::Definition;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind, WrittenInputs};
@@ -44,20 +45,13 @@ pub(super) fn start_new(at: &Situation<'_>, requests: &PendingRequests) -> Optio
     (can_start(first) || new.any(can_start)).then(|| start_call(at, first))
 }
 
-/// Returns the report for a review if the journal has reached [`JOURNAL_LIMIT`].
-pub(super) fn journal_limit(at: &Situation<'_>) -> Option<FailureReport> {
-    let message =
-        || format!("the journal has {} entries; the limit for forward work is {JOURNAL_LIMIT}", at.run.length);
-    (at.run.length >= JOURNAL_LIMIT).then(|| FailureReport::internal(Class::Refused, "journal_limit", message()))
-}
-
 fn start_call(at: &Situation<'_>, request: &Request) -> Next {
     if request.call.0 as usize != at.run.calls.len() {
         return Next::Diverged(format!("the body skipped to call {}", request.call));
     }
     let only_ends =
         matches!(request.kind, RequestKind::Again { .. } | RequestKind::Withdraw { .. } | RequestKind::Withdrawn);
-    if let Some(report) = journal_limit(at).filter(|_| !only_ends) {
+    if let Some(report) = check_call(at, request.call).filter(|_| !only_ends) {
         return at.review(None, Reason::ForwardExhausted, report);
     }
     if let Some(review) = declarations::check_request(at, &request.kind) {

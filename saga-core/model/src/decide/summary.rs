@@ -155,10 +155,12 @@ impl RunSummary {
             (summary.state, summary.until) = (State::Waiting, run.delayed_until);
             summary.why = Some("starts later".to_owned());
         }
+        // Only the body shows whether a fan-out has raised the limit, so a journal above it says nothing.
+        let (used, limit) = (run.counted_length(), super::journal_limit(run, &super::BodyState::Unknown));
         if let Some(why) =
-            summary.why.as_mut().filter(|_| run.length >= super::JOURNAL_NOTICE && summary.state == State::Waiting)
+            summary.why.as_mut().filter(|_| (limit / 4..=limit).contains(&used) && summary.state == State::Waiting)
         {
-            why.push_str(&format!("; its journal is {}% full", run.length * 100 / super::JOURNAL_LIMIT));
+            why.push_str(&format!("; its journal is {}% full", used * 100 / limit));
         }
         summary
     }

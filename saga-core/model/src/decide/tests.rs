@@ -310,7 +310,14 @@ fn requested_delays_back_off_and_are_capped_at_a_day() {
     }
     assert!(waits.windows(2).all(|two| two[0] < two[1]), "{waits:?}");
     assert_eq!(waits.last(), Some(&Duration::from_secs(24 * 3_600)));
-    run.length = JOURNAL_LIMIT;
+    for attempt in 7..=5_000 {
+        assert!(matches!(next_entry(&run, &PAYING, Timestamp::LATEST), Entry::AttemptStarted { .. }), "{attempt}");
+        let (call, phase, report) =
+            (CallNumber(0), Phase::Forward, FailureReport::internal(Class::Transient, "closed", "closed"));
+        run.apply(&Entry::AttemptStarted { call, phase, attempt, worker: None }, Timestamp(0)).unwrap();
+        run.apply(&Entry::AttemptDeferred { call, phase, report, error: None, again_in: Duration::ZERO }, Timestamp(0))
+            .unwrap();
+    }
     let entry = next_entry(&run, &PAYING, Timestamp::LATEST);
     let Entry::ReviewOpened { reason, last, .. } = entry else { panic!("{entry:?}") };
     assert_eq!((reason, last.code.as_deref()), (Reason::ForwardExhausted, Some("journal_limit")));

@@ -5,6 +5,7 @@
 //! polled.
 
 mod failure;
+mod fan_outs;
 mod inputs;
 mod part_stubs;
 mod reread;
@@ -13,6 +14,7 @@ pub use failure::{
     BLOB_STORE_FAILED, CheckResult, Failure, FailureReport, KEY_MISMATCH, KEY_REUSED, StepError, StepErrorRecord,
     Unanswered, catch_panic, cut, display_safely,
 };
+pub use fan_outs::FanOuts;
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
 pub use part_stubs::PartStubs;
 pub use reread::{Evidence, Reread, ValueReader};
@@ -213,6 +215,7 @@ struct State {
     /// The calls of the parts and branches that have failed, and whose error the body has handled.
     failed: Vec<CallNumber>,
     part_stubs: Option<Box<PartStubs>>,
+    fan_outs: FanOuts,
 }
 
 impl State {
@@ -339,6 +342,16 @@ impl Exchange {
             }
             call
         })
+    }
+
+    /// Records that the next calls belong to a fan-out with this many items.
+    pub fn note_fan_out(&self, items: usize) {
+        self.with_state(|state| state.fan_outs.add(CallNumber(state.next), items as u64));
+    }
+
+    /// Returns the fan-outs that the body has reached.
+    pub fn fan_outs(&self) -> FanOuts {
+        self.with_state(|state| state.fan_outs.clone())
     }
 
     /// Sets the run's history. Call it before the body makes its first request.

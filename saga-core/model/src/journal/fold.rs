@@ -80,6 +80,7 @@ impl Run {
         if let Some(worker) = entry.worker() {
             self.worker = Some(worker.to_owned());
         }
+        self.count_entry(entry);
         self.length = sequence;
         self.updated = at;
         Ok(())

@@ -19,6 +19,7 @@ mod inherited;
 mod keys;
 mod label;
 mod leftovers;
+mod length;
 pub(crate) mod long_failures;
 pub(crate) mod micros;
 mod once;
@@ -44,6 +45,7 @@ pub use entry_fields::{
 pub use error::Broken;
 pub(crate) use fold::lost;
 pub use label::LabelValue;
+pub use length::JOURNAL_LIMIT_CODE;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
 pub use state::{
     Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, OnceClaim, RetryCause, RulesVersion, Run, RunPhase,

@@ -424,6 +424,9 @@ type ReportId = (CallNumber, Option<Timestamp>, String);
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(super) struct Rare {
     pub(super) pauses: Vec<Pause>,
+    /// The number of entries that do not count against the journal limit.
+    pub(super) retry_entries: u64,
+    pub(super) limit_extensions: u64,
     /// The start time of the latest forward attempt, for the calls that have had more than one.
     pub(super) retries: BTreeMap<CallNumber, Timestamp>,
     pub(super) reported_failures: Vec<ReportId>,

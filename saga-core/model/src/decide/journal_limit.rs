@@ -1,0 +1,76 @@
+//! Stops forward work before a journal grows without bound, as it would if the body looped or retried forever.
+//!
+//! Failed attempts do not count, so that an outage cannot use up the limit. A fan-out raises it in proportion to its
+//! items, and is checked as a whole before its first call. Each `retry` of the review adds the same room again.
+
+use super::{BodyState, Situation};
+use crate::contract::Class;
+use crate::exchange::{FailureReport, FanOuts};
+use crate::journal::{JOURNAL_LIMIT_CODE, Run, StepState};
+use crate::run::CallNumber;
+
+/// The number of entries at which forward work stops and a review opens. Undos may still add entries.
+///
+/// The entries of failed attempts and retries do not count. `all!` and an operator's `retry` raise the limit.
+pub const JOURNAL_LIMIT: u64 = 10_000;
+
+/// The number of entries that triggers a warning: 80% of the limit.
+pub const JOURNAL_WARNING: u64 = JOURNAL_LIMIT / 5 * 4;
+
+/// The number of entries, 25% of the limit, at which logs and the run's status start to show how full the journal is.
+pub const JOURNAL_NOTICE: u64 = JOURNAL_LIMIT / 4;
+
+/// The most attempts of one step.
+const MAX_ATTEMPTS: u64 = JOURNAL_LIMIT / 2;
+
+/// The most entries of failed attempts and retries in one journal.
+const MAX_RETRY_ENTRIES: u64 = 1_000_000;
+
+/// The most items of one fan-out.
+const MAX_ITEMS: u64 = 100_000;
+
+/// A fan-out starts only if the journal has this much room for each item, which is enough for five steps.
+const ROOM_PER_ITEM: u64 = 10;
+
+/// Returns the run's limit. Each item of its widest fan-out adds enough room for two fan-outs of that width.
+pub fn journal_limit(run: &Run, body: &BodyState) -> u64 {
+    let widest = fan_outs(body).map_or(0, FanOuts::widest);
+    extended(run, JOURNAL_LIMIT + 2 * ROOM_PER_ITEM * widest.min(extended(run, MAX_ITEMS)))
+}
+
+fn extended(run: &Run, limit: u64) -> u64 {
+    limit.saturating_mul(1 + run.limit_extensions())
+}
+
+fn fan_outs(body: &BodyState) -> Option<&FanOuts> {
+    let BodyState::Pending(requests) = body else { return None };
+    Some(requests.fan_outs())
+}
+
+fn report(message: String) -> FailureReport {
+    FailureReport::internal(Class::Refused, JOURNAL_LIMIT_CODE, message)
+}
+
+/// Returns the report for a review if the journal has no room for a new call, or for a fan-out that has not begun.
+pub(super) fn check_call(at: &Situation<'_>, call: CallNumber) -> Option<FailureReport> {
+    let (used, limit) = (at.run.counted_length(), journal_limit(at.run, at.body));
+    let items = fan_outs(at.body).map_or(0, |fan_outs| fan_outs.widest_from(call));
+    if items > extended(at.run, MAX_ITEMS) || items > 0 && used + items * ROOM_PER_ITEM > limit {
+        return Some(report(format!(
+            "a fan-out of {items} items does not fit into this run, whose journal has {used} entries, so none of them \
+             has started. `retry` raises the limit. To stay within it, give each child run at most {MAX_ITEMS} items"
+        )));
+    }
+    let message =
+        || format!("the journal has {used} entries; the limit for forward work is {limit}, which `retry` raises");
+    (used >= limit).then(|| report(message()))
+}
+
+/// Returns the report for a review if a step has been retried too often.
+pub(super) fn check_retry(run: &Run, step: &StepState) -> Option<FailureReport> {
+    let (attempts, entries) = (u64::from(step.forward.started), run.length - run.counted_length());
+    (attempts >= extended(run, MAX_ATTEMPTS) || entries >= extended(run, MAX_RETRY_ENTRIES)).then(|| {
+        let step = &step.step;
+        report(format!("`{step}` has had {attempts} attempts, and retries have added {entries} entries to the journal"))
+    })
+}
