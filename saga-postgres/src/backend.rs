@@ -1,5 +1,6 @@
 //! The PostgreSQL backend: routes each request to the writer, to a dedicated connection, or to the pool.
 
+use crate::batches::Batches;
 use crate::claim::Claimer;
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::{BEGIN, DedicatedConnection, work, work_of};
@@ -12,13 +13,14 @@ use crate::pooled_connection::Pool;
 use crate::servers::{Servers, warnings};
 use crate::statements::{Statement, Statements};
 use crate::writer::Writer;
-use crate::{grants, mutation, query, workers};
+use crate::{grants, mutation, query, registers, workers};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::backlog::Backlog;
 use saga_store::backend::{Backend, Job, JobOutput, Mutation, Operation, Outcome, Query, Responder, Rows, TypedQuery};
 use saga_store::{Claim, Claimed, Clock, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
 use sqlx::postgres::PgRow;
 use sqlx::{Connection, PgConnection};
+use std::collections::HashSet;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -41,6 +43,9 @@ pub(crate) struct PgBackend {
     /// For operator actions, so that a large batch does not delay runs. It looks up the outcome of in-doubt commits.
     /// It is also the fallback of an exhausted pool.
     pub(crate) operators: Arc<Mutex<DedicatedConnection>>,
+    pub(crate) register_reads: Batches<registers::Range, Vec<(String, String)>>,
+    pub(crate) register_swaps: Batches<registers::Swap, bool>,
+    pub(crate) ended_runs: Batches<Vec<RunId>, Vec<RunId>>,
     pub(crate) statements: Arc<Statements>,
     /// An injected clock, which replaces the server's.
     pub(crate) clock: Option<Arc<dyn Clock>>,
@@ -81,6 +86,51 @@ impl PgBackend {
         Box::pin(async move { done.await.map(drop) })
     }
 
+    async fn read_registers(&self, range: registers::Range) -> Result<Vec<(String, String)>, StoreError> {
+        let (journals, statements, weight) = (Arc::clone(&self.journals), self.statements(), range.1 as usize);
+        let read = move |ranges: Vec<registers::Range>| {
+            let (journals, statements, ranges) = (Arc::clone(&journals), Arc::clone(&statements), Arc::new(ranges));
+            let work = work!(connection, [statements, ranges] registers::read(connection, &statements, &ranges));
+            async move { journals.lock().await.perform(work).await.map_err(Fault::into_store_error) }
+        };
+        self.register_reads.submit(range, weight, read).await
+    }
+
+    async fn swap_register(&self, swap: registers::Swap) -> Result<bool, StoreError> {
+        let (pool, statements) = (self.pool.clone(), self.statements());
+        let swap_all = move |swaps: Vec<registers::Swap>| {
+            let (pool, statements) = (pool.clone(), Arc::clone(&statements));
+            async move {
+                let mut swapped = vec![false; swaps.len()];
+                for round in registers::rounds(swaps) {
+                    let (statements, round) = (Arc::clone(&statements), Arc::new(round));
+                    let work = work!(connection, [statements, round] registers::swap(connection, &statements, &round));
+                    pool.perform(work).await?.into_iter().for_each(|index| swapped[index] = true);
+                }
+                Ok(swapped)
+            }
+        };
+        self.register_swaps.submit(swap, 4, swap_all).await
+    }
+
+    async fn ended(&self, runs: Vec<RunId>) -> Result<Vec<RunId>, StoreError> {
+        let (journals, statements, weight) = (Arc::clone(&self.journals), self.statements(), runs.len());
+        let read = move |requests: Vec<Vec<RunId>>| {
+            let (journals, statements) = (Arc::clone(&journals), Arc::clone(&statements));
+            let query = Arc::new(Query::EndedRuns(requests.concat()));
+            let work = work!(connection, [statements, query] query::query(connection, &statements, &query, None));
+            async move {
+                let rows = journals.lock().await.perform(work).await.map_err(Fault::into_store_error)?;
+                let ended = HashSet::<RunId>::from_iter(rows.into_vec()?);
+                Ok(requests
+                    .into_iter()
+                    .map(|runs| runs.into_iter().filter(|run| ended.contains(run)).collect())
+                    .collect())
+            }
+        };
+        self.ended_runs.submit(runs, weight, read).await
+    }
+
     async fn warnings(&self, reply: Responder<String>) -> Result<Rows, StoreError> {
         let Some(found) = self.servers.warnings().await.map_err(Fault::into_store_error)? else {
             return Ok(reply.none());
@@ -114,11 +164,17 @@ impl Backend for PgBackend {
             TypedQuery::Orphans { reply, .. } if self.lease_clock.has_jumped() => {
                 return Box::pin(async move { Ok(reply.none()) });
             }
-            TypedQuery::Journals { .. }
-            | TypedQuery::RecentOpenRuns { .. }
-            | TypedQuery::EndedRuns { .. }
-            | TypedQuery::LastEntries { .. }
-            | TypedQuery::Registers { .. } => Some(&self.journals),
+            TypedQuery::Registers { from, limit, reply } => {
+                let found = self.read_registers((from.clone(), *limit));
+                return Box::pin(async move { Ok(reply.with(found.await?)) });
+            }
+            TypedQuery::EndedRuns { runs, reply } => {
+                let ended = self.ended(runs.to_vec());
+                return Box::pin(async move { Ok(reply.with(ended.await?)) });
+            }
+            TypedQuery::Journals { .. } | TypedQuery::RecentOpenRuns { .. } | TypedQuery::LastEntries { .. } => {
+                Some(&self.journals)
+            }
             TypedQuery::Pauses { .. } | TypedQuery::OtherFingerprints { .. } => Some(&self.leases),
             _ => None,
         };
@@ -134,14 +190,15 @@ impl Backend for PgBackend {
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
         let (dedicated, is_one_statement) = match mutation {
-            Mutation::SwapRegister { .. } => (None, true),
-            Mutation::SetClaimFigures(..) => (Some(&self.operators), true),
-            Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_) => (Some(&self.leases), false),
-            _ => (Some(&self.operators), false),
+            Mutation::SwapRegister { name, expected, value } => {
+                return Box::pin(self.swap_register((name, expected, value)));
+            }
+            Mutation::SetClaimFigures(..) => (&self.operators, true),
+            Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_) => (&self.leases, false),
+            _ => (&self.operators, false),
         };
         let (statements, clock, mutation) = (self.statements(), self.reading(), Arc::new(mutation));
         let work = work!(connection, [statements, mutation] mutation::apply(connection, &statements, &mutation, clock));
-        let Some(dedicated) = dedicated else { return Box::pin(self.pool.perform(work)) };
         Box::pin(async move {
             let mut dedicated = dedicated.lock().await;
             let applied = if is_one_statement { dedicated.perform(work).await } else { dedicated.transact(work).await };

@@ -16,6 +16,7 @@
 //! - A URL can list a primary and its standbys. The store follows failovers: see [`PgOptions::replicated`].
 
 mod backend;
+mod batches;
 mod blobs;
 mod caller_transaction;
 mod claim;
@@ -43,6 +44,7 @@ mod pooled_connection;
 mod pooler;
 mod query;
 mod read;
+mod registers;
 mod rows;
 mod schema;
 mod select;

@@ -1,6 +1,7 @@
 //! The public store type, and how it is opened.
 
 use crate::backend::PgBackend;
+use crate::batches::Batches;
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::DedicatedConnection;
 use crate::fault::Fault;
@@ -137,6 +138,9 @@ impl PgOptions {
             leases: Arc::new(Mutex::new(planned())),
             journals: Arc::new(Mutex::new(planned())),
             operators,
+            register_reads: Batches::default(),
+            register_swaps: Batches::default(),
+            ended_runs: Batches::default(),
             statements,
             clock,
             lease_clock: Arc::default(),
