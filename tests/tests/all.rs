@@ -12,6 +12,7 @@ pub mod fixtures;
 pub mod harness;
 pub mod intent;
 pub mod limits;
+pub mod load;
 pub mod macros;
 pub mod names;
 pub mod observability;

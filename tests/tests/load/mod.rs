@@ -1,0 +1,7 @@
+//! Behaviour under load: backlogs, hanging services, long queues and long journals. All of it is judged by counts.
+
+pub mod isolation;
+pub mod journal_limit;
+pub mod key_queues;
+pub mod limit_queues;
+pub mod service;
