@@ -202,7 +202,7 @@ fn valid_value(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
         Takes::Path => (" = a::b::c".to_owned(), None),
         Takes::Start => (" = |why| a::b(c, why)".to_owned(), None),
         Takes::Labels => ("(a: u64 = b.c, d: String = e)".to_owned(), None),
-        Takes::Word(word) => (format!(" = {word}"), None),
+        Takes::Word(words) => (format!(" = {}", words[0]), None),
         Takes::QuotedOrInside(text, _) => (format!(" = \"{text}\""), None),
         Takes::Template => (" = \"https://a.example/{key}\"".to_owned(), None),
         Takes::Amount => (" = 100_000".to_owned(), None),

@@ -61,5 +61,5 @@ pub use saga_model::journal::Amount;
 pub use saga_model::journaled::Journaled;
 pub use saga_model::key::KeyForm;
 pub use saga_model::payload::{LARGEST_PAYLOAD, Payload, PayloadError};
-pub use saga_model::run::{CallNumber, RunId, Timestamp};
+pub use saga_model::run::{CallNumber, Priority, RunId, Timestamp};
 pub use saga_store::Notice;

@@ -53,8 +53,8 @@ pub(crate) enum Takes {
     Start,
     /// `(name: Type = expression, ..)`.
     Labels,
-    /// `= word`, with exactly this word.
-    Word(&'static str),
+    /// `= word`, with one of these words.
+    Word(&'static [&'static str]),
     /// `= "text"` with exactly this text, or nested properties in parentheses.
     QuotedOrInside(&'static str, Place),
     /// Any string literal. A later check validates it.
@@ -102,7 +102,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "timeout", Takes::Duration, "timeout = \"5s\""),
     row(Place::Step, "total_timeout", Takes::Duration, "total_timeout = \"2m\""),
     row(Place::Step, "retriable", Takes::Nothing, "retriable"),
-    row(Place::Step, "unknown", Takes::Word("review"), "unknown = review"),
+    row(Place::Step, "unknown", Takes::Word(&["review"]), "unknown = review"),
     row(Place::Step, "requires", Takes::Requirements, "requires(reserve_slot)` or `requires(charge | debit)"),
     row(Place::Step, "provisional", Takes::Nothing, "provisional"),
     row(Place::Step, "once", Takes::Named(Some(Place::Once)), "once(invoice)` or `once(payment = order.invoice)"),
@@ -123,7 +123,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "allow", Takes::Names, "allow(misused_key)"),
     row(Place::Step, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Compensable, "undo", Takes::Path, "undo = release"),
-    row(Place::Compensable, "needs", Takes::Word("output"), "needs = output"),
+    row(Place::Compensable, "needs", Takes::Word(&["output"]), "needs = output"),
     row(Place::Compensable, "expires_after", Takes::Duration, "expires_after = \"7d\""),
     row(Place::Compensable, "retry", Takes::Inside(Place::Retry), "retry(max_attempts = 8)"),
     row(Place::Verifiable, "check", Takes::Path, "check = find"),
@@ -144,6 +144,12 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "owner", Takes::Text, "owner = \"editors\""),
     row(Place::Saga, "name", Takes::Text, "name = \"payments.checkout\""),
     row(Place::Saga, "deadline", Takes::Duration, "deadline = \"7d\""),
+    row(
+        Place::Saga,
+        "priority",
+        Takes::Word(&["high", "normal", "low"]),
+        "priority = high`, `priority = normal` or `priority = low",
+    ),
     row(Place::Saga, "keeps", Takes::Keeps, "keeps(charge)` or `keeps(charge if ship)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |reason| apologise(customer, reason)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),

@@ -12,8 +12,8 @@ use crate::statements::{Statement, Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::workers::interval;
 use crate::write_back::{INSERT_REVIEW, OR_REPLACE_REVIEW, bind_review, column};
-use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::backlog::{Backlog, DueRun, Position, Queues, Scan, Share, Stage, Taken};
+use saga_model::run::{Priority, RunId, Timestamp};
+use saga_store::backend::backlog::{Backlog, DueRun, PRIORITY_SQL, Position, Queues, Scan, Share, Stage, Taken};
 use saga_store::backend::columns::FromColumns;
 use saga_store::working::LoadedRun;
 use saga_store::{Claim, Claimed, DefinitionRow, RunRow, rules};
@@ -89,26 +89,28 @@ static SCAN: LazyLock<String> = LazyLock::new(|| {
         "{RANGES},
          front AS MATERIALIZED (
              SELECT d.number, c.* FROM clock, ranges d CROSS JOIN LATERAL (
-                 SELECT array_agg(due) AS dues, array_agg(run) AS runs, array_agg(tenant) AS tenants, array_agg(stage) AS stages
-                 FROM (SELECT r.due, r.run, r.tenant, {stage} AS stage FROM {{schema}}.saga_runs r
+                 SELECT array_agg(due) AS dues, array_agg(run) AS runs, array_agg(tenant) AS tenants, array_agg(stage) AS stages,
+                        array_agg(priority) AS priorities
+                 FROM (SELECT r.due, r.run, r.tenant, {stage} AS stage, {PRIORITY_SQL} AS priority FROM {{schema}}.saga_runs r
                        WHERE {IN_RANGE} AND {DUE} ORDER BY r.due, r.run LIMIT d.most) found) c)
-         SELECT dues, runs, tenants, stages, clock.at, statement_timestamp(), clock_timestamp()
+         SELECT dues, runs, tenants, stages, priorities, clock.at, statement_timestamp(), clock_timestamp()
          FROM front, clock ORDER BY number"
     )
 });
 
-/// Leases the runs of each range that have its tenant and stage, up to its last position. These are in `$11` to `$14`.
+/// Leases the runs of each range that have its tenant, stage and priority, up to its last position: `$11` to `$15`.
 static CLAIM_SHARES: LazyLock<String> = LazyLock::new(|| {
     let (stage, lease) = (Stage::SQL, &*LEASE);
     format!(
         "{RANGES},
          front AS MATERIALIZED (
              SELECT d.*, ($11::text[])[number] AS tenant, ($12::text[])[number] AS stage,
-                    ($13::timestamptz[])[number] AS last_due, ($14::uuid[])[number] AS last_run FROM ranges d),
+                    ($13::timestamptz[])[number] AS last_due, ($14::uuid[])[number] AS last_run,
+                    ($15::text[])[number] AS priority FROM ranges d),
          locked AS MATERIALIZED (
              SELECT c.*, d.number FROM clock, front d CROSS JOIN LATERAL (
                  SELECT r.run, r.due, r.worker, r.fence, r.claims FROM {{schema}}.saga_runs r
-                 WHERE {IN_RANGE} AND {DUE} AND r.tenant = d.tenant AND {stage} = d.stage
+                 WHERE {IN_RANGE} AND {DUE} AND r.tenant = d.tenant AND {stage} = d.stage AND {PRIORITY_SQL} = d.priority
                    AND (r.due, r.run) <= (d.last_due, d.last_run)
                  ORDER BY r.due, r.run LIMIT d.most FOR UPDATE SKIP LOCKED) c),
          taken AS ({lease})
@@ -200,7 +202,7 @@ impl Queues for Claimer<'_> {
         for ((scan, (definition, from, _)), row) in scans.iter().zip(ranges).zip(&rows) {
             let runs = decode_due(row)?;
             if scan.from.is_none() {
-                let (at, started, ended): (_, _, Timestamp) = decode(row, 4)?;
+                let (at, started, ended): (_, _, Timestamp) = decode(row, 5)?;
                 let left = runs.first().map(|run| run.position);
                 self.cursor.record(definition, from, Scanned { at, left, took: ended.since(started) });
             }
@@ -222,7 +224,8 @@ impl Queues for Claimer<'_> {
             .bind(column(shares, |share| share.tenant.as_str()))
             .bind(column(shares, |share| share.stage.name()))
             .bind(column(shares, |share| Timestamptz(share.last.0)))
-            .bind(column(shares, |share| share.last.1.0));
+            .bind(column(shares, |share| share.last.1.0))
+            .bind(column(shares, |share| share.priority.name()));
         let mut taken: Vec<Vec<Taken>> = vec![Vec::new(); shares.len()];
         for row in &statement.fetch_all(&mut *self.connection).await? {
             let (run, due, (number, at)): (_, _, (usize, _)) =
@@ -238,11 +241,13 @@ impl Queues for Claimer<'_> {
 /// Decodes the arrays of one row of [`SCAN`], which are null if the range is empty.
 fn decode_due(row: &PgRow) -> Result<Vec<DueRun>, sqlx::Error> {
     let Some(dues) = row.try_get::<Option<Vec<Timestamptz>>, _>(0)? else { return Ok(Vec::new()) };
-    let (runs, tenants, stages): (Vec<Uuid>, Vec<String>, Vec<String>) =
-        (row.try_get(1)?, row.try_get(2)?, row.try_get(3)?);
+    let (runs, tenants): (Vec<Uuid>, Vec<String>) = (row.try_get(1)?, row.try_get(2)?);
+    let (stages, priorities): (Vec<String>, Vec<String>) = (row.try_get(3)?, row.try_get(4)?);
     let positions = dues.into_iter().zip(runs).map(|(due, run)| (due.0, RunId(run)));
-    let run = |((position, tenant), stage): (_, String)| Some(DueRun::new(position, tenant, Stage::named(&stage)?));
-    Ok(positions.zip(tenants).zip(stages).filter_map(run).collect())
+    let run = |((position, tenant), (stage, priority)): (_, (String, String))| {
+        Some(DueRun::new(position, tenant, Stage::named(&stage)?, Priority::named(&priority)?))
+    };
+    Ok(positions.zip(tenants).zip(stages.into_iter().zip(priorities)).filter_map(run).collect())
 }
 
 /// The statement has already written the lease, which saves a round trip. Debug builds check it against the shared rule.

@@ -48,6 +48,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
         ),
     ),
     ("latest_revision", include_str!("migrations/012_latest_revision.sql")),
+    ("priority", concat!(include_str!("migrations/013/priority.sql"), include_str!("migrations/013/starts.sql"))),
 ];
 
 const NEWEST: u32 = MIGRATIONS.len() as u32;
@@ -56,8 +57,7 @@ const NEWEST: u32 = MIGRATIONS.len() as u32;
 /// order in which workers lock the tables. Taken after an index build, they would deadlock with workers every time.
 const LOCKS: &[(u32, &str, &str)] = &[
     (10, "saga_outbox", "ACCESS EXCLUSIVE"),
-    (7, "saga_runs", "ACCESS EXCLUSIVE"),
-    (11, "saga_runs", "EXCLUSIVE"),
+    (13, "saga_runs", "ACCESS EXCLUSIVE"),
     (11, "saga_journal", "ACCESS EXCLUSIVE"),
     (6, "saga_inbox", "ACCESS EXCLUSIVE"),
 ];

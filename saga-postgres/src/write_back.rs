@@ -6,7 +6,7 @@ use crate::fault::{Fault, check_row_count};
 use crate::rows::bigint;
 use crate::statements::{Statement, Statements, sql};
 use crate::timestamptz::Timestamptz;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{Priority, RunId, RunMap, Timestamp};
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_store::{ReviewRow, StoredEntry};
 use sqlx::PgConnection;
@@ -15,12 +15,11 @@ use std::sync::LazyLock;
 /// Fails with a conflict if another transaction has inserted the same key or ID. The transaction is then retried.
 const CREATE_RUNS: &str = "
     INSERT INTO {schema}.saga_runs (run, state, step, why, error, past_pivot, cancel, length, inbox_last, fence, worker, due, claims,
-                                    quarantined, quarantined_as, updated, key, saga, version, fingerprint, input_digest, owner, created,
-                                    tenant)
+                                    quarantined, quarantined_as, updated, key, saga, version, fingerprint, input_digest, owner, created, tenant, priority)
     SELECT * FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::bool[], $7::bigint[], $8::bigint[],
                          $9::bigint[], $10::bigint[], $11::text[], $12::timestamptz[], $13::bigint[], $14::text[], $15::text[],
                          $16::timestamptz[], $17::text[], $18::text[], $19::bigint[], $20::text[], $21::text[], $22::text[],
-                         $23::timestamptz[], $24::text[])";
+                         $23::timestamptz[], $24::text[], $25::text[])";
 
 const CHANGE_RUNS: &str = "
     UPDATE {schema}.saga_runs r
@@ -63,7 +62,7 @@ pub(crate) const OR_REPLACE_REVIEW: &str = "ON CONFLICT (run, review) DO UPDATE 
 
 /// The parts of the statement, each with its number of parameters.
 const PARTS: [(&str, usize); 5] =
-    [(CREATE_RUNS, 24), (CHANGE_RUNS, 16), (ADD_ENTRIES, 7), (ADD_ITEMS, 11), (TAKE_ITEMS, 3)];
+    [(CREATE_RUNS, 25), (CHANGE_RUNS, 16), (ADD_ENTRIES, 7), (ADD_ITEMS, 11), (TAKE_ITEMS, 3)];
 
 /// The statement for each subset of [`PARTS`], indexed by a bit mask. It returns the number of rows that each part wrote.
 ///
@@ -90,13 +89,16 @@ pub(crate) async fn write_back(
     statements: &Statements,
     changes: Changes,
 ) -> Result<(), Fault> {
+    let priorities = changes.priorities();
     let Changes { mut created, changed, entries, items, taken, reviews } = changes;
     // The same order as in `fast_path::write`, to prevent deadlocks.
     created.sort_by(|one, other| (&one.row.tenant, &one.row.key).cmp(&(&other.row.tenant, &other.row.key)));
     let counts = [created.len(), changed.len(), entries.len(), items.len(), taken.len()];
     let mask = counts.iter().rev().fold(0, |mask, count| (mask << 1) | usize::from(*count > 0));
     if mask != 0 {
-        let statement = bind_any(statements.query(&TEXTS[mask]), &created, bind_new_runs);
+        let statement = bind_any(statements.query(&TEXTS[mask]), &created, |statement, runs| {
+            bind_new_runs(statement, runs, &priorities)
+        });
         let statement = bind_any(statement, &changed, bind_mutable_columns);
         let statement = bind_any(statement, &entries, bind_entries);
         let statement = bind_any(statement, &items, bind_items);
@@ -112,7 +114,7 @@ pub(crate) async fn write_back(
     Ok(())
 }
 
-fn bind_any<R>(statement: Statement, rows: &[R], bind: fn(Statement, &[R]) -> Statement) -> Statement {
+fn bind_any<R>(statement: Statement, rows: &[R], bind: impl FnOnce(Statement, &[R]) -> Statement) -> Statement {
     if rows.is_empty() { statement } else { bind(statement, rows) }
 }
 
@@ -142,7 +144,7 @@ fn bind_mutable_columns(statement: Statement, runs: &[LoadedRun]) -> Statement {
         .bind(column(runs, |run| Timestamptz(run.row.updated)))
 }
 
-fn bind_new_runs(statement: Statement, runs: &[LoadedRun]) -> Statement {
+fn bind_new_runs(statement: Statement, runs: &[LoadedRun], priorities: &RunMap<Priority>) -> Statement {
     bind_mutable_columns(statement, runs)
         .bind(column(runs, |run| escape(&run.row.key)))
         .bind(column(runs, |run| escape(&run.row.definition.saga)))
@@ -152,6 +154,7 @@ fn bind_new_runs(statement: Statement, runs: &[LoadedRun]) -> Statement {
         .bind(column(runs, |run| escape(&run.row.owner)))
         .bind(column(runs, |run| Timestamptz(run.row.created)))
         .bind(column(runs, |run| escape(&run.row.tenant)))
+        .bind(column(runs, |run| priorities.get(&run.row.run).copied().unwrap_or_default().name()))
 }
 
 fn bind_entries(statement: Statement, entries: &[(RunId, StoredEntry)]) -> Statement {

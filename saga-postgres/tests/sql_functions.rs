@@ -5,7 +5,7 @@ use crate::common::{claim, commit_one, new_run, run_sql};
 use saga_cluster::Cluster;
 use saga_core::store::{NewRun, Write};
 use saga_core::time::days;
-use saga_core::{Engine, RunOutcome};
+use saga_core::{Engine, PlainFailure, Priority, RunOutcome, Saga, saga};
 use saga_faults::shop::{Line, Paid, order};
 use saga_postgres::PgStore;
 use sqlx::{AssertSqlSafe, Executor};
@@ -231,4 +231,28 @@ async fn a_start_uses_the_latest_release_of_a_part() {
     shop.pool.execute("SELECT saga.saga_start('shop.offer', 'a')").await.unwrap();
     let run = new.find::<releases::new>("a").await.unwrap().unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(2));
+}
+
+#[saga(version = 1, owner = "ops", priority = low)]
+pub async fn digest(_cx: &mut Saga) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn starts_in_a_transaction_have_their_priority() {
+    let server = Cluster::start().unwrap();
+    let store = PgStore::open(&server.url()).await.unwrap();
+    let engine = Engine::builder(Arc::new(store.clone()), ()).saga::<digest>().start().await.unwrap();
+    let mut tx = store.pool().await.unwrap().begin().await.unwrap();
+    let starts =
+        "SELECT saga.saga_start('digest', 'now'), saga.saga_start('digest', 'later', start_at => '2100-01-01Z')";
+    tx.execute(starts).await.unwrap();
+    let urgent = engine.start(digest()).key("urgent").priority(Priority::High);
+    urgent.in_transaction(&store, &mut tx).await.unwrap().commit(tx).await.unwrap();
+    for (key, priority) in [("now", Priority::Low), ("later", Priority::Low), ("urgent", Priority::High)] {
+        let run = engine.find::<digest>(key).await.unwrap().unwrap().id();
+        assert_eq!(engine.inspect(run).await.unwrap().priority(), Some(priority), "{key}");
+        let column = sqlx::query_scalar::<_, String>("SELECT priority FROM saga.saga_runs WHERE key = $1").bind(key);
+        assert_eq!(column.fetch_one(&store.pool().await.unwrap()).await.unwrap(), priority.name(), "{key}");
+    }
 }

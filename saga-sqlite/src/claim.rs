@@ -8,7 +8,7 @@ use crate::write_back::put_review;
 use rusqlite::{Connection, OptionalExtension, ToSql, params, params_from_iter};
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::backlog::{Backlog, DueRun, Position, Queues, Scan, Share, Stage, Taken};
+use saga_store::backend::backlog::{Backlog, DueRun, PRIORITY_SQL, Position, Queues, Scan, Share, Stage, Taken};
 use saga_store::backend::columns::{FromColumns, InvalidColumn};
 use saga_store::backend::run_blocking;
 use saga_store::{Claim, Claimed, DefinitionRow, RunRow, rules};
@@ -23,7 +23,7 @@ const DUE: &str = "r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND (r.
 static SCAN: LazyLock<String> = LazyLock::new(|| {
     let stage = Stage::SQL;
     format!(
-        "SELECT r.rowid, r.due, r.run, r.tenant, {stage} FROM saga_runs r INDEXED BY saga_runs_open
+        "SELECT r.rowid, r.due, r.run, r.tenant, {stage}, {PRIORITY_SQL} FROM saga_runs r INDEXED BY saga_runs_open
          WHERE {DUE} AND r.due <= ?6 ORDER BY r.due, r.run"
     )
 });
@@ -33,6 +33,7 @@ static SHARE: LazyLock<String> = LazyLock::new(|| {
     format!(
         "SELECT r.rowid, r.due, r.run FROM saga_runs r INDEXED BY saga_runs_turns
          WHERE {DUE} AND (r.due, r.run) <= (?9, ?10) AND +r.due <= ?6 AND r.tenant = ?11 AND {stage} = ?12
+           AND {PRIORITY_SQL} = ?13
          ORDER BY r.due, r.run"
     )
 });
@@ -183,7 +184,9 @@ impl Queues for Due<'_> {
             let mut runs = Vec::new();
             for (row, decoded) in self.find(&SCAN, (definition, *from), &[], *limit)? {
                 match decoded {
-                    Ok((position, tenant, stage)) => runs.push(DueRun::new(position, tenant, stage)),
+                    Ok((position, tenant, stage, priority)) => {
+                        runs.push(DueRun::new(position, tenant, stage, priority))
+                    }
                     Err(cause) => quarantine_unreadable(self.connection, row, &cause, self.now)?,
                 }
             }
@@ -204,8 +207,8 @@ impl Queues for Due<'_> {
     }
 
     async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, Fault> {
-        let lease = |Share { definition, tenant, stage, first, last, limit, .. }: &Share| {
-            let more = params![last.0.0, last.1.to_string(), tenant, stage.name()];
+        let lease = |Share { definition, tenant, stage, priority, first, last, limit, .. }: &Share| {
+            let more = params![last.0.0, last.1.to_string(), tenant, stage.name(), priority.name()];
             let found = self.find(&SHARE, (definition, Some(*first)), more, *limit)?;
             found.into_iter().map(|(row, position)| Ok((position.unwrap_or(*first), self.take(row)?))).collect()
         };
@@ -217,7 +220,7 @@ impl Queues for Due<'_> {
 mod tests {
     use super::*;
 
-    fn plan(sql: &str, values: &[&dyn rusqlite::ToSql]) -> Vec<String> {
+    fn plan(sql: &str, values: &[&dyn ToSql]) -> Vec<String> {
         let connection = crate::schema::fresh();
         let mut statement = connection.prepare(&format!("EXPLAIN QUERY PLAN {sql}")).unwrap();
         let mut rows = statement.query(values).unwrap();
@@ -232,7 +235,7 @@ mod tests {
     fn a_claim_uses_the_partial_indexes_without_sorting() {
         let searches = [
             plan(&SCAN, &[&"approval", &1, &"f", &0, &"", &7, &"w", &7]),
-            plan(&SHARE, &[&"approval", &1, &"f", &0, &"", &7, &"w", &7, &7, &"z", &"t", &"new"]),
+            plan(&SHARE, &[&"approval", &1, &"f", &0, &"", &7, &"w", &7, &7, &"z", &"t", &"new", &"low"]),
         ];
         let definition = "saga=? AND version=? AND fingerprint=?";
         assert_eq!(

@@ -67,8 +67,8 @@ impl<'c> FastPath<'c> {
 
 const CREATE: &str = "
     INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
-                           length, worker, due, fence, claims, created, updated)
-    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?18, ?18, ?17, ?17)
+                           length, worker, due, fence, claims, created, updated, priority)
+    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?18, ?18, ?17, ?17, ?19)
     ON CONFLICT DO NOTHING";
 
 /// Inserts a run that is due now or leased to its creator, unless its ID or its key is taken.
@@ -97,6 +97,7 @@ fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Optio
             due.unwrap_or(now).0,
             at.0,
             worker.is_some(),
+            new.priority().name(),
         ],
     )?;
     if created == 0 {

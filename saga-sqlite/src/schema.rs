@@ -26,6 +26,7 @@ const MIGRATIONS: Migrations = &[
     ("registers", include_str!("migrations/009_registers.sql")),
     ("retention", include_str!("migrations/010_retention.sql")),
     ("message_runs", include_str!("migrations/011_message_runs.sql")),
+    ("priority", include_str!("migrations/012_priority.sql")),
 ];
 
 pub(crate) const NEWEST: u32 = MIGRATIONS.len() as u32;

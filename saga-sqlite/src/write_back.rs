@@ -3,7 +3,7 @@
 use crate::decode::to_i64;
 use crate::fault::{Fault, exactly_one};
 use rusqlite::{Connection, Params, ToSql, params, params_from_iter};
-use saga_model::run::RunId;
+use saga_model::run::{Priority, RunId};
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_store::{ReviewRow, StoredEntry};
 
@@ -12,9 +12,10 @@ pub(crate) fn execute(connection: &Connection, sql: &str, values: impl Params) -
 }
 
 pub(crate) fn write_back(connection: &Connection, changes: Changes) -> Result<(), Fault> {
+    let priorities = changes.priorities();
     let Changes { created, changed, entries, items, taken, reviews } = changes;
     for run in &created {
-        create(connection, run)?;
+        create(connection, run, priorities.get(&run.row.run).copied().unwrap_or_default())?;
     }
     for run in &changed {
         update(connection, run)?;
@@ -58,11 +59,11 @@ fn with_columns<T>(run: &LoadedRun, then: impl FnOnce(&[&dyn ToSql]) -> T) -> T 
     ])
 }
 
-fn create(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
+fn create(connection: &Connection, run: &LoadedRun, priority: Priority) -> Result<(), Fault> {
     let mut statement = connection.prepare_cached(
         "INSERT INTO saga_runs (run, state, step, why, error, past_pivot, cancel, length, inbox_last, fence, worker, due, claims,
-                                quarantined, quarantined_as, updated, tenant, key, saga, version, fingerprint, input_digest, owner, created)
-         VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)",
+                                quarantined, quarantined_as, updated, tenant, key, saga, version, fingerprint, input_digest, owner, created, priority)
+         VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25)",
     )?;
     let row = &run.row;
     let definition = &row.definition;
@@ -75,6 +76,7 @@ fn create(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
         run.input_digest,
         row.owner,
         row.created.0,
+        priority.name(),
     ];
     exactly_one(with_columns(run, |columns| statement.execute(params_from_iter(columns.iter().chain(immutable))))?)
 }

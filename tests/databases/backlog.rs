@@ -1,26 +1,28 @@
 //! Claims while more runs are due than a claim can take.
 
 use crate::database::{Database, Store};
-use saga_core::RunId;
+
 use saga_core::decide::State;
 use saga_core::store::conformance::requests::{append, definition, head_in, new_run, post, signal};
 use saga_core::store::{
     Append, Claim, Claimed, DefinitionRow, Due, InboxKind, LeaseAction, NewRun, Store as _, TenantLimits, WorkerId,
     Write,
 };
+use saga_core::{Client, PlainFailure, Priority, RunId, Saga, saga, sleep};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 const LEASE: Duration = Duration::from_secs(600);
 
-fn saga(name: &str) -> DefinitionRow {
+fn named(name: &str) -> DefinitionRow {
     DefinitionRow { saga: name.to_owned(), ..definition() }
 }
 
 /// Returns a run that is due now.
 fn due(name: &str, tenant: &str) -> NewRun {
     let key = RunId::fresh().to_string();
-    NewRun { definition: saga(name), tenant: tenant.to_owned(), claim: None, ..new_run(&key) }
+    NewRun { definition: named(name), tenant: tenant.to_owned(), claim: None, ..new_run(&key) }
 }
 
 async fn commit(store: &Store, writes: impl IntoIterator<Item = Write>) {
@@ -45,7 +47,7 @@ async fn started(store: &Store, count: usize, until: Due) -> Vec<RunId> {
 }
 
 fn request(worker: &str, limit: u32) -> Claim {
-    Claim::new(WorkerId(worker.to_owned()), LEASE, limit, vec![saga("checkout"), saga("mail")])
+    Claim::new(WorkerId(worker.to_owned()), LEASE, limit, vec![named("checkout"), named("mail")])
 }
 
 async fn claim(store: &Store, limit: u32) -> Vec<Claimed> {
@@ -139,4 +141,30 @@ async fn skipped_tenants_do_not_hide_the_others() {
     let limits = TenantLimits::none().skip("").skip("a");
     let claimed = store.claim(Claim { limits, ..request("w1", 8) }).await.unwrap();
     assert_eq!((claimed.len(), count(&claimed, |claimed| claimed.row.tenant == "b")), (8, 8));
+}
+
+#[saga(version = 1, owner = "ops", priority = low)]
+pub async fn digest(cx: &mut Saga) -> Result<(), PlainFailure> {
+    sleep(cx, LEASE).await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn claims_prefer_a_higher_priority_however_the_run_was_written() {
+    let database = Database::open().await;
+    let (store, client) = (&database.store, Client::new(Arc::new(database.store.clone())));
+    let mut runs = Vec::new();
+    for _ in 0..40 {
+        runs.push(client.start(digest()).await.unwrap().id());
+    }
+    // A delayed start does not take the fast path.
+    let normal = client.start(digest()).priority(Priority::Normal).after(Duration::ZERO).await.unwrap().id();
+    let high = client.start(digest()).priority(Priority::High).await.unwrap().id();
+    let definition = store.run(high).await.unwrap().unwrap().definition;
+    let mut order = Vec::new();
+    for _ in 0..3 {
+        let claim = Claim { definitions: vec![definition.clone()], ..request("w1", 1) };
+        order.extend(store.claim(claim).await.unwrap().iter().map(|claimed| claimed.row.run));
+    }
+    assert_eq!(order, [high, normal, runs[0]]);
 }

@@ -23,6 +23,7 @@
 //! | run branches concurrently | [`join!`], [`all!`], [`first!`] |
 //! | start other runs, or the next turn | [`child()`], [`start_detached()`], [`continue_as_new()`] |
 //! | talk to callers | [`publish_state()`], [`request()`], [`answer_request()`] |
+//! | put urgent runs before bulk work | [`Priority`] |
 //! | limit the load on a remote service | [`Limit`] |
 //!
 //! # Run it
@@ -109,9 +110,9 @@ pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 #[doc(inline)]
 pub use saga_core::{
     BuildError, CheckResult, Classify, Client, ClientError, Done, Engine, EngineBuilder, Handle, Label, Limit,
-    NameClash, OutcomeOrReview, PayloadCodec, PlainFailure, RunId, RunOutcome, RunProgress, Saga, Settings, SignalWait,
-    Start, StartRun, Status, StepCx, StepError, StepOutput, Timestamp, UndoCx, all, blobs, contract, first, inside,
-    join, operator, outbox, participant, replay, shards, store, time, trace, undo_on_error,
+    NameClash, OutcomeOrReview, PayloadCodec, PlainFailure, Priority, RunId, RunOutcome, RunProgress, Saga, Settings,
+    SignalWait, Start, StartRun, Status, StepCx, StepError, StepOutput, Timestamp, UndoCx, all, blobs, contract, first,
+    inside, join, operator, outbox, participant, replay, shards, store, time, trace, undo_on_error,
 };
 #[doc(inline)]
 pub use saga_core::{ChildrenRunOn, EngineHealth, HealthProblem, Registrar, StepPolicy};

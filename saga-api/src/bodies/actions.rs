@@ -1,7 +1,7 @@
 //! The bodies of actions, and their common response.
 
 use super::runs::{Money, Payload};
-use super::scalars::{Explanation, Id, Json, Name, ReviewNumber, Time, Wait};
+use super::scalars::{Explanation, Id, Json, Name, PriorityName, ReviewNumber, Time, Wait};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -51,6 +51,8 @@ action! {
     tenant: Option<Name>,
     /// The key of the run, such as an order number. A key starts at most one run. The default is the run's ID.
     key: Option<Name>,
+    /// The priority of the run. The default is the one that the saga declares.
+    priority: Option<PriorityName>,
 }
 
 action! {

@@ -3,7 +3,7 @@
 use crate::limits::{DEFAULT_PAGE, MAX_PAGE, MAX_REASON, MAX_WAIT};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::store::{LabelFilter, ListedState, limits};
-use saga_core::{RunId, Timestamp};
+use saga_core::{Priority, RunId, Timestamp};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::value::RawValue;
@@ -99,6 +99,11 @@ scalar!(
     Cursor((Timestamp, RunId, u32)), { "type": "string", "pattern": "^[0-9a-f]{56}$", "minLength": 56, "maxLength": 56 },
     from |text: String| cursor(&text), expected "the value of `next` from the previous page",
     to |position| format!("{:016x}{}{:08x}", position.0.0, position.1.0.simple(), position.2)
+);
+
+scalar!(
+    PriorityName(Priority), { "type": "string", "enum": Priority::ALL },
+    from |name: String| Priority::named(&name), expected one_of(Priority::ALL.iter().map(|priority| priority.name()))
 );
 
 scalar!(

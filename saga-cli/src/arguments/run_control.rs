@@ -4,6 +4,7 @@ use super::selectors::version;
 use super::{ReasonArg, ReviewSelector, RunAction, RunSelector};
 use clap::builder::NonEmptyStringValueParser as NonEmpty;
 use clap::{Args, Subcommand};
+use saga_core::Priority;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum InputCommand {
@@ -44,10 +45,17 @@ pub(crate) struct Start {
     /// The key of the run; defaults to its ID. A key starts only one run, which makes a script safe to repeat
     #[arg(long, value_parser = NonEmpty::new())]
     pub(crate) key: Option<String>,
+    /// The priority of the run: high, normal or low; defaults to that of the saga
+    #[arg(long, value_parser = priority)]
+    pub(crate) priority: Option<Priority>,
     #[command(flatten)]
     pub(crate) value: ValueArgs,
     #[command(flatten)]
     pub(crate) reason: ReasonArg,
+}
+
+fn priority(text: &str) -> Result<Priority, &'static str> {
+    Priority::named(text).ok_or("expected high, normal or low")
 }
 
 /// The flags that supply a signal or an input without prompts.

@@ -143,6 +143,7 @@ async fn start(operator: &Operator, args: &Start, screen: Screen) -> Result<(), 
     let new_start = |input: &str| {
         let mut start = NewStart::new(&args.saga, input);
         (start.version, start.tenant, start.key) = (args.version, tenant.to_owned(), args.key.clone());
+        start.priority = args.priority;
         start
     };
     let action = |input: &str| OperatorAction::Start(new_start(input));

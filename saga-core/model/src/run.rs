@@ -1,7 +1,10 @@
-//! Run IDs, call numbers and timestamps.
+//! Run IDs, call numbers, priorities and timestamps.
 
 #[cfg(any(feature = "chrono", feature = "jiff", feature = "time"))]
 mod conversions;
+mod priority;
+
+pub use priority::Priority;
 
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, datetime};

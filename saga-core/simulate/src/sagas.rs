@@ -41,7 +41,7 @@ pub(crate) fn untyped<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 
 }
 
 fn options(key: &str, delay: Option<Duration>) -> StartOptions {
-    StartOptions { key: Some(key.to_owned()), tenant: None, delay: delay.map(Delay::After) }
+    StartOptions { key: Some(key.to_owned()), delay: delay.map(Delay::After), ..StartOptions::default() }
 }
 
 /// The sagas of an exploration and their environment, with their types erased.

@@ -53,7 +53,7 @@ pub struct NewEntry {
     /// The call that the entry belongs to, if any.
     pub call: Option<CallNumber>,
     /// The name of the step that the entry belongs to, if any. In a `labelled` entry, this instead holds the index term
-    /// that [`RunQuery::label`](super::RunQuery::label) searches for.
+    /// that [`RunQuery::label`](super::RunQuery::label) searches for. In a `prioritized` entry, it holds the priority.
     pub step: Option<String>,
     /// The entry, as JSON text.
     pub body: Vec<u8>,

@@ -1,12 +1,12 @@
 //! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `exclusive`,
-//! `once` and `amount`. Also expands `keeps`.
+//! `once` and `amount`. Also expands `keeps` and `priority`.
 
 use super::text::option;
 use super::{input_uses, inputs};
 use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
 use crate::parse::Key;
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote, quote_spanned};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::Path;
 use syn::spanned::Spanned;
 
@@ -20,10 +20,18 @@ pub(super) fn constants(saga: &SagaModel) -> TokenStream {
             const IS_IN_BINARY: bool = true;
         )
     });
-    [function, binary, after_undo(saga), labels(saga), exclusive(saga), keeps(saga), input_uses::constant(saga)]
+    [function, binary, after_undo(saga), labels(saga), exclusive(saga), keeps(saga), priority(saga)]
         .into_iter()
+        .chain([input_uses::constant(saga)])
         .flatten()
         .collect()
+}
+
+fn priority(saga: &SagaModel) -> Option<TokenStream> {
+    let (krate, word) = (&saga.krate, saga.settings.path("priority")?.get_ident()?.to_string());
+    let variant = format_ident!("{}{}", word[..1].to_uppercase(), &word[1..]);
+    let priority = quote!(::core::option::Option::Some(#krate::Priority::#variant));
+    Some(quote!(const PRIORITY: ::core::option::Option<#krate::Priority> = #priority;))
 }
 
 fn keeps(saga: &SagaModel) -> Option<TokenStream> {

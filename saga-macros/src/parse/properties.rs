@@ -349,12 +349,12 @@ fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error
         Takes::Labels => Value::Labels(list(input, Label::parse, error)?),
         Takes::Names => Value::Names(list(input, Ident::parse, error)?),
         Takes::Path => Value::Path(after_equals(input, Path::parse_mod_style, error)?),
-        Takes::Word(word) => {
+        Takes::Word(words) => {
             let given = after_equals(input, Ident::parse_any, error)?;
-            if given != word {
+            if words.iter().all(|word| given != word) {
                 return Err(syn::Error::new(given.span(), messages::wrong_form(property)));
             }
-            Value::Nothing
+            if words.len() > 1 { Value::Path(given.into()) } else { Value::Nothing }
         }
         Takes::Duration
         | Takes::MaybeNoTime

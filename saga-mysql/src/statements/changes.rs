@@ -4,6 +4,7 @@ use crate::connection::{Pipeline, Sql, list, sql};
 use saga_core::RunId;
 use saga_core::store::ReviewRow;
 use saga_core::store::backend::SEARCHED_KINDS;
+use saga_core::store::backend::backlog::PRIORITY_KIND;
 use saga_core::store::working::{Changes, ToTell};
 use std::collections::HashMap;
 
@@ -25,7 +26,8 @@ pub(super) fn push(pipeline: &mut Pipeline<'_>, changes: Changes) {
         pipeline.push(sql!("UPDATE saga_runs FORCE INDEX (PRIMARY) SET ? WHERE run IN (?)", columns, list(runs)));
     }
     pipeline.push_rows("INSERT INTO saga_journal", &entries);
-    let searched = entries.iter().filter(|(_, entry)| SEARCHED_KINDS.contains(&entry.kind.as_str()));
+    let is_searched = |kind: &str| SEARCHED_KINDS.contains(&kind) || kind == PRIORITY_KIND;
+    let searched = entries.iter().filter(|(_, entry)| is_searched(&entry.kind));
     let terms = searched.map(|(run, entry)| (run, entry.sequence, &entry.kind, &entry.step));
     pipeline.push_rows("INSERT INTO saga_journal_terms", terms);
     pipeline.push_rows("INSERT INTO saga_inbox (run, number, at, body, sent_by, note, kind, name, once, taken)", items);

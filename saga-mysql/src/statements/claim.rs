@@ -9,10 +9,14 @@ use saga_core::store::backend::backlog::{Backlog, DueRun, Position, Queues, Scan
 use saga_core::store::backend::columns::FromColumns;
 use saga_core::store::backend::{UNREADABLE_RETRY, unreadable_review, unreadable_row};
 use saga_core::store::{Claim, Claimed, RunRow, rules};
-use saga_core::{RunId, Timestamp};
+use saga_core::{Priority, RunId, Timestamp};
 use std::collections::HashMap;
 
 const STAGE: &str = Stage::SQL;
+
+/// The priority of the run `r`. It is not a column, because the store's user need not have the `ALTER` privilege.
+const PRIORITY: &str = "COALESCE((SELECT t.term FROM saga_journal_terms t FORCE INDEX (PRIMARY) \
+    WHERE t.run = r.run AND t.kind = 'prioritized' AND t.term IN ('high', 'low') LIMIT 1), 'normal')";
 
 /// Returns whether any run of the claim's definitions is due. Most polls end here, without a transaction.
 pub(crate) async fn is_any_due(pipeline: &mut Pipeline<'_>, claim: &Claim, now: Timestamp) -> Result<bool, Fault> {
@@ -62,14 +66,17 @@ impl Queues for Due<'_, '_> {
             let from = from.map_or(sql!("TRUE"), |from| compare(">", from));
             let rest =
                 sql!("? AND ? AND ? ORDER BY due, run LIMIT ?", is_definition(definition), from, self.is_due, limit);
-            sql!("SELECT run, due, tenant, {STAGE} FROM saga_runs r FORCE INDEX (by_due) WHERE ended = 0 AND ?", rest)
+            let columns = sql!("run, due, tenant, {STAGE}, {PRIORITY}");
+            sql!("SELECT ? FROM saga_runs r FORCE INDEX (by_due) WHERE ended = 0 AND ?", columns, rest)
         };
         let mut found = Vec::new();
         for rows in self.pipeline.fetch_each(scans.iter().map(select).collect()).await? {
             let mut runs = Vec::new();
             for (run, row) in all(&rows)?.into_iter().zip(rows) {
-                match <(RunId, Timestamp, String, Stage)>::from_row(&row) {
-                    Ok((_, due, tenant, stage)) => runs.push(DueRun::new((due, run), tenant, stage)),
+                match <(RunId, Timestamp, String, Stage, Priority)>::from_row(&row) {
+                    Ok((_, due, tenant, stage, priority)) => {
+                        runs.push(DueRun::new((due, run), tenant, stage, priority))
+                    }
                     Err(_) => quarantine_undecodable(self.pipeline, &[run], self.now).await?,
                 }
             }
@@ -80,8 +87,9 @@ impl Queues for Due<'_, '_> {
 
     /// Selects without locks first, because a locking read would also lock the rows that it passes over.
     async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, Fault> {
-        let select = |Share { definition, tenant, stage, first, last, limit, .. }: &Share| {
-            let queue = sql!("tenant = ? AND ? AND {STAGE} = ?", tenant, is_definition(definition), stage);
+        let select = |Share { definition, tenant, stage, priority, first, last, limit, .. }: &Share| {
+            let rank = sql!("{STAGE} = ? AND {PRIORITY} = ?", stage, priority);
+            let queue = sql!("tenant = ? AND ? AND ?", tenant, is_definition(definition), rank);
             let range = sql!("? AND ? AND ?", compare(">", *first), compare("<", *last), self.is_due);
             let rest = sql!("ended = 0 AND ? AND ? ORDER BY due, run LIMIT ?", queue, range, limit);
             sql!("SELECT due, run FROM saga_runs r FORCE INDEX (by_tenant) WHERE ?", rest)

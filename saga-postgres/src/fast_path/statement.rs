@@ -26,8 +26,8 @@ const NOW: &str = "coalesce($1, now())";
 
 /// The columns of each kind of row, in bind order.
 const APPEND: &str = "run fence length seen state step why error past_pivot ends entries";
-const NEW_RUN: &str =
-    "run tenant key saga version fingerprint input_digest owner state step why error past_pivot entries worker lease";
+const NEW_RUN: &str = "run tenant key saga version fingerprint input_digest owner state step why error past_pivot \
+    entries worker lease priority";
 const ITEM: &str = "run number";
 const REGISTER: &str = "run name value";
 const ENTRY: &str = "run sequence kind call step body";
@@ -45,10 +45,10 @@ const CHANGE: &str = "
 
 const CREATE: &str = "
     INSERT INTO {schema}.saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
-                                    length, worker, due, inbox_last, fence, claims, created, updated)
+                                    length, worker, due, inbox_last, fence, claims, created, updated, priority)
     SELECT run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
            entries, worker, least({now} + lease, '9999-12-31T23:59:59.999999Z'), 0,
-           (worker IS NOT NULL)::integer, (worker IS NOT NULL)::integer, {now}, {now}
+           (worker IS NOT NULL)::integer, (worker IS NOT NULL)::integer, {now}, {now}, priority
     FROM ({rows}) n {if_free}
     ON CONFLICT DO NOTHING
     RETURNING run, length AS entries";
@@ -237,5 +237,6 @@ fn bind_new_runs<'q>(query: Query<'q>, new: &'q [&NewRun]) -> Query<'q> {
         .bind(|new| bigint(new.entries.len() as u64))
         .bind(|new| new.claim.as_ref().map(|(worker, _)| escape(&worker.0)))
         .bind(|new| interval(new.claim.as_ref().map_or(Duration::ZERO, |(_, lease)| *lease)))
+        .bind(|new| new.priority().name())
         .0
 }

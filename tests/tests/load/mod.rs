@@ -4,4 +4,5 @@ pub mod isolation;
 pub mod journal_limit;
 pub mod key_queues;
 pub mod limit_queues;
+pub mod priorities;
 pub mod service;

@@ -1,7 +1,7 @@
 //! A service that logs its requests, and helpers that count what the workers did.
 
 use crate::fixtures::virtual_store;
-use saga_core::store::{MemoryStore, RunRow, Store};
+use saga_core::store::{MemoryStore, Page, RunFilter, RunRow, Store};
 use saga_core::{
     Client, Engine, EngineBuilder, PlainFailure, RunId, SagaType, Start, StepCx, StepOutput, UndoCx, step,
 };
@@ -84,6 +84,11 @@ impl Site {
 
     pub(super) async fn rows(&self, runs: &[RunId]) -> Vec<RunRow> {
         self.store.runs_by_id(runs.to_vec()).await.unwrap()
+    }
+
+    pub(super) async fn all_runs(&self) -> Vec<RunId> {
+        let rows = self.client.list(RunFilter::default(), Page::first(1_000)).await.unwrap();
+        rows.into_iter().map(|row| row.run).collect()
     }
 
     /// Returns how often these runs were claimed.

@@ -12,7 +12,7 @@ use saga_model::definition::{Checked, Definition, NodeKind};
 use saga_model::exchange::{DecodeError, EncodeError, Exchange, Saga, SignalReader};
 use saga_model::journaled::Journaled;
 use saga_model::payload::Payload;
-use saga_model::run::RunId;
+use saga_model::run::{Priority, RunId};
 use saga_model::shape::JsonShape;
 use std::fmt;
 use std::marker::PhantomData;
@@ -137,6 +137,9 @@ pub trait SagaType: Sized + 'static {
     /// The saga's `exclusive` key. Only one run at a time executes for each value of the key.
     #[doc(hidden)]
     const ALONE: Option<super::Exclusive> = None;
+    /// The saga's `priority`.
+    #[doc(hidden)]
+    const PRIORITY: Option<Priority> = None;
     /// The items of `keeps(..)`.
     #[doc(hidden)]
     const KEEPS: &'static [saga_model::contract::Keep] = &[];

@@ -14,7 +14,7 @@ use saga_model::definition::Definition;
 use saga_model::exchange::{DecodeError, EncodeError, ValueReader};
 use saga_model::journal::Delay;
 use saga_model::payload::Payload;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, Write, Written, limits};
 use std::pin::Pin;
 use std::time::Duration;
@@ -45,6 +45,8 @@ pub struct StartOptions {
     pub key: Option<String>,
     /// The delay of the body; `None` to start at once.
     pub delay: Option<Delay>,
+    /// The priority; `None` for the one that the saga declares.
+    pub priority: Option<Priority>,
 }
 
 impl<S: SagaType> StartRun<S> {
@@ -82,6 +84,14 @@ impl<S: SagaType> StartRun<S> {
     /// longer has its key, so a new run starts.
     pub fn or_existing(mut self) -> Self {
         self.or_existing = true;
+        self
+    }
+
+    /// Sets the priority of the run, instead of the one that its saga declares.
+    ///
+    /// The runs that it starts, and its later turns, inherit the priority. A run that already has the key keeps its own.
+    pub fn priority(mut self, priority: Priority) -> Self {
+        self.options.priority = Some(priority);
         self
     }
 
@@ -125,6 +135,7 @@ pub struct UntypedStart {
     pub(crate) check: Option<StartCheck>,
     owner: &'static str,
     labels: Option<Labels>,
+    priority: Option<Priority>,
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
     pub(crate) reader: ValueReader,
     pub(crate) inputs: Result<Payload, EncodeError>,
@@ -144,6 +155,7 @@ impl UntypedStart {
             check: None,
             owner: S::DEFINITION.owner,
             labels: S::LABELS,
+            priority: S::PRIORITY,
             can_begin: can_begin::<S>,
             reader: saga_reader::<S>(),
             inputs: start.inputs(),
@@ -196,7 +208,7 @@ impl UntypedStart {
         encoding: &Encoding,
         now: Timestamp,
     ) -> Result<PreparedRun, ClientError> {
-        let StartOptions { tenant, key, delay } = options;
+        let StartOptions { tenant, key, delay, priority } = options;
         if self.or_existing && key.is_none() {
             return Err(ClientError::KeyRequired);
         }
@@ -217,7 +229,8 @@ impl UntypedStart {
             encoding,
             now,
         )
-        .and_then(|prepared| prepared.delayed(delay, encoding)?.with_metadata(self.labels, encoding))
+        .and_then(|prepared| prepared.delayed(delay, encoding)?.with_priority(priority.or(self.priority), encoding))
+        .and_then(|prepared| prepared.with_metadata(self.labels, encoding))
         .map_err(ClientError::Journal)
     }
 }

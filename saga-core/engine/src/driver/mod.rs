@@ -437,11 +437,11 @@ impl RunDriver {
         let (waits_with_reviews, counted) = (self.waits_with_reviews(), self.run.counted_length());
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
         let encoded = codec::encode(&mut entry, Some(&self.run), &shared.encoding).map_err(broken)?;
-        let labels = |child: &_| shared.registry.get(child)?.labels;
-        let (definition, tenant) = (self.registered.definition, &self.run.tenant);
+        let declared = |child: &_| shared.registry.get(child).map(|child| (child.labels, child.priority));
+        let (definition, run) = (self.registered.definition, &self.run);
         let mut related = Vec::new();
         for effect in child_effects(&self.run, &entry) {
-            related.push(family::related_write(definition, tenant, effect, labels, &shared.encoding).map_err(broken)?);
+            related.push(family::related_write(definition, run, effect, declared, &shared.encoding).map_err(broken)?);
         }
         self.log_entry(&entry);
         if self.run.counted_length() > counted {

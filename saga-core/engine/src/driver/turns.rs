@@ -44,6 +44,7 @@ impl RunDriver {
         if let Some(state) = run.published_state() {
             turn.add(Entry::StateCarriedOver { state: state.clone() }, &shared.encoding)?;
         }
+        let turn = turn.with_priority(run.priority().or(saga.priority), &shared.encoding)?;
         let turn = turn.with_labels(saga.labels, &shared.encoding)?;
         Ok(if shared.encoding.has_codec() { turn.new } else { NewRun { input_digest: digest, ..turn.new } })
     }

@@ -16,7 +16,7 @@ use crate::runtime::slots::Slot;
 use crate::storage::new_run::PreparedRun;
 use crate::worker::{Worker, drive_run};
 use saga_model::journal::Delay;
-use saga_model::run::Timestamp;
+use saga_model::run::{Priority, Timestamp};
 use saga_store::StoreError;
 use std::fmt;
 use std::sync::Arc;
@@ -79,6 +79,12 @@ impl<P, S: SagaType> EngineStart<'_, P, S> {
     /// Returns the key's existing run even if its input or start time differs; see [`StartRun::or_existing`].
     pub fn or_existing(mut self) -> Self {
         self.or_existing = true;
+        self
+    }
+
+    /// Sets the priority of the run; see [`StartRun::priority`].
+    pub fn priority(mut self, priority: Priority) -> Self {
+        self.options.priority = Some(priority);
         self
     }
 

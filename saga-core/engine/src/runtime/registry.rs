@@ -19,7 +19,7 @@ use saga_model::exchange::DecodeError;
 use saga_model::journal::{Entry, RulesVersion, Run};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
-use saga_model::run::RunId;
+use saga_model::run::{Priority, RunId};
 use saga_model::shape::JsonShape;
 use saga_store::{DefinitionRow, Store, StoreError};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -37,6 +37,7 @@ pub(crate) struct RegisteredSaga {
     pub(crate) steps: BoundSteps,
     pub(crate) after_undo: Option<AfterUndo>,
     pub(crate) labels: Option<Labels>,
+    pub(crate) priority: Option<Priority>,
     pub(super) label_names: &'static [&'static str],
     pub(super) input_uses: InputUses,
     pub(crate) has_parts: bool,
@@ -95,6 +96,7 @@ impl RegisteredSaga {
             steps,
             after_undo: S::AFTER_UNDO,
             labels: S::LABELS,
+            priority: S::PRIORITY,
             build: Body::of::<S>,
             can_begin: can_begin::<S>,
             can_be_output: |output| output.read::<S::Output>().map(drop),
@@ -388,6 +390,7 @@ impl Registry {
         Values {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
+            priority: saga.priority,
             is_coded: false,
             origin: Some(self.origin(saga)),
             suspected_namesake: saga.namesake.get(),

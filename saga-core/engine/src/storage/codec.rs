@@ -28,6 +28,7 @@ pub fn encode(entry: &mut Entry, run: Option<&Run>, encoding: &Encoding) -> Resu
     let step = match entry {
         Entry::StepIntended { step, .. } => Some(step.clone()),
         Entry::Labelled { name, value } => Some(value.term(name)),
+        Entry::Prioritized { priority, .. } => Some(priority.name().to_owned()),
         _ => entry.call().and_then(|call| run?.step(call)).map(|step| step.step.clone()),
     };
     if let Some(payload) = entry.payload_mut() {

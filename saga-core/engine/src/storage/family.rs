@@ -9,23 +9,26 @@ use crate::authoring::Labels;
 use saga_model::decide::{ChildEffect, Command, child_effects};
 use saga_model::definition::Definition;
 use saga_model::journal::{Entry, Run};
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, InboxKind, RelatedWrite};
 
-/// Encodes an effect of a run that follows `definition`. A child has the tenant of its parent.
+/// Encodes an effect of `run`, which follows `definition`. A child has the tenant and the priority of its parent.
+///
+/// `declared` returns the labels and the priority that the child's saga declares.
 pub(crate) fn related_write(
     definition: &Definition,
-    tenant: &str,
+    run: &Run,
     effect: ChildEffect,
-    labels_of: impl FnOnce(&DefinitionRow) -> Option<Labels>,
+    declared: impl FnOnce(&DefinitionRow) -> Option<(Option<Labels>, Option<Priority>)>,
     encoding: &Encoding,
 ) -> Result<RelatedWrite, String> {
     Ok(match effect {
         ChildEffect::Begin { child, key, saga, inputs, parent } => {
             let definition = definition.child(&saga).ok_or_else(|| format!("`{saga}` is not a child of this saga"))?;
-            let names = RunNames { run: child, tenant: tenant.to_owned(), key };
+            let names = RunNames { run: child, tenant: run.tenant.clone(), key };
             let prepared = prepare_run(definition, row_of(definition), names, &inputs, parent, encoding, Timestamp(0))?;
-            let labels = labels_of(&prepared.new.definition);
+            let (labels, priority) = declared(&prepared.new.definition).unwrap_or_default();
+            let prepared = prepared.with_priority(run.priority().or(priority), encoding)?;
             RelatedWrite::Begin(Box::new(prepared.with_metadata(labels, encoding)?.new))
         }
         ChildEffect::SendToChild(child, command) => message(child, InboxKind::Parent, command, encoding)?,

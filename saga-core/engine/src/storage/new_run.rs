@@ -8,7 +8,7 @@ use saga_model::decide::RunSummary;
 use saga_model::definition::Definition;
 use saga_model::journal::{Delay, Entry, Parent, Run};
 use saga_model::payload::Payload;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, Due, LeaseAction, NewRun};
 
 /// The placeholder that is stored instead of an input digest when a codec is set.
@@ -53,6 +53,11 @@ impl PreparedRun {
         };
         self.add(Entry::StartDelayed { delay }, encoding)?;
         self.new.then = LeaseAction::Release(due);
+        Ok(self)
+    }
+
+    pub(crate) fn with_priority(mut self, priority: Option<Priority>, encoding: &Encoding) -> Result<Self, String> {
+        priority.into_iter().try_for_each(|priority| self.add(Entry::prioritized(priority), encoding))?;
         Ok(self)
     }
 

@@ -168,6 +168,7 @@ fn new_run(
     let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
     let names = RunNames { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
     Ok(prepare_run(saga.definition, saga.row.clone(), names, &inputs, None, &shared.encoding, now)?
+        .with_priority(saga.priority, &shared.encoding)?
         .with_labels(saga.labels, &shared.encoding)?
         .new)
 }

@@ -5,6 +5,7 @@
 
 use super::{Lasting, Origin, Revision, StoredDefinition, SuspectedNamesake};
 use crate::contract::{KeyMemory, RaisedTimeout, SettleWindow};
+use crate::run::Priority;
 use crate::shape::JsonShape;
 use crate::shape::basic::BasicShape;
 use serde::{Deserialize, Serialize};
@@ -39,6 +40,9 @@ pub struct Values {
     /// The template of a run's first entry, used to start a run from SQL.
     #[serde(default)]
     pub started: serde_json::Value,
+    /// The priority that the saga declares.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub priority: Option<Priority>,
     /// The names of the parameters, in order.
     #[serde(default)]
     pub parameters: Vec<String>,

@@ -2,7 +2,7 @@
 
 use super::entry::Entry;
 use super::entry_fields::PauseCause;
-use crate::run::{CallNumber, RunId};
+use crate::run::{CallNumber, Priority, RunId};
 
 impl Entry {
     /// Returns the stored name of the entry's kind.
@@ -48,6 +48,7 @@ impl Entry {
             Entry::StateCarriedOver { .. } => "state_carried_over",
             Entry::UsesBlobs { .. } => "uses_blobs",
             Entry::Labelled { .. } => "labelled",
+            Entry::Prioritized { .. } => "prioritized",
             Entry::Traced { .. } => "traced",
             Entry::Valued { .. } => "valued",
             Entry::EffectReported { .. } => "effect_reported",
@@ -166,6 +167,7 @@ impl Entry {
             | Entry::FirstTurn { .. }
             | Entry::UsesBlobs { .. }
             | Entry::Labelled { .. }
+            | Entry::Prioritized { .. }
             | Entry::Traced { .. }
             | Entry::Valued { .. }
             | Entry::StateShown { .. }
@@ -188,6 +190,12 @@ impl Entry {
     #[doc(hidden)]
     pub fn first_turn(run: RunId) -> Entry {
         Entry::FirstTurn { run }
+    }
+
+    /// Creates an [`Entry::Prioritized`].
+    #[doc(hidden)]
+    pub fn prioritized(priority: Priority) -> Entry {
+        Entry::Prioritized { priority }
     }
 
     /// Creates an [`Entry::PauseEnded`] that no inbox item and no other run caused.

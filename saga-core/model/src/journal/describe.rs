@@ -139,6 +139,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::StateShown { .. } => "shows its state".to_owned(),
         Entry::FirstTurn { run, .. } => format!("the first turn was run {run}"),
         Entry::StateCarriedOver { .. } => "shows the state of the previous turn".to_owned(),
+        Entry::Prioritized { priority } => format!("has {priority} priority"),
         Entry::UsesBlobs { owners } => match owners.as_slice() {
             [owner] => format!("uses blobs of run {owner}"),
             owners => format!("uses blobs of {} other runs", owners.len()),

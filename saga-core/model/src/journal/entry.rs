@@ -11,7 +11,7 @@ use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
-use crate::run::{CallNumber, RunId, Timestamp};
+use crate::run::{CallNumber, Priority, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -387,6 +387,12 @@ pub enum Entry {
         name: String,
         /// The label's value. It is not a payload, so a codec does not encode it.
         value: LabelValue,
+    },
+    /// The run has a priority. Only valid before the first call. Since journal format 10.
+    #[non_exhaustive]
+    Prioritized {
+        /// The priority. Stores also get its name in the `step` column of the entry's row.
+        priority: Priority,
     },
     /// The spans of the run belong to this trace. Since journal format 2.
     Traced {

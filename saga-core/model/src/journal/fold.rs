@@ -274,6 +274,7 @@ impl Run {
             Entry::StateCarriedOver { state } => self.carry_state_over(state)?,
             Entry::UsesBlobs { owners } => self.rare().blob_owners.extend(owners),
             Entry::Labelled { name, value } => self.labels.push((name.clone(), value.clone())),
+            Entry::Prioritized { priority } => self.prioritize(*priority)?,
             Entry::Traced { context } => self.trace = Some(Box::new(context.clone())),
             Entry::Valued { call, amount } => self.set_amount(*call, amount)?,
             Entry::EffectReported { call, item, applied, .. } => {

@@ -1,8 +1,9 @@
-//! Folds what a run inherits from other runs: the ID of its first turn, the previous turn's state, and blobs.
+//! Folds what a run inherits from other runs: the ID of its first turn, a priority, the previous turn's state, and
+//! blobs.
 
 use super::state::Run;
 use crate::payload::Payload;
-use crate::run::RunId;
+use crate::run::{Priority, RunId};
 
 impl Run {
     pub(super) fn name_first_turn(&mut self, first: RunId) -> Result<(), &'static str> {
@@ -17,6 +18,19 @@ impl Run {
     #[doc(hidden)]
     pub fn first_turn(&self) -> Option<RunId> {
         if self.previous_turn.is_none() { Some(self.id) } else { self.rare.as_ref()?.first_turn }
+    }
+
+    pub(super) fn prioritize(&mut self, priority: Priority) -> Result<(), &'static str> {
+        if self.priority().is_some() || !self.calls.is_empty() {
+            return Err("a run gets its priority once, before its first call");
+        }
+        self.rare().priority = Some(priority);
+        Ok(())
+    }
+
+    /// Returns the priority that the run's start, its parent or its saga has set, if any.
+    pub fn priority(&self) -> Option<Priority> {
+        self.rare.as_ref()?.priority
     }
 
     pub(super) fn carry_state_over(&mut self, state: &Payload) -> Result<(), &'static str> {

@@ -53,6 +53,7 @@ impl Entry {
             | Entry::FirstTurn { .. }
             | Entry::UsesBlobs { .. }
             | Entry::Labelled { .. }
+            | Entry::Prioritized { .. }
             | Entry::Traced { .. }
             | Entry::Valued { .. }
             | Entry::EffectReported { .. }

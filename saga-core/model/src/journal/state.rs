@@ -9,7 +9,7 @@ use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::key::UsedForms;
 use crate::payload::Payload;
-use crate::run::{CallNumber, RunId, Timestamp};
+use crate::run::{CallNumber, Priority, RunId, Timestamp};
 use crate::sorted::Sorted;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -427,6 +427,7 @@ pub(super) struct Rare {
     /// The number of entries that do not count against the journal limit.
     pub(super) retry_entries: u64,
     pub(super) limit_extensions: u64,
+    pub(super) priority: Option<Priority>,
     /// The start time of the latest forward attempt, for the calls that have had more than one.
     pub(super) retries: BTreeMap<CallNumber, Timestamp>,
     pub(super) reported_failures: Vec<ReportId>,

@@ -5,7 +5,7 @@ use crate::role::decision_operation;
 use crate::{Effect, Right, is_sensitive};
 use saga_model::exchange::cut;
 use saga_model::journal::{Action, Decision, Discrepancy, ReviewKind};
-use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_model::run::{CallNumber, Priority, RunId, Timestamp};
 #[cfg(feature = "schedules")]
 use saga_model::schedule::ScheduleAction;
 use saga_store::audit::AuditRecord;
@@ -293,6 +293,8 @@ pub struct NewStart {
     pub key: Option<String>,
     /// A JSON object of parameters, as [`Form::fill`](crate::Form::fill) returns it.
     pub input: String,
+    /// The priority of the run; the default is the one that the saga declares.
+    pub priority: Option<Priority>,
 }
 
 impl NewStart {

@@ -12,7 +12,7 @@ use saga_engine::{ClientError, storage::codec, storage::new_run};
 use saga_model::decide::RunSummary;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::audit::AuditRecord;
 use saga_store::{Change, DefinitionRow, Due, LeaseAction, NewRun, Refused, limits};
 use serde::Serialize;
@@ -37,6 +37,7 @@ struct RunSpec<'a> {
     definition: DefinitionRow,
     owner: String,
     deadline: Option<Duration>,
+    priority: Option<Priority>,
     tenant: String,
     key: Option<&'a str>,
     input: &'a str,
@@ -44,11 +45,11 @@ struct RunSpec<'a> {
 
 impl RunSpec<'_> {
     fn into_new_run(self, encoding: &Encoding) -> Result<NewRun, ClientError> {
-        let RunSpec { run, definition, owner, deadline, tenant, key, input } = self;
+        let RunSpec { run, definition, owner, deadline, priority, tenant, key, input } = self;
         let mut inputs = Payload::from_bytes(input.trim().as_bytes());
         encoding.encode("the input", &mut inputs)?;
         let DefinitionRow { saga, version, fingerprint } = definition.clone();
-        let mut first = Entry::Started {
+        let first = Entry::Started {
             saga,
             version,
             fingerprint,
@@ -58,6 +59,8 @@ impl RunSpec<'_> {
             parent: None,
         };
         let state = Run::begin(run, &first, Timestamp(0)).map_err(|broken| ClientError::Journal(broken.to_string()))?;
+        let entries = [first].into_iter().chain(priority.map(Entry::prioritized));
+        let entries = entries.map(|mut entry| codec::encode(&mut entry, Some(&state), encoding));
         Ok(NewRun {
             run,
             tenant,
@@ -66,7 +69,7 @@ impl RunSpec<'_> {
             owner,
             input_digest: new_run::input_digest(encoding, &inputs),
             input_size: Encoding::stored_size(&inputs),
-            entries: vec![codec::encode(&mut first, Some(&state), encoding).map_err(ClientError::Journal)?],
+            entries: entries.collect::<Result<_, _>>().map_err(ClientError::Journal)?,
             head: RunSummary::of(&state),
             claim: None,
             then: LeaseAction::Release(Due::Now),
@@ -135,6 +138,10 @@ impl Operator {
         Ok((owner, started["deadline"].as_u64().map(Duration::from_micros)))
     }
 
+    async fn declared_priority(&self, definition: &DefinitionRow) -> Result<Option<Priority>, ClientError> {
+        Ok(self.client.values(definition).await?.and_then(|values| values.priority))
+    }
+
     /// Checks that a run can be built from a definition's description alone. Returns the input to store.
     async fn check_described(&self, definition: &DefinitionRow, input: &str) -> Checked<String> {
         Ok(match self.client.values(definition).await?.filter(|values| values.started.is_object()) {
@@ -174,7 +181,9 @@ impl Operator {
         let run = RunId::fresh();
         let record = AuditRecord { run: Some(run), ..attempt.proceed()? };
         let (owner, deadline) = self.owner_and_deadline(&definition).await?;
-        let spec = RunSpec { run, definition, owner, deadline, tenant: start.tenant.clone(), key, input: &input };
+        let priority = start.priority.or(self.declared_priority(&definition).await?);
+        let spec =
+            RunSpec { run, definition, owner, deadline, priority, tenant: start.tenant.clone(), key, input: &input };
         self.create_run(attempt, spec, record).await
     }
 
@@ -218,7 +227,8 @@ impl Operator {
         let record = AuditRecord { detail: RestartLink::To(run).encode(), ..attempt.proceed()? };
         let (owner, deadline) =
             if is_unchanged { (row.owner, deadline) } else { self.owner_and_deadline(&definition).await? };
-        let spec = RunSpec { run, definition, owner, deadline, tenant: row.tenant, key, input };
+        let priority = self.declared_priority(&definition).await?;
+        let spec = RunSpec { run, definition, owner, deadline, priority, tenant: row.tenant, key, input };
         let created = self.create_run(attempt, spec, record.clone()).await;
         if created.is_ok() {
             let backlink = AuditRecord { run: Some(run), detail: RestartLink::From(old).encode(), ..record };

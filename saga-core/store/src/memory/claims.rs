@@ -1,7 +1,7 @@
 //! Claims and lease renewals of the memory backend.
 
 use super::Tables;
-use crate::backend::backlog::{Backlog, DueRun, Position, Queues, Scan, Share, Stage, Taken};
+use crate::backend::backlog::{Backlog, DueRun, Position, Queues, Scan, Share, Stage, Taken, priority_in};
 use crate::backend::run_blocking;
 use crate::working::table::RunTable;
 use crate::{Claim, Claimed, Lease, RunRow, StoreError, WorkerId};
@@ -24,8 +24,13 @@ impl Due<'_> {
             let record = self.table.runs.get(&run)?;
             let is_lost = |worker: &WorkerId| *worker != self.claim.worker && due <= self.lease_time;
             let stage = Stage::of(record.row.state, record.cancel.is_some(), record.row.fence);
+            let mut before_calls = record.journal.iter().take_while(|entry| entry.call.is_none());
+            let priority = before_calls.find_map(|entry| priority_in(&entry.kind, entry.step.as_deref()));
             let RunRow { tenant, worker, .. } = &record.row;
-            worker.as_ref().is_none_or(is_lost).then(|| DueRun::new((due, run), tenant.clone(), stage))
+            worker
+                .as_ref()
+                .is_none_or(is_lost)
+                .then(|| DueRun::new((due, run), tenant.clone(), stage, priority.unwrap_or_default()))
         })
     }
 }
@@ -44,11 +49,13 @@ impl Queues for Due<'_> {
     }
 
     async fn lease(&mut self, shares: &[Share]) -> Result<Vec<Vec<Taken>>, StoreError> {
-        let lease = |Share { definition, tenant, stage, first, last, limit }: &Share| {
+        let lease = |Share { definition, tenant, stage, priority, first, last, limit }: &Share| {
             let range = || (tenant.clone(), *first)..=(tenant.clone(), *last);
             let index = self.table.due_by_definition.get(definition);
             let positions = index.into_iter().flat_map(|index| index.by_tenant.range(range()));
-            let runs = self.claimable(positions.map(|(_, position)| *position)).filter(|run| run.stage == *stage);
+            let runs = self
+                .claimable(positions.map(|(_, position)| *position))
+                .filter(|run| (run.stage, run.priority) == (*stage, *priority));
             let runs = Vec::from_iter(runs.take(*limit as usize));
             let Claim { worker, lease, .. } = self.claim;
             runs.into_iter()

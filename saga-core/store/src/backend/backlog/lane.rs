@@ -1,10 +1,37 @@
-//! A lane: the due runs of one definition and stage, as one queue per tenant.
+//! A lane: the due runs of one definition, stage and priority, as one queue per tenant.
 
-use super::queues::Position;
-use saga_model::run::{RunId, Timestamp};
+use super::queues::{Position, Share, Stage};
+use saga_model::run::{Priority, RunId, Timestamp};
 use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use uuid::Uuid;
+
+/// What sets the lanes of one definition apart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    pub(super) stage: Stage,
+    pub(super) priority: Priority,
+}
+
+impl Rank {
+    pub(super) fn of(share: &Share) -> Rank {
+        Rank { stage: share.stage, priority: share.priority }
+    }
+
+    /// Returns the virtual time that one claimed run costs its lane. A lane's share of claims is inverse to it.
+    pub(super) fn cost(self) -> u64 {
+        let stage = match self.stage {
+            Stage::Unwinding => 1,
+            Stage::Started => 2,
+            Stage::Scheduled | Stage::New => 16,
+        };
+        match self.priority {
+            Priority::High => stage,
+            Priority::Low => stage * 64,
+            _ => stage * 8,
+        }
+    }
+}
 
 /// The positions between which a queue has its runs. Other workers may have claimed them since.
 #[derive(Debug, Clone, Copy)]

@@ -1,16 +1,19 @@
 //! Chooses the runs of a claim when more are due than it can take.
 //!
-//! The due runs of each definition and [`Stage`] form a lane. Lanes share claims by weighted fair queueing, so none
-//! starves, and tenants take turns within a lane. A [`Backlog`] remembers which queues have due runs. A claim therefore
-//! reads only the runs that became due since the previous one, and never visits a tenant that has only timers.
+//! The due runs of each definition, [`Stage`] and priority form a lane. Lanes share claims by weighted fair queueing, so
+//! none starves, and tenants take turns within a lane. A [`Backlog`] remembers which queues have due runs. A claim
+//! therefore reads only the runs that became due since the previous one, and never visits a tenant that has only timers.
 
 mod lane;
+mod priority;
 mod queues;
 mod reader;
 
+pub(crate) use priority::priority_in;
+pub use priority::{PRIORITY_KIND, PRIORITY_SQL};
 pub use queues::{DueRun, Position, Queues, Scan, Share, Stage, Taken};
 
-use self::lane::Lane;
+use self::lane::{Lane, Rank};
 use self::reader::{Pass, Reader};
 use crate::{Claim, Claimed, DefinitionRow};
 use saga_model::run::Timestamp;
@@ -45,7 +48,7 @@ struct State {
 #[derive(Debug, Default)]
 struct Known {
     reader: Reader,
-    lanes: BTreeMap<Stage, Lane>,
+    lanes: BTreeMap<Rank, Lane>,
 }
 
 impl Backlog {
@@ -152,9 +155,10 @@ impl State {
                 }
                 let known = self.definitions.entry(definition.clone()).or_default();
                 unread.extend(known.reader.record(pass, &runs, now, lookback).then_some((definition, pass)));
-                for DueRun { position, tenant, stage } in runs {
-                    let new = || Lane::new(self.clock + stage.cost(), position, claim.after.clone());
-                    known.lanes.entry(stage).or_insert_with(new).add(tenant, position);
+                for DueRun { position, tenant, stage, priority } in runs {
+                    let rank = Rank { stage, priority };
+                    let new = || Lane::new(self.clock + rank.cost(), position, claim.after.clone());
+                    known.lanes.entry(rank).or_insert_with(new).add(tenant, position);
                 }
             }
         }
@@ -192,11 +196,10 @@ impl State {
         Ok(())
     }
 
-    fn lanes(&mut self, claim: &Claim) -> Vec<(&DefinitionRow, Stage, &mut Lane)> {
+    fn lanes(&mut self, claim: &Claim) -> Vec<(&DefinitionRow, Rank, &mut Lane)> {
         let wanted = self.definitions.iter_mut().filter(|(definition, _)| claim.definitions.contains(definition));
-        let lanes = wanted.flat_map(|(definition, known)| {
-            known.lanes.iter_mut().map(move |(stage, lane)| (definition, *stage, lane))
-        });
+        let lanes = wanted
+            .flat_map(|(definition, known)| known.lanes.iter_mut().map(move |(rank, lane)| (definition, *rank, lane)));
         lanes.collect()
     }
 
@@ -211,8 +214,8 @@ impl State {
         while room > 0
             && let Some(next) = (0..lanes.len()).min_by_key(|index| (lanes[*index].2.turn, lanes[*index].2.opened))
         {
-            let (definition, stage, lane) = &mut lanes[next];
-            let is_own = |share: &Share| share.stage == *stage && share.definition == **definition;
+            let (definition, rank, lane) = &mut lanes[next];
+            let is_own = |share: &Share| Rank::of(share) == *rank && share.definition == **definition;
             let chosen = lane.in_turn().find(|(tenant, extent)| {
                 let planned = shares.get(*tenant).map_or(&[][..], Vec::as_slice);
                 let is_used_up = extent.first == extent.last && planned.iter().any(is_own);
@@ -230,7 +233,8 @@ impl State {
                     planned.push(Share {
                         definition,
                         tenant,
-                        stage: *stage,
+                        stage: rank.stage,
+                        priority: rank.priority,
                         first: extent.first,
                         last: extent.last,
                         limit: 1,
@@ -238,7 +242,7 @@ impl State {
                 }
             }
             (clock, lane.after, room) = (lane.turn, tenant, room - 1);
-            lane.turn += stage.cost();
+            lane.turn += rank.cost();
         }
         self.clock = clock;
         shares.into_values().flatten().collect()
@@ -247,7 +251,7 @@ impl State {
     /// Records how far a share was served, and forgets the lanes and definitions that are empty.
     fn advance(&mut self, share: &Share, reached: Option<Position>) {
         let Some(known) = self.definitions.get_mut(&share.definition) else { return };
-        known.lanes.entry(share.stage).and_modify(|lane| lane.advance(&share.tenant, reached));
+        known.lanes.entry(Rank::of(share)).and_modify(|lane| lane.advance(&share.tenant, reached));
         known.lanes.retain(|_, lane| !lane.is_empty());
         if known.lanes.is_empty() {
             self.definitions.remove(&share.definition);

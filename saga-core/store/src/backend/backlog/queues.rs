@@ -2,7 +2,7 @@
 
 use crate::{Claimed, DefinitionRow};
 use saga_model::decide::State;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{Priority, RunId, Timestamp};
 use std::collections::HashMap;
 
 /// A due time and a run ID. Each queue is in this order.
@@ -51,15 +51,6 @@ impl Stage {
     pub fn named(name: &str) -> Option<Stage> {
         [Stage::Unwinding, Stage::Started, Stage::Scheduled, Stage::New].into_iter().find(|stage| stage.name() == name)
     }
-
-    /// Returns the virtual time that one claimed run costs its lane. A lane's share of claims is inverse to it.
-    pub(super) fn cost(self) -> u64 {
-        match self {
-            Stage::Unwinding => 1,
-            Stage::Started => 2,
-            Stage::Scheduled | Stage::New => 16,
-        }
-    }
 }
 
 /// A request for the due runs of one definition.
@@ -84,16 +75,18 @@ pub struct DueRun {
     pub tenant: String,
     /// Its stage.
     pub stage: Stage,
+    /// Its priority: see [`PRIORITY_KIND`](super::PRIORITY_KIND).
+    pub priority: Priority,
 }
 
 impl DueRun {
     /// Creates a value from its fields.
-    pub fn new(position: Position, tenant: String, stage: Stage) -> DueRun {
-        DueRun { position, tenant, stage }
+    pub fn new(position: Position, tenant: String, stage: Stage, priority: Priority) -> DueRun {
+        DueRun { position, tenant, stage, priority }
     }
 }
 
-/// A request to lease the oldest due runs of one queue: those with this definition, tenant and stage.
+/// A request to lease the oldest due runs of one queue: those with this definition, tenant, stage and priority.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Share {
@@ -103,6 +96,8 @@ pub struct Share {
     pub tenant: String,
     /// The stage of the runs.
     pub stage: Stage,
+    /// The priority of the runs.
+    pub priority: Priority,
     /// The first position to include.
     pub first: Position,
     /// The last position to include.
@@ -117,7 +112,7 @@ pub type Taken = (Position, Option<Claimed>);
 /// The lookups that [`Backlog::claim`](super::Backlog::claim) needs for one [`Claim`](crate::Claim).
 ///
 /// A run is due here if its due time has passed, and the claiming worker does not hold it. Two indexes cover the
-/// lookups: `(definition, due, run)` and `(definition, tenant, due, run)`. The stage needs none.
+/// lookups: `(definition, due, run)` and `(definition, tenant, due, run)`. The stage and the priority need none.
 pub trait Queues {
     /// The driver's error.
     type Error;

@@ -6,7 +6,7 @@ use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Action, Reason};
-use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_model::run::{CallNumber, Priority, RunId, Timestamp};
 use std::borrow::Cow;
 use std::time::Duration;
 use uuid::Uuid;
@@ -178,6 +178,8 @@ values! {
         |from| from.text().as_deref().and_then(State::named), "the name of a state";
     Stage: |stage, out| out.text(stage.name()),
         |from| from.text().as_deref().and_then(Stage::named), "the name of a stage";
+    Priority: |priority, out| out.text(priority.name()),
+        |from| from.text().as_deref().and_then(Priority::named), "the name of a priority";
     Reason: |reason, out| out.text(reason.name()),
         |from| from.text().as_deref().and_then(Reason::named), "the name of a reason";
     Action: |action, out| out.text(action.name()),
