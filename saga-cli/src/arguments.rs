@@ -3,6 +3,7 @@
 mod api;
 mod console;
 mod dates;
+mod limit;
 mod outbox;
 mod reconcile;
 mod retention;
@@ -12,6 +13,7 @@ mod selectors;
 
 pub(crate) use api::Api;
 pub(crate) use console::{Console, Token};
+pub(crate) use limit::{LimitArgs, LimitCommand};
 pub(crate) use outbox::OutboxCommand;
 pub(crate) use reconcile::Reconcile;
 pub(crate) use retention::{Archive, Import, Journal};
@@ -153,6 +155,9 @@ pub(crate) enum Command {
     /// Lists, graphs, pauses and resumes saga definitions
     #[command(subcommand)]
     Definition(DefinitionCommand),
+    /// Lists rate and concurrency limits, and changes them while the workers run
+    #[command(subcommand)]
+    Limit(LimitCommand),
     /// Lists, retries and skips messages that could not be delivered
     #[command(subcommand)]
     Outbox(OutboxCommand),

@@ -6,6 +6,7 @@ mod batch;
 mod entered_values;
 mod input;
 mod labels;
+mod limits;
 mod lists;
 mod mysql;
 mod operator_actions;

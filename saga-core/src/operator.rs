@@ -29,8 +29,8 @@ pub use saga_operator::details::*;
 pub use saga_operator::{
     Access, ActionOutcome, ActionPlan, Amounts, Answer, AttemptView, BatchAction, CarriedOut, Conditions, Consequences,
     Effect, EffectDetails, EffectState, Effects, Expected, Export, Field, FieldError, FieldKind, Form, HistoryEntry,
-    IdempotencyKey, Identity, MessageDetails, NewStart, Offer, Operator, OperatorAction, OperatorClient, Overview,
-    PlanDetails, PlannedEffect, Principal, Progress, Proposed, Refusal, Report, Reported, RequestState, Restart,
-    ReviewView, RewindPreview, RewindProposal, Right, Role, RunPage, SearchResult, SeenRewind, StepFacts, StepPage,
-    Sums, UndeliveredPlace, is_sensitive, open_states,
+    IdempotencyKey, Identity, LimitView, MessageDetails, NewStart, Offer, Operator, OperatorAction, OperatorClient,
+    Overview, PlanDetails, PlannedEffect, Principal, Progress, Proposed, Refusal, Report, Reported, RequestState,
+    Restart, ReviewView, RewindPreview, RewindProposal, Right, Role, RunPage, SearchResult, SeenRewind, StepFacts,
+    StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
 };

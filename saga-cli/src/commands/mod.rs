@@ -9,6 +9,7 @@ mod console;
 mod decision;
 mod definition;
 mod export;
+mod limit;
 mod outbox;
 mod reconcile;
 mod request;
@@ -39,6 +40,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
         Command::Batch(command) => batch::perform(&arguments, command, screen).await,
         Command::Audit(command) => audit::perform(&arguments, command, screen).await,
         Command::Definition(command) => definition::perform(&arguments, command, screen).await,
+        Command::Limit(command) => limit::perform(&arguments, command, screen).await,
         Command::Outbox(command) => outbox::perform(&arguments, command, screen).await,
         Command::Reconcile(command) => reconcile::perform(&arguments, command, screen).await,
         Command::Schedule(command) => schedule::perform(&arguments, command, screen).await,

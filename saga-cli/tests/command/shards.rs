@@ -92,6 +92,20 @@ async fn lists_and_audit_records_merge_across_shards() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn setting_of_a_limit_reaches_every_shard() {
+    let two = TwoShards::new().await;
+    let worker = |store: &SqliteStore| Engine::builder(Arc::new(store.clone()), FakeRemote::default());
+    let _engines =
+        two.stores.try_map(async |store| worker(store).saga::<super::limits::reminder>().start().await).await.unwrap();
+    let sizes = |shard: &str| two.column(&format!("--shard {shard} limit list"), "/size/max_concurrent");
+    two.json("--shard two limit set texts --max-concurrent 2 --reason x --yes");
+    two.json("limit set texts --max-concurrent 3 --reason x --yes");
+    assert_eq!([sizes("one"), sizes("two")], [["3"], ["3"]]);
+    two.json("limit reset texts --reason x --yes");
+    assert_eq!([sizes("one"), sizes("two")], [["null"], ["null"]]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn reviews_batches_pauses_and_purges_reach_every_shard() {
     let (two, remote) = (TwoShards::new().await, FakeRemote::default());
     remote.script("pay", &[Act::LoseReply; 6]);

@@ -129,7 +129,7 @@ pub enum Right {
     Approve,
     /// Abandon a run, and leave its effects.
     Abandon,
-    /// Pause and resume sagas; pause, resume, backfill and delete schedules.
+    /// Pause and resume sagas; change limits; pause, resume, backfill and delete schedules.
     Pause,
     /// Export, import, archive and purge runs; back up, restore and migrate a store.
     Purge,

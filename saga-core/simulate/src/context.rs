@@ -7,8 +7,10 @@ use super::record::Record;
 use super::runs::{RunSnapshot, Runs, effect_key};
 use super::sagas::SagaSet;
 use super::world::{KEY, World};
+use crate::record::KeyedLimit;
 use saga_engine::Declarations;
 use saga_engine::Engine;
+use saga_engine::authoring::limit_key;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::storage::codec::{LoadError, decode, encode_command, load_remaining};
 use saga_engine::storage::encoding::Encoding;
@@ -242,6 +244,13 @@ impl Context {
 
     pub(crate) fn limit_of(&self, run: &Run, step: &str) -> Option<Limit> {
         self.declarations(run)?.limits.get(step).copied()
+    }
+
+    pub(crate) fn keyed_limit_of(&self, run: &Run, call: CallNumber) -> Option<KeyedLimit> {
+        let step = run.step(call)?;
+        let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
+        let key = self.declarations(run)?.limit_keys.get(&*step.step);
+        Some((self.limit_of(run, &step.step)?, key.map(|key| limit_key(*key, run.id, &step.inputs, &evidence))))
     }
 
     pub(crate) fn contract_named(&self, run: &Run, step: &str) -> Option<&'static StepContract> {

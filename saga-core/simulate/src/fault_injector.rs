@@ -293,11 +293,11 @@ impl FaultInjector {
     /// Simulates the request's latency. Returns a guard that occupies the step's limit, if it has one.
     async fn send_request(&self, phase: Phase, cx: &AttemptCx) -> Option<limits::InFlight> {
         let (context, contract) = (&self.context, self.contract());
-        let limit = context.with_run(cx.run, |run| context.limit_of(run, contract.name)).await.ok().flatten();
+        let limit = context.with_run(cx.run, |run| context.keyed_limit_of(run, cx.call)).await.ok().flatten();
         // Old workers may not know the limit.
         let limit = limit.filter(|_| self.generation == Generation::New);
         let in_flight = limit.map(|limit| limits::begin(context, limit, self.worker));
-        let is_congested = limit.is_some() && phase == Phase::Forward && !context.record().competitors.is_empty();
+        let is_congested = in_flight.is_some() && phase == Phase::Forward && !context.record().competitors.is_empty();
         tokio::time::sleep(if is_congested { CONGESTED.min(contract.timeout / 2) } else { reports::LATENCY }).await;
         in_flight
     }

@@ -141,9 +141,12 @@ pub(crate) struct Sent {
     pub(crate) is_dropped: bool,
 }
 
-#[derive(Debug, Clone, Copy)]
+/// A limit, and the value of a call's `limit_key` if its step has one.
+pub(crate) type KeyedLimit = (Limit, Option<String>);
+
+#[derive(Debug, Clone)]
 pub(crate) struct LimitedAttempt {
-    pub(crate) limit: Limit,
+    pub(crate) limit: KeyedLimit,
     pub(crate) worker: u32,
     pub(crate) began: Timestamp,
     pub(crate) ended: Option<Timestamp>,

@@ -1,7 +1,7 @@
 //! Typed state of operator actions, stored as JSON in registers.
 
 use crate::error::{Refused, StoreError};
-use crate::{Store, limits};
+use crate::{Store, limits, registers};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -11,6 +11,9 @@ use serde::de::DeserializeOwned;
 pub trait OperatorState: Serialize + DeserializeOwned {
     /// The name under which values of this type are stored. It has no spaces, and must never change.
     const KIND: &'static str;
+    /// Whether each shard has its own copy, because its workers read it.
+    #[doc(hidden)]
+    const IS_ON_EVERY_SHARD: bool = false;
 }
 
 /// An [`OperatorState`] that was read from the store.
@@ -31,6 +34,7 @@ pub struct StateChange {
     pub(crate) name: String,
     pub(crate) expected: Option<String>,
     pub(crate) value: Option<String>,
+    pub(crate) is_on_every_shard: bool,
 }
 
 pub(crate) fn register_name<T: OperatorState>(id: &str) -> String {
@@ -60,7 +64,12 @@ impl StateChange {
     pub fn create<T: OperatorState>(id: &str, value: &T) -> Result<StateChange, Refused> {
         let name = register_name::<T>(id);
         limits::name("the name of an operator state", &name)?;
-        Ok(StateChange { name, expected: None, value: Some(serialize(value)?) })
+        Ok(StateChange {
+            name,
+            expected: None,
+            value: Some(serialize(value)?),
+            is_on_every_shard: T::IS_ON_EVERY_SHARD,
+        })
     }
 
     /// Replaces a state that has not changed since it was read.
@@ -70,7 +79,26 @@ impl StateChange {
 
     /// Deletes a state that has not changed since it was read.
     pub fn delete<T: OperatorState>(stored: &StoredState<T>) -> StateChange {
-        StateChange { name: register_name::<T>(&stored.id), expected: Some(stored.text.clone()), value: None }
+        StateChange {
+            name: register_name::<T>(&stored.id),
+            expected: Some(stored.text.clone()),
+            value: None,
+            is_on_every_shard: T::IS_ON_EVERY_SHARD,
+        }
+    }
+
+    /// Returns whether the change applies to a copy on each shard.
+    #[doc(hidden)]
+    pub fn is_on_every_shard(&self) -> bool {
+        self.is_on_every_shard
+    }
+
+    /// Returns the change that gives a shard's copy the result of this one, unless the shard already has that result.
+    #[doc(hidden)]
+    pub async fn for_shard(&self, shard: &dyn Store) -> Result<Option<StateChange>, StoreError> {
+        let unsupported = || StoreError::NotAStore("a shard has no registers".to_owned());
+        let expected = registers::read(shard.registers().ok_or_else(unsupported)?, &self.name).await?;
+        Ok((expected != self.value).then(|| StateChange { expected, ..self.clone() }))
     }
 }
 

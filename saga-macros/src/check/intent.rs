@@ -23,12 +23,17 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     if let Some(at) = step.settings.get("once").filter(|_| step.settings.has("read_only")) {
         errors.at(at, messages::ONCE_READ_ONLY);
     }
-    if let Some(key) = step.settings.named("once").map(|key| &key.value) {
+    if let Some(at) = step.settings.get("limit_key").filter(|_| !step.settings.has("limit")) {
+        errors.at(at, messages::KEY_WITHOUT_LIMIT);
+    }
+    let once = step.settings.named("once").map(|key| (&key.value, messages::ONCE_KEY_VARIES));
+    let limit = step.settings.expression("limit_key").map(|key| (key, messages::LIMIT_KEY_VARIES));
+    for (key, message) in once.into_iter().chain(limit) {
         // The remedies for a body, such as the journaled time, would still give each run its own key.
         let mut found = Errors::default();
         super::forbidden::check(&step.item.signature, &syn::parse_quote!({ #key }), &mut found);
         if !found.is_empty() {
-            errors.at(key, messages::ONCE_KEY_VARIES);
+            errors.at(key, message);
         }
     }
 }

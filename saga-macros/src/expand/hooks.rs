@@ -1,5 +1,5 @@
 //! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `exclusive`,
-//! `once` and `amount`. Also expands `keeps` and `priority`.
+//! `once`, `limit_key` and `amount`. Also expands `keeps` and `priority`.
 
 use super::text::option;
 use super::{input_uses, inputs};
@@ -7,8 +7,8 @@ use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
 use crate::parse::Key;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote, quote_spanned};
-use syn::Path;
 use syn::spanned::Spanned;
+use syn::{Expr, Path};
 
 /// Generates the `SagaType` constants for these properties.
 pub(super) fn constants(saga: &SagaModel) -> TokenStream {
@@ -96,32 +96,43 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
         quote_spanned!(limit.span()=> { const __LIMIT: #krate::Limit = #limit; __LIMIT })
     });
     if let Some(wrapped) = super::wrapper::wrapped(step) {
-        let (limit, link) = (option(limit), option(settings.text("link")));
-        let extras = quote!(#krate::__private::generated::inherited_extras(#wrapped::EXTRAS, #limit, #link));
-        return Some(quote!(const EXTRAS: ::core::option::Option<#krate::__private::Extras> = #extras;));
+        let (limit, key, link) = (option(limit), option(limit_key(step)), option(settings.text("link")));
+        let extras = quote!(#krate::__private::generated::inherited_extras(#wrapped::EXTRAS, #limit, #key, #link));
+        return Some(
+            quote!(#[allow(unused_parens)] const EXTRAS: ::core::option::Option<#krate::__private::Extras> = #extras;),
+        );
     }
-    let fields = [amount, above, limit, settings.text("link").map(ToTokens::to_token_stream), once(step)];
+    let fields =
+        [amount, above, limit, limit_key(step), settings.text("link").map(ToTokens::to_token_stream), once(step)];
     fields.iter().any(Option::is_some).then(|| {
-        let [amount, above, limit, link, once] = fields.map(option);
+        let [amount, above, limit, key, link, once] = fields.map(option);
         quote! {
             #[allow(unused_parens)]
             const EXTRAS: ::core::option::Option<#krate::__private::Extras> =
-                ::core::option::Option::Some(#krate::__private::Extras { amount: #amount, two_people_above: #above, limit: #limit, link: #link, once: #once });
+                ::core::option::Option::Some(#krate::__private::Extras { amount: #amount, two_people_above: #above, limit: #limit, limit_key: #key, link: #link, once: #once });
         }
     })
 }
 
 fn once(step: &StepModel) -> Option<TokenStream> {
     let (krate, key @ Key { value, settings, .. }) = (&step.krate, step.settings.named("once")?);
+    let (name, value, remembered) =
+        (key_name(key, &step.inputs), key_function(step, value), option(settings.code("ttl")));
+    Some(quote!(#krate::__private::Once { name: #name, value: #value, remembered: #remembered }))
+}
+
+fn limit_key(step: &StepModel) -> Option<TokenStream> {
+    step.settings.expression("limit_key").map(|value| key_function(step, value))
+}
+
+/// Generates the closure that serializes a key from a step's inputs.
+fn key_function(step: &StepModel, value: &Expr) -> TokenStream {
     // The key of an earlier call must still be computable after the step's other inputs have changed.
     let source = value.to_token_stream().to_string();
     let used = step.inputs.iter().filter(|input| source.contains(&syn::ext::IdentExt::unraw(&input.name).to_string()));
-    let (name, inputs) = (key_name(key, &step.inputs), read_inputs(krate, used));
-    let (at, remembered) = (krate_span(krate, value.span()), option(settings.code("ttl")));
+    let (inputs, at) = (read_inputs(&step.krate, used), krate_span(&step.krate, value.span()));
     let value = quote_spanned!(value.span()=> #at::Payload::of_key(&(#value)));
-    Some(quote! {
-        #krate::__private::Once { name: #name, value: |__inputs| { #inputs ::core::result::Result::Ok(#value) }, remembered: #remembered }
-    })
+    quote!(|__inputs| { #inputs ::core::result::Result::Ok(#value) })
 }
 
 fn labels(saga: &SagaModel) -> Option<TokenStream> {

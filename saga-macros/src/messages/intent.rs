@@ -20,3 +20,8 @@ pub(crate) fn kept_if_itself(step: &Path) -> String {
          help: after `if`, name the step that must also complete, or write `keeps({step})` to always keep the effect"
     )
 }
+
+pub(crate) const KEY_WITHOUT_LIMIT: &str = "`limit_key` has no effect without a limit\nhelp: add `limit = CONSTANT`";
+
+pub(crate) const LIMIT_KEY_VARIES: &str = "this key is different each time, so the limit would never apply\n\
+     help: compute it from the step's inputs, as in `limit_key = order.customer`";

@@ -3,6 +3,7 @@
 pub mod isolation;
 pub mod journal_limit;
 pub mod key_queues;
+pub mod keyed_limits;
 pub mod limit_queues;
 pub mod priorities;
 pub mod service;

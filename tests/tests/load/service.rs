@@ -87,7 +87,7 @@ impl Site {
     }
 
     pub(super) async fn all_runs(&self) -> Vec<RunId> {
-        let rows = self.client.list(RunFilter::default(), Page::first(1_000)).await.unwrap();
+        let rows = self.client.runs(RunFilter::default(), Page::first(1_000)).await.unwrap();
         rows.into_iter().map(|row| row.run).collect()
     }
 

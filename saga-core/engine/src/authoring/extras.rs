@@ -5,6 +5,7 @@ use saga_model::contract::Limit;
 use saga_model::exchange::{DecodeError, catch_panic};
 use saga_model::journal::Amount;
 use saga_model::payload::{Payload, PayloadError};
+use saga_model::run::{CallNumber, RunId};
 use std::time::Duration;
 
 /// Computes the amount of a call from its inputs.
@@ -12,6 +13,20 @@ pub type AmountOf = fn(&InputReader<'_>) -> Result<Amount, DecodeError>;
 
 /// The name of a saga's `exclusive` key, and the function that computes its value from the inputs.
 pub type Exclusive = (&'static str, fn(&InputReader<'_>) -> Result<String, DecodeError>);
+
+/// Serializes a key from the inputs of a call.
+pub type KeyOf = fn(&InputReader<'_>) -> Result<Result<Payload, PayloadError>, DecodeError>;
+
+/// Returns the text of a call's `limit_key`, as operators type it. If the expression panics or cannot read the inputs,
+/// the text is empty, so that all such calls share one key.
+pub fn limit_key(key: KeyOf, run: RunId, inputs: &Payload, evidence: &[(CallNumber, Payload)]) -> String {
+    let Some(Ok(Ok(value))) = catch_panic(|| key(&InputReader::new(run, inputs, evidence)?)) else {
+        warn!(%run, "cannot compute a `limit_key`: the call shares one key with all other such calls");
+        return String::new();
+    };
+    // One step may take an ID as a number, and another as text.
+    serde_json::from_slice(value.bytes()).unwrap_or_else(|_| value.text())
+}
 
 /// The declarations of a step that are not part of its contract.
 #[derive(Debug, Clone, Copy, Default)]
@@ -22,6 +37,8 @@ pub struct Extras {
     pub two_people_above: Option<u64>,
     /// `limit = ..`.
     pub limit: Option<Limit>,
+    /// `limit_key = ..`.
+    pub limit_key: Option<KeyOf>,
     /// `link = ".."`.
     pub link: Option<&'static str>,
     /// `once(..)`.
@@ -34,7 +51,7 @@ pub struct Once {
     /// The name of the business key. Steps with the same name share their claims.
     pub name: &'static str,
     /// Computes the value from the inputs.
-    pub value: fn(&InputReader<'_>) -> Result<Result<Payload, PayloadError>, DecodeError>,
+    pub value: KeyOf,
     /// The time for which a claim outlives a purge.
     pub remembered: Option<Duration>,
 }

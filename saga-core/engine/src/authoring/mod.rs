@@ -52,7 +52,7 @@ pub(crate) use context::{CancelFlag, EnvironmentOf};
 pub use definition::{Machine, More, Order, Reading, Steps, StepsOn, nodes};
 pub use environment::{FindsEnvironment, NoEnvironment, ProvidedEnvironment, Provides};
 pub use evidence::Done;
-pub use extras::{AmountOf, Exclusive, Extras, Once, WholeNumber};
+pub use extras::{AmountOf, Exclusive, Extras, KeyOf, Once, WholeNumber, limit_key};
 pub use identity::{Identity, NameClash};
 pub use inputs::{Input, InputReader, InputWriter};
 pub use join::{All, Branch, Branches, Given, Join};

@@ -74,15 +74,16 @@ impl<S> StandsFor<S> for S {}
 pub const fn inherited_extras(
     wrapped: Option<Extras>,
     limit: Option<Limit>,
+    limit_key: Option<super::extras::KeyOf>,
     link: Option<&'static str>,
 ) -> Option<Extras> {
     let mut extras = match wrapped {
         Some(extras) => extras,
         None if limit.is_none() && link.is_none() => return None,
-        None => Extras { amount: None, two_people_above: None, limit: None, link: None, once: None },
+        None => Extras { amount: None, two_people_above: None, limit: None, limit_key: None, link: None, once: None },
     };
     if limit.is_some() {
-        extras.limit = limit;
+        (extras.limit, extras.limit_key) = (limit, limit_key);
     }
     if link.is_some() {
         extras.link = link;

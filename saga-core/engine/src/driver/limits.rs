@@ -6,14 +6,16 @@
 //! it joins the limit's stored queue, from which `worker/limits` wakes it.
 
 use super::{RunDriver, Stop};
+use crate::authoring::limit_key;
 use crate::authoring::step_table::AttemptFuture;
-use crate::runtime::limit_queue::{MAX_QUEUE_LEN, RESERVED, RunTickets, Ticket};
+use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, QueueId, RESERVED, Rank, RunTickets, Ticket};
 use crate::runtime::limit_waiters::Waiter;
 use crate::runtime::shared::Shared;
 use crate::runtime::slots::Holder;
-use saga_model::decide::{AttemptStart, LimitedCall};
+use saga_model::decide::{AttemptStart, BodyState, LimitedCall};
+use saga_model::exchange::RequestKind;
 use saga_model::journal::Phase;
-use saga_model::run::{CallNumber, Timestamp};
+use saga_model::run::{CallNumber, Priority, Timestamp};
 use saga_store::{Due, LeaseAction};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,6 +33,8 @@ const KEEPS_LEASE: Duration = Duration::from_millis(1_200);
 #[derive(Default)]
 pub(super) struct Tickets {
     unsent: RunTickets,
+    /// The queue of each blocked call. Finding that of a key means reading the call's inputs.
+    queues: BTreeMap<CallNumber, Arc<Queue>>,
     /// The tickets of attempts in flight.
     sent: Vec<(CallNumber, Arc<Ticket>)>,
     /// The time at which a worker woke the run because it had a permit for it.
@@ -64,27 +68,55 @@ impl RunDriver {
             return;
         }
         let blocked = if self.is_saga_paused(shared) { &[] } else { blocked };
-        let tickets = self.tickets.get_or_insert_default();
-        let mut before = std::mem::take(&mut tickets.unsent);
+        let mut tickets = self.tickets.take().unwrap_or_default();
+        let (mut before, mut queues) = (std::mem::take(&mut tickets.unsent), std::mem::take(&mut tickets.queues));
         tickets.unsent.extend(before.extract_if(.., |attempt, _| self.attempts.is_due(attempt.call)));
         // A run that was woken for a permit had reached the front of a queue, so it goes first. Any other run counts as
         // waiting since its last journal entry, even if another worker wrote that entry.
-        let since = if tickets.woken.is_some() { Timestamp(0) } else { self.run.updated };
-        let mut queued: BTreeMap<&str, usize> = BTreeMap::new();
+        let (priority, since) = match tickets.woken {
+            Some(_) => (Priority::High, Timestamp(0)),
+            None => (self.run.priority().unwrap_or_default(), self.run.updated),
+        };
+        let mut queued: BTreeMap<*const Queue, usize> = BTreeMap::new();
         for attempt in blocked {
-            let limit = self.registered.steps.extras.get(attempt.step).and_then(|extras| extras.limit);
-            let Some(queue) = limit.and_then(|limit| shared.limits.get(limit.name)) else { continue };
-            let count = queued.entry(queue.limit.name).or_default();
+            let Some(queue) = queues.remove(&attempt.call).or_else(|| self.queue_of(shared, attempt)) else { continue };
+            let count = queued.entry(Arc::as_ptr(&queue)).or_default();
             *count += 1;
-            // A run with many branches must not fill the queue ahead of later runs.
-            let join =
-                || (*count <= queue.burst()).then(|| queue.join(attempt.is_undo, since, Some(self.lease.clone())));
+            let rank = if attempt.is_undo { Rank::Undo } else { Rank::Forward(priority) };
+            let has_room = *count <= queue.burst();
             let reserved =
-                || shared.reserved_tickets.take((self.run.id, queue.limit.name, attempt.is_undo), &self.lease);
-            tickets
-                .unsent
-                .extend(before.remove(attempt).or_else(reserved).or_else(join).map(|ticket| (*attempt, ticket)));
+                || shared.limits.reserved.take((self.run.id, queue.id.clone(), attempt.is_undo), &self.lease);
+            // A run with many branches must not fill the queue ahead of later runs.
+            let new =
+                || has_room.then(|| reserved().unwrap_or_else(|| queue.join(rank, since, Some(self.lease.clone()))));
+            tickets.unsent.extend(before.remove(attempt).or_else(new).map(|ticket| (*attempt, ticket)));
+            tickets.queues.insert(attempt.call, queue);
         }
+        self.tickets = Some(tickets);
+    }
+
+    fn queue_of(&self, shared: &Shared, attempt: &LimitedCall) -> Option<Arc<Queue>> {
+        let extras = self.registered.steps.extras.get(attempt.step)?;
+        let Some(key) = extras.limit_key else { return shared.limits.open(&QueueId::new(extras.limit?.name, None)) };
+        let (inputs, needs, consumes) = match (self.run.step(attempt.call), self.body.state()) {
+            (Some(step), _) => (&step.inputs, &step.needs, &step.consumes),
+            (None, BodyState::Pending(pending)) => match &pending.get(attempt.call)?.kind {
+                RequestKind::Step { inputs, .. } => (&inputs.payload, &inputs.needs, &inputs.consumes),
+                _ => return None,
+            },
+            (None, _) => return None,
+        };
+        let key = limit_key(key, self.id(), inputs, &self.run.outputs(needs.iter().chain(consumes)));
+        shared.limits.open(&QueueId::new(extras.limit?.name, Some(&key)))
+    }
+
+    /// Gives up the places in the queues of keys that calls hold without a journal entry. After a reload, their numbers
+    /// may belong to calls with other keys.
+    pub(super) fn forget_unjournaled_keys(&mut self) {
+        let Some(tickets) = &mut self.tickets else { return };
+        let is_journaled = |call: CallNumber| self.run.step(call).is_some();
+        tickets.queues.retain(|call, _| is_journaled(*call));
+        tickets.unsent.retain(|attempt, ticket| is_journaled(attempt.call) || ticket.queue().id.key.is_none());
     }
 
     /// Wraps an attempt so that it counts against its limit from the moment it is sent.
@@ -215,9 +247,9 @@ impl RunDriver {
         let (run, fence, inbox_seen) = (self.id(), self.lease.fence, self.inbox.seen);
         let mut places = BTreeMap::new();
         for ticket in self.waiting() {
-            let (limit, is_undo, since) = (ticket.limit().to_owned(), ticket.is_undo(), ticket.since());
-            let place = || (ticket.queue().clone(), Waiter { limit, is_undo, since, run, fence, inbox_seen });
-            places.entry((ticket.limit(), is_undo)).or_insert_with(place);
+            let (queue, rank, since) = (ticket.queue(), ticket.rank(), ticket.since());
+            let place = || (queue.clone(), Waiter { queue: queue.id.clone(), rank, since, run, fence, inbox_seen });
+            places.entry((queue.id.clone(), rank)).or_insert_with(place);
         }
         // Join first. If the run is woken before it has released its lease, the store refuses the release.
         for (queue, waiter) in places.values() {

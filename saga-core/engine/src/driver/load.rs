@@ -216,6 +216,7 @@ impl RunDriver {
         self.derive_non_blocking_reviews();
         self.body = BodyDriver::default();
         self.attempts.take_due();
+        self.forget_unjournaled_keys();
         self.inbox = Inbox::default();
         self.read_inbox(shared).await?;
         for fact in facts {

@@ -14,7 +14,7 @@ use crate::client::Client;
 use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
-use crate::runtime::limit_queue::Queue;
+use crate::runtime::limits::Limits;
 use crate::runtime::overrides::{Overrides, Rejected, inherit_timeouts};
 use crate::runtime::random::Random;
 use crate::runtime::registry::{RegisteredSaga, Registry, describe};
@@ -243,8 +243,10 @@ impl EngineBuilder<()> {
         validate_retry(self.registry.retries.of(Phase::Forward))?;
         self.check_registry()?;
         let invalid = |setting, range| BuildError::Setting { setting, range };
-        let mut limits =
-            self.registry.limits().ok_or(invalid("all limits with one name", "the same: share one constant"))?;
+        let mut limits = self.registry.limits().ok_or(invalid(
+            "all limits with one name",
+            "the same: share one constant, and give all or none of its steps a `limit_key`",
+        ))?;
         self.require(Capability::EndlessSagas, |saga| saga.definition.is_endless()).await?;
         if self.random.is_simulated() && !self.simulates_events {
             // The simulation's summary lists limits as skipped.
@@ -263,6 +265,10 @@ impl EngineBuilder<()> {
         let now = self.store.now().await?;
         let paused = PausedSagas::default();
         paused.replace(self.store.paused().await?);
+        let limits = Limits::new(limits);
+        if !self.random.is_simulated() {
+            limits.read_settings(&*self.store).await?;
+        }
         let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
@@ -289,8 +295,7 @@ impl EngineBuilder<()> {
             renews: AtomicBool::new(true),
             paused,
             claims: ClaimStats::new(),
-            limits: limits.into_iter().map(|(name, limit)| (name, Queue::new(limit))).collect(),
-            reserved_tickets: Default::default(),
+            limits,
             key_scans: Default::default(),
             vitals: Default::default(),
             settings: self.settings,

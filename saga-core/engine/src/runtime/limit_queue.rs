@@ -1,4 +1,4 @@
-//! One worker's queue for one limit. It tracks waiting and admitted attempts, and admits undos first.
+//! One worker's queue for one limit. It tracks waiting and admitted attempts, and admits them by [`Rank`].
 //!
 //! `worker/limits` decides how many attempts the worker may admit. While a limit is far from exhausted, it also reserves
 //! *spare* permits, which admit an attempt without a write. They count as admitted attempts that are not sent yet.
@@ -7,9 +7,11 @@ use super::leases::HeldLease;
 use crate::sync::Mutex;
 use saga_model::contract::Limit;
 use saga_model::decide::LimitedCall;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::payload::Payload;
+use saga_model::run::{Priority, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
+use std::iter::repeat_n;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
@@ -39,6 +41,37 @@ pub(crate) const RESERVED: Duration = Duration::from_secs(1);
 /// The period over which a queue measures how fast it moves.
 const RECENT: Duration = Duration::from_secs(2);
 
+/// One in this many permits goes to the attempt that has waited longest, whatever its priority.
+const OLDEST_ONE_IN: u64 = 8;
+
+/// Identifies a queue among all workers.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct QueueId {
+    pub(crate) limit: String,
+    /// The digest of the key, for a limit with keys.
+    pub(crate) key: Option<String>,
+}
+
+impl QueueId {
+    pub(crate) fn new(limit: &str, key: Option<&str>) -> QueueId {
+        QueueId { limit: limit.to_owned(), key: key.map(|key| Payload::from_bytes(key.as_bytes()).digest()) }
+    }
+}
+
+/// The part of a queue in which an attempt waits. Lower values go first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Rank {
+    Undo,
+    Forward(Priority),
+}
+
+impl Rank {
+    pub(crate) fn all() -> impl Iterator<Item = Rank> {
+        [Rank::Undo].into_iter().chain(Priority::ALL.iter().copied().map(Rank::Forward))
+    }
+}
+
 /// How much of a limit a worker uses, and how much more it requests.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Usage {
@@ -66,7 +99,9 @@ impl Usage {
 }
 
 pub(crate) struct Queue {
-    pub(crate) limit: Limit,
+    pub(crate) id: QueueId,
+    /// An operator can change its size.
+    limit: Mutex<Limit>,
     state: Mutex<State>,
     /// Notified when the usage has changed.
     pub(crate) changed: Notify,
@@ -78,14 +113,27 @@ pub(crate) struct Queue {
     pub(crate) unlisted: AtomicU32,
 }
 
-/// The time at which an attempt started to wait, and the number of its ticket.
-type Position = (Timestamp, u64);
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Position {
+    rank: Rank,
+    /// The time at which the attempt started to wait.
+    since: Timestamp,
+    /// The number of its ticket.
+    number: u64,
+}
+
+impl Position {
+    fn first_of(rank: Rank) -> Position {
+        Position { rank, since: Timestamp(i64::MIN), number: 0 }
+    }
+}
 
 #[derive(Default)]
 struct State {
-    /// The waiting undos and the other waiting attempts, each with the lease through which its run is woken. A run in
-    /// the stored queue has none.
-    waiting: [BTreeMap<Position, Option<Arc<HeldLease>>>; 2],
+    /// The waiting attempts, each with the lease through which its run is woken. A run in the stored queue has none.
+    waiting: BTreeMap<Position, Option<Arc<HeldLease>>>,
+    /// The number of waiting attempts that were admitted so far.
+    turn: u64,
     /// The times at which waiting attempts were admitted within the last [`RECENT`].
     admitted: VecDeque<Instant>,
     /// The number of the next ticket.
@@ -109,6 +157,21 @@ impl State {
         self.streak.filter(|(last, _)| now < *last + SPARES_KEPT).map_or(0, |(_, count)| count)
     }
 
+    fn undos(&self) -> usize {
+        self.waiting.range(..Position::first_of(Rank::Forward(Priority::High))).count()
+    }
+
+    /// Removes the attempt that is next, and returns its lease.
+    fn pop_next(&mut self) -> Option<Option<Arc<HeldLease>>> {
+        let mut next = *self.waiting.first_key_value()?.0;
+        self.turn += 1;
+        if next.rank != Rank::Undo && self.turn.is_multiple_of(OLDEST_ONE_IN) {
+            let firsts = Rank::all().filter_map(|rank| self.waiting.range(Position::first_of(rank)..).next());
+            next = firsts.map(|(first, _)| *first).min_by_key(|first| first.since).unwrap_or(next);
+        }
+        self.waiting.remove(&next)
+    }
+
     fn are_spares_valid(&self, now: Instant) -> bool {
         self.confirmed.is_some_and(|confirmed| now < confirmed + 3 * SPARES_KEPT)
     }
@@ -117,7 +180,6 @@ impl State {
 /// One attempt's place in the queue, and later its permit. Dropping the ticket gives up either.
 pub(crate) struct Ticket {
     queue: Arc<Queue>,
-    lane: usize,
     position: Position,
     is_sent: AtomicBool,
 }
@@ -134,14 +196,34 @@ pub(crate) struct Snapshot {
 }
 
 impl Queue {
-    pub(crate) fn new(limit: Limit) -> Arc<Queue> {
+    pub(crate) fn new(id: QueueId, limit: Limit) -> Arc<Queue> {
         let (state, changed, stored, proxy_granted, unlisted) = Default::default();
-        Arc::new(Queue { limit, state, changed, stored, proxy_granted, unlisted })
+        Arc::new(Queue { id, limit: Mutex::new(limit), state, changed, stored, proxy_granted, unlisted })
+    }
+
+    pub(crate) fn limit(&self) -> Limit {
+        *self.limit.lock()
+    }
+
+    pub(crate) fn set_limit(&self, limit: Limit) {
+        if std::mem::replace(&mut *self.limit.lock(), limit) != limit {
+            self.drop_spares();
+            self.changed.notify_one();
+            self.stored.notify_one();
+        }
+    }
+
+    /// Counts the attempts that an earlier queue with this ID has sent. `now` is the time by the store's clock.
+    pub(crate) fn restore(&self, expiries: &[(Timestamp, u32)], now: Timestamp) {
+        let sent =
+            |&(until, count): &(Timestamp, u32)| repeat_n((Instant::now() + until.since(now), until), count as usize);
+        self.state.lock().sent = expiries.iter().flat_map(sent).collect();
     }
 
     /// Returns the most attempts that the limit can admit at once.
     pub(crate) fn burst(&self) -> usize {
-        self.limit.max_concurrent.into_iter().chain(self.limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
+        let limit = self.limit();
+        limit.max_concurrent.into_iter().chain(limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
     }
 
     /// Returns how many attempts the queue can be expected to admit within [`RECENT`].
@@ -149,13 +231,13 @@ impl Queue {
         let (mut state, now) = (self.state.lock(), Instant::now());
         while state.admitted.pop_front_if(|at| *at + RECENT <= now).is_some() {}
         // A rate with a long period admits a burst, and then nothing.
-        if self.limit.rate.is_some_and(|(_, period)| period > RECENT) { 0 } else { state.admitted.len() }
+        if self.limit().rate.is_some_and(|(_, period)| period > RECENT) { 0 } else { state.admitted.len() }
     }
 
     /// Queues an attempt. `since` is the time at which it started to wait.
-    pub(crate) fn join(self: &Arc<Queue>, is_undo: bool, since: Timestamp, run: Option<Arc<HeldLease>>) -> Ticket {
-        let (mut state, lane) = (self.state.lock(), usize::from(!is_undo));
-        let position = (since, state.next);
+    pub(crate) fn join(self: &Arc<Queue>, rank: Rank, since: Timestamp, run: Option<Arc<HeldLease>>) -> Ticket {
+        let mut state = self.state.lock();
+        let position = Position { rank, since, number: state.next };
         state.next += 1;
         let now = Instant::now();
         state.streak = Some((now, state.streak(now).saturating_add(1)));
@@ -164,15 +246,15 @@ impl Queue {
             state.under_way += 1;
             state.unsent += 1;
         } else {
-            state.waiting[lane].insert(position, run);
+            state.waiting.insert(position, run);
         }
         self.report_change(&state);
-        Ticket { queue: self.clone(), lane, position, is_sent: AtomicBool::new(false) }
+        Ticket { queue: self.clone(), position, is_sent: AtomicBool::new(false) }
     }
 
     /// Returns the most spare permits that a worker holds. A small limit has none.
     fn max_spares(&self) -> u32 {
-        if self.limit.rate.is_some_and(|(_, period)| period > LONGEST_PERIOD_WITH_SPARES) {
+        if self.limit().rate.is_some_and(|(_, period)| period > LONGEST_PERIOD_WITH_SPARES) {
             return 0;
         }
         u32::try_from(self.burst() / 16).unwrap_or(u32::MAX).min(128)
@@ -180,9 +262,14 @@ impl Queue {
 
     /// Requests an exchange, unless there are enough spare permits. Then the next exchange is due soon anyway.
     fn report_change(&self, state: &State) {
-        if state.spares <= self.max_spares() / 2 || state.waiting.iter().any(|lane| !lane.is_empty()) {
+        if state.spares <= self.max_spares() / 2 || !state.waiting.is_empty() {
             self.changed.notify_one();
         }
+    }
+
+    /// Returns whether an exchange has succeeded.
+    pub(crate) fn is_confirmed(&self) -> bool {
+        self.state.lock().confirmed.is_some()
     }
 
     pub(crate) fn has_spares(&self) -> bool {
@@ -209,10 +296,11 @@ impl Queue {
             let size = group.min(sent - first);
             (state.sent[first + size - 1].1, count(size))
         };
+        let undos = state.undos();
         let usage = Usage {
             under_way: state.under_way + state.spares,
-            recent: self.limit.rate.map_or(0, |_| state.unsent + state.spares + count(sent)),
-            waiting: state.waiting.each_ref().map(|lane| count(lane.len())),
+            recent: self.limit().rate.map_or(0, |_| state.unsent + state.spares + count(sent)),
+            waiting: [undos, state.waiting.len() - undos].map(count),
             expiries: (0..sent).step_by(group).map(expiry).collect(),
         };
         Snapshot {
@@ -230,7 +318,7 @@ impl Queue {
         let state = &mut *self.state.lock();
         (state.spares, state.confirmed) = (state.spares + spares, Some(snapshot.taken_at));
         for admitted in 0..attempts + state.spares {
-            let Some((_, run)) = state.waiting.iter_mut().find_map(BTreeMap::pop_first) else { break };
+            let Some(run) = state.pop_next() else { break };
             state.spares -= u32::from(admitted >= attempts);
             state.under_way += 1;
             state.unsent += 1;
@@ -241,7 +329,7 @@ impl Queue {
         let new = state.answered..snapshot.issued;
         if !new.is_empty() {
             state.answered = new.end;
-            let refused = state.waiting.iter().flatten().filter(|((_, number), _)| new.contains(number));
+            let refused = state.waiting.iter().filter(|(position, _)| new.contains(&position.number));
             refused.filter_map(|(_, run)| run.as_ref()).for_each(|run| run.changed.notify_one());
         }
     }
@@ -249,33 +337,31 @@ impl Queue {
 
 impl Ticket {
     pub(crate) fn limit(&self) -> &'static str {
-        self.queue.limit.name
+        self.queue.limit().name
     }
 
     pub(crate) fn is_granted(&self) -> bool {
-        !self.queue.state.lock().waiting[self.lane].contains_key(&self.position)
+        !self.queue.state.lock().waiting.contains_key(&self.position)
     }
 
     /// Returns whether this attempt has been compared with the free capacity at least once.
     pub(crate) fn is_answered(&self) -> bool {
-        self.position.1 < self.queue.state.lock().answered
+        self.position.number < self.queue.state.lock().answered
     }
 
     /// Returns whether at least `others` attempts wait ahead of this one.
     pub(crate) fn is_preceded_by(&self, others: usize) -> bool {
         let waiting = &self.queue.state.lock().waiting;
-        let others = others.saturating_sub(if self.is_undo() { 0 } else { waiting[0].len() });
-        let lane = &waiting[self.lane];
-        lane.len() >= others && lane.range(..self.position).take(others).count() == others
+        waiting.len() >= others && waiting.range(..self.position).take(others).count() == others
     }
 
-    pub(crate) fn is_undo(&self) -> bool {
-        self.lane == 0
+    pub(crate) fn rank(&self) -> Rank {
+        self.position.rank
     }
 
     /// Returns the time at which the attempt started to wait.
     pub(crate) fn since(&self) -> Timestamp {
-        self.position.0
+        self.position.since
     }
 
     pub(crate) fn queue(&self) -> &Arc<Queue> {
@@ -284,7 +370,7 @@ impl Ticket {
 
     /// Sets the lease through which a grant wakes the run.
     fn set_lease(&self, run: &Arc<HeldLease>) {
-        if let Some(before) = self.queue.state.lock().waiting[self.lane].get_mut(&self.position) {
+        if let Some(before) = self.queue.state.lock().waiting.get_mut(&self.position) {
             *before = Some(run.clone());
         }
     }
@@ -293,7 +379,7 @@ impl Ticket {
     pub(crate) fn send(&self, now: Timestamp) {
         let mut state = self.queue.state.lock();
         state.unsent -= u32::from(!self.is_sent.swap(true, Ordering::Relaxed));
-        if let Some((_, period)) = self.queue.limit.rate {
+        if let Some((_, period)) = self.queue.limit().rate {
             state.sent.push_back((Instant::now() + period, now.plus(period)));
             self.queue.report_change(&state);
         }
@@ -303,7 +389,7 @@ impl Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         let mut state = self.queue.state.lock();
-        if state.waiting[self.lane].remove(&self.position).is_none() {
+        if state.waiting.remove(&self.position).is_none() {
             state.under_way -= 1;
             state.unsent -= u32::from(!*self.is_sent.get_mut());
         }
@@ -318,8 +404,8 @@ pub(crate) type RunTickets = BTreeMap<LimitedCall, Ticket>;
 #[derive(Default)]
 pub(crate) struct ReservedTickets(Mutex<BTreeMap<Reservation, Ticket>>);
 
-/// A run, the name of a limit, and whether the ticket is for an undo.
-pub(crate) type Reservation = (RunId, &'static str, bool);
+/// A run, a queue, and whether the ticket is for an undo.
+pub(crate) type Reservation = (RunId, QueueId, bool);
 
 impl ReservedTickets {
     pub(crate) fn reserve(&self, reservation: Reservation, ticket: Ticket) {
@@ -349,12 +435,12 @@ mod tests {
     use super::*;
 
     fn join(queue: &Arc<Queue>) -> Ticket {
-        queue.join(false, Timestamp(0), None)
+        queue.join(Rank::Forward(Priority::Normal), Timestamp(0), None)
     }
 
     /// Returns a queue after `attempts` attempts and an exchange that granted all the spare permits that it wanted.
     fn after(limit: Limit, attempts: u32) -> Arc<Queue> {
-        let queue = Queue::new(limit);
+        let queue = Queue::new(QueueId::new("bank", None), limit);
         (0..attempts).for_each(|_| drop(join(&queue)));
         let snapshot = queue.snapshot();
         queue.admit(0, snapshot.wanted_spares, &snapshot);

@@ -1,5 +1,6 @@
 //! The stored queue of a limit: one register for each run that has released its lease to wait for a permit.
 
+use super::limit_queue::{QueueId, Rank};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{RegisterStore, StoreError};
 use serde::{Deserialize, Serialize};
@@ -10,8 +11,8 @@ pub(crate) const PREFIX: &str = "limit-queue ";
 /// A run's place in the stored queue of one limit.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Waiter {
-    pub(crate) limit: String,
-    pub(crate) is_undo: bool,
+    pub(crate) queue: QueueId,
+    pub(crate) rank: Rank,
     pub(crate) since: Timestamp,
     pub(crate) run: RunId,
     /// The fence of the lease that the run releases. After its next claim, the place is void.
@@ -20,16 +21,21 @@ pub(crate) struct Waiter {
     pub(crate) inbox_seen: u64,
 }
 
-/// Returns the prefix of the registers of one limit. The length keeps it from being a prefix of another limit's.
-pub(crate) fn prefix_of(limit: &str) -> String {
-    format!("{PREFIX}{} {limit} ", limit.len())
+/// Returns the prefix of the registers of one queue. The length keeps it from being a prefix of another limit's.
+pub(crate) fn prefix_of(QueueId { limit, key }: &QueueId) -> String {
+    format!("{PREFIX}{} {limit} {} ", limit.len(), key.as_deref().unwrap_or("-"))
+}
+
+/// Returns the prefix of the registers of one rank in a queue.
+pub(crate) fn prefix_of_rank(queue: &QueueId, rank: Rank) -> String {
+    format!("{}{} ", prefix_of(queue), Rank::all().take_while(|earlier| *earlier < rank).count())
 }
 
 impl Waiter {
     /// Returns the name of its register. Names sort in the order in which the runs get permits.
     pub(crate) fn name(&self) -> String {
-        let Waiter { limit, is_undo, since, run, fence, inbox_seen } = self;
-        format!("{}{} {:020} {run} {fence} {inbox_seen}", prefix_of(limit), u8::from(!is_undo), since.0)
+        let Waiter { queue, rank, since, run, fence, inbox_seen } = self;
+        format!("{}{:020} {run} {fence} {inbox_seen}", prefix_of_rank(queue, *rank), since.0)
     }
 
     fn value(&self) -> String {

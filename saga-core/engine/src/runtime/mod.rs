@@ -11,6 +11,7 @@ pub(crate) mod key_scans;
 pub(crate) mod leases;
 pub(crate) mod limit_queue;
 pub(crate) mod limit_waiters;
+pub(crate) mod limits;
 pub(crate) mod names;
 pub(crate) mod namesakes;
 pub(crate) mod overrides;

@@ -3,17 +3,18 @@
 use super::body::Body;
 use super::findings::Finding;
 use super::input_uses::InputUses;
+use super::limits::Declared;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable, Types};
 use crate::authoring::{
     self, AfterUndo, Exclusive, Extras, Identity, Labels, RunsOn, SagaType, SignalShape, can_begin, identity_of,
 };
 use crate::storage::new_run;
 use crate::sync::Mutex;
-use saga_model::contract::{Keep, KeyMemory, Limit, RaisedTimeout, SettleWindow};
+use saga_model::contract::{Keep, KeyMemory, RaisedTimeout, SettleWindow};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{
-    Definition, On, Origin, Revision, SignalNotes, StepNotes, StoredDefinition, SuspectedNamesake, Values,
+    Definition, LimitNotes, On, Origin, Revision, SignalNotes, StepNotes, StoredDefinition, SuspectedNamesake, Values,
 };
 use saga_model::exchange::DecodeError;
 use saga_model::journal::{Entry, RulesVersion, Run};
@@ -137,6 +138,11 @@ impl RegisteredSaga {
     pub(crate) fn revision(&self) -> Revision {
         let continued = self.earlier.iter().map(|(old, ..)| *old).find(|old| old.version == self.row.version);
         self.stored_revision.clone().unwrap_or_else(|| Revision::of(continued.unwrap_or(self.definition), &self.since))
+    }
+
+    fn limits(&self) -> impl Iterator<Item = Declared> {
+        let declared = |extras: &Extras| Some(Declared { limit: extras.limit?, has_keys: extras.limit_key.is_some() });
+        self.steps.extras.values().filter_map(declared)
     }
 
     pub(crate) fn needs_registers(&self) -> bool {
@@ -385,6 +391,8 @@ impl Registry {
             let (has_worth, link) = (extras.amount.is_some(), extras.link.map(str::to_owned));
             ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
         };
+        let limit_notes =
+            |Declared { limit, has_keys }| (limit.name.to_owned(), LimitNotes { size: limit.into(), has_keys });
         let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
         let writes = saga.definition.steps().into_iter().filter(|step| !step.is_read_only());
         Values {
@@ -411,6 +419,7 @@ impl Registry {
             continued_by: saga.is_continued().then_some(saga.definition.version),
             signal_notes: saga.signals.iter().map(signal_notes).collect(),
             step_notes: saga.steps.extras.iter().map(step_notes).collect(),
+            limits: saga.limits().map(limit_notes).collect(),
             lasting: saga.definition.lasting_by_call(),
             staying_in_children: saga.definition.staying_in_children(),
             approvals: approvals.map(|(name, _)| name.to_owned()).collect(),
@@ -429,10 +438,9 @@ impl Registry {
     }
 
     /// Returns the limits of all steps by name, or `None` if two different limits share a name.
-    pub(crate) fn limits(&self) -> Option<BTreeMap<&'static str, Limit>> {
-        let mut limits = BTreeMap::new();
-        let mut all = self.sagas.values().flat_map(|saga| saga.steps.extras.values()).filter_map(|extras| extras.limit);
-        all.all(|limit| *limits.entry(limit.name).or_insert(limit) == limit).then_some(limits)
+    pub(crate) fn limits(&self) -> Option<BTreeMap<&'static str, Declared>> {
+        let (mut limits, mut all) = (BTreeMap::new(), self.sagas.values().flat_map(|saga| saga.limits()));
+        all.all(|declared| *limits.entry(declared.limit.name).or_insert(declared) == declared).then_some(limits)
     }
 
     pub(crate) fn has_once(&self) -> bool {

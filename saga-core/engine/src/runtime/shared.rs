@@ -4,7 +4,7 @@ use super::completion::{Completion, CompletionWaiters, Ending};
 use super::crash_throttle::CrashThrottle;
 use super::key_scans::KeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
-use super::limit_queue::{Queue, ReservedTickets};
+use super::limits::Limits;
 use super::paused_time::PausedTime;
 use super::random::Random;
 use super::registry::Registry;
@@ -24,7 +24,6 @@ use saga_model::exchange::cut;
 use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, PausedRow, QuarantineRequest, Store, WorkerId};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -60,9 +59,7 @@ pub(crate) struct Shared {
     pub(crate) renews: AtomicBool,
     pub(crate) paused: PausedSagas,
     pub(crate) claims: ClaimStats,
-    /// The queues, by the name of their limit.
-    pub(crate) limits: BTreeMap<&'static str, Arc<Queue>>,
-    pub(crate) reserved_tickets: ReservedTickets,
+    pub(crate) limits: Limits,
     pub(crate) key_scans: KeyScans,
     /// `None` in a simulation, which then reports mismatched forms as a mistake.
     pub(crate) key_forms: Option<Arc<WorkerForms>>,

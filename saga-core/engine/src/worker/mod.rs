@@ -56,12 +56,14 @@ impl Worker {
             spawn(shared, claim::TASK, claim::claim_loop(self.clone())),
             spawn(shared, renew::TASK, renew::renew_loop(shared.clone())),
         ];
-        for queue in shared.limits.values() {
-            loops.push(spawn(shared, "limits", limits::limit_loop(shared.clone(), queue.clone())));
-            loops.push(spawn(shared, "limits", limits::stored_queue_loop(shared.clone(), queue.clone())));
+        if !shared.limits.is_empty() {
+            loops.push(spawn(shared, "limits", limits::queues_loop(shared.clone())));
         }
         if !shared.random.is_simulated() {
             shared.leases.polls.watch();
+            if !shared.limits.is_empty() {
+                loops.push(spawn(shared, "limits", limits::settings_loop(shared.clone())));
+            }
             loops.push(spawn(shared, "open_reviews", open_reviews::open_reviews_loop(shared.clone(), client.clone())));
             loops.push(spawn(shared, "open_runs", open_runs::open_runs_loop(shared.clone())));
             for saga in shared.registry.with_amounts() {

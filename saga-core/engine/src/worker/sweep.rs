@@ -1,7 +1,7 @@
 //! Opens reviews for runs whose saga no worker has registered, repeats lost wakeups, and removes leftover registers
 //! and blobs.
 
-use super::limits::wake_without_limit;
+use super::limits::LimitSweep;
 use crate::driver::{sweep_claims, sweep_keys};
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
@@ -17,6 +17,7 @@ const MAX_SWEEP_INTERVAL: Duration = Duration::from_secs(30);
 pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     let grace = shared.settings.missing_after;
     let (mut next_key, mut next_claim, mut next_attempt) = (None, None, None);
+    let mut limit_sweep = LimitSweep::default();
     loop {
         let pause = (grace / 2).min(MAX_SWEEP_INTERVAL.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.random.jitter());
         tokio::select! {
@@ -43,7 +44,7 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
             Ok(next) => next_key = next,
             Err(error) => warn!(%error, "could not check the queues of `exclusive` keys"),
         }
-        if let Err(error) = wake_without_limit(&shared).await {
+        if let Err(error) = limit_sweep.run(&shared).await {
             warn!(%error, "could not check the queues of limits");
         }
     }

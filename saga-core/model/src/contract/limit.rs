@@ -1,8 +1,13 @@
 //! Concurrency and rate limits for calls to a remote service. The engine enforces them.
 
+use crate::journal::micros;
+use core::fmt;
 use core::time::Duration;
+use serde::{Deserialize, Serialize};
 
 /// A limit that is shared by all steps that declare it, across all workers of a store: `#[step(.., limit = BANK)]`.
+///
+/// With `limit_key = order.customer`, the limit applies to each value of that expression separately.
 ///
 /// ```
 /// # use saga_model::contract::{Limit, duration::seconds};
@@ -68,4 +73,72 @@ impl Limit {
             return None;
         })
     }
+}
+
+/// The concurrency and the rate of a [`Limit`], without its name. An operator can replace them at run time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LimitSize {
+    max_concurrent: Option<u32>,
+    rate: Option<Rate>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct Rate {
+    attempts: u32,
+    #[serde(rename = "period_micros", with = "micros")]
+    period: Duration,
+}
+
+impl LimitSize {
+    /// Creates a size from the arguments of [`Limit::max_concurrent`] and [`Limit::rate`]. At least one is required.
+    pub fn new(max_concurrent: Option<u32>, rate: Option<(u32, Duration)>) -> LimitSize {
+        LimitSize { max_concurrent, rate: rate.map(|(attempts, period)| Rate { attempts, period }) }
+    }
+
+    /// Returns the most attempts in flight.
+    pub fn max_concurrent(self) -> Option<u32> {
+        self.max_concurrent
+    }
+
+    /// Returns the most attempts in a period, and that period.
+    pub fn rate(self) -> Option<(u32, Duration)> {
+        self.rate.map(|rate| (rate.attempts, rate.period))
+    }
+
+    /// Returns the limit with this size and name.
+    #[doc(hidden)]
+    pub fn of(self, name: &'static str) -> Limit {
+        Limit { name, max_concurrent: self.max_concurrent, rate: self.rate() }
+    }
+
+    /// Returns the reason why the size is invalid.
+    #[doc(hidden)]
+    pub fn flaw(self) -> Option<&'static str> {
+        self.of("any").flaw()
+    }
+}
+
+impl From<Limit> for LimitSize {
+    fn from(limit: Limit) -> LimitSize {
+        LimitSize::new(limit.max_concurrent, limit.rate)
+    }
+}
+
+/// Formats as `10 at once and 100 per 1s`.
+impl fmt::Display for LimitSize {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let concurrency = self.max_concurrent.map(|attempts| format!("{attempts} at once"));
+        let rate = self.rate().map(|(attempts, period)| format!("{attempts} per {}", exact(period)));
+        f.write_str(&Vec::from_iter(concurrency.into_iter().chain(rate)).join(" and "))
+    }
+}
+
+/// Formats a period in the largest unit that divides it.
+fn exact(period: Duration) -> String {
+    let units = [("d", 86_400), ("h", 3_600), ("m", 60)].into_iter();
+    let mut whole = units.filter(|(_, seconds)| period.as_nanos().is_multiple_of(seconds * 1_000_000_000));
+    whole.next().map_or_else(
+        || format!("{period:?}"),
+        |(unit, seconds)| format!("{}{unit}", u128::from(period.as_secs()) / seconds),
+    )
 }

@@ -16,7 +16,7 @@ mod wrapper;
 pub use class::{Class, Idempotency, Needs, OnUnknown, Reversibility, Verification};
 pub use intent::Keep;
 pub use key_memory::KeyMemory;
-pub use limit::Limit;
+pub use limit::{Limit, LimitSize};
 pub use outline::Names;
 pub use policy::StepPolicy;
 pub use retry::{Retry, RetryFlaw};

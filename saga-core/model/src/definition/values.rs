@@ -4,7 +4,7 @@
 //! The metadata can change while the fingerprint stays the same, so a reader reloads it before rejecting any input.
 
 use super::{Lasting, Origin, Revision, StoredDefinition, SuspectedNamesake};
-use crate::contract::{KeyMemory, RaisedTimeout, SettleWindow};
+use crate::contract::{KeyMemory, LimitSize, RaisedTimeout, SettleWindow};
 use crate::run::Priority;
 use crate::shape::JsonShape;
 use crate::shape::basic::BasicShape;
@@ -58,6 +58,9 @@ pub struct Values {
     /// The operator metadata of the steps that have any, by name.
     #[serde(default)]
     pub step_notes: BTreeMap<String, StepNotes>,
+    /// The limits of the steps, by the name of the limit.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub limits: BTreeMap<String, LimitNotes>,
     /// The steps and children that may have an effect that no undo removes.
     #[serde(default)]
     pub lasting: BTreeMap<String, Lasting<String>>,
@@ -121,6 +124,15 @@ pub struct StepNotes {
     pub two_people_above: Option<u64>,
     /// The URL template of the effect at the remote service.
     pub link: Option<String>,
+}
+
+/// The metadata of a limit for operator tools.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct LimitNotes {
+    /// The size that the worker's code gives it.
+    pub size: LimitSize,
+    /// Whether its steps declare `limit_key`.
+    pub has_keys: bool,
 }
 
 #[derive(Serialize)]
@@ -193,6 +205,7 @@ impl Values {
         fill(&mut values.raised_timeouts, later.raised_timeouts);
         fill(&mut values.signal_notes, later.signal_notes);
         fill(&mut values.step_notes, later.step_notes);
+        fill(&mut values.limits, later.limits);
         values.lasting.extend(later.lasting);
         values.staying_in_children.extend(later.staying_in_children);
         values.approvals.extend(later.approvals);

@@ -25,6 +25,7 @@ impl Operator {
             OperatorAction::PauseSaga { .. } | OperatorAction::ResumeSaga { .. } => {
                 require_whole_store(self.access(), "pause or resume a saga")
             }
+            OperatorAction::SetLimit { .. } => require_whole_store(self.access(), "change a limit"),
             OperatorAction::Purge { .. } => require_whole_store(self.access(), "purge runs"),
             _ => Ok(()),
         }
@@ -119,7 +120,9 @@ impl Operator {
             }
             // The export's cursor reads through the limited store.
             A::Export { .. } => Ok(()),
-            A::PauseSaga { .. } | A::ResumeSaga { .. } | A::Purge { .. } => Ok(self.check_store_wide(action)?),
+            A::PauseSaga { .. } | A::ResumeSaga { .. } | A::SetLimit { .. } | A::Purge { .. } => {
+                Ok(self.check_store_wide(action)?)
+            }
         }
     }
 

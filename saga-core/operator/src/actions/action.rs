@@ -3,6 +3,7 @@
 use super::legacy::{REWIND, WITHDRAW_REWIND};
 use crate::role::decision_operation;
 use crate::{Effect, Right, is_sensitive};
+use saga_model::contract::LimitSize;
 use saga_model::exchange::cut;
 use saga_model::journal::{Action, Decision, Discrepancy, ReviewKind};
 use saga_model::run::{CallNumber, Priority, RunId, Timestamp};
@@ -72,6 +73,9 @@ pub enum OperatorAction {
     PauseSaga { saga: String, version: u32 },
     /// Lets workers claim runs of this saga version again.
     ResumeSaga { saga: String, version: u32 },
+    /// Replaces the size of a limit, or restores the declared one if `size` is `None`. With a `key`, it applies only to
+    /// that value of the steps' `limit_key`. Workers apply it within a few seconds, and attempts in flight continue.
+    SetLimit { limit: String, key: Option<String>, size: Option<LimitSize> },
     /// Pauses, resumes, runs, backfills or deletes a schedule.
     #[cfg(feature = "schedules")]
     ChangeSchedule { name: String, change: ScheduleAction },
@@ -108,7 +112,7 @@ impl OperatorAction {
             Self::Ask { .. } => Right::Decide,
             Self::Decide { decision, .. } => Right::of(decision.action()),
             Self::Approve { .. } => Right::Approve,
-            Self::PauseSaga { .. } | Self::ResumeSaga { .. } => Right::Pause,
+            Self::PauseSaga { .. } | Self::ResumeSaga { .. } | Self::SetLimit { .. } => Right::Pause,
             #[cfg(feature = "schedules")]
             Self::ChangeSchedule { change, .. } => {
                 if *change == ScheduleAction::RunNow {
@@ -138,6 +142,7 @@ impl OperatorAction {
             Self::Assign { .. } => "assign reviews",
             Self::Dispute { .. } => "open reviews about discrepancies",
             Self::PauseSaga { .. } | Self::ResumeSaga { .. } => "pause and resume sagas",
+            Self::SetLimit { .. } => "change limits",
             #[cfg(feature = "schedules")]
             Self::ChangeSchedule { change, .. } => return format!("{} schedules", change.verb()),
             Self::RetryMessage { .. } => "retry messages",
@@ -224,6 +229,14 @@ impl OperatorAction {
             }
             Self::PauseSaga { saga, version } => of_saga("pause", saga, version),
             Self::ResumeSaga { saga, version } => of_saga("resume", saga, version),
+            Self::SetLimit { limit, key, size } => {
+                let target =
+                    cut(limit) + &key.as_ref().map(|key| format!(" for the key {}", cut(key))).unwrap_or_default();
+                size.map_or_else(
+                    || named("reset_limit", target.clone()),
+                    |size| named("set_limit", format!("{target} to {size}")),
+                )
+            }
             #[cfg(feature = "schedules")]
             Self::ChangeSchedule { name, change } => {
                 let period = if let ScheduleAction::Backfill { from, to } = change {

@@ -13,6 +13,7 @@ mod batches;
 mod discrepancies;
 mod events;
 mod legacy;
+mod limits;
 mod pauses;
 mod plan;
 mod receipts;
@@ -94,6 +95,7 @@ impl Operator {
                 A::Dispute { effect, kind, message } => whole.open_dispute(attempt, effect, *kind, message).await,
                 A::PauseSaga { saga, version } => whole.pause_saga(attempt, saga, *version).await,
                 A::ResumeSaga { saga, version } => whole.resume_saga(attempt, saga, *version).await,
+                A::SetLimit { limit, key, size } => whole.set_limit(attempt, limit, key.as_deref(), *size).await,
                 #[cfg(feature = "schedules")]
                 A::ChangeSchedule { name, change } => whole.update_schedule(attempt, name, *change).await,
                 A::RetryMessage { message } => whole.settle_message(attempt, *message, MessageAction::Retry).await,

@@ -12,6 +12,7 @@ mod history;
 #[cfg(feature = "schedules")]
 mod hold_up;
 mod journal;
+mod limits;
 mod lists;
 mod messages;
 mod overview;
@@ -35,6 +36,7 @@ pub use forms::Expected;
 pub use history::{AttemptView, HistoryEntry};
 #[cfg(feature = "schedules")]
 pub use hold_up::{HoldUp, RequestedRun, ScheduleView};
+pub use limits::LimitView;
 pub use lists::UndeliveredPlace;
 pub use messages::MessageDetails;
 pub use overview::Overview;

@@ -3,9 +3,8 @@
 use super::commit::{Commit, TOLERANCE};
 use super::exclusive;
 use crate::context::Context;
-use crate::record::{LimitedAttempt, Rollout};
+use crate::record::{KeyedLimit, LimitedAttempt, Rollout};
 use crate::runs::RunSnapshot;
-use saga_model::contract::Limit;
 use saga_model::run::Timestamp;
 use std::sync::Arc;
 
@@ -24,9 +23,10 @@ impl Drop for InFlight {
 }
 
 /// Records the start of an attempt, and checks that its limit has capacity.
-pub(crate) fn begin(context: &Arc<Context>, limit: Limit, worker: u32) -> InFlight {
+pub(crate) fn begin(context: &Arc<Context>, keyed: KeyedLimit, worker: u32) -> InFlight {
+    let limit = keyed.0;
     let (mut record, now) = (context.record(), context.now());
-    let others = || record.limited.iter().filter(|attempt| attempt.limit == limit);
+    let others = || record.limited.iter().filter(|attempt| attempt.limit == keyed);
     let in_flight = others().filter(|other| other.ended.is_none() && context.chooser.is_healthy(other.worker)).count();
     let exceeded =
         |excess| context.chooser.report_violation(format!("the limit `{}` is exceeded: {excess}", limit.name));
@@ -39,14 +39,15 @@ pub(crate) fn begin(context: &Arc<Context>, limit: Limit, worker: u32) -> InFlig
         }
         context.pace().add_rate_expiry(now.plus(period));
     }
-    record.limited.push(LimitedAttempt { limit, worker, began: now, ended: None });
+    record.limited.push(LimitedAttempt { limit: keyed, worker, began: now, ended: None });
     InFlight { context: context.clone(), index: record.limited.len() - 1 }
 }
 
 pub(super) fn check_delay(context: &Context, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let (call, step) =
         commit.sends(run).find(|(call, step)| step.forward.started == 1 && commit.was_ready_to_send(*call))?;
-    let (limit, record, now) = (context.limit_of(run, &step.step)?, context.record(), context.now());
+    let (keyed, record, now) = (context.keyed_limit_of(run, call)?, context.record(), context.now());
+    let limit = keyed.0;
     // Skip the check in a deploy, because attempts of old workers use capacity too, but are not recorded.
     if record.rollout != Rollout::None {
         return None;
@@ -60,7 +61,7 @@ pub(super) fn check_delay(context: &Context, run: &RunSnapshot, commit: &Commit)
         let by_rate = limit.rate.map(|(_, period)| other.began.plus(period).min(now));
         by_rate.into_iter().chain(limit.max_concurrent.map(|_| other.ended.unwrap_or(now))).max().unwrap_or(now)
     };
-    let free = record.limited.iter().filter(|other| other.limit == limit).map(released_at).max();
+    let free = record.limited.iter().filter(|other| other.limit == keyed).map(released_at).max();
     let since =
         [Some(commit.previous?), run.delayed_until, record.excused_until, free, exclusive::waits_until(context, run)];
     let since = since.into_iter().flatten().max()?;

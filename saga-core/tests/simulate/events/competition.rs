@@ -111,6 +111,28 @@ fn a_rate_limit_recovers_after_a_clean_restart() {
     assert_simulated(&explore(reminder).everything().faults(0).prove(), &["restart"]);
 }
 
+const ACCOUNT: Limit = Limit::named("account").max_concurrent(1).rate(2, seconds(10));
+
+#[step(compensable(undo = undo_posting), idempotent, limit = ACCOUNT, limit_key = account)]
+pub async fn posting(_cx: &StepCx, account: u32) -> Result<u32, PlainFailure> {
+    Ok(account)
+}
+
+pub async fn undo_posting(_cx: &UndoCx, _: u32, _: Option<&u32>) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[saga(version = 1, owner = "billing", priority = high)]
+pub async fn booking(cx: &mut Saga) -> Result<(), PlainFailure> {
+    join!(cx, { Ok(posting(cx, 1).await?.into_inner()) }, { Ok(posting(cx, 2).await?.into_inner()) }).await?;
+    Ok(())
+}
+
+#[test]
+fn each_key_of_a_limit_has_its_own_capacity() {
+    assert_simulated(&explore(booking).everything().faults(0).prove(), &["compete"]);
+}
+
 const GATEWAY: Limit = Limit::named("gateway").max_concurrent(5);
 
 #[step(compensable(undo = undo_nothing), idempotent, limit = GATEWAY)]

@@ -1,7 +1,7 @@
 //! Shows the simulator the sagas of a builder as its engine would run them.
 
 use super::EngineBuilder;
-use crate::authoring::{Exclusive, Once};
+use crate::authoring::{Exclusive, KeyOf, Once};
 use crate::runtime::body::Body;
 use crate::runtime::registry::RegisteredSaga;
 use crate::storage::new_run::row_of;
@@ -31,6 +31,8 @@ pub struct Declarations {
     pub once: BTreeMap<&'static str, Once>,
     /// The limits, by step name.
     pub limits: BTreeMap<&'static str, Limit>,
+    /// The keys of those limits, by step name.
+    pub limit_keys: BTreeMap<&'static str, KeyOf>,
     /// The largest amount that an operator can act on without a second person's approval, by step name.
     pub two_people_above: BTreeMap<&'static str, u64>,
     /// The signals that a person sends by answering a review.
@@ -50,6 +52,7 @@ impl Declarations {
             keeps: saga.keeps,
             once: steps().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),
             limits: steps().filter_map(|(step, extras)| Some((*step, extras.limit?))).collect(),
+            limit_keys: steps().filter_map(|(step, extras)| Some((*step, extras.limit_key?))).collect(),
             two_people_above: steps().filter_map(|(step, extras)| Some((*step, extras.two_people_above?))).collect(),
             asked: saga.asked.iter().map(|signal| signal.name).collect(),
             body_with_compounds: (saga.has_parts || saga.definition.has_branches()).then_some(saga.build),

@@ -64,7 +64,10 @@ impl Overrides {
         for saga in registry.sagas.values_mut().map(Arc::make_mut) {
             for step in steps_of(saga.definition) {
                 if let Some(limit) = self.limit_of(saga, step) {
-                    saga.steps.extras.entry(step.name).or_default().limit = Some(limit);
+                    let extras = saga.steps.extras.entry(step.name).or_default();
+                    // The key belongs to the declared limit. It must not divide another one.
+                    let is_same = extras.limit.is_some_and(|declared| declared.name == limit.name);
+                    (extras.limit, extras.limit_key) = (Some(limit), extras.limit_key.filter(|_| is_same));
                 }
             }
             saga.limited = saga.steps.names_with(|extras| extras.limit.is_some());

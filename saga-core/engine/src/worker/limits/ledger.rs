@@ -1,7 +1,7 @@
 //! The value of a limit's register: each worker's share of the limit. Free capacity goes to undos first, and
 //! round-robin among workers.
 
-use crate::runtime::limit_queue::Usage;
+use crate::runtime::limit_queue::{QueueId, Usage};
 use saga_model::contract::Limit;
 use saga_model::run::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -13,6 +13,21 @@ pub(super) const REPEAT: Duration = Duration::from_millis(400);
 
 /// Another worker's attempt counts against the rate for this much longer, because clock estimates differ a little.
 const CLOCK_MARGIN: Duration = Duration::from_millis(100);
+
+/// Returns the name of the register with a queue's ledger.
+pub(super) fn register_of(QueueId { limit, key }: &QueueId) -> String {
+    key.as_ref().map_or_else(|| format!("limit {limit}"), |key| prefix_of_keys(limit) + key)
+}
+
+/// Returns the prefix of the registers of a limit's keys. The length keeps it from being a prefix of another limit's.
+pub(super) fn prefix_of_keys(limit: &str) -> String {
+    format!("limit-key {} {limit} ", limit.len())
+}
+
+/// Returns the queue of a register whose name has the prefix of a limit's keys.
+pub(super) fn key_of(limit: &str, register: &str) -> QueueId {
+    QueueId { limit: limit.to_owned(), key: register.strip_prefix(&prefix_of_keys(limit)).map(str::to_owned) }
+}
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Ledger {
@@ -35,6 +50,25 @@ struct Share {
 impl Ledger {
     pub(super) fn is_empty(&self) -> bool {
         self.shares.is_empty()
+    }
+
+    /// Returns each worker that has a share, and its usage.
+    pub(super) fn usages(&self) -> impl Iterator<Item = (&str, &Usage)> {
+        self.shares.iter().map(|(worker, share)| (worker.as_str(), &share.usage))
+    }
+
+    pub(super) fn has_recent_report(&self, within: Duration, now: Timestamp) -> bool {
+        self.shares.values().any(|share| now.since(share.at) < within)
+    }
+
+    /// Drops the attempts that no longer count against the rate, and the shares that are then empty. A worker reports its
+    /// own attempts, so those of `me` stay.
+    pub(super) fn expire(&mut self, limit: &Limit, me: Option<&str>, now: Timestamp) {
+        let period = limit.rate.map_or(Duration::ZERO, |(_, period)| period);
+        let others = self.shares.iter_mut().filter(|(worker, _)| Some(worker.as_str()) != me);
+        others.for_each(|(_, share)| share.expire(now));
+        self.shares
+            .retain(|_, share| share.usage != Usage::default() && (!share.is_lost || now.since(share.at) < period));
     }
 
     /// Returns whether another worker with a share has missed three reports.
@@ -64,10 +98,7 @@ impl Ledger {
 
     /// Records a worker's usage, and returns how many of its waiting attempts may start.
     pub(super) fn grant(&mut self, limit: &Limit, me: &str, usage: Usage, now: Timestamp) -> u32 {
-        let period = limit.rate.map_or(Duration::ZERO, |(_, period)| period);
-        self.shares.iter_mut().filter(|(worker, _)| *worker != me).for_each(|(_, share)| share.expire(now));
-        self.shares
-            .retain(|_, share| share.usage != Usage::default() && (!share.is_lost || now.since(share.at) < period));
+        self.expire(limit, Some(me), now);
         let before = self.shares.get(me).cloned();
         // A new worker queues after those that are already waiting.
         let served = before.as_ref().map_or(self.turn + 1, |share| share.served);

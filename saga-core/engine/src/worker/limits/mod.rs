@@ -1,14 +1,17 @@
 //! Enforces concurrency and rate limits across all workers of a store.
 //!
-//! Each worker has one [`Queue`] per limit, and one task that *exchanges* it with the limit's register: a single write
+//! Each worker has one [`Queue`] per limit or key, and one task that *exchanges* it with the limit's register: a single write
 //! reports all of the worker's changes and takes free capacity. A worker's share of a limit lasts as long as its lease.
 
 mod ledger;
 mod stored_queue;
+mod sweep;
 
-pub(super) use self::stored_queue::{stored_queue_loop, wake_without_limit};
+pub(super) use self::sweep::LimitSweep;
 
-use self::ledger::{Ledger, REPEAT};
+use self::ledger::{Ledger, REPEAT, register_of};
+use self::stored_queue::stored_queue_loop;
+use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
@@ -16,6 +19,7 @@ use saga_store::{RegisterStore, StoreError, registers};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 /// How often a waiting worker checks whether others have freed capacity.
@@ -24,27 +28,99 @@ const POLL: Duration = Duration::from_millis(20);
 /// How often a waiting worker checks whether the other workers that have shares are still alive.
 const LIVENESS_POLL: Duration = Duration::from_secs(1);
 
-/// Serves one limit for as long as the engine runs.
-pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
+/// A limit with keys can have many queues that wait, so each of those polls this many times less often.
+const KEY_POLL_FACTOR: u32 = 5;
+
+/// The queue of a key closes after it has been idle for this long. Its register keeps what still counts against a rate.
+const KEY_LINGER: Duration = Duration::from_secs(2);
+
+/// After a failed write, the queue of a key stays open for this long.
+const KEY_RESYNC: Duration = Duration::from_secs(600);
+
+/// How often a worker reads the settings of operators.
+const SETTINGS_POLL: Duration = Duration::from_secs(5);
+
+/// Serves each queue that opens, for as long as the engine runs.
+pub(crate) async fn queues_loop(shared: Arc<Shared>) {
+    let mut tasks = JoinSet::new();
+    loop {
+        for queue in shared.limits.take_unserved() {
+            tasks.spawn(serve(shared.clone(), queue));
+        }
+        tokio::select! {
+            biased;
+            Some(ended) = tasks.join_next() => if let Err(Ok(panic)) = ended.map_err(|error| error.try_into_panic()) {
+                std::panic::resume_unwind(panic);
+            },
+            () = shared.limits.opened.notified() => {}
+        }
+    }
+}
+
+/// Applies the settings of operators.
+pub(crate) async fn settings_loop(shared: Arc<Shared>) {
+    loop {
+        shared.paused_time.sleep(SETTINGS_POLL).await;
+        if let Err(error) = shared.limits.read_settings(&*shared.store).await {
+            warn!(%error, "could not read the settings of limits; the worker keeps the previous ones");
+        }
+    }
+}
+
+/// Serves a queue until it closes.
+async fn serve(shared: Arc<Shared>, queue: Arc<Queue>) {
     let Some(registers) = shared.store.registers() else { return };
-    let (name, mut checked) = (queue.limit.name, None::<Instant>);
+    let stored = async {
+        stored_queue_loop(&shared, registers, &queue).await;
+        // Attempts still need permits while the worker stops.
+        std::future::pending().await
+    };
+    tokio::select! {
+        biased;
+        () = stored => {}
+        () = exchange_loop(&shared, registers, &queue) => {}
+    }
+}
+
+/// A queue's contribution to the gauge of its limit.
+struct WaitingGauge(metrics::Gauge, u32);
+
+impl WaitingGauge {
+    fn set(&mut self, waiting: u32) {
+        self.0.increment(f64::from(waiting) - f64::from(std::mem::replace(&mut self.1, waiting)));
+    }
+}
+
+impl Drop for WaitingGauge {
+    fn drop(&mut self) {
+        self.set(0);
+    }
+}
+
+async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &Arc<Queue>) {
+    let (name, mut checked) = (queue.limit().name, None::<Instant>);
+    let mut is_restored = queue.id.key.is_none();
     // A write that reported failure may still take effect later, and record permits that no attempt holds. After any
     // failed write, the worker therefore keeps synchronizing even when it is idle.
-    let mut idle_pause = None;
-    queue.changed.notified().await;
+    let mut failed_at = None::<Instant>;
+    if queue.id.key.is_none() {
+        queue.changed.notified().await;
+    }
+    let mut gauge = WaitingGauge(metrics::gauge!("saga_limit_waiting", "limit" => name), 0);
     loop {
         let snapshot = queue.snapshot();
         let usage = &snapshot.usage;
         let waiting = usage.waiting.into_iter().fold(queue.unlisted.load(Ordering::Relaxed), u32::saturating_add);
-        metrics::gauge!("saga_limit_waiting", "limit" => name).set(waiting);
+        gauge.set(waiting);
         let checks_liveness = usage.is_waiting() && checked.is_none_or(|at| at.elapsed() >= LIVENESS_POLL);
-        let reply = match exchange(&shared, registers, &queue, usage, snapshot.wanted_spares, checks_liveness).await {
+        let request = Request { usage, wanted_spares: snapshot.wanted_spares, checks_liveness };
+        let reply = match exchange(shared, registers, queue, request, &mut is_restored).await {
             Ok(Some(reply)) => reply,
-            // Another worker changed the register first.
+            // Another worker changed the register first, or the usage has changed.
             Ok(None) => continue,
             Err(error) => {
                 warn!(limit = name, %error, "could not read or write a limit: its steps wait");
-                idle_pause = Some(shared.settings.lease);
+                failed_at = Some(Instant::now());
                 tokio::time::sleep(REPEAT).await;
                 continue;
             }
@@ -63,21 +139,29 @@ pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
         if reply.granted + reply.spares > 0 {
             continue;
         }
-        let pause = next_exchange(&shared, usage, &reply).or(idle_pause);
-        match pause.map(|pause| Instant::now() + pause).into_iter().chain(snapshot.expires).min() {
-            Some(again) => drop(tokio::time::timeout_at(again, queue.changed.notified()).await),
-            None => queue.changed.notified().await,
+        let idle_pause = failed_at.map(|_| shared.settings.lease);
+        let may_close = queue.id.key.is_some() && failed_at.is_none_or(|at| at.elapsed() >= KEY_RESYNC);
+        let is_idle = may_close && usage.under_way == 0 && !usage.is_waiting();
+        let pause = if is_idle { Some(KEY_LINGER) } else { next_exchange(shared, queue, usage, &reply).or(idle_pause) };
+        let Some(again) = pause.map(|pause| Instant::now() + pause).into_iter().chain(snapshot.expires).min() else {
+            queue.changed.notified().await;
+            continue;
+        };
+        let is_quiet = tokio::time::timeout_at(again, queue.changed.notified()).await.is_err();
+        if is_idle && is_quiet && snapshot.expires != Some(again) && shared.limits.close(queue) {
+            return;
         }
     }
 }
 
 /// Returns the time until the next exchange, assuming that nothing changes in this worker.
-fn next_exchange(shared: &Shared, usage: &Usage, reply: &Reply) -> Option<Duration> {
+fn next_exchange(shared: &Shared, queue: &Queue, usage: &Usage, reply: &Reply) -> Option<Duration> {
     if !usage.is_waiting() || reply.is_only_user {
         // Keep reporting while an attempt is unsent: if this worker is lost, its last report bounds the send time.
         return usage.has_unsent().then_some(REPEAT);
     }
-    let poll = if shared.random.is_simulated() { REPEAT } else { POLL.mul_f64(0.5 + shared.random.jitter()) };
+    let poll = if queue.id.key.is_some() { POLL * KEY_POLL_FACTOR } else { POLL };
+    let poll = if shared.random.is_simulated() { REPEAT } else { poll.mul_f64(0.5 + shared.random.jitter()) };
     // Report again shortly before the rate frees up, so that other workers reserve capacity for this worker.
     let exhausted = reply.exhausted_until.map(|until| until.since(shared.clock.now()).saturating_sub(2 * REPEAT));
     Some(exhausted.map_or(poll, |exhausted| exhausted.max(poll)))
@@ -86,14 +170,25 @@ fn next_exchange(shared: &Shared, usage: &Usage, reply: &Reply) -> Option<Durati
 /// Reports a stopping worker's final usage, so that other workers need not wait to detect that it is gone.
 pub(crate) async fn release_shares(shared: &Shared) {
     let Some(registers) = shared.store.registers() else { return };
-    shared.reserved_tickets.clear();
-    for queue in shared.limits.values() {
+    shared.limits.reserved.clear();
+    let report = |queue: Arc<Queue>| async move {
         queue.drop_spares();
         let usage = Usage { waiting: [0, 0], ..queue.snapshot().usage };
-        let report = async { while let Ok(None) = exchange(shared, registers, queue, &usage, 0, false).await {} };
-        // If that fails, the share is freed like that of a lost worker.
-        let _ = tokio::time::timeout(shared.settings.renew, report).await;
-    }
+        let request = Request { usage: &usage, wanted_spares: 0, checks_liveness: false };
+        // A queue that has not exchanged yet has nothing to report, and must not overwrite the share of an earlier one.
+        while queue.is_confirmed() && exchange(shared, registers, &queue, request, &mut true).await?.is_none() {}
+        Ok(())
+    };
+    // If that fails, the shares are freed like those of a lost worker.
+    let reports = try_join_all(shared.limits.queues().into_iter().map(report).collect());
+    let _ = tokio::time::timeout(shared.settings.renew, reports).await;
+}
+
+#[derive(Clone, Copy)]
+struct Request<'a> {
+    usage: &'a Usage,
+    wanted_spares: u32,
+    checks_liveness: bool,
 }
 
 struct Reply {
@@ -110,17 +205,24 @@ struct Reply {
 }
 
 /// Writes the worker's usage to the register. Returns `None` if the register has changed meanwhile.
+///
+/// Unless `is_restored` is set, it first takes over the worker's share from an earlier queue of the same key.
 async fn exchange(
     shared: &Shared,
     registers: &dyn RegisterStore,
     queue: &Queue,
-    usage: &Usage,
-    wanted_spares: u32,
-    checks_liveness: bool,
+    Request { usage, wanted_spares, checks_liveness }: Request<'_>,
+    is_restored: &mut bool,
 ) -> Result<Option<Reply>, StoreError> {
-    let (name, me) = (format!("limit {}", queue.limit.name), &shared.worker.0);
+    let (name, limit, me) = (register_of(&queue.id), queue.limit(), &shared.worker.0);
     // Reset an unreadable ledger. Each worker records its share again with its next change.
     let (text, before) = registers::read_json::<Ledger>(registers, &name).await?;
+    if !std::mem::replace(is_restored, true)
+        && let Some((_, earlier)) = before.usages().find(|(worker, _)| worker == me)
+    {
+        queue.restore(&earlier.expiries, shared.clock.now());
+        return Ok(None);
+    }
     let mut ledger = before.clone();
     if checks_liveness && ledger.has_silent_workers(me, shared.clock.now()) {
         let workers = shared.store.workers().await?;
@@ -128,15 +230,15 @@ async fn exchange(
         ledger.reclaim_lost(is_alive, shared.settings.lease, shared.clock.now());
     }
     let now = shared.clock.now();
-    let granted = ledger.grant(&queue.limit, me, usage.clone(), now);
-    let spares = ledger.reserve(&queue.limit, me, wanted_spares, now);
-    let has_plenty = ledger.has_plenty(&queue.limit, 0);
+    let granted = ledger.grant(&limit, me, usage.clone(), now);
+    let spares = ledger.reserve(&limit, me, wanted_spares, now);
+    let has_plenty = ledger.has_plenty(&limit, 0);
     let reply = Reply {
         granted,
         spares,
         has_plenty,
         is_only_user: ledger.is_only_user(me),
-        exhausted_until: ledger.exhausted_until(&queue.limit),
+        exhausted_until: ledger.exhausted_until(&limit),
     };
     if ledger == before {
         return Ok(Some(reply));

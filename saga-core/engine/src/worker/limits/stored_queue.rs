@@ -5,8 +5,8 @@
 //! fast the queue moves, and not on its length.
 
 use crate::runtime::concurrent::try_join_all;
-use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, RESERVED, Reservation, Ticket};
-use crate::runtime::limit_waiters::{PREFIX, Waiter, prefix_of};
+use crate::runtime::limit_queue::{MAX_QUEUE_LEN, Queue, RESERVED, Rank, Reservation, Ticket};
+use crate::runtime::limit_waiters::{Waiter, prefix_of, prefix_of_rank};
 use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
 use crate::storage::codec;
@@ -19,7 +19,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a worker looks for runs that other workers have queued. It also counts the queue then.
+/// How often a worker looks for runs that other workers have queued. It also counts the queue then. The queues of keys
+/// can be many, so each is served only by the workers that add runs to it, or that the sweep has assigned.
 const REFRESH: Duration = Duration::from_secs(5);
 
 /// How often a worker checks its proxies and reservations while the queue moves.
@@ -29,11 +30,9 @@ const TICK: Duration = Duration::from_millis(50);
 const RETRY: Duration = Duration::from_millis(400);
 
 /// Serves the stored queue of one limit until a stop is requested.
-pub(crate) async fn stored_queue_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
-    let Some(registers) = shared.store.registers() else { return };
-    let (proxies, reserved) = Default::default();
-    let head =
-        Head { shared: &shared, registers, queue: &queue, proxies, reserved, is_outdated: true, has_more: false };
+pub(super) async fn stored_queue_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &Arc<Queue>) {
+    let (proxies, reserved, truncated) = Default::default();
+    let head = Head { shared, registers, queue, proxies, reserved, is_outdated: queue.id.key.is_none(), truncated };
     tokio::select! {
         biased;
         () = shared.stop_requested() => {}
@@ -51,8 +50,8 @@ struct Head<'a> {
     reserved: Vec<(Waiter, Instant)>,
     /// Whether the queue has to be read again.
     is_outdated: bool,
-    /// Whether the last read left waiters out.
-    has_more: bool,
+    /// The ranks of which the last read left waiters out.
+    truncated: BTreeSet<Rank>,
 }
 
 struct Proxy {
@@ -65,29 +64,33 @@ struct Proxy {
 impl Head<'_> {
     async fn serve(mut self) {
         let (shared, queue, mut counted) = (self.shared, self.queue, Instant::now());
+        let is_refreshed = !shared.random.is_simulated() && queue.id.key.is_none();
         loop {
-            let counts = !shared.random.is_simulated() && counted.elapsed() >= REFRESH;
+            // Keeps the queue of a key from closing.
+            let in_use = Arc::clone(queue);
+            let counts = is_refreshed && counted.elapsed() >= REFRESH;
             counted = if counts { Instant::now() } else { counted };
             if let Err(error) = self.advance(counts).await {
-                warn!(limit = queue.limit.name, %error, "could not wake the runs that wait at a limit; the worker tries again");
+                warn!(limit = queue.id.limit, %error, "could not wake the runs that wait at a limit; the worker tries again");
                 self.is_outdated = true;
                 tokio::time::sleep(RETRY).await;
             }
             if self.is_outdated || self.proxies.values().any(|proxy| proxy.ticket.is_granted()) {
                 continue;
             }
+            drop(in_use);
             let is_moving = !self.reserved.is_empty() || !self.proxies.is_empty() && queue.pace() > 0;
             tokio::select! {
                 biased;
                 () = queue.stored.notified() => self.is_outdated = true,
                 () = queue.proxy_granted.notified() => {}
                 () = tokio::time::sleep(TICK), if is_moving => {}
-                () = shared.paused_time.sleep(REFRESH.saturating_sub(counted.elapsed())), if !shared.random.is_simulated() => {}
+                () = shared.paused_time.sleep(REFRESH.saturating_sub(counted.elapsed())), if is_refreshed => {}
             }
         }
     }
 
-    /// Returns how many runs need a proxy, so that no free capacity has to wait for a read of the queue.
+    /// Returns how many runs of each rank need a proxy, so that no free capacity has to wait for a read of the queue.
     fn window(&self) -> usize {
         (2 * self.queue.burst().max(self.queue.pace()).max(1)).min(MAX_QUEUE_LEN)
     }
@@ -98,21 +101,31 @@ impl Head<'_> {
         }
         self.end_reservations().await?;
         self.wake_ready().await?;
-        self.is_outdated |= self.has_more && self.proxies.len() <= self.window() / 2;
+        let count = |rank: &Rank| self.proxies.values().filter(|proxy| proxy.waiter.rank == *rank).count();
+        self.is_outdated |= self.truncated.iter().any(|rank| count(rank) <= self.window() / 2);
         Ok(())
     }
 
     /// Makes the proxies match the start of the stored queue.
     async fn read(&mut self, counts: bool) -> Result<(), StoreError> {
-        let (prefix, window) = (prefix_of(self.queue.limit.name), self.window());
+        let (id, registers, window) = (&self.queue.id, self.registers, self.window());
         let limit = u32::try_from(if counts { MAX_QUEUE_LEN } else { window }).unwrap_or(limits::LONGEST_BATCH);
-        let mut waiters = Waiter::read(self.registers, &prefix, &prefix, limit).await?;
-        self.has_more = waiters.len() >= window;
-        let unlisted = u32::try_from(waiters.len().saturating_sub(window)).unwrap_or(u32::MAX);
-        if (counts || !self.has_more) && self.queue.unlisted.swap(unlisted, Ordering::Relaxed) != unlisted {
+        let read = |prefix: String| async move { Waiter::read(registers, &prefix, &prefix, limit).await };
+        let mut found = read(prefix_of(id)).await?;
+        // A long rank must not hide the later ones, whose oldest run gets a share of the permits.
+        if let Some(last) = found.last().map(|last| last.rank).filter(|_| found.len() >= limit as usize) {
+            let is_whole = found.first().is_some_and(|first| first.rank == last);
+            found.retain(|waiter| is_whole || waiter.rank < last);
+            let unread = Rank::all().filter(|rank| *rank > last || *rank == last && !is_whole);
+            found.extend(try_join_all(unread.map(|rank| read(prefix_of_rank(id, rank))).collect()).await?.concat());
+        }
+        let ranks = || found.chunk_by(|one, other| one.rank == other.rank);
+        self.truncated = ranks().filter(|rank| rank.len() >= window).map(|rank| rank[0].rank).collect();
+        let mut waiters = Vec::from_iter(ranks().flat_map(|rank| rank.iter().take(window)).cloned());
+        let unlisted = u32::try_from(found.len() - waiters.len()).unwrap_or(u32::MAX);
+        if (counts || self.truncated.is_empty()) && self.queue.unlisted.swap(unlisted, Ordering::Relaxed) != unlisted {
             self.queue.changed.notify_one();
         }
-        waiters.truncate(window);
         let names = BTreeSet::from_iter(waiters.iter().map(Waiter::name));
         self.proxies.retain(|name, _| names.contains(name));
         waiters.retain(|waiter| !self.proxies.contains_key(&waiter.name()));
@@ -123,7 +136,7 @@ impl Head<'_> {
                 paused.push(waiter);
                 continue;
             }
-            let ticket = self.queue.join(waiter.is_undo, waiter.since, None);
+            let ticket = self.queue.join(waiter.rank, waiter.since, None);
             let may_wake_early = self.shared.settings.tenants.of(&row.tenant).is_none();
             self.proxies.insert(waiter.name(), Proxy { waiter, ticket, may_wake_early });
         }
@@ -146,7 +159,7 @@ impl Head<'_> {
         // Reserve first, because the claim can follow the wakeup immediately.
         for waiter in &waiters {
             if let Some(proxy) = ready.remove(&waiter.name()) {
-                self.shared.reserved_tickets.reserve(self.reservation(waiter), proxy.ticket);
+                self.shared.limits.reserved.reserve(reservation(waiter), proxy.ticket);
                 self.reserved.push((waiter.clone(), Instant::now() + RESERVED));
             }
         }
@@ -154,20 +167,15 @@ impl Head<'_> {
         let were_first = wake_all(self.shared, self.registers, &waiters).await?;
         for (waiter, _) in waiters.iter().zip(were_first).filter(|(_, was_first)| !was_first) {
             // Another worker has woken the run, and reserves a permit for it.
-            self.shared.reserved_tickets.discard(self.reservation(waiter));
+            self.shared.limits.reserved.discard(reservation(waiter));
         }
         Ok(())
     }
 
-    fn reservation(&self, waiter: &Waiter) -> Reservation {
-        (waiter.run, self.queue.limit.name, waiter.is_undo)
-    }
-
     /// Frees the tickets of the runs that another worker has claimed, or that none has claimed in time.
     async fn end_reservations(&mut self) -> Result<(), StoreError> {
-        let (shared, name, now) = (self.shared, self.queue.limit.name, Instant::now());
-        let reservation = |waiter: &Waiter| (waiter.run, name, waiter.is_undo);
-        self.reserved.retain(|(waiter, _)| shared.reserved_tickets.has(reservation(waiter)));
+        let (shared, now) = (self.shared, Instant::now());
+        self.reserved.retain(|(waiter, _)| shared.limits.reserved.has(reservation(waiter)));
         let rows = rows_of(shared, self.reserved.iter().map(|(waiter, _)| waiter)).await?;
         let is_over = |(waiter, until): &mut (Waiter, Instant)| {
             let is_elsewhere = |row: &RunRow| row.fence != waiter.fence && row.worker.as_ref() != Some(&shared.worker);
@@ -175,9 +183,13 @@ impl Head<'_> {
         };
         self.reserved
             .extract_if(.., is_over)
-            .for_each(|(waiter, _)| shared.reserved_tickets.discard(reservation(&waiter)));
+            .for_each(|(waiter, _)| shared.limits.reserved.discard(reservation(&waiter)));
         Ok(())
     }
+}
+
+fn reservation(waiter: &Waiter) -> Reservation {
+    (waiter.run, waiter.queue.clone(), waiter.rank == Rank::Undo)
 }
 
 async fn rows_of(shared: &Shared, waiters: impl Iterator<Item = &Waiter>) -> Result<RunMap<RunRow>, StoreError> {
@@ -187,7 +199,7 @@ async fn rows_of(shared: &Shared, waiters: impl Iterator<Item = &Waiter>) -> Res
 }
 
 /// Returns the waiters whose runs have not been claimed since they joined the queue, and removes the others from it.
-async fn still_waiting(
+pub(super) async fn still_waiting(
     shared: &Shared,
     registers: &dyn RegisterStore,
     waiters: Vec<Waiter>,
@@ -204,7 +216,11 @@ async fn still_waiting(
 }
 
 /// Wakes runs, and only then removes them from the queue. Returns for each whether this worker removed it.
-async fn wake_all(shared: &Shared, registers: &dyn RegisterStore, waiters: &[Waiter]) -> Result<Vec<bool>, StoreError> {
+pub(super) async fn wake_all(
+    shared: &Shared,
+    registers: &dyn RegisterStore,
+    waiters: &[Waiter],
+) -> Result<Vec<bool>, StoreError> {
     let waker = &RunWaker::of(shared);
     let wake = |waiter| wake(shared, waker, registers, waiter);
     try_join_all(waiters.iter().map(wake).collect()).await
@@ -222,24 +238,4 @@ async fn wake(
     let once = Some(format!("typed_sagas::permit {} {} {}", waiter.run, waiter.fence, waiter.inbox_seen));
     waker.post(InboxPost { once, ..post }).await?;
     waiter.leave(registers).await
-}
-
-/// Wakes the runs that this worker can execute, but that wait at a limit that it does not have. A deploy has removed or
-/// renamed that limit.
-pub(crate) async fn wake_without_limit(shared: &Shared) -> Result<(), StoreError> {
-    let Some(registers) = shared.store.registers() else { return Ok(()) };
-    let mut from = PREFIX.to_owned();
-    while let Some(first) = Waiter::read(registers, PREFIX, &from, 1).await?.pop() {
-        let prefix = prefix_of(&first.limit);
-        if !shared.limits.contains_key(first.limit.as_str()) {
-            let waiters = Waiter::read(registers, &prefix, &prefix, limits::LONGEST_BATCH).await?;
-            let waiting = still_waiting(shared, registers, waiters).await?.into_iter();
-            let own =
-                waiting.filter(|(_, row)| shared.registry.get(&row.definition).is_some()).map(|(waiter, _)| waiter);
-            wake_all(shared, registers, &Vec::from_iter(own)).await?;
-        }
-        // The names in a queue continue with a digit.
-        from = format!("{prefix}~");
-    }
-    Ok(())
 }

@@ -236,6 +236,23 @@ impl OperatorStateStore for ShardedStore {
 
     fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionFuture<'_> {
         Box::pin(async move {
+            if state.is_on_every_shard() {
+                let mut changed = Err(Refused::StateChanged);
+                for shard in self.indices() {
+                    let (change, state, record) = (change.clone(), state.clone(), record.clone());
+                    let copied = self.on(shard, |store| {
+                        Box::pin(async move {
+                            let Some(state) = state.for_shard(store).await? else { return Ok(None) };
+                            state_of(store)?.act_with_state(change, state, record).await.map(Some)
+                        })
+                    });
+                    match copied.await? {
+                        Some(Err(refused)) => return Ok(Err(refused)),
+                        other => changed = other.unwrap_or(changed),
+                    }
+                }
+                return Ok(changed);
+            }
             let mut parts = self.split(&change, &record).await?;
             if parts.len() > 1 || matches!(change, Change::Purge { .. }) {
                 let message = "an action with stored state must concern one shard, because no transaction spans two";

@@ -73,7 +73,7 @@ struct Context<'t, T> {
 
 impl<T: Transaction> Context<'_, T> {
     async fn perform_with_state(&mut self, action: &Action, state: Option<&StateChange>) -> Attempt<T, Changed> {
-        let Some(StateChange { name, expected, value }) = state else { return self.perform(action).await };
+        let Some(StateChange { name, expected, value, .. }) = state else { return self.perform(action).await };
         let swap = |expected: &Option<String>, value: &Option<String>| Mutation::SwapRegister {
             name: name.clone(),
             expected: expected.clone(),

@@ -1,0 +1,118 @@
+//! A worker's limits: their declarations, the settings of operators, and the queues that are open.
+//!
+//! A limit without keys has one queue. A limit with keys has one for each key that is in use, which opens on demand.
+
+use super::limit_queue::{Queue, QueueId, ReservedTickets};
+use crate::sync::Mutex;
+use saga_model::contract::{Limit, LimitSize};
+use saga_store::{LimitSetting, Store, StoreError};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tokio::sync::Notify;
+
+/// A limit as the worker's steps declare it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Declared {
+    pub(crate) limit: Limit,
+    pub(crate) has_keys: bool,
+}
+
+#[derive(Default)]
+struct State {
+    queues: BTreeMap<QueueId, Arc<Queue>>,
+    /// The queues that no task serves yet.
+    unserved: Vec<Arc<Queue>>,
+    /// A setting without a key also applies to the keys that have none.
+    settings: BTreeMap<QueueId, LimitSize>,
+}
+
+impl State {
+    fn effective(&self, declared: Limit, id: &QueueId) -> Limit {
+        let setting = self.settings.get(id).or_else(|| self.settings.get(&QueueId::new(&id.limit, None)));
+        setting.map_or(declared, |size| size.of(declared.name))
+    }
+}
+
+pub(crate) struct Limits {
+    declared: BTreeMap<&'static str, Declared>,
+    state: Mutex<State>,
+    /// Notified when a queue opens.
+    pub(crate) opened: Notify,
+    pub(crate) reserved: ReservedTickets,
+}
+
+impl Limits {
+    pub(crate) fn new(declared: BTreeMap<&'static str, Declared>) -> Limits {
+        let (state, opened, reserved) = Default::default();
+        let limits = Limits { declared, state, opened, reserved };
+        for name in limits.declared.keys() {
+            limits.open(&QueueId::new(name, None));
+        }
+        limits
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.declared.is_empty()
+    }
+
+    /// Returns the names of the limits that have keys.
+    pub(crate) fn with_keys(&self) -> impl Iterator<Item = &'static str> {
+        self.declared.values().filter(|declared| declared.has_keys).map(|declared| declared.limit.name)
+    }
+
+    fn declared(&self, id: &QueueId) -> Option<Limit> {
+        let declared = self.declared.get(id.limit.as_str())?;
+        (declared.has_keys == id.key.is_some()).then_some(declared.limit)
+    }
+
+    /// Returns the limit that applies to a queue, or `None` if this worker's steps cannot use that queue.
+    pub(crate) fn effective(&self, id: &QueueId) -> Option<Limit> {
+        Some(self.state.lock().effective(self.declared(id)?, id))
+    }
+
+    /// Returns a queue, or `None` if this worker's steps cannot use it. It stays open while the caller holds it.
+    pub(crate) fn open(&self, id: &QueueId) -> Option<Arc<Queue>> {
+        let mut state = self.state.lock();
+        if let Some(queue) = state.queues.get(id) {
+            return Some(queue.clone());
+        }
+        let queue = Queue::new(id.clone(), state.effective(self.declared(id)?, id));
+        state.queues.insert(id.clone(), queue.clone());
+        state.unserved.push(queue.clone());
+        self.opened.notify_one();
+        Some(queue)
+    }
+
+    pub(crate) fn is_open(&self, id: &QueueId) -> bool {
+        self.state.lock().queues.contains_key(id)
+    }
+
+    /// Closes a queue unless anyone but the caller holds it, and returns whether it did.
+    pub(crate) fn close(&self, queue: &Arc<Queue>) -> bool {
+        let mut state = self.state.lock();
+        Arc::strong_count(queue) == 2 && state.queues.remove(&queue.id).is_some()
+    }
+
+    pub(crate) fn take_unserved(&self) -> Vec<Arc<Queue>> {
+        std::mem::take(&mut self.state.lock().unserved)
+    }
+
+    pub(crate) fn queues(&self) -> Vec<Arc<Queue>> {
+        self.state.lock().queues.values().cloned().collect()
+    }
+
+    /// Reads the settings of operators, and applies them to the open queues.
+    pub(crate) async fn read_settings(&self, store: &dyn Store) -> Result<(), StoreError> {
+        let Some(registers) = store.registers().filter(|_| !self.is_empty()) else { return Ok(()) };
+        let settings = LimitSetting::read_all(registers).await?.into_iter();
+        let settings = settings.map(|setting| (QueueId::new(&setting.limit, setting.key.as_deref()), setting.size));
+        let (settings, state) = (settings.collect(), &mut *self.state.lock());
+        if state.settings != settings {
+            state.settings = settings;
+            for (id, queue) in &state.queues {
+                self.declared(id).into_iter().for_each(|declared| queue.set_limit(state.effective(declared, id)));
+            }
+        }
+        Ok(())
+    }
+}

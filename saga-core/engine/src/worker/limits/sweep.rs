@@ -1,0 +1,129 @@
+//! Finds the stored queues that no worker serves, and removes the registers of keys that are no longer in use.
+
+use super::ledger::{Ledger, key_of, prefix_of_keys, register_of};
+use super::stored_queue::{still_waiting, wake_all};
+use crate::runtime::concurrent::try_join_all;
+use crate::runtime::limit_queue::QueueId;
+use crate::runtime::limit_waiters::{PREFIX, Waiter, prefix_of};
+use crate::runtime::shared::Shared;
+use saga_store::registers::{self, RegisterPage};
+use saga_store::{RegisterStore, StoreError, limits};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most pages of keys in one sweep. It continues past the first only while it finds something to remove.
+const MAX_PAGES: usize = 50;
+
+/// The names at which the next sweep continues.
+#[derive(Default)]
+pub(crate) struct LimitSweep {
+    next_queue: Option<String>,
+    next_keys: BTreeMap<&'static str, String>,
+}
+
+struct Context<'a> {
+    shared: &'a Shared,
+    registers: &'a dyn RegisterStore,
+    /// The IDs of the live workers. They are read on first use.
+    workers: Option<BTreeSet<String>>,
+}
+
+impl LimitSweep {
+    pub(crate) async fn run(&mut self, shared: &Shared) -> Result<(), StoreError> {
+        let Some(registers) = shared.store.registers() else { return Ok(()) };
+        let mut context = Context { shared, registers, workers: None };
+        // A worker that stops can leave many queues, so continue while a page has any that it left.
+        loop {
+            let (has_orphans, next) = context.adopt_queues(self.next_queue.as_deref()).await?;
+            self.next_queue = next;
+            if !has_orphans || self.next_queue.is_none() {
+                break;
+            }
+        }
+        for limit in shared.limits.with_keys() {
+            for _ in 0..MAX_PAGES {
+                let (has_removed, next) = context.remove_keys(limit, self.next_keys.remove(limit)).await?;
+                self.next_keys.extend(next.map(|next| (limit, next)));
+                if !has_removed || !self.next_keys.contains_key(limit) {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Context<'_> {
+    async fn workers(&mut self) -> Result<&BTreeSet<String>, StoreError> {
+        let workers = match self.workers.take() {
+            Some(workers) => workers,
+            None => self.shared.store.workers().await?.into_iter().map(|row| row.worker.0).collect(),
+        };
+        Ok(self.workers.insert(workers))
+    }
+
+    /// Serves the queues on one page that no live worker uses. Returns whether there were any, and the next page.
+    async fn adopt_queues(&mut self, from: Option<&str>) -> Result<(bool, Option<String>), StoreError> {
+        let (shared, registers, mut has_orphans) = (self.shared, self.registers, false);
+        let waiters = Waiter::read(registers, PREFIX, from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;
+        // The names in a queue continue with a digit.
+        let last = waiters.last().filter(|_| waiters.len() == limits::LONGEST_BATCH as usize);
+        let next = last.map(|last| format!("{}~", prefix_of(&last.queue)));
+        let mut queues = BTreeSet::from_iter(waiters.into_iter().map(|waiter| waiter.queue));
+        for open in queues.extract_if(.., |id| shared.limits.is_open(id)) {
+            shared.limits.open(&open).inspect(|queue| queue.stored.notify_one());
+        }
+        let names = Vec::from_iter(queues.iter().map(register_of));
+        let ledgers = try_join_all(names.iter().map(|name| registers::read_json::<Ledger>(registers, name)).collect());
+        for (id, (_, ledger)) in queues.iter().zip(ledgers.await?) {
+            let workers = self.workers().await?;
+            let mut shares = ledger.usages().filter(|(worker, _)| workers.contains(*worker));
+            let is_known = shared.limits.effective(id).is_some();
+            // During a deploy that adds a limit, a worker without it must not release the runs that others hold back.
+            if shares.any(|(_, usage)| usage.is_waiting() || !is_known) {
+                continue;
+            }
+            match shared.limits.open(id) {
+                Some(queue) => {
+                    queue.stored.notify_one();
+                    has_orphans = true;
+                }
+                None => self.release(id).await?,
+            }
+        }
+        Ok((has_orphans, next))
+    }
+
+    /// Wakes the runs that this worker can execute, but that wait in a queue that it does not have. A deploy has removed
+    /// or renamed that limit, or has added or removed its keys.
+    async fn release(&self, id: &QueueId) -> Result<(), StoreError> {
+        let (shared, registers, prefix) = (self.shared, self.registers, prefix_of(id));
+        let waiters = Waiter::read(registers, &prefix, &prefix, limits::LONGEST_BATCH).await?;
+        let waiting = still_waiting(shared, registers, waiters).await?.into_iter();
+        let own = waiting.filter(|(_, row)| shared.registry.get(&row.definition).is_some()).map(|(waiter, _)| waiter);
+        wake_all(shared, registers, &Vec::from_iter(own)).await.map(drop)
+    }
+
+    /// Removes the registers on one page in which nothing counts any more. Returns whether there were any, and the next
+    /// page.
+    async fn remove_keys(&mut self, limit: &str, from: Option<String>) -> Result<(bool, Option<String>), StoreError> {
+        let (shared, registers) = (self.shared, self.registers);
+        let (page, mut removals) =
+            (RegisterPage::read(registers, &prefix_of_keys(limit), from.as_deref()).await?, vec![]);
+        for (name, text) in &page.entries {
+            let id = key_of(limit, name);
+            let Some(limit) = shared.limits.effective(&id).filter(|_| !shared.limits.is_open(&id)) else { continue };
+            let (mut ledger, workers) =
+                (serde_json::from_str::<Ledger>(text).unwrap_or_default(), self.workers().await?);
+            let now = shared.clock.now();
+            // A worker may have started since the list was read. Its report is recent.
+            if !ledger.has_recent_report(shared.settings.lease, now) {
+                ledger.reclaim_lost(|worker| workers.contains(worker), shared.settings.lease, now);
+            }
+            ledger.expire(&limit, None, now);
+            if ledger.is_empty() {
+                removals.push(registers.swap_register(name, Some(text.clone()), None));
+            }
+        }
+        Ok((!try_join_all(removals).await?.is_empty(), page.next))
+    }
+}
