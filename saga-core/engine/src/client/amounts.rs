@@ -6,12 +6,12 @@ use crate::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::journal::{Amount, End, Run, StepStatus};
 use saga_store::{RunPages, RunQuery, Store, StoreError};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
 /// Sums in one currency, in its smallest unit.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Sums {
     /// Confirmed effects of open runs, unless they were undone or a later step consumed their evidence.

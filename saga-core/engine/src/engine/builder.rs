@@ -293,6 +293,7 @@ impl EngineBuilder<()> {
             unsent: Default::default(),
             paused_time: Default::default(),
             renews: AtomicBool::new(true),
+            peers: 1.into(),
             paused,
             claims: ClaimStats::new(),
             limits,

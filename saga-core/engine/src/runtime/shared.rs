@@ -25,7 +25,7 @@ use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, PausedRow, QuarantineRequest, Store, WorkerId};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
@@ -57,6 +57,8 @@ pub(crate) struct Shared {
     pub(crate) paused_time: PausedTime,
     /// Whether the last lease renewal succeeded in time.
     pub(crate) renews: AtomicBool,
+    /// A recent count of the live workers that have all of this worker's definitions, including itself.
+    pub(crate) peers: AtomicUsize,
     pub(crate) paused: PausedSagas,
     pub(crate) claims: ClaimStats,
     pub(crate) limits: Limits,

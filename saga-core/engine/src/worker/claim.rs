@@ -4,6 +4,7 @@ use super::resume::{ClaimedRun, resume_claimed};
 use super::{Worker, with_lease_timeout};
 use crate::runtime::paused_time::ClockMonitor;
 use crate::runtime::polling::WakeupPacer;
+use crate::runtime::shared::Shared;
 use crate::runtime::slots::{Opening, Slots};
 use crate::runtime::vitals::Request;
 use crate::storage::writer::Claimant;
@@ -11,6 +12,7 @@ use saga_model::contract::duration::LONGEST;
 use saga_store::{Claim, Claimed, DefinitionRow, TenantLimits, limits};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -32,12 +34,38 @@ const MAX_DELAY: Duration = Duration::from_secs(10);
 /// When only reserved slots are free, the worker waits this long for another one before it claims runs for them.
 const RESERVE_DELAY: Duration = Duration::from_millis(20);
 
+/// About this many of a fleet's idle workers answer the store's announcements of due runs.
+const ON_CALL: f64 = 3.0;
+
+/// After this many wakeups in a row without a run, a worker counts as idle.
+const IDLE_AFTER: u32 = 2;
+
+/// Keeps one start from waking a whole fleet. A worker that finds runs answers every announcement. Idle workers take
+/// turns, and otherwise only poll.
+#[derive(Default)]
+struct Rota {
+    misses: u32,
+    /// Whether the worker is on call, and until when.
+    turn: Option<(bool, Instant)>,
+}
+
+impl Rota {
+    fn is_on_call(&mut self, shared: &Shared) -> bool {
+        let (peers, now) = (shared.peers.load(Ordering::Relaxed) as f64, Instant::now());
+        if self.misses < IDLE_AFTER || peers <= ON_CALL {
+            return true;
+        }
+        let new = || (shared.random.jitter() * peers < ON_CALL, now + shared.settings.poll.min(LONGEST) / 2);
+        self.turn.insert(self.turn.filter(|(_, until)| *until > now).unwrap_or_else(new)).0
+    }
+}
+
 /// Claims due runs until a stop is requested.
 pub(crate) async fn claim_loop(worker: Worker) {
     let shared = &worker.shared;
     let mut clocks = ClockMonitor::new();
     let mut claims = Claims { worker: &worker, after: String::new(), is_behind: false };
-    let (mut wakeups, mut was_woken) = (WakeupPacer::default(), false);
+    let (mut wakeups, mut rota, mut was_woken) = (WakeupPacer::default(), Rota::default(), false);
     // This loop owns the claimant, so direct claims end with it.
     let claimant: Arc<dyn Claimant> = Arc::new(worker.clone());
     shared.writer.offer_to(&claimant);
@@ -59,7 +87,8 @@ pub(crate) async fn claim_loop(worker: Worker) {
             // Without further claims, nothing would show that the store has recovered.
             None => shared.vitals.forget_error(Request::Claim),
             Some(taken) if std::mem::take(&mut was_woken) || taken != Taken::None => {
-                wakeups.record(taken != Taken::None)
+                wakeups.record(taken != Taken::None);
+                rota.misses = if taken == Taken::None { rota.misses.saturating_add(1) } else { 0 };
             }
             Some(_) => {}
         }
@@ -84,7 +113,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
             () = shared.slots.freed.notified(), if open == 0 || taken.is_none() => {}
             () = shared.due.notified(), if taken.is_some() => {}
             () = shared.paused_time.due_changed(), if taken.is_some() && !shared.random.is_simulated() => {}
-            () = wakeups.pace(changed), if taken.is_some() => was_woken = true,
+            () = wakeups.pace(changed), if taken.is_some() && rota.is_on_call(shared) => was_woken = true,
             () = shared.stop_requested() => {}
         }
     }

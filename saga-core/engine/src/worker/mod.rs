@@ -6,6 +6,7 @@ mod claim;
 mod continued;
 mod counters;
 mod direct_claims;
+mod figures;
 mod limits;
 pub(crate) mod notify;
 mod open_reviews;

@@ -1,6 +1,7 @@
 //! Updates the gauge of open reviews from the store. The gauge therefore includes reviews opened by programs that
 //! export no metrics, such as `saga reconcile`. The same scan finds reviews with an outdated owner.
 
+use super::figures::Figure;
 use super::owners;
 use crate::client::Client;
 use crate::runtime::shared::Shared;
@@ -10,16 +11,9 @@ use saga_store::{Page, StoreError, limits};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
-
-/// The minimum time between two counts.
-const PAUSE: Duration = Duration::from_secs(30);
 
 /// The maximum time between two counts, so that one slow count does not freeze the gauge.
 const MAX_PAUSE: Duration = Duration::from_secs(300);
-
-/// Within these bounds, the pause is this multiple of the count's duration, which limits the load on the store.
-const PAUSE_FACTOR: u32 = 100;
 
 type Counts = HashMap<Reason, u32>;
 
@@ -45,22 +39,22 @@ impl Drop for Share {
 }
 
 pub(crate) async fn open_reviews_loop(shared: Arc<Shared>, client: Client) {
-    let (mut share, mut pause) = (Share(Counts::new()), PAUSE);
+    let (mut share, mut figure) = (Share(Counts::new()), Figure::new("open reviews", MAX_PAUSE));
+    // Only a worker that knows the configured owner can move a review to it.
+    let has_owners = shared.registry.sagas.values().any(|saga| saga.has_configured_owner);
     loop {
-        shared.paused_time.sleep(pause).await;
-        let started = Instant::now();
-        pause = match count(&shared, &client).await {
-            Ok(counts) => {
+        shared.paused_time.sleep(figure.pause).await;
+        match figure.update(&shared, has_owners, count(&shared, &client)).await {
+            Ok(Some(counts)) => {
                 share.set(counts);
                 metrics::counter!("saga_review_counts_total").increment(1);
-                (started.elapsed() * PAUSE_FACTOR).clamp(PAUSE, MAX_PAUSE)
             }
+            Ok(None) => {}
             Err(error) => {
                 count_store_error("count");
                 warn!(%error, "could not count the open reviews; the worker tries again");
-                PAUSE
             }
-        };
+        }
     }
 }
 

@@ -2,29 +2,26 @@
 //!
 //! The count also finds the revisions that have lost their workers, which this worker then tries to take over.
 
+use super::figures::Figure;
 use crate::runtime::namesakes::find_simultaneous;
 use crate::runtime::revisions::take_over;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use metrics::{Gauge, gauge};
 use saga_model::decide::State;
+use saga_model::definition::Fingerprint;
 use saga_store::{DefinitionRow, OpenRuns, StoreError};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// The delay of the first count. It is short, so that a deployment that lacks a saga is reported early.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 
-/// The minimum time between two counts.
-const PAUSE: Duration = Duration::from_secs(30);
-
 /// The maximum time between two counts, and the timeout of one.
 const MAX_PAUSE: Duration = Duration::from_secs(900);
-
-/// Within these bounds, the pause is this multiple of the count's duration, which limits the load on the store.
-const PAUSE_FACTOR: u32 = 100;
 
 /// The number of counts before which the worker looks for a namesake that started with it. The second finds a slow start.
 const NAMESAKE_COMPARISONS: u32 = 2;
@@ -75,28 +72,51 @@ impl Drop for Share {
 }
 
 pub(crate) async fn open_runs_loop(shared: Arc<Shared>) {
-    let (mut share, mut pause, mut comparisons) = (Share::default(), FIRST_PAUSE, 0);
-    loop {
-        shared.paused_time.sleep(pause).await;
+    let (mut share, mut figure, mut comparisons) = (Share::default(), Figure::new("open runs", MAX_PAUSE), 0);
+    figure.pause = FIRST_PAUSE;
+    for is_first in std::iter::once(true).chain(std::iter::repeat(false)) {
+        shared.paused_time.sleep(figure.pause).await;
         // The count reports an unavailable store.
         if comparisons < NAMESAKE_COMPARISONS && find_simultaneous(&shared).await.is_ok() {
             comparisons += 1;
         }
-        let started = Instant::now();
+        let counted = async {
+            // A new worker counts for itself, because the deploy that started it may have left runs without a worker.
+            let Some(groups) = figure.update(&shared, is_first, read_groups(&shared)).await? else { return Ok(None) };
+            count(&shared, groups).await.map(Some)
+        };
         let timed_out = |_| Err(StoreError::Unavailable(format!("no response within {MAX_PAUSE:?}")));
-        pause = match tokio::time::timeout(MAX_PAUSE, count(&shared)).await.unwrap_or_else(timed_out) {
-            Ok(counts) => {
+        match tokio::time::timeout(MAX_PAUSE, counted).await.unwrap_or_else(timed_out) {
+            Ok(Some(counts)) => {
                 shared.vitals.set_without_worker(without_worker(&counts));
                 share.set(counts);
-                (started.elapsed() * PAUSE_FACTOR).clamp(PAUSE, MAX_PAUSE)
             }
+            Ok(None) => {}
             Err(error) => {
                 count_store_error("count");
                 warn!(%error, "could not count the open runs; the worker tries again");
-                PAUSE
             }
-        };
+        }
     }
+}
+
+/// The open runs of one definition and state.
+#[derive(Serialize, Deserialize)]
+struct Group {
+    saga: String,
+    version: u32,
+    fingerprint: Fingerprint,
+    state: State,
+    open: u64,
+    overdue: u64,
+}
+
+async fn read_groups(shared: &Shared) -> Result<Vec<Group>, StoreError> {
+    let group = |OpenRuns {
+                     definition: DefinitionRow { saga, version, fingerprint }, state, open, overdue, ..
+                 }| Group { saga, version, fingerprint, state, open, overdue };
+    let groups = shared.store.open_runs(shared.store.now().await?.minus(OVERDUE_AFTER)).await?;
+    Ok(groups.into_iter().map(group).collect())
 }
 
 fn open_states() -> impl Iterator<Item = State> {
@@ -111,17 +131,18 @@ fn without_worker(counts: &HashMap<Series, u64>) -> BTreeMap<(String, u32), u64>
     runs.collect()
 }
 
-async fn count(shared: &Shared) -> Result<HashMap<Series, u64>, StoreError> {
-    let groups = shared.store.open_runs(shared.store.now().await?.minus(OVERDUE_AFTER)).await?;
+async fn count(shared: &Shared, groups: Vec<Group>) -> Result<HashMap<Series, u64>, StoreError> {
     let is_foreign = |definition: &DefinitionRow| shared.registry.get(definition).is_none();
-    let has_foreign = groups.iter().any(|group| is_foreign(&group.definition));
-    let workers = if has_foreign { shared.store.workers().await? } else { Vec::new() };
+    let (workers, own) = (shared.store.workers().await?, shared.registry.rows());
+    let peers = workers.iter().filter(|worker| own.iter().all(|definition| worker.definitions.contains(definition)));
+    shared.peers.store(peers.count(), Ordering::Relaxed);
     let mut counts = HashMap::new();
-    for DefinitionRow { saga, version, .. } in shared.registry.rows() {
+    for DefinitionRow { saga, version, .. } in own {
         counts.extend(open_states().map(|state| (Series::Open(saga.clone(), state), 0)));
         counts.extend([(Series::Overdue(saga.clone()), 0), (Series::WithoutWorker(saga, version), 0)]);
     }
-    for OpenRuns { definition, state, open, overdue, .. } in groups {
+    for Group { saga, version, fingerprint, state, open, overdue } in groups {
+        let definition = DefinitionRow { saga, version, fingerprint };
         let mut add = |series, runs| *counts.entry(series).or_default() += runs;
         add(Series::Open(definition.saga.clone(), state), open);
         // The runs of a paused saga wait on purpose.
