@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use saga_core::journal::Reason;
 use saga_core::store::ListedState;
 use saga_core::{Status, Timestamp};
+use saga_operator::MAX_SHOWN_COUNT;
 
 /// Formats a timestamp in UTC, to the second.
 pub(crate) fn instant(at: Timestamp) -> String {
@@ -31,6 +32,16 @@ pub(crate) fn worker_label(id: &str) -> Markup {
         _ => id.to_owned(),
     };
     html! { " " small.whole title=(id) { "by " (short) } }
+}
+
+/// Formats the sum of the counts of the states that are selected. A large count of ended runs is a lower bound.
+pub(crate) fn run_count(counts: &[(ListedState, u64)], is_selected: impl Fn(ListedState) -> bool) -> String {
+    let (mut sum, mut mark) = (0, "");
+    for &(state, count) in counts.iter().filter(|(state, _)| is_selected(*state)) {
+        let is_bounded = state.is_terminal() && count > MAX_SHOWN_COUNT;
+        (sum, mark) = if is_bounded { (sum + MAX_SHOWN_COUNT, "+") } else { (sum + count, mark) };
+    }
+    format!("{sum}{mark}")
 }
 
 /// Formats a count as "once" or "N times".

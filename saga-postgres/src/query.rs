@@ -12,6 +12,7 @@ use crate::statements::{Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::workers::{bind_definitions, interval};
 use crate::write_back::column;
+use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Query, Rows, TypedQuery, unsupported};
 use sqlx::PgConnection;
@@ -32,6 +33,22 @@ static COUNT: LazyLock<Filtered> = LazyLock::new(|| {
             format!("SELECT r.state, count(*) FROM {{schema}}.saga_runs r WHERE {part} AND {condition} GROUP BY 1")
         };
         [OPEN, ENDED].map(count).join(" UNION ALL ")
+    })
+});
+
+/// Like [`COUNT`], but stops at `$23` runs in each terminal state.
+static BOUNDED_COUNT: LazyLock<Filtered> = LazyLock::new(|| {
+    Filtered::around(|condition| {
+        let open =
+            format!("SELECT r.state, count(*) FROM {{schema}}.saga_runs r WHERE {OPEN} AND {condition} GROUP BY 1");
+        let ended = State::ALL.into_iter().filter(|state| state.is_terminal()).map(State::name).map(|state| {
+            format!(
+                "SELECT '{state}', count(*) FROM (
+                     SELECT FROM {{schema}}.saga_runs r WHERE r.state = '{state}' AND {ENDED} AND {condition} LIMIT $23) r
+                 HAVING count(*) > 0"
+            )
+        });
+        Vec::from_iter([open].into_iter().chain(ended)).join(" UNION ALL ")
     })
 });
 
@@ -97,7 +114,10 @@ fn select(statements: &Statements, query: TypedQuery<'_>, clock: Option<Timestam
             lenient(reply, select.persistent(false).bind(escape(tenant)).bind(escape(key)))
         }
         TypedQuery::Runs { query, page, reply } => lenient(reply, bind_page(LIST.query(statements, query), *page)),
-        TypedQuery::RunCounts { query, reply } => lenient(reply, COUNT.query(statements, query)),
+        TypedQuery::RunCounts { query, reply } => match query.count_ended_up_to {
+            Some(most) => lenient(reply, BOUNDED_COUNT.query(statements, query).bind(bigint(most))),
+            None => lenient(reply, COUNT.query(statements, query)),
+        },
         TypedQuery::OpenRuns { due_before, reply } => {
             let text = "SELECT saga, version, fingerprint, state, count(*), count(*) FILTER (WHERE due < $1)
                         FROM {schema}.saga_runs WHERE NOT ended GROUP BY saga, version, fingerprint, state";

@@ -24,16 +24,15 @@ pub(super) async fn count(trial: &Trial) -> Result<Vec<Count>> {
     let operator = administrator(trial.site.open().await?);
     // These two make the same calls as the console's pages.
     let run_list = async {
-        operator.count_listed(RunQuery::default()).await?;
+        operator.bounded_counts(RunQuery::default()).await?;
         operator.query_runs(RunFilter { states: open_states(), ..RunFilter::default() }.into(), PAGE).await?;
         Ok(())
     };
     let health = async {
-        operator.overview().await?;
+        operator.bounded_overview().await?;
         operator.quarantined(PAGE).await?;
         operator.definitions().await?;
         operator.warnings().await?;
-        operator.count_listed(RunQuery::default()).await?;
         Ok(())
     };
     let start = async {

@@ -10,8 +10,8 @@ use crate::query::Query;
 use maud::{Markup, html};
 use saga_core::journal::QUARANTINE_REVIEW;
 use saga_core::operator::{ActionOutcome, OperatorAction};
+use saga_core::store::ListedState;
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_core::store::{ListedState, RunQuery};
 use saga_operator::text::duration;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,7 +24,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
 }
 
 async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageResult {
-    let overview = context.operator.overview().await?;
+    let (overview, counts) = context.operator.bounded_overview().await?;
     let mut query = Query::new(&context.query).allow(&["removed"]);
     let pagination = query.pagination(|run| Some(run.to_owned()));
     let operator = &context.operator;
@@ -33,7 +33,6 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     let page_links = components::paginate(context, &mut quarantined, |run| run.run.clone());
     let definitions = context.operator.definitions().await?;
     let warnings = context.operator.warnings().await?;
-    let counts = context.operator.count_listed(RunQuery::default()).await?;
     let has_amounts = !context.operator.sagas_with_amounts().await?.is_empty();
     let (health, now) = (&overview.health, overview.now);
     let missing = definitions.iter().map(|(row, _)| row).filter(|row| {
@@ -71,8 +70,8 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                 (figure("due", health.due, health.due > 0 && health.workers == 0, "runs waiting for a free worker"))
             }
             nav.counts aria-label="States" { @for state in ListedState::all() {
-                    @let count = counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count);
-                a href={ (context.url("/runs")) "?state=" (state.name()) } .none[count == 0] { (display::state(state)) " " b { (count) } }
+                    @let count = display::run_count(&counts, |other| other == state);
+                a href={ (context.url("/runs")) "?state=" (state.name()) } .none[count == "0"] { (display::state(state)) " " b { (count) } }
             } }
         }
         @if let Some(oldest) = &overview.oldest {

@@ -24,13 +24,13 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
         Ok(parsed) => parsed,
         Err(invalid) => return Ok(invalid.page(&context, "Runs", &filter::form(query))),
     };
-    let counts = context.operator.count_listed(run_query.clone().in_states([])).await?;
+    let counts = context.operator.bounded_counts(run_query.clone().in_states([])).await?;
     let (operator, all) = (&context.operator, || run_query.clone());
     let by_cursor = |run, limit| operator.query_runs_after(all(), run, limit);
     let mut runs = pagination.fetch(by_cursor, |page| operator.query_runs(all(), page)).await?;
     let page_links = components::paginate(&context, &mut runs, |run| run.run.to_string());
     let open: u64 = counts.iter().filter(|(state, _)| !state.is_terminal()).map(|(_, count)| count).sum();
-    let total: u64 = counts.iter().map(|(_, count)| count).sum();
+    let total = display::run_count(&counts, |_| true);
     let (run_amounts, totals) =
         (operator.amounts_of(&runs).await?, amounts::totals(&context, &run_query, &counts).await?);
     let batch = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
@@ -52,7 +52,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
             @if runs.is_empty() {
                 p.empty {
                     "No runs match this filter."
-                    @if total > 0 { " Matches in other states: " a href=(state_url(&context, Some(ALL_STATES))) { (total) } "." }
+                    @if !counts.is_empty() { " Matches in other states: " a href=(state_url(&context, Some(ALL_STATES))) { (total) } "." }
                 }
             } @else {
                 form #chosen action=(context.url("/batches/new")) {
@@ -80,12 +80,10 @@ fn state_url(context: &RequestContext, state: Option<&str>) -> String {
 
 /// Renders the number of runs in each state, as links.
 fn states(context: &RequestContext, counts: &[(ListedState, u64)]) -> Markup {
-    let count = |is_counted: &dyn Fn(ListedState) -> bool| -> u64 {
-        counts.iter().filter(|(state, _)| is_counted(*state)).map(|(_, count)| count).sum()
-    };
-    let chip = |state: Option<&str>, label: Markup, count: u64| {
+    let count = |is_counted: &dyn Fn(ListedState) -> bool| display::run_count(counts, is_counted);
+    let chip = |state: Option<&str>, label: Markup, count: String| {
         let is_current = context.query.all("state").eq(state);
-        html! { a href=(state_url(context, state)) aria-current=[is_current.then_some("true")] .none[count == 0] { (label) " " b { (count) } } }
+        html! { a href=(state_url(context, state)) aria-current=[is_current.then_some("true")] .none[count == "0"] { (label) " " b { (count) } } }
     };
     html! {
         nav.counts aria-label="States" {

@@ -16,7 +16,7 @@ use saga_operator::text::{parse_version, step_contract};
 
 pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     let definitions = context.operator.definitions().await?;
-    let overview = context.operator.overview().await?;
+    let (overview, _) = context.operator.bounded_overview().await?;
     let content = html! {
         div.title { h1 { "Sagas" } p { "Every version that a worker has registered. Open one to start a run of it." } }
         section #sagas data-live {
@@ -78,7 +78,7 @@ async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Op
     }
     let (pause, resume) = (pause_action(saga, version, true), pause_action(saga, version, false));
     let (pause, resume) = (context.plan(pause).await?, context.plan(resume).await?);
-    let overview = context.operator.overview().await?;
+    let (overview, _) = context.operator.bounded_overview().await?;
     let paused = find_pause(&overview.paused, saga, version);
     let (title, now) = (format!("{saga} v{version}"), overview.now);
     let start_url = format!("{}/start", link(context, saga, version));

@@ -40,9 +40,9 @@ pub use saga_store::Access;
 pub use text::tables::{Table, plain_number};
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
-    HistoryEntry, KeepReason, LimitView, MessageDetails, Offer, Overview, PlannedEffect, Proposed, RequestState,
-    ReviewView, RewindPreview, RewindProposal, RunPage, SearchResult, StepFacts, StepPage, UndeliveredPlace, details,
-    ended_before,
+    HistoryEntry, KeepReason, LimitView, MAX_SHOWN_COUNT, MessageDetails, Offer, Overview, PlannedEffect, Proposed,
+    RequestState, ReviewView, RewindPreview, RewindProposal, RunPage, SearchResult, StepFacts, StepPage,
+    UndeliveredPlace, details, ended_before,
 };
 #[cfg(feature = "schedules")]
 pub use views::{HoldUp, RequestedRun, ScheduleView};

@@ -22,6 +22,8 @@ pub struct RunQuery {
     pub access: Access,
     /// The creation time and ID of the last run of the previous page. That run need not exist any more.
     pub after: Option<(Timestamp, RunId)>,
+    /// Lets a count stop at this number of runs in each terminal state. A store may ignore it, and count all of them.
+    pub count_ended_up_to: Option<u64>,
 }
 
 impl RunQuery {

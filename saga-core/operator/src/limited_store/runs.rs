@@ -1,28 +1,14 @@
 //! [`Store`] for [`LimitedStore`].
 
 use super::{LimitedStore, read_only};
-use saga_model::decide::State;
+use crate::views::health;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
-    Claim, Claimed, DefinitionRow, Health, InboxItem, Lease, ListedState, Notice, OperatorStore, Page, PausedRow,
-    QuarantineRequest, Quarantined, Refused, ReviewFilter, ReviewQuery, ReviewRow, RunFilter, RunIdPattern, RunQuery,
-    RunRow, Store, StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written, filtered,
+    Claim, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, OperatorStore, Page, PausedRow, QuarantineRequest,
+    Quarantined, Refused, ReviewFilter, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, Store, StoreFuture,
+    StoredEntry, WorkerId, WorkerRow, Write, Written, filtered,
 };
 use std::time::Duration;
-
-impl LimitedStore {
-    async fn count_open_reviews(&self) -> Result<u64, StoreError> {
-        let (mut query, mut count) = (ReviewQuery::default(), 0);
-        while let rows = self.query_reviews(query.clone(), Page::first(LONGEST_BATCH)).await?
-            && let Some(last) = rows.last()
-        {
-            query.after = Some(last.review.sort_key());
-            count += rows.len() as u64;
-        }
-        Ok(count)
-    }
-}
 
 impl Store for LimitedStore {
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
@@ -81,22 +67,7 @@ impl Store for LimitedStore {
     }
 
     fn health(&self) -> StoreFuture<'_, Health> {
-        Box::pin(async move {
-            let (counts, workers) = (self.count(RunFilter::default()).await?, self.workers().await?);
-            let count =
-                |state| (state, counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count));
-            let quarantined = self.count_runs(RunQuery::default().in_states([ListedState::Quarantined])).await?;
-            let open = self.open_runs(self.now().await?).await?;
-            let is_served = |definition| workers.iter().any(|worker| worker.definitions.contains(definition));
-            Ok(Health {
-                runs: State::ALL.map(count).to_vec(),
-                due: open.iter().map(|runs| runs.overdue).sum(),
-                open_reviews: self.count_open_reviews().await?,
-                quarantined: quarantined.iter().map(|(_, count)| count).sum(),
-                workers: workers.len() as u64,
-                without_worker: open.iter().filter(|runs| !is_served(&runs.definition)).map(|runs| runs.open).sum(),
-            })
-        })
+        Box::pin(async move { health::assemble(self, &self.count(RunFilter::default()).await?).await })
     }
 
     #[cfg(feature = "schedules")]

@@ -8,6 +8,7 @@ mod effects;
 mod export;
 mod failures;
 mod forms;
+pub(crate) mod health;
 mod history;
 #[cfg(feature = "schedules")]
 mod hold_up;
@@ -39,7 +40,7 @@ pub use hold_up::{HoldUp, RequestedRun, ScheduleView};
 pub use limits::LimitView;
 pub use lists::UndeliveredPlace;
 pub use messages::MessageDetails;
-pub use overview::Overview;
+pub use overview::{MAX_SHOWN_COUNT, Overview};
 pub use results::RequestState;
 pub(crate) use results::request_id;
 pub use reviews::{Consequences, Offer, PlannedEffect, Proposed, ReviewView};

@@ -9,6 +9,14 @@ use saga_store::{DescriptionRow, Health, ListedState, Page, PausedRow, ReviewFil
 use std::collections::HashMap;
 use std::sync::Arc;
 
+/// The largest count of ended runs that a page shows exactly. The cost of a page therefore does not grow with the history.
+pub const MAX_SHOWN_COUNT: u64 = 50_000;
+
+fn bounded(mut query: RunQuery) -> RunQuery {
+    query.count_ended_up_to = Some(MAX_SHOWN_COUNT + 1);
+    query
+}
+
 /// A summary of the store and its workers.
 #[derive(Debug, Clone)]
 pub struct Overview {
@@ -27,9 +35,32 @@ pub struct Overview {
 impl Operator {
     /// Returns a summary of the store and its workers.
     pub async fn overview(&self) -> Result<Overview, ClientError> {
+        self.overview_with(self.client.store.health().await?).await
+    }
+
+    /// Like [`Operator::overview`], for a page that refreshes: its counts of ended runs stop just above
+    /// [`MAX_SHOWN_COUNT`]. Also returns the counts by listed state.
+    #[doc(hidden)]
+    pub async fn bounded_overview(&self) -> Result<(Overview, Vec<(ListedState, u64)>), ClientError> {
+        let (store, query) = (&*self.client.store, bounded(RunQuery::default()));
+        let stored = self.count_runs(query.clone()).await?;
+        let health = match stored.iter().any(|(_, count)| *count > MAX_SHOWN_COUNT) {
+            true => super::health::assemble(store, &stored).await?,
+            false => store.health().await?,
+        };
+        Ok((self.overview_with(health).await?, self.list_counts(query, stored).await?))
+    }
+
+    /// Like [`Operator::count_listed`], but the counts of ended runs may stop just above [`MAX_SHOWN_COUNT`].
+    #[doc(hidden)]
+    pub async fn bounded_counts(&self, query: RunQuery) -> Result<Vec<(ListedState, u64)>, ClientError> {
+        self.count_listed(bounded(query)).await
+    }
+
+    async fn overview_with(&self, health: Health) -> Result<Overview, ClientError> {
         let store = &self.client.store;
         Ok(Overview {
-            health: store.health().await?,
+            health,
             oldest: self.reviews(ReviewFilter::default(), Page::first(1)).await?.pop(),
             workers: store.workers().await?,
             paused: store.paused().await?,
@@ -50,6 +81,15 @@ impl Operator {
     /// Like [`Operator::count_runs`], but counts paused and quarantined runs apart from their stored states.
     pub async fn count_listed(&self, query: RunQuery) -> Result<Vec<(ListedState, u64)>, ClientError> {
         let stored = self.count_runs(query.clone()).await?;
+        self.list_counts(query, stored).await
+    }
+
+    /// Takes the paused and quarantined runs out of the counts by stored state.
+    async fn list_counts(
+        &self,
+        query: RunQuery,
+        stored: Vec<(State, u64)>,
+    ) -> Result<Vec<(ListedState, u64)>, ClientError> {
         let mut counts: HashMap<ListedState, u64> =
             stored.iter().map(|(state, count)| ((*state).into(), *count)).collect();
         let open: Vec<State> = stored.iter().map(|(state, _)| *state).filter(|state| !state.is_terminal()).collect();

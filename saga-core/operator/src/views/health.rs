@@ -1,0 +1,32 @@
+//! Assembles a store's [`Health`] from other reads, for a part of a store, or to avoid counting its ended runs.
+
+use saga_model::decide::State;
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{Health, ListedState, OperatorStore, Page, ReviewQuery, RunQuery, StoreError};
+
+/// Returns the health of the runs that `store` shows, given their counts by state.
+pub(crate) async fn assemble(store: &dyn OperatorStore, counts: &[(State, u64)]) -> Result<Health, StoreError> {
+    let count = |state| (state, counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count));
+    let quarantined = store.count_runs(RunQuery::default().in_states([ListedState::Quarantined])).await?;
+    let (open, workers) = (store.open_runs(store.now().await?).await?, store.workers().await?);
+    let is_served = |definition| workers.iter().any(|worker| worker.definitions.contains(definition));
+    Ok(Health {
+        runs: State::ALL.map(count).to_vec(),
+        due: open.iter().map(|runs| runs.overdue).sum(),
+        open_reviews: count_open_reviews(store).await?,
+        quarantined: quarantined.iter().map(|(_, count)| count).sum(),
+        workers: workers.len() as u64,
+        without_worker: open.iter().filter(|runs| !is_served(&runs.definition)).map(|runs| runs.open).sum(),
+    })
+}
+
+async fn count_open_reviews(store: &dyn OperatorStore) -> Result<u64, StoreError> {
+    let (mut query, mut count) = (ReviewQuery::default(), 0);
+    while let rows = store.query_reviews(query.clone(), Page::first(LONGEST_BATCH)).await?
+        && let Some(last) = rows.last()
+    {
+        query.after = Some(last.review.sort_key());
+        count += rows.len() as u64;
+    }
+    Ok(count)
+}
