@@ -14,9 +14,9 @@ use crate::kernel_transaction::Tx;
 use crate::statements::Statements;
 use crate::uncancellable::Uncancellable;
 use saga_model::run::Timestamp;
-use saga_store::backend::{Operation, Outcome, execute, fast_path_candidates_with_registers};
+use saga_store::backend::{FastWrite, Operation, Outcome, execute};
 use saga_store::group_commit::{CommitQueue, Committer, Grouping};
-use saga_store::{Clock, Refused, StoreError, Written};
+use saga_store::{Clock, Refused, StoreError};
 use sqlx::{Connection, PgConnection};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -308,7 +308,7 @@ impl WriteConnection {
     fn fast_path_indexes(&self, operations: &[SharedOperation]) -> Vec<usize> {
         let is_certain =
             |index: &usize| operations[*index].as_write().is_some_and(|write| !self.in_doubt().contains(write));
-        fast_path_candidates_with_registers(operations).into_iter().filter(is_certain).collect()
+        FastWrite::candidates(operations).into_iter().filter(is_certain).collect()
     }
 
     /// Tries the fast path for the operations with these indexes. The result is `None` for each one that it did not write.
@@ -325,13 +325,9 @@ impl WriteConnection {
         let work = work!(connection, [statements, all] fast_path::write(connection, &statements, &all, now));
         match self.dedicated.perform_once(work).await {
             Ok(written) => {
-                let due = sent.iter().zip(&written).find_map(|(operation, written)| match written {
-                    Some(Written::Created { at }) if operation.leaves_a_run_due() => Some(*at),
-                    _ => None,
-                });
-                self.cursor.mark_due(due);
+                self.cursor.mark_due(written.iter().flatten().filter_map(|(_, due)| *due).min());
                 for (index, written) in indexes.iter().zip(written) {
-                    results[*index] = written.map(|written| Ok(Outcome::Written(written)));
+                    results[*index] = written.map(|(outcome, _)| Ok(outcome));
                 }
             }
             Err(fault) if fault.is_lost() => {

@@ -17,6 +17,7 @@ mod encrypted;
 mod exhausted_pool;
 mod failover;
 mod failures;
+mod fast_path;
 mod incident_queries;
 mod isolation;
 mod notices;

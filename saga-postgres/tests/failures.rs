@@ -416,33 +416,3 @@ async fn write_completes_after_its_future_is_dropped() {
     console.execute("ROLLBACK").await.unwrap();
     wait_until!(store.run(run).await.unwrap().unwrap().inbox_last == 1);
 }
-
-/// The store falls back to a transaction if the fast path fails, so a bug in the fast path shows only in the number of
-/// transactions.
-#[tokio::test(flavor = "multi_thread")]
-async fn fast_path_batches_any_mix_and_isolates_a_stale_append() {
-    let cluster = Cluster::start().unwrap();
-    let store = PgStore::open(&cluster.url()).await.unwrap();
-    let fresh = || saga_core::RunId::fresh().to_string();
-    for with_stale in [false, true] {
-        for (appends, new) in (0..3).flat_map(|appends| (0..3).map(move |new| (appends, new))) {
-            let mut writes: Vec<Write> = (0..new).map(|_| Write::Create(new_run(&fresh()))).collect();
-            for _ in 0..appends {
-                writes.push(Write::Append(append(leased_run(&store, &fresh()).await, 1)));
-            }
-            if with_stale {
-                writes.push(Write::Append(Append { fence: 7, ..append(leased_run(&store, &fresh()).await, 1) }));
-            }
-            let answers = store.commit(writes).await.unwrap();
-            let (good, stale) = answers.split_at(appends + new);
-            assert!(good.iter().all(Result::is_ok), "{answers:?}");
-            assert_eq!(matches!(stale, [Err(Refused::StaleFence { .. })]), with_stale, "{answers:?}");
-        }
-        let transactions =
-            query_number(&cluster.url(), "SELECT coalesce(sum(commits), 0)::bigint FROM saga.saga_writers").await;
-        assert_eq!(transactions, if with_stale { 9 } else { 0 });
-    }
-    for entries in ["SELECT count(*) FROM saga.saga_journal", "SELECT sum(length)::bigint FROM saga.saga_runs"] {
-        assert_eq!(query_number(&cluster.url(), entries).await, 63, "45 runs, of which 18 have a second entry");
-    }
-}

@@ -3,60 +3,67 @@
 //! Other writes go through the [`Kernel`](saga_store::backend::Kernel). Only the kernel refuses a write.
 
 mod in_doubt;
+mod sql;
 mod statement;
 
 pub(crate) use in_doubt::{InDoubtWrites, earlier_result};
 
-use self::statement::{Batch, Register};
+use self::statement::{Batch, Committed, Register};
 use crate::fault::Fault;
 use crate::statements::Statements;
-use saga_model::run::Timestamp;
-use saga_store::backend::Operation;
-use saga_store::{RegisterChange, Write, Written};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::{FastWrite, Operation, Outcome};
+use saga_store::{RegisterChange, RelatedWrite, Write};
 use sqlx::PgConnection;
 use std::sync::Arc;
 
+/// An outcome, and the earliest due time of the runs that the write left due and unleased.
+type Written = (Outcome, Option<Timestamp>);
+
 /// Returns the result of each operation, or `None` if it was not written. All must be
-/// [candidates](saga_store::backend::fast_path_candidates_with_registers).
+/// [candidates](FastWrite::candidates).
 pub(crate) async fn write(
     connection: &mut PgConnection,
     statements: &Statements,
     operations: &[Arc<Operation>],
     clock: Option<Timestamp>,
 ) -> Result<Vec<Option<Written>>, Fault> {
-    let mut batch = Batch::default();
-    for operation in operations {
-        let run = match operation.as_write() {
+    let writes = Vec::from_iter(operations.iter().map(|operation| FastWrite::of(operation)));
+    let (mut batch, mut runs) = (Batch::default(), Vec::with_capacity(writes.len()));
+    for fast in &writes {
+        let run = match fast.map(|fast| fast.write) {
             Some(Write::Create(new)) => {
                 batch.new.push(new);
-                new.run
+                Some(new.run)
             }
             Some(Write::Append(append)) => {
-                batch.appends.push(append);
-                append.run
+                batch.appends.extend(fast.map(|fast| (append, fast)));
+                Some(append.run)
             }
-            Some(Write::Post(_)) | None => continue,
+            Some(Write::Post(_)) | None => None,
         };
-        match operation.extras().and_then(|extras| extras.register.as_ref()) {
-            Some(RegisterChange::Add { name, value }) => batch.added.push(Register { run, name, value }),
-            Some(RegisterChange::Delete { name, value }) => batch.deleted.push(Register { run, name, value }),
+        runs.push(run);
+        match run.zip(fast.and_then(|fast| fast.register)) {
+            Some((run, RegisterChange::Add { name, value })) => batch.added.push(Register { run, name, value }),
+            Some((run, RegisterChange::Delete { name, value })) => batch.deleted.push(Register { run, name, value }),
             None => {}
         }
     }
     // All writers lock rows in ID order and insert keys in key order, which prevents deadlocks.
-    batch.appends.sort_unstable_by_key(|append| append.run);
+    batch.appends.sort_unstable_by_key(|(append, _)| append.run);
     batch.new.sort_unstable_by_key(|new| (&new.tenant, &new.key));
     batch.added.sort_unstable_by_key(|register| register.name);
-    let Some((mut runs, at)) = statement::execute(connection, statements, &batch, clock).await? else {
+    let Some(Committed { mut accepted, at, mut recipients }) =
+        statement::execute(connection, statements, &batch, clock).await?
+    else {
         return Ok(vec![None; operations.len()]);
     };
-    runs.sort_unstable();
-    let written = |operation: &Arc<Operation>| match operation.as_write()? {
-        Write::Create(new) if runs.binary_search(&new.run.0).is_ok() => Some(Written::Created { at }),
-        Write::Append(append) if runs.binary_search(&append.run.0).is_ok() => {
-            Some(Written::Appended { at, told: Vec::new() })
-        }
-        _ => None,
+    accepted.sort_unstable();
+    let written = |(fast, run): (Option<FastWrite<'_>>, Option<_>)| {
+        let fast = fast.filter(|_| run.is_some_and(|run: RunId| accepted.binary_search(&run.0).is_ok()))?;
+        let recipient =
+            if let Some(RelatedWrite::Tell(post)) = fast.related { recipients.remove(&post.run) } else { None };
+        Some(fast.outcome(at, recipient))
     };
-    Ok(operations.iter().map(written).collect())
+    Ok(writes.into_iter().zip(runs).map(written).collect())
 }

@@ -17,9 +17,9 @@ mod query;
 mod typed;
 
 pub use claims::{DueRuns, select_due};
-pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, execute_write, fast_path_candidates};
 #[doc(hidden)]
-pub use kernel::{OperationStore, fast_path_candidates_with_registers};
+pub use kernel::{FastWrite, OperationStore};
+pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, execute_write, fast_path_candidates};
 #[doc(hidden)]
 pub use macros::signatures;
 pub use mutation::{Assignment, Handover, Mutation, NoticeSchedule};

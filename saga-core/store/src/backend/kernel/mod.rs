@@ -3,18 +3,17 @@
 //! Every transaction loads, decides and only then writes, so a refusal needs no rollback.
 
 mod actions;
+mod fast_writes;
 mod jobs;
 mod operations;
 mod register_changes;
 mod retention;
 mod store;
 
+pub use fast_writes::FastWrite;
 pub(super) use jobs::commit_in_transactions;
 pub use jobs::{Job, JobOutput};
-pub use operations::{
-    Operation, OperationStore, Outcome, execute, execute_write, fast_path_candidates,
-    fast_path_candidates_with_registers,
-};
+pub use operations::{Operation, OperationStore, Outcome, execute, execute_write, fast_path_candidates};
 
 use super::{Backend, Load, Query, Transaction};
 use crate::StoreError;

@@ -5,8 +5,8 @@ use super::{Reader, load};
 use crate::backend::{Handover, Load, Mutation, Query, Transaction};
 use crate::working::{Changes, LoadedItem, LoadedRun, ToTell, Touched, WorkingSet};
 use crate::{
-    Append, Delivery, Due, Extras, LeaseAction, NewRun, QuarantineRequest, Refused, RegisterChange, ReviewRow,
-    StoreFuture, StoredEntry, WorkerRow, Write, Written, limits, rules,
+    Append, Delivery, Due, Extras, LeaseAction, NewRun, QuarantineRequest, Refused, RegisterChange, RelatedWrite,
+    ReviewRow, StoreFuture, StoredEntry, WorkerRow, Write, Written, limits, rules,
 };
 use saga_model::run::{RunId, Timestamp};
 use std::borrow::Borrow;
@@ -84,7 +84,7 @@ impl Operation {
         Some(&extended.1)
     }
 
-    fn register_change(&self) -> Option<&RegisterChange> {
+    pub(super) fn register_change(&self) -> Option<&RegisterChange> {
         self.extras()?.register.as_ref()
     }
 
@@ -180,7 +180,7 @@ impl Operation {
     }
 }
 
-fn is_rewind(write: &Write) -> bool {
+pub(super) fn is_rewind(write: &Write) -> bool {
     matches!(write, Write::Append(append) if append.entries.iter().any(|entry| entry.kind == REWIND))
 }
 
@@ -190,34 +190,33 @@ pub fn fast_path_candidates(operations: &[impl Borrow<Operation>]) -> Vec<usize>
     independent(operations, Operation::fast_path)
 }
 
-/// Like [`fast_path_candidates`], for [`Operation::fast_path_with_register`]. No two of them change the same register.
-#[doc(hidden)]
-pub fn fast_path_candidates_with_registers(operations: &[impl Borrow<Operation>]) -> Vec<usize> {
-    let names = operations.iter().filter_map(|operation| operation.borrow().register_change());
-    let contested = duplicates(names.map(RegisterChange::name));
-    independent(operations, |operation| {
-        let (write, register) = operation.fast_path_with_register()?;
-        register.is_none_or(|change| !contested.contains(&change.name())).then_some(write)
-    })
-}
-
-fn independent(operations: &[impl Borrow<Operation>], fast_path: impl Fn(&Operation) -> Option<&Write>) -> Vec<usize> {
+pub(super) fn independent(
+    operations: &[impl Borrow<Operation>],
+    fast_path: impl Fn(&Operation) -> Option<&Write>,
+) -> Vec<usize> {
     let (mut simple, mut others) = (Vec::with_capacity(operations.len()), Touched::default());
     for (index, operation) in operations.iter().map(Borrow::borrow).enumerate() {
         match fast_path(operation) {
             Some(Write::Create(new)) => simple.push((index, new.run, Some((&new.tenant, &new.key)))),
-            Some(Write::Append(append)) => simple.push((index, append.run, None)),
+            Some(Write::Append(append)) => {
+                simple.push((index, append.run, None));
+                simple.extend(append.relatives.iter().map(|related| match related {
+                    RelatedWrite::Begin(child) => (index, child.run, Some((&child.tenant, &child.key))),
+                    RelatedWrite::Tell(post) => (index, post.run, None),
+                }));
+            }
             _ => operation.touch(&mut others),
         }
     }
     let runs = duplicates(simple.iter().map(|(_, run, _)| *run).chain(others.runs.iter().copied()));
     let other_keys = others.keys.iter().map(|(tenant, key)| (tenant, key));
     let keys = duplicates(simple.iter().filter_map(|(.., key)| *key).chain(other_keys));
-    simple.retain(|(_, run, key)| !runs.contains(run) && key.is_none_or(|key| !keys.contains(&key)));
-    simple.into_iter().map(|(index, ..)| index).collect()
+    let is_free = |(_, run, key): &(_, _, Option<_>)| !runs.contains(run) && key.is_none_or(|key| !keys.contains(&key));
+    let writes = simple.chunk_by(|(one, ..), (other, ..)| one == other);
+    writes.filter(|parts| parts.iter().all(is_free)).map(|parts| parts[0].0).collect()
 }
 
-fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
+pub(super) fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
     let mut values: Vec<T> = values.collect();
     values.sort_unstable();
     values.chunk_by(T::eq).filter_map(|equal| equal.get(1).copied()).collect()

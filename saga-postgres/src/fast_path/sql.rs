@@ -1,0 +1,204 @@
+//! The text of the fast path's single statement.
+//!
+//! The server initializes every part of a statement on each execution. The statement therefore includes only the parts
+//! that its writes need, and takes a single write as scalars instead of arrays.
+
+use crate::rows::{LENGTH, RUN, USED_PREFIX};
+use std::sync::OnceLock;
+
+/// The timestamp of all writes: from the injected clock, or else from the server.
+const NOW: &str = "coalesce($1, now())";
+
+/// The columns of each kind of row, in bind order.
+const APPEND: &str = "run fence length seen state step why error past_pivot ends entries";
+const NEW_RUN: &str = "run tenant key saga version fingerprint input_digest owner state step why error past_pivot \
+    entries worker lease priority";
+const RELEASE: &str = "keeps due_at due_after recipient";
+const MESSAGE: &str = "run recipient kind name body sent_by note worker lease";
+const ITEM: &str = "run number";
+const REGISTER: &str = "run name value";
+const ENTRY: &str = "run sequence kind call step body";
+
+/// The conditions mirror [`saga_store::rules::Standing::append`]. Quarantined runs are left to the kernel, which closes
+/// their review. `IS TRUE` hides the conditions from the planner, which might otherwise scan all open runs.
+const CHANGE: &str = "
+    UPDATE {schema}.saga_runs r
+    SET state = a.state, step = a.step, why = a.why, error = a.error, past_pivot = a.past_pivot, length = a.length + a.entries, claims = 0,
+        {lease}, updated = {now}
+    FROM ({rows}) a
+    WHERE r.run = {run} AND (r.fence = a.fence AND r.length = a.length AND r.inbox_last <= a.seen AND r.updated <= {now}
+                             AND r.worker IS NOT NULL AND NOT r.ended AND r.quarantined IS NULL {condition}) IS TRUE {after_locks}
+    RETURNING r.run, a.entries";
+
+/// The lease after an append that keeps it or ends the run.
+const KEEPING: &str = "worker = CASE WHEN NOT a.ends THEN r.worker END, due = CASE WHEN NOT a.ends THEN r.due END";
+
+/// The lease after any append, and the further conditions of [`FastWrite`](saga_store::backend::FastWrite).
+const RELEASING: (&str, &str) = (
+    "worker = CASE WHEN a.keeps THEN r.worker END,
+     due = CASE WHEN a.keeps THEN r.due WHEN a.due_after IS NULL THEN a.due_at
+                ELSE least({now} + a.due_after, '9999-12-31T23:59:59.999999Z') END",
+    "AND (a.keeps OR a.ends OR r.inbox_last = 0 OR (
+         SELECT true FROM {schema}.saga_inbox i
+         WHERE i.run = r.run AND i.taken IS NULL AND i.kind <> 'signal' AND i.kind <> 'child' LIMIT 1) IS NULL)
+     AND (a.recipient IS NULL OR (SELECT NOT t.ended FROM {schema}.saga_runs t WHERE t.run = a.recipient))",
+);
+
+/// Locks senders and recipients in ID order, like all other writers.
+const LOCK: &str = "
+    locked AS MATERIALIZED (SELECT FROM {schema}.saga_runs WHERE run = ANY(ARRAY({rows})) ORDER BY run FOR UPDATE),";
+const AFTER_LOCKS: &str = "AND (SELECT count(*) FROM locked) > 0";
+
+const CREATE: &str = "
+    INSERT INTO {schema}.saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
+                                    length, worker, due, inbox_last, fence, claims, created, updated, priority)
+    SELECT run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
+           entries, worker, least({now} + lease, '9999-12-31T23:59:59.999999Z'), 0,
+           (worker IS NOT NULL)::integer, (worker IS NOT NULL)::integer, {now}, {now}, priority
+    FROM ({rows}) n {filter}
+    RETURNING run, length AS entries";
+
+/// Skips the new runs whose register is a prefix of an existing one's name.
+const IF_FREE: &str = " WHERE n.run <> ALL(ARRAY(SELECT w.run FROM wanted w, {used_prefix}))";
+
+/// If a child's ID or key is taken, the statement fails, and the kernel takes over.
+const IF_PARENT_CHANGED: &str = " WHERE (n.parent IN (SELECT run FROM changed)) IS TRUE";
+
+/// Posts the messages, and wakes or leases their recipients. `recipients` has their rows as they were, which the lock
+/// makes the latest ones. Its `e` has the same role as in [`JOURNAL`].
+const TELL: &str = "
+    messages AS MATERIALIZED (SELECT * FROM ({rows}) e WHERE {accepted}),
+    recipients AS MATERIALIZED (
+        SELECT t.*, m.kind AS item_kind, m.name AS item_name, m.body AS item_body, m.sent_by, m.note, m.worker AS claimant, m.lease,
+               m.worker IS NOT NULL AND t.worker IS NULL AND t.quarantined IS NULL AS is_claimed
+        FROM messages m, LATERAL (
+            SELECT {columns}, {length} AS reach FROM {schema}.saga_runs r WHERE r.run = m.recipient FOR UPDATE) t
+        WHERE NOT t.ended),
+    told AS (
+        UPDATE {schema}.saga_runs r
+        SET inbox_last = t.inbox_last + 1, length = t.reach, fence = t.fence + t.is_claimed::integer,
+            claims = least(t.claims + t.is_claimed::integer, 4294967295),
+            worker = CASE WHEN t.is_claimed THEN t.claimant ELSE t.worker END,
+            due = CASE WHEN t.is_claimed THEN least({now} + t.lease, '9999-12-31T23:59:59.999999Z')
+                       WHEN t.worker IS NULL THEN least(t.due, {now}) ELSE t.due END
+        FROM recipients t WHERE r.run = ANY(ARRAY[t.run]) RETURNING 1),
+    posted AS (
+        INSERT INTO {schema}.saga_inbox (run, number, at, kind, name, body, sent_by, note)
+        SELECT run, inbox_last + 1, greatest({now}, updated), item_kind, item_name, item_body, sent_by, note FROM recipients
+        RETURNING 1),";
+
+/// Adds a row for each recipient to the result. If one has ended since the statement began, a count differs, and the
+/// statement fails like that of [`RESULT`].
+const WITH_RECIPIENTS: &str = "
+    SELECT CASE WHEN row_number() OVER () = 1 THEN s.runs END, s.at,
+           s.is_whole / ((SELECT count(*) FROM messages) = ALL(ARRAY[(SELECT count(*) FROM told), (SELECT count(*) FROM posted)]))::integer,
+           {columns}, r.reach
+    FROM ({result}) s (runs, at, is_whole) LEFT JOIN recipients r ON true";
+
+/// If another transaction has added the same register meanwhile, the statement fails, and the kernel takes over.
+const ADD_REGISTERS: &str = "
+    added AS (INSERT INTO {schema}.saga_registers SELECT e.name, e.value FROM wanted e WHERE {accepted}),";
+
+const DELETE_REGISTERS: &str = "
+    deleted AS (
+        DELETE FROM {schema}.saga_registers g USING ({rows}) e
+        WHERE g.name = ANY(ARRAY[e.name]) AND g.value = e.value AND {accepted}),";
+
+/// Marks inbox items as consumed. Its `e` has the same role as in [`JOURNAL`].
+const TAKE: &str = "
+    taken AS (
+        UPDATE {schema}.saga_inbox i SET taken = {now} FROM ({rows}) e
+        WHERE i.run = ANY(ARRAY[e.run]) AND i.number = e.number AND i.taken IS NULL AND {accepted}),";
+
+/// Inserts the entries.
+const JOURNAL: &str = "
+    written AS (
+        INSERT INTO {schema}.saga_journal (run, sequence, kind, call, step, body, at)
+        SELECT e.*, {now} FROM ({rows}) e WHERE {accepted} RETURNING 1)";
+
+/// If a trigger silently suppresses an entry, the count differs and a division by zero aborts the statement. Otherwise an
+/// incomplete write would be acknowledged.
+const RESULT: &str = "
+    SELECT {runs}, {now}, 1 / (cardinality(ARRAY(TABLE written)) = {entries})::integer FROM done";
+
+/// What the writes of a statement need. Their parameters are bound in the order of the fields.
+#[derive(Clone, Copy)]
+pub(super) struct Parts {
+    pub(super) adds: bool,
+    pub(super) appends: usize,
+    /// Whether any append releases its run or writes to another one. The appends then have the columns of [`RELEASE`].
+    pub(super) releases: bool,
+    pub(super) new: usize,
+    pub(super) children: bool,
+    pub(super) messages: bool,
+    pub(super) takes: bool,
+    pub(super) deletes: bool,
+}
+
+/// The statements, indexed by the number of appends and the number of new runs (0, 1 or more), and by the other parts.
+static TEXTS: [[[OnceLock<String>; 64]; 3]; 3] = [const { [const { [const { OnceLock::new() }; 64] }; 3] }; 3];
+
+impl Parts {
+    pub(super) fn text(self) -> &'static str {
+        let flags = [self.adds, self.releases, self.children, self.messages, self.takes, self.deletes];
+        let mask = flags.into_iter().fold(0, |mask, is_needed| (mask << 1) | usize::from(is_needed));
+        TEXTS[self.appends.min(2)][self.new.min(2)][mask].get_or_init(|| self.build())
+    }
+
+    fn build(self) -> String {
+        let Parts { adds, appends, releases, new, children, messages, takes, deletes } = self;
+        let mut numbers = 2..;
+        let mut with_rows = |is_needed: bool, part: &str, names: &str, count: usize| {
+            if !is_needed {
+                return String::new();
+            }
+            // In a select list, arrays are unnested in lockstep. In `FROM`, the server would first materialize each one.
+            let unnest = if count > 1 { "unnest" } else { "" };
+            let value = |(name, number): (&str, u32)| format!("{unnest}(${number}) AS {name}");
+            let values: Vec<String> = names.split(' ').zip(&mut numbers).map(value).collect();
+            part.replace("{rows}", &format!("SELECT {}", values.join(", ")))
+        };
+        let wanted = with_rows(adds, "wanted AS ({rows}),", REGISTER, 2);
+        let (columns, (lease, condition)) =
+            if releases { (format!("{APPEND} {RELEASE}"), RELEASING) } else { (APPEND.to_owned(), (KEEPING, "")) };
+        let change = CHANGE.replace("{lease}", lease).replace("{condition}", condition);
+        // `ANY(..)` forces one join plan, even on a small table: an index lookup per append, in order.
+        let change = change.replace("{run}", if appends > 1 { "ANY(ARRAY[a.run])" } else { "a.run" });
+        let change = change.replace("{after_locks}", if messages { AFTER_LOCKS } else { "" });
+        let create = |filter: &str| CREATE.replace("{filter}", filter);
+        let if_free = format!("{} ON CONFLICT DO NOTHING", if adds { IF_FREE } else { "" });
+        let mut written = vec![
+            ("changed", with_rows(appends > 0, &change, &columns, appends)),
+            ("created", with_rows(new > 0, &create(&if_free), NEW_RUN, new)),
+            ("begun", with_rows(children, &create(IF_PARENT_CHANGED), &format!("{NEW_RUN} parent"), 2)),
+        ];
+        written.retain(|(_, sql)| !sql.is_empty());
+        let done = match &written[..] {
+            [(_, only)] => format!("done AS ({only})"),
+            all => {
+                let parts: String = all.iter().map(|(name, sql)| format!("{name} AS ({sql}), ")).collect();
+                let tables = Vec::from_iter(all.iter().map(|(name, _)| format!("TABLE {name}")));
+                format!("{parts} done AS ({})", tables.join(" UNION ALL "))
+            }
+        };
+        let (accepted, runs, entries) = match appends + new + usize::from(children) {
+            1 => ("EXISTS (TABLE done)", "ARRAY[run]", "entries"),
+            // `IS TRUE` makes this a hashed subplan. Hash joins are disabled, so a join would be quadratic.
+            _ => ("(e.run IN (SELECT run FROM done)) IS TRUE", "array_agg(run)", "sum(entries)"),
+        };
+        let locked = with_rows(messages, LOCK, "run", 2);
+        let rest = [
+            with_rows(messages, TELL, MESSAGE, 2),
+            with_rows(takes, TAKE, ITEM, 2),
+            with_rows(deletes, DELETE_REGISTERS, REGISTER, 2),
+            if adds { ADD_REGISTERS } else { "" }.to_owned(),
+            with_rows(true, JOURNAL, ENTRY, 2),
+            if messages { WITH_RECIPIENTS.replace("{result}", RESULT) } else { RESULT.to_owned() },
+        ];
+        let rest = rest.concat().replace("{accepted}", accepted).replace("{runs}", runs).replace("{entries}", entries);
+        let text = format!("WITH {locked} {wanted} {done}, {rest}").replace("{now}", NOW);
+        let text = text.replace("{used_prefix}", USED_PREFIX).replace("{columns}", RUN).replace("{length}", LENGTH);
+        // Shorter is faster: sqlx hashes the text on each use.
+        text.split_whitespace().collect::<Vec<_>>().join(" ")
+    }
+}
