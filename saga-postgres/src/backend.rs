@@ -5,6 +5,7 @@ use crate::claim::Claimer;
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::{BEGIN, DedicatedConnection, work, work_of};
 use crate::fault::Fault;
+use crate::idle_connections::IdleConnections;
 use crate::kernel_transaction::Tx;
 use crate::lease_clock::LeaseClock;
 use crate::listen_notify::Notifier;
@@ -46,6 +47,7 @@ pub(crate) struct PgBackend {
     pub(crate) register_reads: Batches<registers::Range, Vec<(String, String)>>,
     pub(crate) register_swaps: Batches<registers::Swap, bool>,
     pub(crate) ended_runs: Batches<Vec<RunId>, Vec<RunId>>,
+    pub(crate) idle: Arc<IdleConnections>,
     pub(crate) statements: Arc<Statements>,
     /// An injected clock, which replaces the server's.
     pub(crate) clock: Option<Arc<dyn Clock>>,
@@ -88,10 +90,20 @@ impl PgBackend {
 
     async fn read_registers(&self, range: registers::Range) -> Result<Vec<(String, String)>, StoreError> {
         let (journals, statements, weight) = (Arc::clone(&self.journals), self.statements(), range.1 as usize);
+        let claims = Arc::clone(&self.claims);
         let read = move |ranges: Vec<registers::Range>| {
-            let (journals, statements, ranges) = (Arc::clone(&journals), Arc::clone(&statements), Arc::new(ranges));
+            let (journals, claims) = (Arc::clone(&journals), Arc::clone(&claims));
+            let (statements, ranges) = (Arc::clone(&statements), Arc::new(ranges));
             let work = work!(connection, [statements, ranges] registers::read(connection, &statements, &ranges));
-            async move { journals.lock().await.perform(work).await.map_err(Fault::into_store_error) }
+            async move {
+                let mut connection = journals.lock().await;
+                // An idle worker's sweeps need no connection of their own.
+                if let Some(claims) = claims.try_lock().ok().filter(|claims| claims.is_open() && !connection.is_open())
+                {
+                    connection = claims;
+                }
+                connection.perform(work).await.map_err(Fault::into_store_error)
+            }
         };
         self.register_reads.submit(range, weight, read).await
     }
@@ -150,9 +162,10 @@ impl PgBackend {
 
 impl Backend for PgBackend {
     fn now(&self) -> StoreFuture<'_, Timestamp> {
+        let statements = self.statements();
         match self.reading() {
             Some(now) => Box::pin(std::future::ready(Ok(now))),
-            None => Box::pin(self.pool.perform(work!(connection, [] workers::now(connection)))),
+            None => Box::pin(self.pool.perform(work!(connection, [statements] workers::now(connection, &statements)))),
         }
     }
 
@@ -193,8 +206,17 @@ impl Backend for PgBackend {
             Mutation::SwapRegister { name, expected, value } => {
                 return Box::pin(self.swap_register((name, expected, value)));
             }
-            Mutation::SetClaimFigures(..) => (&self.operators, true),
-            Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_) => (&self.leases, false),
+            Mutation::EnrollWorker { .. } if self.servers.is_pool_only => {
+                let message = "a worker needs connections of its own, so that a busy pool cannot delay its renewals: \
+                               open its store without `pool_only`";
+                return Box::pin(std::future::ready(Err(StoreError::Unsafe(message.to_owned()))));
+            }
+            Mutation::SetClaimFigures(..) => (&self.claims, true),
+            Mutation::EnrollWorker { .. } => (&self.leases, false),
+            Mutation::ReleaseWorker(_) => {
+                self.idle.has_leases.store(false, Ordering::Relaxed);
+                (&self.leases, false)
+            }
             _ => (&self.operators, false),
         };
         let (statements, clock, mutation) = (self.statements(), self.reading(), Arc::new(mutation));
@@ -233,7 +255,9 @@ impl Backend for PgBackend {
                 (Some((injected, now)), _) => self.lease_clock.injected(injected, now, claim.lease),
                 (None, Some(lease_time)) => lease_time,
                 (None, None) => {
-                    let now = dedicated.perform(work!(connection, [] workers::now(connection))).await;
+                    let statements = Arc::clone(&statements);
+                    let now =
+                        dedicated.perform(work!(connection, [statements] workers::now(connection, &statements))).await;
                     self.lease_clock.observe(now.map_err(Fault::into_store_error)?, claim.lease)
                 }
             };
@@ -255,7 +279,9 @@ impl Backend for PgBackend {
             let (statements, clock) = (self.statements(), self.reading());
             let work =
                 work!(connection, [statements, worker] workers::renew(connection, &statements, &worker, lease, clock));
-            self.leases.lock().await.perform(work).await.map_err(Fault::into_store_error)
+            let leases = self.leases.lock().await.perform(work).await.map_err(Fault::into_store_error)?;
+            self.idle.has_leases.store(!leases.is_empty(), Ordering::Relaxed);
+            Ok(leases)
         })
     }
 
@@ -264,7 +290,7 @@ impl Backend for PgBackend {
     }
 
     fn updates(&self) -> Option<RunUpdates> {
-        self.notifier.as_ref().map(Notifier::updates)
+        self.notifier.as_ref().filter(|_| !self.servers.is_pool_only).map(Notifier::updates)
     }
 
     fn publish(&self, runs: &[RunId]) {

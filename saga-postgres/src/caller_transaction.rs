@@ -70,7 +70,7 @@ impl JoinsTransactions for PgStore {
         Box::pin(async move {
             let mut transaction = transaction;
             // After a failed statement, `COMMIT` silently rolls back. Run a query first, which fails in that case.
-            sqlx::query("SELECT").execute(&mut *transaction).await?;
+            sqlx::raw_sql("SELECT").execute(&mut *transaction).await?;
             transaction.commit().await?;
             notifier.inspect(|notifier| notifier.notify_due());
             Ok(then())
@@ -102,7 +102,8 @@ impl OpenTransaction for CallerTransaction<'_> {
     }
 
     async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
-        let query = sqlx::query_as::<_, (Vec<String>, Vec<Vec<u8>>)>(self.statements.get(PENDING_ENTRIES)).bind(run.0);
+        let query = sqlx::query_as::<_, (Vec<String>, Vec<Vec<u8>>)>(self.statements.get(PENDING_ENTRIES));
+        let query = query.persistent(self.statements.are_persistent).bind(run.0);
         let Some((kinds, bodies)) = query.fetch_optional(&mut *self.connection).await.map_err(store_error)? else {
             let stored = crate::read::journal(&self.statements, run, 0, 2).fetch_all(&mut *self.connection).await;
             return Ok(decodable(&stored.map_err(store_error)?));
@@ -123,7 +124,9 @@ impl OpenTransaction for CallerTransaction<'_> {
             LeaseAction::Release(Due::After(delay)) => (None, delay),
             _ => (None, Duration::ZERO),
         };
-        let query = sqlx::query(self.statements.get(ADD_RUN))
+        let query = self
+            .statements
+            .query(ADD_RUN)
             .bind(&new.tenant)
             .bind(&new.key)
             .bind(new.run.0)
@@ -146,7 +149,9 @@ impl OpenTransaction for CallerTransaction<'_> {
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
         let (run, kind) = (post.run, ItemKind::of(&post.kind));
-        let query = sqlx::query(self.statements.get(ADD_ITEM))
+        let query = self
+            .statements
+            .query(ADD_ITEM)
             .bind(tenant)
             .bind(key)
             .bind(kind.name())
@@ -167,12 +172,12 @@ impl OpenTransaction for CallerTransaction<'_> {
     }
 
     async fn is_cancelled(&mut self, run: RunId) -> Result<bool, StoreError> {
-        let query = sqlx::query_scalar(self.statements.get(IS_CANCELLED)).bind(run.0);
+        let query = self.statements.query(IS_CANCELLED).bind(run.0).try_map(|row| decode(&row, 0));
         query.fetch_one(&mut *self.connection).await.map_err(store_error)
     }
 
     async fn sent_once(&mut self, tenant: &str, key: &str, once: &str) -> Result<Option<InboxItem>, StoreError> {
-        let query = sqlx::query_scalar(self.statements.get(SENT_ONCE)).bind(tenant).bind(key).bind(once);
+        let query = self.statements.query(SENT_ONCE).bind(tenant).bind(key).bind(once).try_map(|row| decode(&row, 0));
         let body: Option<Vec<u8>> = query.fetch_one(&mut *self.connection).await.map_err(store_error)?;
         // An item posted in this transaction has no number or time yet, so return placeholders.
         Ok(body.map(|body| InboxItem { number: 0, at: Timestamp(0), body, by: String::new(), note: String::new() }))

@@ -1,5 +1,9 @@
 //! A connection reserved for one purpose, such as commits or lease renewals, with its retry and reconnect logic.
+//!
+//! A store with [`pool_only`](crate::PgOptions::pool_only) reserves none. Each request then borrows a connection, and runs
+//! in a transaction with the session's settings, because a pooler may change the session between two transactions.
 
+use crate::borrowed::Borrowed;
 use crate::fault::{ErrorClass, Fault, classify};
 use crate::servers::{Primary, Servers};
 use crate::session::Session;
@@ -50,8 +54,23 @@ pub(crate) struct DedicatedConnection {
     counter: Option<CommitCounter>,
 }
 
+enum Link {
+    Own(PgConnection),
+    /// It counts as broken until its request has ended, so that an open transaction never returns to the pool.
+    Borrowed(Borrowed),
+}
+
+impl Link {
+    fn get(&mut self) -> &mut PgConnection {
+        match self {
+            Link::Own(connection) => connection,
+            Link::Borrowed(borrowed) => &mut borrowed.connection,
+        }
+    }
+}
+
 struct Open {
-    connection: PgConnection,
+    link: Link,
     primary: Arc<Primary>,
     last_used: Instant,
 }
@@ -74,9 +93,26 @@ impl DedicatedConnection {
         DedicatedConnection { session: self.session.clone(), counter, ..DedicatedConnection::to(&self.servers) }
     }
 
-    /// Returns whether the connection is open and was used recently.
+    /// Returns whether the connection is open and was used recently, or is borrowed for each request.
     pub(crate) fn is_ready(&self) -> bool {
-        self.connection.as_ref().is_some_and(|open| open.last_used.elapsed() < MAX_IDLE && !open.primary.is_abandoned())
+        self.servers.is_pool_only
+            || self
+                .connection
+                .as_ref()
+                .is_some_and(|open| open.last_used.elapsed() < MAX_IDLE && !open.primary.is_abandoned())
+    }
+
+    pub(crate) fn is_open(&self) -> bool {
+        self.connection.is_some()
+    }
+
+    /// Removes the connection if it has been idle for `timeout`, and returns it unless its last request was cancelled.
+    pub(crate) fn take_if_idle(&mut self, timeout: Duration) -> Option<PgConnection> {
+        let Open { link, .. } = self.connection.take_if(|open| open.last_used.elapsed() >= timeout)?;
+        match (std::mem::take(&mut self.in_use), link) {
+            (false, Link::Own(connection)) => Some(connection),
+            _ => None,
+        }
     }
 
     /// Switches to cached generic plans, because planning is half the time of a small commit. Forces index lookups, so
@@ -110,7 +146,7 @@ impl DedicatedConnection {
     }
 
     pub(crate) async fn connection(&mut self) -> Result<&mut PgConnection, Fault> {
-        Ok(&mut self.open(false).await?.connection)
+        Ok(self.open(false).await?.link.get())
     }
 
     /// Connects if necessary. If that succeeds and `starts_request` is set, marks the connection as in use.
@@ -132,7 +168,7 @@ impl DedicatedConnection {
     /// Runs `work` without retries. After an error, its outcome is unknown.
     pub(crate) async fn perform_once<T: Send>(&mut self, work: impl Work<T>) -> Result<T, Fault> {
         self.close_if_in_use();
-        self.attempt_autocommit(&work).await
+        self.attempt(false, &work).await
     }
 
     /// Like [`DedicatedConnection::perform`], but in a transaction, which it commits.
@@ -144,31 +180,44 @@ impl DedicatedConnection {
         let mut retries = RetryState::default();
         loop {
             self.close_if_in_use();
-            let outcome = if in_transaction {
-                self.attempt_transaction(&work).await
-            } else {
-                self.attempt_autocommit(&work).await
-            };
-            match outcome {
+            match self.attempt(in_transaction, &work).await {
                 Ok(value) => return Ok(value),
                 Err(fault) => retries.backoff(fault).await?,
             }
         }
     }
 
+    async fn attempt<T: Send>(&mut self, in_transaction: bool, work: &impl Work<T>) -> Result<T, Fault> {
+        if !in_transaction && !self.servers.is_pool_only {
+            return self.attempt_autocommit(work).await;
+        }
+        let outcome = self.attempt_transaction(work).await;
+        if let Some(Open { link: Link::Borrowed(mut borrowed), .. }) =
+            self.connection.take_if(|_| self.servers.is_pool_only)
+        {
+            borrowed.is_broken = false;
+        }
+        outcome
+    }
+
+    /// Returns the statements that give a borrowed connection's transaction the session's settings.
+    fn local_settings(&self) -> String {
+        if self.servers.is_pool_only { self.session.local() } else { String::new() }
+    }
+
     async fn attempt_autocommit<T: Send>(&mut self, work: &impl Work<T>) -> Result<T, Fault> {
-        let Open { connection, primary, .. } = self.open(true).await?;
+        let Open { link, primary, .. } = self.open(true).await?;
+        let connection = link.get();
         let outcome = primary.with_timeout(work(connection)).await;
         self.end_request(&outcome);
         outcome
     }
 
     async fn attempt_transaction<T: Send>(&mut self, work: &impl Work<T>) -> Result<T, Fault> {
-        let begin = match &mut self.counter {
-            Some(counter) => counter.begin(),
-            None => BEGIN.to_owned(),
-        };
-        let Open { connection, primary, .. } = self.open(true).await?;
+        let count = self.counter.as_mut().map(CommitCounter::count).unwrap_or_default();
+        let begin = format!("{BEGIN}; {}{count}", self.local_settings());
+        let Open { link, primary, .. } = self.open(true).await?;
+        let connection = link.get();
         let outcome = match primary.with_timeout(begin_and_run(connection, work, begin)).await {
             Ok(value) => match primary.with_timeout(connection.execute("COMMIT")).await {
                 Ok(_) => Ok(value),
@@ -231,15 +280,28 @@ impl DedicatedConnection {
     /// Returns the number of the last commit. The row lock waits for the old session, which may still be committing.
     /// The lookup is a write so that it waits for the standby: a read could see a commit that a failover then loses.
     async fn last_commit(&mut self, counter: &CommitCounter) -> Result<i64, Fault> {
-        let Open { connection, primary, .. } = self.open(false).await?;
-        let row = primary.with_timeout(sqlx::raw_sql(AssertSqlSafe(counter.lookup())).fetch_one(connection)).await?;
-        Ok(row.try_get(0)?)
+        let lookup = AssertSqlSafe(self.local_settings() + &counter.lookup());
+        let Open { link, primary, .. } = self.open(false).await?;
+        let rows = primary.with_timeout(sqlx::raw_sql(lookup).fetch_all(link.get())).await?;
+        Ok(rows.last().ok_or(sqlx::Error::RowNotFound)?.try_get(0)?)
     }
 }
 
 async fn connect(servers: &Servers, session: &Session) -> Result<Open, Fault> {
     let primary = servers.primary().await?;
-    Ok(Open { connection: primary.connect(session).await?, primary, last_used: Instant::now() })
+    let link = if servers.is_pool_only {
+        primary.renew_pool(Duration::from_secs(10)).await;
+        let connection = primary.until_abandoned(primary.pool.acquire()).await?;
+        let mut borrowed = Borrowed { connection, primary: Arc::clone(&primary), is_broken: true };
+        // The store's own pool checks each connection itself.
+        if !primary.has_own_pool {
+            primary.with_timeout(primary.check(&mut borrowed.connection)).await?;
+        }
+        Link::Borrowed(borrowed)
+    } else {
+        Link::Own(primary.connect(session).await?)
+    };
+    Ok(Open { link, primary, last_used: Instant::now() })
 }
 
 /// A row of `saga_writers` that each transaction of the connection increments. Transaction IDs would not work, because
@@ -256,12 +318,12 @@ impl CommitCounter {
         CommitCounter { schema: schema.to_owned(), writer: uuid::Uuid::new_v4(), commits: 0 }
     }
 
-    /// Returns SQL that begins a transaction and counts it, in one round trip.
-    fn begin(&mut self) -> String {
+    /// Returns the statement that counts a transaction.
+    fn count(&mut self) -> String {
         self.commits += 1;
         let CommitCounter { schema, writer, commits } = self;
         format!(
-            "{BEGIN}; INSERT INTO {schema}.saga_writers VALUES ('{writer}', {commits}, clock_timestamp()) \
+            "INSERT INTO {schema}.saga_writers VALUES ('{writer}', {commits}, clock_timestamp()) \
              ON CONFLICT (writer) DO UPDATE SET commits = excluded.commits, seen = excluded.seen"
         )
     }

@@ -36,7 +36,7 @@ impl Transaction for Tx<'_> {
     async fn now(&mut self) -> Result<Timestamp, Fault> {
         match self.now {
             Some(now) => Ok(now),
-            None => Ok(*self.now.insert(workers::now(self.connection).await?)),
+            None => Ok(*self.now.insert(workers::now(self.connection, self.statements).await?)),
         }
     }
 

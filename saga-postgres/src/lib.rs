@@ -18,6 +18,7 @@
 mod backend;
 mod batches;
 mod blobs;
+mod borrowed;
 mod caller_transaction;
 mod claim;
 mod claim_cursor;
@@ -29,6 +30,7 @@ mod fast_path;
 mod fault;
 mod filter;
 mod grants;
+mod idle_connections;
 mod kernel_transaction;
 mod lease_clock;
 mod listen_notify;

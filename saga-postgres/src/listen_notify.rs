@@ -3,9 +3,11 @@
 //! Notifications are sent after the commit, on a separate connection, because a transaction that notifies holds a
 //! server-wide lock while it waits for the disk. They are only an optimization: polling finds whatever was missed.
 
+use crate::dedicated_connection::{DedicatedConnection, work};
 use crate::fault::Fault;
 use crate::servers::{Primary, Servers};
 use crate::session::Session;
+use crate::statements::Statement;
 use saga_model::run::RunId;
 use saga_store::{Claimed, RunUpdates, Wakeups};
 use sqlx::postgres::{PgListener, PgNotification, PgPoolOptions};
@@ -38,6 +40,12 @@ impl Pending {
         let updates = (!self.runs.is_empty()).then(|| (UPDATES, format!("{schema}\n{}", named.join(" "))));
         updates.into_iter().chain(self.due.then(|| (DUE, schema.to_owned()))).collect()
     }
+}
+
+fn notify(notifications: &[(&'static str, String)]) -> Statement {
+    let (channels, payloads): (Vec<&str>, Vec<String>) = notifications.iter().cloned().unzip();
+    let sql = "SELECT pg_notify(channel, payload) FROM unnest($1::text[], $2::text[]) n (channel, payload)";
+    sqlx::query(sql).bind(channels).bind(payloads)
 }
 
 fn locked(pending: &Mutex<Pending>) -> MutexGuard<'_, Pending> {
@@ -80,7 +88,10 @@ impl Notifier {
             local,
             pause: RECONNECT_DELAY.0,
         };
-        tokio::spawn(task.run());
+        match servers.is_pool_only {
+            true => tokio::spawn(task.only_send()),
+            false => tokio::spawn(task.run()),
+        };
         notifier
     }
 
@@ -142,6 +153,20 @@ impl Task {
             };
             // Ignore the error: the watcher already logs why the store left the primary.
             drop(primary.until_abandoned(self.run_on(&primary)).await);
+        }
+    }
+
+    /// Sends notifications through the pool, until the store is dropped.
+    async fn only_send(mut self) {
+        let mut borrowing = DedicatedConnection::to(&self.servers);
+        while self.wakeups.recv().await.is_some() {
+            let all = Arc::new(std::mem::take(&mut *locked(&self.pending)).notifications(&self.schema));
+            if let Err(fault) =
+                borrowing.perform(work!(connection, [all] notify(&all).persistent(false).execute(connection))).await
+            {
+                tracing::debug!(error = %fault.into_store_error(), "cannot notify the workers: they find the runs at their next poll");
+            }
+            tokio::time::sleep(SPACING).await;
         }
     }
 
@@ -210,13 +235,7 @@ impl Task {
             let mut notification = None;
             if !self.in_flight.is_empty() {
                 next_send = Instant::now() + SPACING;
-                let (channels, payloads): (Vec<&str>, Vec<String>) = self.in_flight.iter().cloned().unzip();
-                let notify = sqlx::query(
-                    "SELECT pg_notify(channel, payload) FROM unnest($1::text[], $2::text[]) n (channel, payload)",
-                )
-                .bind(channels)
-                .bind(payloads);
-                primary.with_timeout(notify.execute(&mut *listener)).await?;
+                primary.with_timeout(notify(&self.in_flight).execute(&mut *listener)).await?;
                 self.in_flight.clear();
             } else {
                 let may_send = next_send <= Instant::now();

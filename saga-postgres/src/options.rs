@@ -2,6 +2,7 @@
 
 use crate::connect::{self, Addresses, BeforeConnect, Server, Source};
 use crate::servers::Servers;
+use saga_model::contract::duration::LONGEST;
 use saga_store::{Clock, StoreError};
 use sqlx::PgPool;
 use sqlx::postgres::PgConnectOptions;
@@ -18,6 +19,8 @@ pub struct PgOptions {
     pub(crate) clock: Option<Arc<dyn Clock>>,
     pub(crate) listen: bool,
     pub(crate) existing: bool,
+    pub(crate) pool_only: bool,
+    pub(crate) idle_timeout: Duration,
     pub(crate) replicated: bool,
     pub(crate) durable_storage: bool,
     before_connect: Option<BeforeConnect>,
@@ -74,6 +77,8 @@ impl PgOptions {
             clock: None,
             listen: true,
             existing: false,
+            pool_only: false,
+            idle_timeout: Duration::from_secs(30),
             replicated: false,
             durable_storage: false,
             before_connect: None,
@@ -103,6 +108,26 @@ impl PgOptions {
     #[must_use]
     pub fn existing(mut self) -> PgOptions {
         self.existing = true;
+        self
+    }
+
+    /// Opens no connection besides those of the pool, and holds none between requests. Use this for a process that has a
+    /// `Client` and no worker. The pool may lead to a transaction pooler, such as PgBouncer in transaction mode.
+    ///
+    /// Each request is then one transaction, which costs a few more round trips, and a caller that waits for a run polls.
+    /// The store must [exist](PgOptions::existing), and an engine cannot start on it. [`PgOptions::replicated`] still adds
+    /// its connection.
+    #[must_use]
+    pub fn pool_only(mut self) -> PgOptions {
+        (self.pool_only, self.existing) = (true, true);
+        self
+    }
+
+    /// Sets how long the store keeps a connection that it does not use. The default is 30 seconds. A worker that is
+    /// executing runs keeps all of its connections, and a pool passed to [`PgOptions::pool`] keeps its own options.
+    #[must_use]
+    pub fn idle_timeout(mut self, timeout: Duration) -> PgOptions {
+        self.idle_timeout = timeout.clamp(Duration::from_millis(100), LONGEST);
         self
     }
 
@@ -197,9 +222,12 @@ impl PgOptions {
             let advice = "with `durable_storage`, the URL must name one host: the service's endpoint for writes";
             return Err(StoreError::NotAStore(advice.to_owned()));
         }
-        let server = |source| Server::new(source, self.before_connect.clone(), self.request_timeout);
+        let server = |source| Server::new(source, self.before_connect.clone(), self.request_timeout, self.idle_timeout);
         let servers = sources.into_iter().map(server).collect();
-        Servers::open(servers, self.replicated && !self.durable_storage, self.request_timeout).await
+        let mut servers =
+            Servers::open(servers, self.replicated && !self.durable_storage, self.request_timeout).await?;
+        servers.is_pool_only = self.pool_only;
+        Ok(servers)
     }
 }
 

@@ -4,13 +4,13 @@
 //! Steps can hold every pooled connection until their runs have had an answer from the store. The store's own requests
 //! therefore fall back to a dedicated connection.
 
+use crate::borrowed::Borrowed;
 use crate::dedicated_connection::{DedicatedConnection, RetryState, Work, work};
 use crate::fault::Fault;
 use crate::own_task::in_own_task;
 use crate::servers::{Primary, Servers};
 use saga_store::StoreError;
-use sqlx::pool::PoolConnection;
-use sqlx::{Connection, Postgres};
+use sqlx::Connection;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -25,27 +25,6 @@ const FALLBACK_DELAY: Duration = Duration::from_millis(100);
 
 /// The maximum backoff after borrowing an unusable connection.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
-
-pub(crate) struct Borrowed {
-    pub(crate) connection: PoolConnection<Postgres>,
-    pub(crate) primary: Arc<Primary>,
-    /// Whether to close the connection on drop, so that the pool can replace it.
-    pub(crate) is_broken: bool,
-}
-
-/// sqlx pings each returned connection without a timeout. This adds a timeout, after which the connection is closed and
-/// the pool can replace it.
-impl Drop for Borrowed {
-    fn drop(&mut self) {
-        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-            if self.is_broken || self.primary.is_abandoned() {
-                self.connection.close_on_drop();
-            } else {
-                runtime.spawn(tokio::time::timeout(self.primary.timeout, self.connection.return_to_pool()));
-            }
-        }
-    }
-}
 
 /// The shared pool of the current primary.
 #[derive(Clone)]
@@ -132,6 +111,9 @@ impl Pool {
     pub(crate) async fn perform<T: Send + 'static>(&self, work: impl Work<T> + 'static) -> Result<T, StoreError> {
         let pool = self.clone();
         in_own_task(async move {
+            if pool.servers.is_pool_only {
+                return DedicatedConnection::to(&pool.servers).perform(work).await.map_err(Fault::into_store_error);
+            }
             let mut retries = RetryState::default();
             loop {
                 match pool.attempt(&work).await {

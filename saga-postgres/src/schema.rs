@@ -144,7 +144,7 @@ async fn select_one<T>(dedicated: &mut DedicatedConnection, sql: &'static str) -
 where
     T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static,
 {
-    dedicated.perform(work!(connection, [] sqlx::query_as(sql).fetch_one(connection))).await
+    dedicated.perform(work!(connection, [] sqlx::query_as(sql).persistent(false).fetch_one(connection))).await
 }
 
 /// Adds advice if a migration lacks a privilege or a lock.
@@ -209,12 +209,12 @@ async fn apply(connection: &mut PgConnection, schema: &str) -> Result<(), Fault>
 /// Like [`version`], in an open transaction.
 async fn applied(connection: &mut PgConnection, schema: &str) -> Result<Option<u32>, Fault> {
     let table = format!("{schema}.saga_migrations");
-    let exists = sqlx::query_scalar::<_, bool>("SELECT to_regclass($1) IS NOT NULL").bind(&table);
+    let exists = sqlx::query_scalar::<_, bool>("SELECT to_regclass($1) IS NOT NULL").persistent(false).bind(&table);
     if !exists.fetch_one(&mut *connection).await? {
         return Ok(None);
     }
     let last = sqlx::query_scalar::<_, i64>(AssertSqlSafe(format!("SELECT coalesce(max(number), 0) FROM {table}")));
-    Ok(Some(u32::try_from(last.fetch_one(connection).await?).unwrap_or(u32::MAX)))
+    Ok(Some(u32::try_from(last.persistent(false).fetch_one(connection).await?).unwrap_or(u32::MAX)))
 }
 
 /// Returns [`StoreError::Unsafe`] unless the server makes commits durable.

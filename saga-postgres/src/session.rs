@@ -83,6 +83,11 @@ impl Session {
         self.options(server).connect().await
     }
 
+    /// Returns statements that apply the settings until the end of the transaction.
+    pub(crate) fn local(&self) -> String {
+        self.settings.iter().map(|(name, value)| format!("SET LOCAL {name} = '{value}'; ")).collect()
+    }
+
     /// Applies the settings in one statement. Fails if the server is a standby.
     pub(crate) async fn set_up(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         let set = |(name, value): &(&str, String)| format!(", set_config('{name}', '{value}', false)");

@@ -13,14 +13,16 @@ pub(crate) type Statement = sqlx::query::Query<'static, Postgres, PgArguments>;
 #[derive(Debug)]
 pub(crate) struct Statements {
     schema: String,
+    /// Whether statements stay prepared on the server. Those of a transaction pooler's clients would collide.
+    pub(crate) are_persistent: bool,
     /// Keyed by the template's address and length, which is cheaper than comparing strings.
     cache: RwLock<HashMap<(usize, usize), SqlStr>>,
 }
 
 impl Statements {
     /// `schema` must be a validated, quoted identifier.
-    pub(crate) fn new(schema: &str) -> Statements {
-        Statements { schema: schema.to_owned(), cache: RwLock::default() }
+    pub(crate) fn new(schema: &str, are_persistent: bool) -> Statements {
+        Statements { schema: schema.to_owned(), are_persistent, cache: RwLock::default() }
     }
 
     /// Returns the statement for a template. Templates are static, so no user input can reach the SQL.
@@ -35,7 +37,7 @@ impl Statements {
     }
 
     pub(crate) fn query(&self, text: &'static str) -> Statement {
-        sqlx::query(self.get(text))
+        sqlx::query(self.get(text)).persistent(self.are_persistent)
     }
 }
 

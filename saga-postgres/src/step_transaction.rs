@@ -1,9 +1,9 @@
 //! The transaction of a `transactional` step, which commits the step's statements together with its journal entry.
 
 use crate::PgStore;
+use crate::borrowed::Borrowed;
 use crate::fault::{Fault, code, is_serialization_conflict};
 use crate::kernel_transaction::Tx;
-use crate::pooled_connection::Borrowed;
 use crate::statements::Statements;
 use crate::write_ahead;
 use saga_model::run::RunId;

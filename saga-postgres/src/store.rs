@@ -5,6 +5,7 @@ use crate::batches::Batches;
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::DedicatedConnection;
 use crate::fault::Fault;
+use crate::idle_connections::IdleConnections;
 use crate::listen_notify::Notifier;
 use crate::options::PgOptions;
 use crate::pooled_connection::Pool;
@@ -107,7 +108,16 @@ impl PgOptions {
     pub async fn open(self) -> Result<PgStore, StoreError> {
         let schema = schema::name(&self.schema)?;
         let servers = self.servers().await?;
-        let PgOptions { clock, listen, existing, durable_storage, request_timeout: timeout, .. } = self;
+        let PgOptions {
+            clock,
+            listen,
+            existing,
+            pool_only,
+            idle_timeout,
+            durable_storage,
+            request_timeout: timeout,
+            ..
+        } = self;
         let planned = || {
             let mut dedicated = DedicatedConnection::to(&servers);
             dedicated.use_generic_plans();
@@ -115,7 +125,9 @@ impl PgOptions {
         };
         let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
         claims.prefer_ordered_indexes();
-        check_own_sessions(&mut dedicated, &mut claims, timeout).await?;
+        if !pool_only {
+            check_own_sessions(&mut dedicated, &mut claims, timeout).await?;
+        }
         schema::check_durability(&mut dedicated, durable_storage).await.map_err(Fault::into_store_error)?;
         let newest = if existing {
             schema::check_version(&mut dedicated, &schema).await
@@ -125,18 +137,26 @@ impl PgOptions {
         newest.map_err(Fault::into_store_error)?;
         dedicated.use_generic_plans();
         dedicated.count_commits(&schema).await.map_err(Fault::into_store_error)?;
-        let statements = Arc::new(Statements::new(&schema));
+        let statements = Arc::new(Statements::new(&schema, !pool_only));
         let notifier = listen.then(|| Notifier::start(&servers, &schema));
         let cursor = ClaimCursor::new(notifier.clone());
         let operators = Arc::new(Mutex::new(DedicatedConnection::counting(&servers, &schema)));
+        let writer = Writer::start(dedicated, &statements, &clock, &cursor);
+        // The probes have opened this connection, which a client never uses.
+        claims.take_if_idle(Duration::ZERO).into_iter().for_each(|connection| servers.close_gracefully(connection));
+        let [claims, leases, journals] = [claims, planned(), planned()].map(Mutex::new).map(Arc::new);
+        let dedicated = [&claims, &leases, &journals, &operators].map(Arc::clone).to_vec();
+        let idle =
+            IdleConnections { dedicated, writer: writer.clone(), servers: servers.clone(), has_leases: false.into() };
         let backend = PgBackend {
-            writer: Writer::start(dedicated, &statements, &clock, &cursor),
+            writer,
+            idle: idle.close_after(idle_timeout),
             pool: Pool::new(servers.clone(), Arc::clone(&operators)),
-            claims: Arc::new(Mutex::new(claims)),
+            claims,
             cursor,
             backlog: Backlog::for_concurrent_writers(),
-            leases: Arc::new(Mutex::new(planned())),
-            journals: Arc::new(Mutex::new(planned())),
+            leases,
+            journals,
             operators,
             register_reads: Batches::default(),
             register_swaps: Batches::default(),

@@ -1,6 +1,6 @@
 //! Workers: enrollment and lease renewal. Claims are in [`crate::claim`].
 
-use crate::decode::all;
+use crate::decode::{all, decode};
 use crate::escape::escape;
 use crate::fault::Fault;
 use crate::statements::{Statement, Statements};
@@ -97,6 +97,6 @@ pub(crate) fn leave(statements: &Statements, worker: &WorkerId, clock: Option<Ti
 }
 
 /// Returns the time on the server's clock.
-pub(crate) async fn now(connection: &mut PgConnection) -> Result<Timestamp, Fault> {
-    Ok(sqlx::query_scalar::<_, Timestamptz>("SELECT clock_timestamp()").fetch_one(connection).await?.0)
+pub(crate) async fn now(connection: &mut PgConnection, statements: &Statements) -> Result<Timestamp, Fault> {
+    Ok(decode(&statements.query("SELECT clock_timestamp()").fetch_one(connection).await?, 0)?)
 }

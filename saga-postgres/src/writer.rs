@@ -74,6 +74,13 @@ impl Writer {
         Writer { queue: CommitQueue::new(GROUPING), connections, runtime: Handle::current(), schema_broken }
     }
 
+    /// Removes and returns the connections that have been idle for `timeout`.
+    pub(crate) fn take_idle(&self, timeout: Duration) -> impl Iterator<Item = PgConnection> {
+        self.connections
+            .iter()
+            .filter_map(move |connection| connection.try_lock().ok()?.dedicated.take_if_idle(timeout))
+    }
+
     /// Commits the operations, and returns once they are durable. The commit continues if the future is dropped.
     pub(crate) async fn perform(&self, operations: Vec<SharedOperation>) -> Result<WriteResults, StoreError> {
         let (sender, mut receiver) = oneshot::channel();

@@ -9,6 +9,7 @@ mod common;
 #[path = "../../tests/databases/concurrent_steps.rs"]
 mod concurrent_steps;
 mod conformance;
+mod connections;
 mod credentials;
 mod database;
 #[path = "../../tests/databases/mod.rs"]

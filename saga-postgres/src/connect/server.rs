@@ -35,18 +35,32 @@ pub(crate) struct Server {
     source: Source,
     before_connect: Option<BeforeConnect>,
     pub(crate) timeout: Duration,
+    /// How long the store's own pool keeps a connection that it does not use.
+    pub(crate) idle_timeout: Duration,
     /// The last result of [`Server::options`].
     latest: Mutex<Option<PgConnectOptions>>,
     probe: Probe,
 }
 
 impl Server {
-    pub(crate) fn new(source: Source, before_connect: Option<BeforeConnect>, default_timeout: Duration) -> Arc<Server> {
+    pub(crate) fn new(
+        source: Source,
+        before_connect: Option<BeforeConnect>,
+        default_timeout: Duration,
+        idle_timeout: Duration,
+    ) -> Arc<Server> {
         let timeout = match &source {
             Source::Address(address) => address.timeout.unwrap_or(default_timeout),
             Source::Pool(_) => default_timeout,
         };
-        Arc::new(Server { source, before_connect, timeout, latest: Mutex::new(None), probe: Probe::default() })
+        Arc::new(Server {
+            source,
+            before_connect,
+            timeout,
+            idle_timeout,
+            latest: Mutex::new(None),
+            probe: Probe::default(),
+        })
     }
 
     pub(crate) fn name(&self) -> String {

@@ -61,13 +61,12 @@ pub(crate) async fn earlier_result(
         ) => Ok(None),
         // The retry finds the run's own key in use, or its own register.
         (Write::Create(new), _) => {
-            let row = sqlx::query(statements.get(CREATED)).bind(new.run.0).fetch_optional(connection).await?;
+            let row = statements.query(CREATED).bind(new.run.0).fetch_optional(connection).await?;
             Ok(row.map(|row| decode(&row, 0)).transpose()?.map(|at| Written::Created { at }))
         }
         (Write::Append(append), Err(_)) => {
             let length = append.length.saturating_add(append.entries.len() as u64);
-            let query =
-                sqlx::query(statements.get(WRITTEN)).bind(append.run.0).bind(bigint(append.fence)).bind(bigint(length));
+            let query = statements.query(WRITTEN).bind(append.run.0).bind(bigint(append.fence)).bind(bigint(length));
             let at = query.fetch_optional(connection).await?.map(|row| decode(&row, 0)).transpose()?;
             Ok(at.map(|at| Written::Appended { at, told: Vec::new() }))
         }

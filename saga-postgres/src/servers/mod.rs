@@ -15,6 +15,7 @@ pub(crate) use primary::Primary;
 use crate::connect::Server;
 use crate::fault::Fault;
 use saga_store::StoreError;
+use sqlx::{Connection, PgConnection};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -27,6 +28,8 @@ pub(crate) struct Servers {
     watcher: Option<Arc<Watcher>>,
     /// The timeout for one response.
     pub(crate) timeout: Duration,
+    /// See [`PgOptions::pool_only`](crate::PgOptions::pool_only).
+    pub(crate) is_pool_only: bool,
 }
 
 impl Servers {
@@ -37,10 +40,10 @@ impl Servers {
     ) -> Result<Servers, StoreError> {
         if let ([server], false) = (&servers[..], replicated) {
             let (_, current) = watch::channel(Ok(Arc::new(Primary::new(server, None, timeout))));
-            return Ok(Servers { current, watcher: None, timeout });
+            return Ok(Servers { current, watcher: None, timeout, is_pool_only: false });
         }
         let (watcher, current) = Watcher::start(servers, replicated, timeout).await?;
-        Ok(Servers { current, watcher: Some(watcher), timeout })
+        Ok(Servers { current, watcher: Some(watcher), timeout, is_pool_only: false })
     }
 
     /// Returns the primary, or an error if no server is safe to use. During a failover, waits up to the response
@@ -52,6 +55,22 @@ impl Servers {
             let _ = tokio::time::timeout(self.timeout, self.current.clone().wait_for(is_decided)).await.is_ok();
         }
         self.current.borrow().clone().map_err(Fault::Store)
+    }
+
+    /// Closes a connection in the background. Dropping it instead would make the server log an error.
+    pub(crate) fn close_gracefully(&self, connection: PgConnection) {
+        tokio::spawn(tokio::time::timeout(self.timeout, connection.close()));
+    }
+
+    /// Closes one connection of the store's own pool if several are idle. The pool uses its connections in turn, so
+    /// polling keeps all of them from reaching its idle timeout.
+    pub(crate) fn shrink_own_pool(&self) {
+        let Ok(primary) = self.current.borrow().clone() else { return };
+        if let Some(spare) =
+            (primary.has_own_pool && primary.pool.num_idle() > 1).then(|| primary.pool.try_acquire()).flatten()
+        {
+            self.close_gracefully(spare.detach());
+        }
     }
 
     /// Returns warnings about the servers, or `None` if they are not watched.

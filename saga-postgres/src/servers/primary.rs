@@ -135,6 +135,7 @@ fn own_pool(server: &Arc<Server>, choice: Option<Choice>, timeout: Duration) -> 
     PgPoolOptions::new()
         .max_connections(8)
         .acquire_timeout(Duration::from_secs(30))
+        .idle_timeout(server.idle_timeout)
         .test_before_acquire(false)
         .after_connect(move |connection, _| {
             let server = Arc::clone(&server);

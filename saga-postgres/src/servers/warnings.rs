@@ -28,7 +28,7 @@ const PRIMARY_CHECKS: &str = "
     HAVING count(*) > 0";
 
 pub(crate) async fn for_primary(connection: &mut PgConnection, statements: &Statements) -> Result<Vec<String>, Fault> {
-    Ok(sqlx::query_scalar(statements.get(PRIMARY_CHECKS)).fetch_all(connection).await?)
+    Ok(sqlx::query_scalar(statements.get(PRIMARY_CHECKS)).persistent(false).fetch_all(connection).await?)
 }
 
 /// Returns warnings about each server. `primary` is an index into `answers`.
