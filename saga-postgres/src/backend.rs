@@ -248,7 +248,7 @@ impl Backend for PgBackend {
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         Box::pin(async move {
-            let has_limits = !claim.limits.is_none();
+            let has_limits = claim.limits.counts_leases();
             let mut dedicated = self.claims.lock().await;
             let (statements, clock) = (self.statements(), self.reading());
             let lease_time = match (self.clock.as_deref().zip(clock), self.lease_clock.cached()) {

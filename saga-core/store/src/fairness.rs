@@ -70,6 +70,12 @@ impl TenantLimits {
         self.each.is_none() && self.named.is_empty() && !self.skips_runs_without_tenant
     }
 
+    /// Returns whether a tenant's [room](TenantLimits::room) depends on its leases. A limit of 0 does not.
+    #[doc(hidden)]
+    pub fn counts_leases(&self) -> bool {
+        self.each.iter().chain(self.named.values()).any(|most| *most > 0)
+    }
+
     /// Returns how many more runs may be claimed for a tenant that has `held` leased runs, capped at `limit`.
     pub fn room(&self, tenant: &str, held: usize, limit: usize) -> usize {
         if tenant.is_empty() && self.skips_runs_without_tenant {

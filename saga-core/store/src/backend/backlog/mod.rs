@@ -176,7 +176,7 @@ impl State {
         if let [(.., only)] = &mut lanes[..] {
             only.after.clone_from(&claim.after);
         }
-        if !claim.limits.is_none() && taken.leased.is_none() {
+        if claim.limits.counts_leases() && taken.leased.is_none() {
             taken.leased = Some(queues.leased().await?);
         }
         for _ in 0..MAX_ROUNDS {
