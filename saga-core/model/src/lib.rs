@@ -31,6 +31,7 @@ pub mod journal;
 pub mod journaled;
 pub mod key;
 mod legacy;
+mod micros;
 pub mod participant;
 pub mod payload;
 pub mod period;

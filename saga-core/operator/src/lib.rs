@@ -13,6 +13,7 @@
 mod actions;
 mod answer;
 mod client;
+mod health;
 pub mod json;
 mod legacy;
 mod limited_store;

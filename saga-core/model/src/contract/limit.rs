@@ -1,6 +1,6 @@
 //! Concurrency and rate limits for calls to a remote service. The engine enforces them.
 
-use crate::journal::micros;
+use crate::micros;
 use core::fmt;
 use core::time::Duration;
 use serde::{Deserialize, Serialize};

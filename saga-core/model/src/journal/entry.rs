@@ -5,11 +5,11 @@
 use super::amount::Amount;
 use super::entry_fields::{By, Cause, ChildReport, Delay, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
-use super::micros;
 use super::review::{Action, Decision, Discrepancy, Reason};
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
+use crate::micros;
 use crate::payload::Payload;
 use crate::run::{CallNumber, Priority, RunId, Timestamp};
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! The field types of entries, other than payloads and reviews.
 
-use super::micros;
+use crate::micros;
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};

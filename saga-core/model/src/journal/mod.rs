@@ -21,7 +21,6 @@ mod label;
 mod leftovers;
 mod length;
 pub(crate) mod long_failures;
-pub(crate) mod micros;
 mod once;
 mod pauses;
 mod payloads;

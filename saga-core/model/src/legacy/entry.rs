@@ -5,7 +5,8 @@
 
 use crate::definition::{Definition, Fingerprint};
 use crate::exchange::FailureReport;
-use crate::journal::{Entry, Parent, Phase, RulesVersion, micros};
+use crate::journal::{Entry, Parent, Phase, RulesVersion};
+use crate::micros;
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,7 @@
 //! [`Store`] for [`LimitedStore`].
 
 use super::{LimitedStore, read_only};
-use crate::views::health;
+use crate::health;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
     Claim, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, OperatorStore, Page, PausedRow, QuarantineRequest,

@@ -8,7 +8,6 @@ mod effects;
 mod export;
 mod failures;
 mod forms;
-pub(crate) mod health;
 mod history;
 #[cfg(feature = "schedules")]
 mod hold_up;

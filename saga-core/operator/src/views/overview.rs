@@ -9,7 +9,7 @@ use saga_store::{DescriptionRow, Health, ListedState, Page, PausedRow, ReviewFil
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// The largest count of ended runs that a page shows exactly. The cost of a page therefore does not grow with the history.
+/// The largest count of ended runs that a page shows exactly. A store may stop counting there.
 pub const MAX_SHOWN_COUNT: u64 = 50_000;
 
 fn bounded(mut query: RunQuery) -> RunQuery {
@@ -45,7 +45,7 @@ impl Operator {
         let (store, query) = (&*self.client.store, bounded(RunQuery::default()));
         let stored = self.count_runs(query.clone()).await?;
         let health = match stored.iter().any(|(_, count)| *count > MAX_SHOWN_COUNT) {
-            true => super::health::assemble(store, &stored).await?,
+            true => crate::health::assemble(store, &stored).await?,
             false => store.health().await?,
         };
         Ok((self.overview_with(health).await?, self.list_counts(query, stored).await?))

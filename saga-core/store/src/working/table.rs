@@ -2,7 +2,6 @@
 
 use super::{LoadedRun, ToTell};
 use crate::Claim;
-use crate::backend::backlog::Position;
 use crate::item_kind::ItemKind;
 use crate::rows::{Claimed, DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 use crate::rules::Standing;
@@ -19,7 +18,7 @@ pub(crate) struct RunTable {
     /// Indexed by tenant and key.
     pub(crate) keys: HashMap<(String, String), RunId>,
     /// The runs that have a due time.
-    pub(crate) due: BTreeSet<Position>,
+    pub(crate) due: BTreeSet<(Timestamp, RunId)>,
     /// The same runs, for claims.
     pub(crate) due_by_definition: HashMap<DefinitionRow, DueIndex>,
     pub(crate) created: BTreeSet<(Timestamp, RunId)>,
@@ -35,8 +34,8 @@ pub(crate) struct RunTable {
 /// The runs of one definition that have a due time.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct DueIndex {
-    pub(crate) all: BTreeSet<Position>,
-    pub(crate) by_tenant: BTreeSet<(String, Position)>,
+    pub(crate) all: BTreeSet<(Timestamp, RunId)>,
+    pub(crate) by_tenant: BTreeSet<(String, (Timestamp, RunId))>,
 }
 
 #[derive(Debug, Clone)]
