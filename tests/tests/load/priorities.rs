@@ -1,9 +1,10 @@
 //! A priority moves a run ahead of a backlog, passes to the runs that it starts, and starves nobody.
 
 use super::service::{Site, pass, request};
+use saga_core::operator::{OperatorClient, Role};
 use saga_core::time::seconds;
 use saga_core::{PlainFailure, Priority, RunId, Saga, child, continue_as_new, saga, sleep, start_detached};
-use saga_faults::wait_until;
+use saga_faults::{person, wait_until};
 
 #[saga(version = 1, owner = "ops")]
 pub async fn export(cx: &mut Saga, name: String) -> Result<(), PlainFailure> {
@@ -91,7 +92,20 @@ async fn start_overrides_the_declared_priority_and_descendants_inherit_it() {
 async fn later_turns_of_a_delayed_run_keep_its_priority() {
     let site = Site::new();
     let _engine = site.worker().saga::<ticker>().start().await.unwrap();
-    site.client.start(ticker(1)).after(seconds(5)).priority(Priority::Low).await.unwrap();
-    pass(30).await;
-    assert_eq!(priorities(&site).await, vec![("ticker".to_owned(), Some(Priority::Low)); 3]);
+    site.client.start(ticker(1)).key("clock").after(seconds(5)).priority(Priority::Low).await.unwrap();
+    pass(60).await;
+    let current = site.client.find::<ticker>("clock").await.unwrap().unwrap();
+    let run = site.client.inspect(current.id()).await.unwrap();
+    assert_eq!((run.turn > 2, run.priority()), (true, Some(Priority::Low)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn restarted_run_keeps_its_priority() {
+    let site = Site::new();
+    let engine = site.worker().saga::<export>().start().await.unwrap();
+    let old = engine.start(export("first".into())).priority(Priority::High).await.unwrap();
+    assert!(matches!(old.outcome().await.unwrap(), saga_core::RunOutcome::Completed(_)));
+    let operator = OperatorClient::new(site.store.clone()).operator(person("ada", Role::Admin));
+    operator.start_again(old.id(), r#"{"name":"second"}"#, None, "a typo").await.unwrap().unwrap();
+    assert_eq!(priorities(&site).await, vec![("export".to_owned(), Some(Priority::High)); 2]);
 }

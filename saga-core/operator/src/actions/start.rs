@@ -14,10 +14,14 @@ use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::audit::AuditRecord;
+use saga_store::backend::backlog::priority_in;
 use saga_store::{Change, DefinitionRow, Due, LeaseAction, NewRun, Refused, limits};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use std::time::Duration;
+
+/// The entry with a run's priority is among this many first entries of its journal.
+const PRIORITY_WITHIN: u32 = 8;
 
 /// A run that an operator started by restarting an earlier run with another input.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -227,7 +231,7 @@ impl Operator {
         let record = AuditRecord { detail: RestartLink::To(run).encode(), ..attempt.proceed()? };
         let (owner, deadline) =
             if is_unchanged { (row.owner, deadline) } else { self.owner_and_deadline(&definition).await? };
-        let priority = self.declared_priority(&definition).await?;
+        let priority = self.priority_of(old).await?.or(self.declared_priority(&definition).await?);
         let spec = RunSpec { run, definition, owner, deadline, priority, tenant: row.tenant, key, input };
         let created = self.create_run(attempt, spec, record.clone()).await;
         if created.is_ok() {
@@ -279,6 +283,11 @@ impl Operator {
              already succeeded; for a second run, choose another key"
         );
         Ok(Refusal::KeyTaken { run: Some(run), message })
+    }
+
+    async fn priority_of(&self, run: RunId) -> Result<Option<Priority>, ClientError> {
+        let entries = self.client.store.journal(run, 0, PRIORITY_WITHIN).await?;
+        Ok(entries.iter().find_map(|entry| priority_in(&entry.kind, entry.step.as_deref())))
     }
 
     async fn first_entry(&self, run: RunId) -> Result<Option<Entry>, ClientError> {

@@ -9,8 +9,7 @@ mod priority;
 mod queues;
 mod reader;
 
-pub(crate) use priority::priority_in;
-pub use priority::{PRIORITY_KIND, PRIORITY_SQL};
+pub use priority::{PRIORITY_KIND, PRIORITY_SQL, priority_in};
 pub use queues::{DueRun, Position, Queues, Scan, Share, Stage, Taken};
 
 use self::lane::{Lane, Rank};

@@ -13,7 +13,7 @@ pub const PRIORITY_KIND: &str = "prioritized";
 pub const PRIORITY_SQL: &str = "CASE WHEN r.priority = 'high' OR r.priority = 'low' THEN r.priority ELSE 'normal' END";
 
 /// Returns the priority that an entry with this kind and step sets, if any.
-pub(crate) fn priority_in(kind: &str, step: Option<&str>) -> Option<Priority> {
+pub fn priority_in(kind: &str, step: Option<&str>) -> Option<Priority> {
     step.filter(|_| kind == PRIORITY_KIND).and_then(Priority::named)
 }
 
