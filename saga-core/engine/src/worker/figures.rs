@@ -68,7 +68,15 @@ impl Figure {
             let new = stored.latest.filter(|(at, _)| self.seen.replace(*at) != Some(*at));
             return Ok(new.and_then(|(_, value)| serde_json::from_value(value).ok()));
         }
-        let value = self.timed(compute).await?;
+        let value = match self.timed(compute).await {
+            Ok(value) => value,
+            Err(error) => {
+                // Another worker may succeed, for example because it has the codec's key.
+                stored.owner = None;
+                store.swap_register(&self.register, Some(claim), Some(serde_json::json!(stored).to_string())).await?;
+                return Err(error);
+            }
+        };
         let now = *self.seen.insert(shared.clock.now());
         let stored =
             Stored { latest: Some((now, serde_json::json!(value))), owner: Some((me.clone(), now.plus(self.pause))) };
