@@ -95,4 +95,13 @@ mod tests {
     fn timestamps_are_shown_to_the_second() {
         assert_eq!(instant(Timestamp(951_782_400_000_001)), "2000-02-29 00:00:00 UTC");
     }
+
+    #[test]
+    fn only_large_counts_of_ended_runs_are_lower_bounds() {
+        use saga_core::decide::State::{Abandoned, Completed, Waiting};
+        let counts = [(Waiting.into(), 70_000), (Abandoned.into(), 50_000), (Completed.into(), 50_001)];
+        let shown = counts.map(|(state, _)| run_count(&counts, |other| other == state));
+        assert_eq!(shown, ["70000", "50000", "50000+"]);
+        assert_eq!(run_count(&counts, |_| true), "170000+");
+    }
 }

@@ -46,11 +46,11 @@ async fn workers_read_no_ended_or_sleeping_runs() {
     multiply(&url, "backlog", 4, ["CONCAT('c', d0.n)", "'running'", "0", "1"]).await;
     store.enroll(&worker(), vec![definition()], LONG).await.unwrap();
 
-    // The first claim reads the due runs. The server counts each of them twice.
+    // The first claim reads the due runs. The server counts each of them twice, and the lookup of its priority.
     let before = rows_read(&url).await;
     assert_eq!(store.claim(claim(5)).await.unwrap().len(), 5);
     let read = rows_read(&url).await - before;
-    assert!(read < 26_000, "{read} rows were read");
+    assert!(read < 36_000, "{read} rows were read");
 
     let before = rows_read(&url).await;
     for limits in [TenantLimits::none(), TenantLimits::each(9)] {

@@ -3,7 +3,7 @@
 use crate::common::{append, claim, head_in, new_run, query_number, run_sql};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
-use saga_core::store::{Append, NewRun, OperatorStore, Page, RunFilter, Store, Write};
+use saga_core::store::{Append, NewRun, OperatorStore, Page, RunFilter, RunQuery, Store, Write};
 use saga_core::time::days;
 use saga_core::{Client, Engine, RunOutcome, Saga, Settings, Signal, saga, signal};
 use saga_postgres::PgStore;
@@ -112,6 +112,12 @@ async fn lists_of_open_runs_and_counts_do_not_read_the_rows_of_ended_runs() {
     }
     assert_eq!(store.health().await.unwrap().runs.iter().map(|(_, count)| count).sum::<u64>(), 20_020);
     assert_cheap("health").await;
+
+    let mut bounded = RunQuery::default();
+    bounded.count_ended_up_to = Some(10);
+    let mut counts = store.count_runs(bounded).await.unwrap();
+    counts.sort_by_key(|(_, count)| *count);
+    assert_eq!(counts, [(State::Abandoned, 1), (State::Completed, 10), (State::Running, 20)]);
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -157,4 +163,42 @@ async fn waiting_clients_share_one_poll() {
         assert_eq!(outcome.await.unwrap(), RunOutcome::Completed(()));
     }
     assert!(queries < 200, "100 waiters made {queries} queries in 4 seconds");
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn nothing(_cx: &mut Saga) -> Result<(), Forgotten> {
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_start_does_not_wake_the_whole_fleet() {
+    const WORKERS: i64 = 16;
+    const STARTS: i64 = 40;
+    let cluster = Cluster::with(&["shared_preload_libraries=pg_stat_statements", "max_connections=400"]).unwrap();
+    run_sql(&cluster.url(), "CREATE EXTENSION pg_stat_statements").await;
+    let mut stores = Vec::new();
+    for _ in 0..=WORKERS {
+        stores.push(Arc::new(PgStore::open(&cluster.url()).await.unwrap()));
+    }
+    let client = Client::new(stores.pop().unwrap());
+    let mut settings = Settings::default();
+    settings.poll = Duration::from_secs(4);
+    let start = |store| tokio::spawn(Engine::builder(store, ()).settings(settings.clone()).saga::<nothing>().start());
+    let mut workers: Vec<Engine> = Vec::new();
+    for starting in stores.into_iter().map(|store| start(store)).collect::<Vec<_>>() {
+        workers.push(starting.await.unwrap().unwrap());
+    }
+    // Each worker counts its peers a second after it has started.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    for number in -10..STARTS {
+        if number == 0 {
+            run_sql(&cluster.url(), "SELECT pg_stat_statements_reset()").await;
+        }
+        assert_eq!(client.start(nothing()).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(()));
+        // Workers also pace their claims when announcements come in quick succession.
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    let claims = "SELECT sum(calls)::bigint FROM pg_stat_statements WHERE query LIKE '%SKIP LOCKED%'";
+    let claims = query_number(&cluster.url(), claims).await;
+    assert!(claims < STARTS * WORKERS * 2 / 3, "{STARTS} starts caused {claims} claims");
 }

@@ -11,7 +11,8 @@ const TEXTS: Limit = Limit::named("texts").rate(1, hours(1));
 
 #[step(no_undo, idempotent(key), limit = TEXTS, limit_key = customer)]
 pub async fn text(cx: &StepCx<FakeRemote>, customer: u32) -> Result<u64, RemoteError> {
-    cx.env().act("text", cx.key(), customer.into()).await
+    let _ = customer;
+    cx.env().act("text", cx.key(), 1).await
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -27,7 +28,10 @@ async fn raising_the_limit_of_a_key_releases_its_waiting_run() {
     let engine = Engine::builder(store, FakeRemote::default()).saga::<reminder>().start().await.unwrap();
     let saga = Cli { store: path.to_str().unwrap().to_owned() };
     let run = |line: &str| saga.run(&Vec::from_iter(line.split(' ')));
-    engine.start(reminder(42)).await.unwrap().outcome().await.unwrap();
+    assert!(matches!(
+        engine.start(reminder(42)).await.unwrap().outcome().await.unwrap(),
+        saga_core::RunOutcome::Completed(_)
+    ));
     assert_eq!(run("run start reminder --field customer=42 --key k --priority high --reason r --yes").0, 0);
     let waiting = engine.find::<reminder>("k").await.unwrap().unwrap();
     assert_eq!(engine.inspect(waiting.id()).await.unwrap().priority(), Some(saga_core::Priority::High));
@@ -42,7 +46,8 @@ async fn raising_the_limit_of_a_key_releases_its_waiting_run() {
     }
     assert!(!waiting.status().await.unwrap().state.is_terminal());
     assert_eq!(run("limit set texts --key 42 --rate 5/1h --reason r --yes").0, 0);
-    tokio::time::timeout(saga_core::time::minutes(1), waiting.outcome()).await.unwrap().unwrap();
+    let outcome = tokio::time::timeout(saga_core::time::minutes(1), waiting.outcome()).await.unwrap();
+    assert!(matches!(outcome.unwrap(), saga_core::RunOutcome::Completed(_)));
     let listed = run("limit list").1;
     let rows = Vec::from_iter(listed.lines().skip(1).map(|line| Vec::from_iter(line.split_whitespace()).join(" ")));
     assert_eq!(rows, ["texts (each) 1 per 1h 1 per 1h", "texts 42 5 per 1h anna"]);
