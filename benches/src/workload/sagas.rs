@@ -139,9 +139,15 @@ pub(crate) async fn engine_with_short_leases(store: Arc<dyn Store>, at_once: usi
 }
 
 async fn engine_with(store: Arc<dyn Store>, at_once: usize, mut settings: Settings) -> Result<Arc<Engine>> {
-    settings.concurrency = at_once.max(128);
+    settings.concurrency = slots_for(at_once);
     let engine = Engine::builder(store, ()).saga::<three_steps>().saga::<many_steps>().saga::<waits>().saga::<sleeps>();
     Ok(Arc::new(engine.saga::<through_the_gate>().settings(settings).start().await?))
+}
+
+/// Returns the default number of slots, or more if one saga needs them for `runs` runs. A worker keeps one slot in
+/// eight for other sagas.
+pub(super) fn slots_for(runs: usize) -> usize {
+    Settings::default().concurrency.max((runs * 8).div_ceil(7))
 }
 
 /// Measures the throughput of the three-step saga on a store.

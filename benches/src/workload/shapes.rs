@@ -48,7 +48,7 @@ impl Shape {
     pub(super) async fn engine(self, store: Arc<dyn Store>, at_once: usize) -> Result<Engine> {
         let mut settings = Settings::default();
         let runs_per_saga = if matches!(self, Shape::Child | Shape::Realistic) { 2 } else { 1 };
-        settings.concurrency = settings.concurrency.max(at_once * runs_per_saga);
+        settings.concurrency = super::sagas::slots_for(at_once * runs_per_saga);
         Ok(self.register(Engine::builder(store, ()).settings(settings)).start().await?)
     }
 
