@@ -124,7 +124,7 @@ impl PgOptions {
     }
 
     /// Sets how long the store keeps a connection that it does not use. The default is 30 seconds. A worker that is
-    /// executing runs keeps all of its connections, and a pool passed to [`PgOptions::pool`] keeps its own options.
+    /// executing runs keeps its dedicated connections, and a pool passed to [`PgOptions::pool`] keeps its own options.
     #[must_use]
     pub fn idle_timeout(mut self, timeout: Duration) -> PgOptions {
         self.idle_timeout = timeout.clamp(Duration::from_millis(100), LONGEST);

@@ -207,7 +207,7 @@ impl Right {
             Right::Audit => "read the audit log",
             Right::Approve => "approve decisions that another person proposed",
             Right::Abandon => "abandon runs and leave their effects in place",
-            Right::Pause => "pause and resume sagas; pause, resume, backfill and delete schedules",
+            Right::Pause => "pause and resume sagas; change limits; pause, resume, backfill and delete schedules",
             Right::Purge => "export runs; archive or purge ended runs; back up, restore or migrate the store",
             Right::Adopt => "adopt runs from another system",
         }

@@ -48,7 +48,9 @@ impl LimitSetting {
             for stored in found.into_iter().filter_map(StoredState::<LimitSetting>::decode) {
                 match stored.map(|stored| stored.value) {
                     Ok(setting) if setting.size.flaw().is_none() => settings.push(setting),
-                    Ok(setting) => tracing::warn!(limit = setting.limit, "ignoring an invalid setting of a limit"),
+                    Ok(setting) => {
+                        tracing::warn!(target: "saga_core::store", limit = setting.limit, "ignoring an invalid setting of a limit")
+                    }
                     Err(error) => tracing::warn!(%error, "ignoring an invalid setting of a limit"),
                 }
             }

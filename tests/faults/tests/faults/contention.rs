@@ -62,8 +62,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 89,
         source: "que-rb/que#297",
         symptom: "A long transaction prevents vacuuming, and each claim scans every row that was ever claimed.",
-        behaviour: "Each claim resumes its scan where the previous claim ended, so a long transaction does not make it \
-                    scan more rows. This holds on PostgreSQL, but not on MySQL.",
+        behaviour: "A claim reads only the runs that became due since shortly before the previous one, so a long \
+                    transaction does not make it scan more rows. This is tested on PostgreSQL.",
         tests: &[elsewhere![
             "saga-postgres/tests/statement_costs.rs": old_snapshot_does_not_slow_down_claims
         ]],

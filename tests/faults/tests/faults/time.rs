@@ -32,7 +32,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 34,
         source: "apache/hertzbeat PR #4328; paperclipai/paperclip PR #10796",
         symptom: "After a restart every job fires in the same second, and everything is slow.",
-        behaviour: "Concurrency is bounded. The remaining runs wait, oldest first, and new runs are not starved.",
+        behaviour: "Concurrency is bounded. The remaining runs wait, sagas and tenants take turns, and new runs are not \
+                    starved.",
         tests: &[here![burst_of_due_runs_stays_within_the_concurrency_limit]],
         needs: None,
     },
