@@ -1,0 +1,60 @@
+//! Writes the data: `write FOLDER`, with the library of commit 03eeb3ba. It was run once.
+
+use saga_cluster::Cluster;
+use saga_core::store::{ManualClock, OperatorStore};
+use saga_core::time::seconds;
+use saga_core::{Client, Engine, Priority};
+use saga_postgres::PgOptions;
+use saga_sqlite::{SqliteOptions, rusqlite::Connection};
+use std::{fs, path::Path, sync::Arc};
+use stored_runs::{Fault, Log, WRITTEN, deposit, export, told};
+
+#[tokio::main]
+async fn main() -> Result<(), Fault> {
+    let folder = std::env::args().nth(1).ok_or("write FOLDER")?;
+    let (on_sqlite, on_postgres) = (Path::new(&folder).join("sqlite"), Path::new(&folder).join("postgres"));
+    // Fails if the data exists already.
+    for new in [Path::new(&folder), &on_sqlite, &on_postgres] {
+        fs::create_dir(new)?;
+    }
+
+    let clock = ManualClock::at(WRITTEN);
+    let live = std::env::temp_dir().join(format!("stored-runs-{}.sqlite", std::process::id()));
+    let store = SqliteOptions::file(&live).clock(clock.clone()).open()?;
+    let _worker = leave_runs(store, &clock, &on_sqlite).await?;
+    Connection::open(&live)?.execute("VACUUM INTO ?1", [on_sqlite.join("sagas.sqlite").to_str()])?;
+
+    let server = Cluster::start()?;
+    let store = PgOptions::url(&server.url()).clock(clock.clone()).open().await?;
+    let _worker = leave_runs(store, &clock, &on_postgres).await?;
+    let dumped = server.shell(&format!("pg_dump --no-owner --no-privileges '{}'", server.url())).output()?;
+    assert!(dumped.status.success(), "{}", String::from_utf8_lossy(&dumped.stderr));
+    // Older versions of `psql` do not know these commands.
+    let is_sql = |line: &&str| !line.starts_with("\\restrict") && !line.starts_with("\\unrestrict");
+    let dump: Vec<&str> = std::str::from_utf8(&dumped.stdout)?.lines().filter(is_sql).collect();
+    Ok(fs::write(on_postgres.join("sagas.sql"), dump.join("\n") + "\n")?)
+}
+
+/// Returns the worker. Copy the store while it runs, so that the copy looks as if the worker had been killed.
+async fn leave_runs(
+    store: impl OperatorStore + Clone,
+    clock: &ManualClock,
+    folder: &Path,
+) -> Result<Engine<Log>, Fault> {
+    let engine = Engine::builder(Arc::new(store.clone()), Log::default()).saga::<deposit>().start().await?;
+    for name in ["holder", "first", "second"] {
+        engine.start(deposit(7, name.to_owned())).key(name).await?;
+        tokio::time::sleep(seconds(2)).await;
+        clock.advance(seconds(1));
+    }
+    let client = Client::new(Arc::new(store.clone()));
+    client.start(export("low".to_owned())).key("low").await?;
+    for priority in [Priority::Normal, Priority::High] {
+        clock.advance(seconds(1));
+        client.start(export(priority.to_string())).key(priority.name()).priority(priority).await?;
+    }
+    let text = told::lines(&store).await?.join("\n");
+    assert!(text.contains("prioritized"), "{text}");
+    fs::write(folder.join("told.txt"), text + "\n")?;
+    Ok(engine)
+}
