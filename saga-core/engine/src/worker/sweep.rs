@@ -13,15 +13,12 @@ use std::time::Duration;
 /// The maximum time between two sweeps, unless `Settings::missing_after` is much longer.
 const MAX_SWEEP_INTERVAL: Duration = Duration::from_secs(30);
 
-/// A worker looks for the keys that a deploy has changed in this many first sweeps, and then in one of this many.
-const FULL_SWEEPS: u64 = 10;
-
 /// Opens a review for each run whose saga no worker has registered. The store opens it once, whichever worker sweeps.
 pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     let grace = shared.settings.missing_after;
     let (mut next_key, mut next_claim, mut next_attempt) = (None, None, None);
     let mut limit_sweep = LimitSweep::default();
-    for number in 0_u64.. {
+    loop {
         let pause = (grace / 2).min(MAX_SWEEP_INTERVAL.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.random.jitter());
         tokio::select! {
             biased;
@@ -43,8 +40,7 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
             }
         }
         // A worker without keys or limits sweeps them too, because a deploy may have removed the last one.
-        match sweep_keys(&shared, next_key.as_deref(), number < FULL_SWEEPS || number.is_multiple_of(FULL_SWEEPS)).await
-        {
+        match sweep_keys(&shared, next_key.as_deref()).await {
             Ok(next) => next_key = next,
             Err(error) => warn!(%error, "could not check the queues of `exclusive` keys"),
         }

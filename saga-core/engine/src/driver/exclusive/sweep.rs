@@ -35,13 +35,8 @@ fn run_of((name, value): &Register) -> Option<RunId> {
     }
 }
 
-/// Sweeps the keys from the register `from` on, and returns the name at which the next sweep starts. With
-/// `checks_held`, it also looks for changed keys in the queues whose holders are open, which costs two reads for each.
-pub(crate) async fn sweep_keys(
-    shared: &Shared,
-    from: Option<&str>,
-    checks_held: bool,
-) -> Result<Option<String>, StoreError> {
+/// Sweeps the keys from the register `from` on, and returns the name at which the next sweep starts.
+pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
     let Some(registers) = shared.store.registers() else { return Ok(None) };
     let mut from = from.map(str::to_owned);
     for _ in 0..MAX_PAGES {
@@ -57,7 +52,7 @@ pub(crate) async fn sweep_keys(
         };
         for entries in keys {
             let Some((name, _)) = entries.first() else { continue };
-            sweep_key(&Key { shared, registers, name: key_of(name) }, entries, &ended, checks_held).await?;
+            sweep_key(&Key { shared, registers, name: key_of(name) }, entries, &ended).await?;
         }
         if from.is_none() {
             break;
@@ -66,23 +61,11 @@ pub(crate) async fn sweep_keys(
     Ok(from)
 }
 
-async fn sweep_key(
-    key: &Key<'_>,
-    entries: &[Register],
-    ended: &HashSet<RunId>,
-    checks_held: bool,
-) -> Result<(), StoreError> {
+async fn sweep_key(key: &Key<'_>, entries: &[Register], ended: &HashSet<RunId>) -> Result<(), StoreError> {
     let has_ended = |register: &&Register| run_of(register).is_some_and(|run| ended.contains(&run));
     let (held, queued) = entries.split_at(usize::from(entries.first().is_some_and(|(name, _)| name == key.name)));
     let remove = |(name, value): &Register| key.registers.swap_register(name, Some(value.clone()), None);
     try_join_all(queued.iter().filter(has_ended).map(remove).collect()).await?;
-    let first = queued.iter().find(|register| !has_ended(register)).and_then(run_of).filter(|_| checks_held);
-    if let Some(first) = first
-        && let Some(row) = key.shared.store.run(first).await?
-        && needs_another_key(key, &row).await?
-    {
-        return release_outdated(key, queued).await;
-    }
     // A single holder that is open will pass the key on. In a family, any member may have failed to.
     let is_single = |(_, value): &Register| value.parse::<RunId>().is_ok();
     if held.first().is_some_and(|held| !has_ended(&held) && (is_single(held) || queued.is_empty())) {
@@ -92,17 +75,14 @@ async fn sweep_key(
     let Some(next) = key.next(&holders).await? else { return Ok(()) };
     let Some(row) = key.shared.store.run(next).await? else { return Ok(()) };
     if needs_another_key(key, &row).await? {
-        return release_outdated(key, queued).await;
+        let release = |register| release_if_outdated(key, register);
+        return try_join_all(queued.iter().map(release).collect()).await.map(drop);
     }
     let is_asleep = row.worker.is_none() && row.due.is_none_or(|due| due > key.shared.clock.now());
     if is_asleep && ListedState::of(&row) == ListedState::Stored(State::Waiting) {
         RunWaker::of(key.shared).wake(next, Directive::Wake).await?;
     }
     Ok(())
-}
-
-async fn release_outdated(key: &Key<'_>, queued: &[Register]) -> Result<(), StoreError> {
-    try_join_all(queued.iter().map(|register| release_if_outdated(key, register)).collect()).await.map(drop)
 }
 
 /// Wakes a run and removes it from a queue in which it no longer has to wait.
