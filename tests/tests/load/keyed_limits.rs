@@ -189,3 +189,21 @@ async fn high_priority_passes_the_queue_of_a_limit_and_starves_nobody() {
     let low = site.service.log()[before..before + 32].iter().filter(|name| *name == "low").count();
     assert_eq!(low, 4);
 }
+
+#[tokio::test(start_paused = true)]
+async fn shorter_period_applies_to_the_attempts_that_were_already_sent() {
+    for is_restarted in [false, true] {
+        let site = Site::new();
+        let engine = site.worker().saga::<reminder>().start().await.unwrap();
+        site.start(6, |_| reminder("anna".into())).await;
+        pass(30).await;
+        assert_eq!(site.service.total(), 2);
+        let mut _restarted = None;
+        if is_restarted {
+            engine.stop(seconds(5)).await;
+            _restarted = Some(site.worker().saga::<reminder>().start().await.unwrap());
+        }
+        set(&site, "texts", None, Some(LimitSize::new(None, Some((1, seconds(1)))))).await.unwrap();
+        wait_until!(site.service.total() == 6, seconds = 300);
+    }
+}

@@ -208,6 +208,7 @@ impl Queue {
     pub(crate) fn set_limit(&self, limit: Limit) {
         if std::mem::replace(&mut *self.limit.lock(), limit) != limit {
             self.drop_spares();
+            self.shorten_expiries();
             self.changed.notify_one();
             self.stored.notify_one();
         }
@@ -218,6 +219,16 @@ impl Queue {
         let sent =
             |&(until, count): &(Timestamp, u32)| repeat_n((Instant::now() + until.since(now), until), count as usize);
         self.state.lock().sent = expiries.iter().flat_map(sent).collect();
+        self.shorten_expiries();
+    }
+
+    /// Lets no attempt count for longer than one period from now. It may have been sent under a longer period.
+    fn shorten_expiries(&self) {
+        let Some((_, period)) = self.limit().rate else { return };
+        let latest = Instant::now() + period;
+        for (local, stored) in self.state.lock().sent.iter_mut().filter(|(local, _)| *local > latest) {
+            (*local, *stored) = (latest, stored.minus(*local - latest));
+        }
     }
 
     /// Returns the most attempts that the limit can admit at once.

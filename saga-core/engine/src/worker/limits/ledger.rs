@@ -66,7 +66,7 @@ impl Ledger {
     pub(super) fn expire(&mut self, limit: &Limit, me: Option<&str>, now: Timestamp) {
         let period = limit.rate.map_or(Duration::ZERO, |(_, period)| period);
         let others = self.shares.iter_mut().filter(|(worker, _)| Some(worker.as_str()) != me);
-        others.for_each(|(_, share)| share.expire(now));
+        others.for_each(|(_, share)| share.expire(limit, now));
         self.shares
             .retain(|_, share| share.usage != Usage::default() && (!share.is_lost || now.since(share.at) < period));
     }
@@ -171,8 +171,11 @@ impl Ledger {
 
 impl Share {
     /// Drops attempts that no longer count against the rate. Other workers do this, as the share's worker may be dead.
-    fn expire(&mut self, now: Timestamp) {
-        for (_, count) in self.usage.expiries.extract_if(.., |(until, _)| until.plus(CLOCK_MARGIN) <= now) {
+    fn expire(&mut self, limit: &Limit, now: Timestamp) {
+        // The period may have been shortened since the report.
+        let latest = limit.rate.map(|(_, period)| self.at.plus(period));
+        let has_expired = |until: Timestamp| latest.map_or(until, |latest| until.min(latest)).plus(CLOCK_MARGIN) <= now;
+        for (_, count) in self.usage.expiries.extract_if(.., |(until, _)| has_expired(*until)) {
             self.usage.recent = self.usage.recent.saturating_sub(count);
         }
     }
