@@ -215,6 +215,7 @@ impl Backend for PgBackend {
             Mutation::EnrollWorker { .. } => (&self.leases, false),
             Mutation::ReleaseWorker(_) => {
                 self.idle.has_leases.store(false, Ordering::Relaxed);
+                self.idle.has_worker.store(false, Ordering::Relaxed);
                 (&self.leases, false)
             }
             _ => (&self.operators, false),
@@ -281,6 +282,7 @@ impl Backend for PgBackend {
                 work!(connection, [statements, worker] workers::renew(connection, &statements, &worker, lease, clock));
             let leases = self.leases.lock().await.perform(work).await.map_err(Fault::into_store_error)?;
             self.idle.has_leases.store(!leases.is_empty(), Ordering::Relaxed);
+            self.idle.has_worker.store(true, Ordering::Relaxed);
             Ok(leases)
         })
     }

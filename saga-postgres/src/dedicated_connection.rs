@@ -75,6 +75,17 @@ struct Open {
     last_used: Instant,
 }
 
+/// Gives a borrowed connection back when a request ends, also if it is cancelled.
+struct Request<'a>(&'a mut DedicatedConnection);
+
+impl Drop for Request<'_> {
+    fn drop(&mut self) {
+        if self.0.servers.is_pool_only {
+            self.0.close();
+        }
+    }
+}
+
 impl DedicatedConnection {
     pub(crate) fn to(servers: &Servers) -> DedicatedConnection {
         let session = Session::new(servers.timeout);
@@ -191,10 +202,9 @@ impl DedicatedConnection {
         if !in_transaction && !self.servers.is_pool_only {
             return self.attempt_autocommit(work).await;
         }
-        let outcome = self.attempt_transaction(work).await;
-        if let Some(Open { link: Link::Borrowed(mut borrowed), .. }) =
-            self.connection.take_if(|_| self.servers.is_pool_only)
-        {
+        let request = Request(self);
+        let outcome = request.0.attempt_transaction(work).await;
+        if let Some(Open { link: Link::Borrowed(borrowed), .. }) = &mut request.0.connection {
             borrowed.is_broken = false;
         }
         outcome

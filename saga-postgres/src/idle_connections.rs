@@ -15,6 +15,8 @@ pub(crate) struct IdleConnections {
     /// Whether the last renewal had leases. A worker with a step in flight keeps its connections, because the server
     /// might refuse a new one for the step's outcome.
     pub(crate) has_leases: AtomicBool,
+    /// Whether a worker uses the store. It keeps one connection for writes, so that it can release the runs it claims.
+    pub(crate) has_worker: AtomicBool,
 }
 
 impl IdleConnections {
@@ -35,7 +37,8 @@ async fn watch(connections: Weak<IdleConnections>, timeout: Duration) {
         }
         let dedicated =
             connections.dedicated.iter().filter_map(|dedicated| dedicated.try_lock().ok()?.take_if_idle(timeout));
-        for connection in Vec::from_iter(dedicated.chain(connections.writer.take_idle(timeout))) {
+        let writers = connections.writer.take_idle(timeout, connections.has_worker.load(Ordering::Relaxed));
+        for connection in Vec::from_iter(dedicated.chain(writers)) {
             connections.servers.close_gracefully(connection);
         }
         connections.servers.shrink_own_pool();

@@ -146,8 +146,13 @@ impl PgOptions {
         claims.take_if_idle(Duration::ZERO).into_iter().for_each(|connection| servers.close_gracefully(connection));
         let [claims, leases, journals] = [claims, planned(), planned()].map(Mutex::new).map(Arc::new);
         let dedicated = [&claims, &leases, &journals, &operators].map(Arc::clone).to_vec();
-        let idle =
-            IdleConnections { dedicated, writer: writer.clone(), servers: servers.clone(), has_leases: false.into() };
+        let idle = IdleConnections {
+            dedicated,
+            writer: writer.clone(),
+            servers: servers.clone(),
+            has_leases: false.into(),
+            has_worker: false.into(),
+        };
         let backend = PgBackend {
             writer,
             idle: idle.close_after(idle_timeout),

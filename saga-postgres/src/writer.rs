@@ -74,10 +74,11 @@ impl Writer {
         Writer { queue: CommitQueue::new(GROUPING), connections, runtime: Handle::current(), schema_broken }
     }
 
-    /// Removes and returns the connections that have been idle for `timeout`.
-    pub(crate) fn take_idle(&self, timeout: Duration) -> impl Iterator<Item = PgConnection> {
+    /// Removes and returns the connections that have been idle for `timeout`, except the first if `keeps_one` is set.
+    pub(crate) fn take_idle(&self, timeout: Duration, keeps_one: bool) -> impl Iterator<Item = PgConnection> {
         self.connections
             .iter()
+            .skip(usize::from(keeps_one))
             .filter_map(move |connection| connection.try_lock().ok()?.dedicated.take_if_idle(timeout))
     }
 
@@ -337,7 +338,8 @@ impl WriteConnection {
                     results[*index] = written.map(|(outcome, _)| Ok(outcome));
                 }
             }
-            Err(fault) if fault.is_lost() => {
+            // The store is unavailable if the lookup of a commit has failed.
+            Err(fault) if fault.is_lost() || matches!(fault, Fault::Store(StoreError::Unavailable(_))) => {
                 sent.iter().filter_map(|operation| operation.as_write()).for_each(|write| self.in_doubt().add(write));
             }
             // The fallback to a transaction finds out which write is at fault.

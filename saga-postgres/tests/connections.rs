@@ -1,17 +1,17 @@
 //! The connections that idle workers and clients hold.
 
-use crate::common::{query_number, run_sql};
+use crate::common::{new_run, query_number, run_sql};
 use saga_cluster::{Bouncer, Cluster};
 use saga_core::operator::{OperatorClient, Role};
-use saga_core::store::{Page, RunFilter};
+use saga_core::store::{Page, RunFilter, Store, Write};
 use saga_core::time::{millis, seconds};
 use saga_core::{BuildError, Client, Engine, RunOutcome, Settings};
 use saga_faults::shop::{Paid, order, worker};
 use saga_faults::{FakeRemote, person, wait_until};
 use saga_postgres::{PgOptions, PgStore};
 use saga_programs::skip_without;
-use sqlx::PgPool;
 use sqlx::postgres::{PgConnectOptions, PgPoolOptions};
+use sqlx::{Connection, PgConnection, PgPool};
 use std::sync::Arc;
 
 /// Counts the connections of others than the caller.
@@ -46,8 +46,8 @@ async fn idle_worker_and_client_give_their_connections_back() {
     let client = Client::new(Arc::new(open().await.unwrap()));
     for number in 1..3 {
         sell(&client, number).await;
-        // Both listen. The worker also claims, renews, and polls through its pool.
-        wait_until!(connections(&cluster).await <= 5);
+        // Both listen. The worker also claims, renews, polls through its pool, and keeps a writer.
+        wait_until!(connections(&cluster).await <= 6);
     }
 }
 
@@ -98,4 +98,38 @@ async fn clients_work_through_a_transaction_pooler() {
         });
     }
     clients.join_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn idle_worker_can_still_write_when_the_server_refuses_new_connections() {
+    let cluster = Cluster::with(&["max_connections=30"]).unwrap();
+    let store = Arc::new(PgOptions::url(&cluster.url()).idle_timeout(seconds(1)).open().await.unwrap());
+    let mut settings = Settings::default();
+    (settings.renew, settings.lease) = (millis(300), seconds(30));
+    let engine = Engine::builder(store.clone(), FakeRemote::default());
+    let _engine = engine.saga::<order>().settings(settings).start().await.unwrap();
+    sell(&Client::new(store.clone()), 1).await;
+    tokio::time::sleep(seconds(3)).await;
+    let mut others = Vec::new();
+    while let Ok(connection) = PgConnection::connect(&cluster.url()).await {
+        others.push(connection);
+    }
+    let written = tokio::time::timeout(seconds(20), store.commit(vec![Write::Create(new_run("late"))])).await;
+    assert!(written.unwrap().unwrap()[0].is_ok());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cancelled_request_gives_its_pooled_connection_back() {
+    let cluster = Cluster::start().unwrap();
+    drop(PgStore::open(&cluster.url()).await.unwrap());
+    let pool = application_pool(&cluster.url(), 1).await;
+    let store = Arc::new(PgOptions::pool(pool.clone()).pool_only().open().await.unwrap());
+    let run = Client::new(store.clone()).start(order(1, vec![])).await.unwrap();
+    let slow =
+        "CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(2); RETURN NEW; END $$;
+        CREATE TRIGGER slow BEFORE INSERT ON saga.saga_audit FOR EACH ROW EXECUTE FUNCTION slow()";
+    run_sql(&cluster.url(), slow).await;
+    let operator = OperatorClient::new(store).operator(person("ada", Role::Admin));
+    assert!(tokio::time::timeout(seconds(1), operator.cancel(run.id(), "a mistake")).await.is_err());
+    assert!(tokio::time::timeout(seconds(15), pool.acquire()).await.unwrap().is_ok());
 }
