@@ -34,7 +34,7 @@ pub async fn mail(cx: &StepCx<Service>, name: &str) -> Result<(), PlainFailure> 
 
 #[saga(version = 1, owner = "ops")]
 pub async fn sync(cx: &mut Saga, customers: Vec<u32>) -> Result<(), PlainFailure> {
-    all!(cx, customer in customers => { Ok(upload(cx, customer).await?.into_inner()) }).await?;
+    all!(cx, customer in customers => { upload(cx, customer).await?; Ok(()) }).await?;
     Ok(())
 }
 
