@@ -48,10 +48,10 @@ impl LimitSetting {
             for stored in found.into_iter().filter_map(StoredState::<LimitSetting>::decode) {
                 match stored.map(|stored| stored.value) {
                     Ok(setting) if setting.size.flaw().is_none() => settings.push(setting),
-                    Ok(setting) => {
-                        tracing::warn!(target: "saga_core::store", limit = setting.limit, "ignoring an invalid setting of a limit")
+                    Ok(LimitSetting { limit, .. }) => {
+                        tracing::warn!(target: "saga_core::store", limit, "ignoring an invalid setting of a limit");
                     }
-                    Err(error) => tracing::warn!(%error, "ignoring an invalid setting of a limit"),
+                    Err(error) => tracing::warn!(target: "saga_core::store", %error, "cannot read a limit's setting"),
                 }
             }
             let Some(next) = next else { return Ok(settings) };
