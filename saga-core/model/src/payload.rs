@@ -18,7 +18,8 @@ pub const LARGEST_PAYLOAD: usize = 1 << 20;
 /// A journaled value: JSON text exactly as it was serialized. `Debug` shows only the size, to keep it out of logs.
 ///
 /// With a codec, a payload also holds the encoded bytes, which are stored instead of the JSON. A payload that was
-/// loaded but not yet decoded has only the encoded bytes. One that is still in the blob store has neither form.
+/// loaded but not yet decoded has only the encoded bytes. One that is still in the blob store, or in pieces, has
+/// neither form.
 #[derive(Clone)]
 pub struct Payload {
     plain: Option<Arc<[u8]>>,
@@ -260,6 +261,9 @@ const CODED: &str = "coded";
 /// The key of the blob reference that replaces a large payload.
 pub const LARGE: &str = "large";
 
+/// The key of the pieces that replace a step's inputs if earlier entries contain large parts of them.
+pub(crate) const PIECES: &str = "pieces";
+
 impl Serialize for Payload {
     /// Serializes the JSON as a string, so that entries stay readable and byte-exact. An encoded payload becomes an
     /// object with a Base64 string.
@@ -291,7 +295,7 @@ impl<'de> serde::Deserialize<'de> for Payload {
             fn visit_map<A: serde::de::MapAccess<'de>>(self, mut map: A) -> Result<Payload, A::Error> {
                 let invalid = || serde::de::Error::custom("expected an encoded payload");
                 let Some(key) = map.next_key::<String>()? else { return Err(invalid()) };
-                if key == LARGE {
+                if key == LARGE || key == PIECES {
                     map.next_value::<serde::de::IgnoredAny>()?;
                     return Ok(Payload { plain: None, coded: None });
                 }

@@ -6,3 +6,4 @@ pub mod codec;
 pub mod large;
 pub mod redaction;
 pub mod releases;
+pub mod shared_inputs;

@@ -4,9 +4,10 @@ use super::encoding::Encoding;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::{Command, Item};
 use saga_model::exchange::cut;
-use saga_model::journal::{Broken, Entry, RulesVersion, Run};
+use saga_model::journal::{Broken, Entry, LargePayloads, RulesVersion, Run};
 use saga_model::payload::{self, PayloadError, unwritable};
 use saga_model::run::RunId;
+use saga_store::blobs::LARGEST_VALUE;
 use saga_store::{InboxItem, InboxKind, InboxPost, NewEntry, RunRow, Store, StoreError, StoredEntry, limits};
 
 /// An error from loading a run.
@@ -23,7 +24,7 @@ pub enum LoadError {
     Inbox(u64, String),
 }
 
-/// Encodes an entry for the store. `run`, if given, is used to look up the step of the entry's call.
+/// Encodes an entry for the store. `run`, if given, has the step of the entry's call and the values that it can share.
 pub fn encode(entry: &mut Entry, run: Option<&Run>, encoding: &Encoding) -> Result<NewEntry, String> {
     let step = match entry {
         Entry::StepIntended { step, .. } => Some(step.clone()),
@@ -34,15 +35,31 @@ pub fn encode(entry: &mut Entry, run: Option<&Run>, encoding: &Encoding) -> Resu
     if let Some(payload) = entry.payload_mut() {
         encoding.encode("a payload", payload).map_err(|error| error.to_string())?;
     }
-    let mut body = entry.to_stored().map_err(|error| unwritable(&error))?;
+    let mut body = match run.and_then(|run| run.large_payloads().split(entry)) {
+        Some(mut pieces) => {
+            encoding.encode("a payload", &mut pieces).map_err(|error| error.to_string())?;
+            entry.to_stored_in_pieces(&pieces)
+        }
+        None => entry.to_stored(),
+    }
+    .map_err(|error| unwritable(&error))?;
     if let Some(run) = run {
         run.write_key_forms(entry, &mut body).map_err(|error| unwritable(&error))?;
     }
     Ok(NewEntry { kind: entry.kind(), call: entry.call(), step, body })
 }
 
-/// Deserializes a stored entry, and decodes its payload.
+/// Deserializes a stored entry, and decodes its payload. Inputs that are stored in pieces stay empty.
 pub fn decode(stored: &StoredEntry, encoding: &Encoding) -> Result<Entry, Broken> {
+    decode_after(None, stored, encoding)
+}
+
+/// Like [`decode`], but restores inputs from the large payloads of the `earlier` entries.
+pub fn decode_after(
+    earlier: Option<&LargePayloads>,
+    stored: &StoredEntry,
+    encoding: &Encoding,
+) -> Result<Entry, Broken> {
     let unreadable =
         |why: String| Broken::Unreadable { sequence: stored.sequence, kind: cut(&stored.kind), why: cut(&why) };
     let mut entry = Entry::from_stored(&stored.body).map_err(|error| unreadable(payload::unreadable(&error)))?;
@@ -50,8 +67,18 @@ pub fn decode(stored: &StoredEntry, encoding: &Encoding) -> Result<Entry, Broken
     if kind != stored.kind {
         return Err(unreadable(format!("its body is a `{kind}`")));
     }
-    if let Some(payload) = entry.payload_mut() {
+    let mut pieces = entry.stored_pieces(&stored.body);
+    if let Some(payload) = pieces.as_mut().or(entry.payload_mut()) {
         encoding.decode(payload).map_err(|source| Broken::Undecodable { sequence: stored.sequence, kind, source })?;
+    }
+    if let (Some(pieces), Some(inputs)) = (pieces, entry.payload_mut()) {
+        match earlier.map(|earlier| earlier.join(pieces.bytes(), LARGEST_VALUE)) {
+            // Undecoded pieces show why the inputs are unavailable.
+            _ if pieces.plain().is_err() => *inputs = pieces,
+            Some(Ok(joined)) => *inputs = joined,
+            Some(Err(why)) if !encoding.is_lenient() => return Err(unreadable(why.to_owned())),
+            _ => {}
+        }
     }
     Ok(entry)
 }
@@ -63,7 +90,7 @@ pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], encoding: &En
         if stored.sequence != expected {
             return Err(Broken::Gap { expected, found: stored.sequence });
         }
-        let entry = decode(stored, encoding)?;
+        let entry = decode_after(run.as_ref().map(Run::large_payloads), stored, encoding)?;
         match &mut run {
             Some(run) => {
                 run.apply(&entry, stored.at)?;

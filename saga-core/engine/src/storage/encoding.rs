@@ -58,6 +58,10 @@ impl Encoding {
         Encoding { lenient: true, ..self }
     }
 
+    pub(crate) fn is_lenient(&self) -> bool {
+        self.lenient
+    }
+
     /// Adds the encoded form to a payload, and checks its size.
     pub fn encode(&self, what: &'static str, payload: &mut Payload) -> Result<(), PayloadError> {
         if let Some(codec) = &self.codec

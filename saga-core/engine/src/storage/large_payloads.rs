@@ -79,7 +79,8 @@ fn load_error(error: BlobError, broken: impl FnOnce(String) -> LoadError) -> Loa
 }
 
 fn payload_of_entry(body: &[u8]) -> Option<Payload> {
-    serde_json::from_slice::<Entry>(body).ok()?.payload_mut().cloned()
+    let mut entry = serde_json::from_slice::<Entry>(body).ok()?;
+    entry.stored_pieces(body).or_else(|| entry.payload_mut().cloned())
 }
 
 fn payload_of_item(body: &[u8]) -> Option<Payload> {

@@ -21,7 +21,7 @@ impl Run {
         let Entry::Started { saga, version, fingerprint, tenant, inputs, deadline, parent } = first else {
             return Err(Broken::NoBeginning);
         };
-        Ok(Run {
+        let mut run = Run {
             id,
             saga: saga.clone(),
             version: *version,
@@ -54,7 +54,9 @@ impl Run {
             key_forms: Vec::new(),
             rare: None,
             index: Index::default(),
-        })
+        };
+        run.note_large_payload(1, first);
+        Ok(run)
     }
 
     /// Applies an entry that was written at `at`. An entry that cannot follow the previous ones is rejected, and leaves
@@ -81,6 +83,7 @@ impl Run {
             self.worker = Some(worker.to_owned());
         }
         self.count_entry(entry);
+        self.note_large_payload(sequence, entry);
         self.length = sequence;
         self.updated = at;
         Ok(())

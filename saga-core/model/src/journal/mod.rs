@@ -26,6 +26,7 @@ mod pauses;
 mod payloads;
 mod review;
 mod rewind;
+mod shared_inputs;
 mod starts;
 mod state;
 mod state_and_answers;
@@ -46,6 +47,7 @@ pub(crate) use fold::lost;
 pub use label::LabelValue;
 pub use length::JOURNAL_LIMIT_CODE;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
+pub use shared_inputs::LargePayloads;
 pub use state::{
     Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, OnceClaim, RetryCause, RulesVersion, Run, RunPhase,
     StepState, StepStatus, ValueKind, ValueState, WaitState,

@@ -4,6 +4,7 @@ use super::amount::Amount;
 use super::entry_fields::{By, Cause, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::review::Review;
+use super::shared_inputs::LargePayloads;
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
@@ -428,6 +429,7 @@ pub(super) struct Rare {
     pub(super) retry_entries: u64,
     pub(super) limit_extensions: u64,
     pub(super) priority: Option<Priority>,
+    pub(super) large_payloads: LargePayloads,
     /// The start time of the latest forward attempt, for the calls that have had more than one.
     pub(super) retries: BTreeMap<CallNumber, Timestamp>,
     pub(super) reported_failures: Vec<ReportId>,

@@ -1,13 +1,15 @@
-//! The stored JSON of an entry. It differs from the serialized [`Entry`] in two cases:
+//! The stored JSON of an entry. It differs from the serialized [`Entry`] in three cases:
 //!
 //! - `started` has the extra field `rules`, because adding it to the released variant would be a breaking change.
 //! - A deferred attempt is stored as `attempt_failed` with `"deferred":true`, so that older workers can read it.
+//! - The inputs of `step_intended` can be stored as `{"pieces":<payload>}`. Older workers refuse to read that, so they
+//!   cannot send wrong inputs.
 
 use crate::definition::{Definition, Fingerprint};
 use crate::exchange::FailureReport;
 use crate::journal::{Entry, Parent, Phase, RulesVersion};
 use crate::micros;
-use crate::payload::Payload;
+use crate::payload::{PIECES, Payload};
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -49,6 +51,18 @@ enum ExtraField {
     AttemptFailed { deferred: bool },
 }
 
+/// The inputs alone, if they are stored in pieces.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum InPieces {
+    StepIntended { inputs: Pieces },
+}
+
+#[derive(Deserialize)]
+struct Pieces {
+    pieces: Payload,
+}
+
 impl Entry {
     /// Serializes the entry as stores keep it.
     #[doc(hidden)]
@@ -80,6 +94,26 @@ impl Entry {
             }
             entry => entry,
         })
+    }
+
+    /// Serializes an intent as stores keep it, with `pieces` instead of its inputs.
+    #[doc(hidden)]
+    pub fn to_stored_in_pieces(&self, pieces: &Payload) -> Result<Vec<u8>, serde_json::Error> {
+        let mut entry = self.clone();
+        entry.payload_mut().into_iter().for_each(|inputs| *inputs = Payload::from_bytes([]));
+        let mut stored = serde_json::to_value(entry)?;
+        stored[self.kind()]["inputs"] = serde_json::json!({ PIECES: serde_json::to_value(pieces)? });
+        serde_json::to_vec(&stored)
+    }
+
+    /// Returns the pieces of the inputs if this entry, which was deserialized from `body`, is stored with them.
+    #[doc(hidden)]
+    pub fn stored_pieces(&self, body: &[u8]) -> Option<Payload> {
+        if !matches!(self, Entry::StepIntended { inputs, .. } if inputs.bytes().is_empty() && inputs.coded().is_none())
+        {
+            return None;
+        }
+        serde_json::from_slice(body).ok().map(|InPieces::StepIntended { inputs }| inputs.pieces)
     }
 
     /// Returns the fields of `started` that all runs of a definition share. A start in SQL builds the entry from them.

@@ -8,7 +8,7 @@ use saga_engine::storage::codec;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::definition::StoredDefinition;
 use saga_model::exchange::FailureReport;
-use saga_model::journal::{Entry, Phase, describe};
+use saga_model::journal::{Entry, LargePayloads, Phase, describe};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::StoredEntry;
@@ -112,11 +112,13 @@ pub(crate) fn readable(payload: &Payload) -> String {
 }
 
 pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, filter: PayloadFilter<'_>) -> Vec<HistoryEntry> {
+    let mut earlier = LargePayloads::default();
     let describe = |(index, stored): (usize, &StoredEntry)| {
         // An amount can come between an intent and its `step_queued`.
         let is_queued =
             || page[index..].iter().take(3).any(|next| next.kind == "step_queued" && next.call == stored.call);
-        let (words, payload) = match codec::decode(stored, encoding) {
+        let decoded = codec::decode_after(Some(&earlier), stored, encoding);
+        let (words, payload) = match decoded.inspect(|entry| earlier.note(stored.sequence, entry)) {
             Ok(mut entry @ Entry::StepIntended { .. }) if is_queued() => {
                 ("is called".to_owned(), filter.payload_of(&mut entry))
             }

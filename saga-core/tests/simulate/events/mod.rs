@@ -12,6 +12,7 @@ mod part_releases;
 mod pauses;
 mod reports;
 mod rewinds;
+mod shared_inputs;
 mod shortcuts;
 mod signals;
 mod takeovers;

@@ -1,0 +1,233 @@
+//! Stores a large value once, however many steps receive it. Since journal format 11.
+//!
+//! The inputs of a step are then stored as a list of *pieces*: literal text, and ranges in the payloads of earlier
+//! entries. Only the stored form differs. A run in memory always has the whole inputs.
+
+use super::entry::Entry;
+use super::entry_fields::ChildReport;
+use super::state::Run;
+use crate::payload::Payload;
+use crate::run::CallNumber;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// The size of the smallest value that is shared. It is part of the format: readers keep no smaller payload.
+const MIN_SIZE: usize = 4_096;
+
+/// A value is searched for in the first large payload, which is usually the run's input, and in this many latest ones.
+const MAX_SEARCHED: usize = 16;
+
+/// A payload is searched only if it is at most this many times as large as the value, which keeps a fan-out over a large
+/// list linear.
+const MAX_RATIO: usize = 16;
+
+/// How deep inside the inputs a shared value may be. A parameter is at depth 1.
+const MAX_DEPTH: u32 = 4;
+
+/// The large payloads of a journal that later inputs can refer to, in the order of their entries.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct LargePayloads(Vec<Source>);
+
+#[derive(Debug, Clone, PartialEq)]
+struct Source {
+    sequence: u64,
+    /// The call, if the entry is its intent.
+    intent_of: Option<CallNumber>,
+    payload: Payload,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+enum Piece<'a> {
+    Text(Cow<'a, str>),
+    Copy { entry: u64, start: usize, length: usize },
+}
+
+impl Source {
+    fn of(sequence: u64, entry: &Entry) -> Option<Source> {
+        let (payload, intent_of) = match entry {
+            Entry::StepIntended { call, inputs, .. } => (inputs, Some(*call)),
+            Entry::Started { inputs: payload, .. }
+            | Entry::StepDone { output: payload, .. }
+            | Entry::SignalReceived { payload, .. }
+            | Entry::ChildReported { report: ChildReport::Completed { output: payload }, .. } => (payload, None),
+            _ => return None,
+        };
+        (payload.bytes().len() >= MIN_SIZE).then(|| Source { sequence, intent_of, payload: payload.clone() })
+    }
+}
+
+impl LargePayloads {
+    /// Keeps the payload of the journal's next entry if it is large.
+    pub fn note(&mut self, sequence: u64, entry: &Entry) {
+        self.0.extend(Source::of(sequence, entry));
+    }
+
+    /// Returns the pieces of an intent's inputs, or `None` if earlier entries contain no large part of them.
+    pub fn split(&self, entry: &Entry) -> Option<Payload> {
+        let Entry::StepIntended { call, inputs, .. } = entry else { return None };
+        if inputs.bytes().len() < MIN_SIZE {
+            return None;
+        }
+        // The entry itself has been noted, and so have later ones if it is encoded again.
+        let earlier = &self.0[..self.0.iter().rposition(|source| source.intent_of == Some(*call))?];
+        let (first, rest) = earlier.split_first()?;
+        let sources = Vec::from_iter([first].into_iter().chain(rest.iter().rev().take(MAX_SEARCHED)));
+        let (text, mut copies) = (std::str::from_utf8(inputs.bytes()).ok()?, Vec::new());
+        find_copies(&sources, text, text, 0, &mut copies);
+        copies.sort_by_key(|(range, _)| range.start);
+        let (mut pieces, mut end) = (Vec::new(), 0);
+        for (range, copy) in copies {
+            pieces.extend([Piece::Text(text.get(end..range.start)?.into()), copy]);
+            end = range.end;
+        }
+        pieces.push(Piece::Text(text.get(end..)?.into()));
+        serde_json::to_vec(&pieces).ok().filter(|pieces| pieces.len() < text.len()).map(Payload::from_bytes)
+    }
+
+    /// Rebuilds inputs from their pieces. Fails if a piece is invalid, or if the result would exceed `max_size`.
+    pub fn join(&self, pieces: &[u8], max_size: usize) -> Result<Payload, &'static str> {
+        let pieces: Vec<Piece<'_>> =
+            serde_json::from_slice(pieces).map_err(|_| "its inputs are not a list of pieces")?;
+        let mut inputs = Vec::new();
+        for piece in &pieces {
+            let bytes = match piece {
+                Piece::Text(text) => text.as_bytes(),
+                &Piece::Copy { entry, start, length } => {
+                    let source = self.0.binary_search_by_key(&entry, |source| source.sequence).ok();
+                    let range = source.and_then(|index| self.0[index].payload.bytes().get(start..)?.get(..length));
+                    range.ok_or("its inputs refer to a value that no earlier entry has")?
+                }
+            };
+            if inputs.len() + bytes.len() > max_size {
+                return Err("its inputs are too large");
+            }
+            inputs.extend_from_slice(bytes);
+        }
+        Ok(Payload::from_bytes(inputs))
+    }
+}
+
+/// Adds the largest parts of `value` that occur in a source, each with its range in `inputs`. `value` is a JSON value
+/// within `inputs`.
+fn find_copies(
+    sources: &[&Source],
+    inputs: &str,
+    value: &str,
+    depth: u32,
+    copies: &mut Vec<(Range<usize>, Piece<'static>)>,
+) {
+    let length = value.len();
+    if length < MIN_SIZE {
+        return;
+    }
+    let finder = memchr::memmem::Finder::new(value);
+    let mut searched = sources.iter().filter(|source| source.payload.bytes().len() / MAX_RATIO <= length);
+    if let Some((entry, start)) =
+        searched.find_map(|source| Some((source.sequence, finder.find(source.payload.bytes())?)))
+    {
+        let offset = value.as_ptr().addr() - inputs.as_ptr().addr();
+        return copies.push((offset..offset + length, Piece::Copy { entry, start, length }));
+    }
+    let members: Result<Vec<&RawValue>, _> = match value.as_bytes().first() {
+        _ if depth == MAX_DEPTH => return,
+        Some(b'{') => serde_json::from_str::<BTreeMap<String, _>>(value).map(|object| object.into_values().collect()),
+        Some(b'[') => serde_json::from_str(value),
+        _ => return,
+    };
+    for member in members.unwrap_or_default() {
+        find_copies(sources, inputs, member.get(), depth + 1, copies);
+    }
+}
+
+impl Run {
+    /// Returns the large payloads of the journal so far.
+    #[doc(hidden)]
+    pub fn large_payloads(&self) -> &LargePayloads {
+        static NONE: LargePayloads = LargePayloads(Vec::new());
+        self.rare.as_ref().map_or(&NONE, |rare| &rare.large_payloads)
+    }
+
+    pub(super) fn note_large_payload(&mut self, sequence: u64, entry: &Entry) {
+        if let Some(source) = Source::of(sequence, entry) {
+            self.rare().large_payloads.0.push(source);
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use serde_json::{Value, json};
+
+    fn intent(call: u32, inputs: &Value) -> Entry {
+        serde_json::from_value(json!({ "step_intended": { "call": call, "step": "a", "inputs": inputs.to_string() } }))
+            .unwrap()
+    }
+
+    /// Returns the pieces of the last inputs, after checking that the earlier entries alone restore them.
+    fn pieces_of_last(inputs: &[Value]) -> Option<Payload> {
+        let (mut writer, mut reader, mut pieces) = (LargePayloads::default(), LargePayloads::default(), None);
+        let entries = Vec::from_iter((0..).zip(inputs).map(|(call, inputs)| intent(call, inputs)));
+        (1..).zip(&entries).for_each(|(sequence, entry)| writer.note(sequence, entry));
+        for ((sequence, entry), inputs) in (1..).zip(&entries).zip(inputs) {
+            pieces = writer.split(entry);
+            if let Some(pieces) = &pieces {
+                assert_eq!(reader.join(pieces.bytes(), usize::MAX).unwrap().text(), inputs.to_string());
+            }
+            reader.note(sequence, entry);
+        }
+        pieces
+    }
+
+    #[test]
+    fn value_is_shared_under_another_name_and_inside_another_value() {
+        let text = "é\"".repeat(MIN_SIZE);
+        let pieces = pieces_of_last(&[json!({ "a": text }), json!({ "n": 1, "request": { "files": [text, 2] } })]);
+        let copy = json!({ "entry": 1, "start": 5, "length": 4 * MIN_SIZE + 2 });
+        let pieces: Value = serde_json::from_slice(pieces.unwrap().bytes()).unwrap();
+        assert_eq!(pieces, json!([r#"{"n":1,"request":{"files":["#, copy, ",2]}}"]));
+    }
+
+    #[test]
+    fn small_and_changed_values_are_stored_whole() {
+        let (small, large) = ("x".repeat(MIN_SIZE - 3), "x".repeat(MIN_SIZE));
+        assert_eq!(pieces_of_last(&[json!({ "a": small, "n": 1 }), json!({ "a": small, "n": 2 })]), None);
+        assert_eq!(pieces_of_last(&[json!({ "a": large }), json!({ "a": large + "y" })]), None);
+    }
+
+    #[test]
+    fn damaged_pieces_are_rejected() {
+        let mut known = LargePayloads::default();
+        known.note(1, &intent(0, &json!("x".repeat(MIN_SIZE))));
+        let join = |pieces: Value| known.join(pieces.to_string().as_bytes(), 2 * MIN_SIZE).map(|_| ());
+        let copy =
+            |entry: u64, start: usize, length: usize| json!({ "entry": entry, "start": start, "length": length });
+        assert_eq!(join(json!([copy(1, 2, MIN_SIZE), copy(1, 0, MIN_SIZE)])), Ok(()));
+        for pieces in [copy(2, 0, 1), copy(1, 3, MIN_SIZE), copy(1, usize::MAX, usize::MAX)] {
+            assert_eq!(join(json!([pieces])), Err("its inputs refer to a value that no earlier entry has"));
+        }
+        assert_eq!(join(json!([copy(1, 0, MIN_SIZE), copy(1, 0, MIN_SIZE), "x"])), Err("its inputs are too large"));
+        assert_eq!(join(json!([7])), Err("its inputs are not a list of pieces"));
+    }
+
+    fn value() -> impl Strategy<Value = Value> {
+        let text = ("[aé\"\\\\]", 0..3_usize).prop_map(|(text, size)| json!(text.repeat(size * MIN_SIZE / 2)));
+        text.prop_recursive(5, 12, 3, |inner| {
+            let object = proptest::collection::btree_map("[ab\"]", inner.clone(), 0..3).prop_map(|map| json!(map));
+            prop_oneof![object, proptest::collection::vec(inner, 0..3).prop_map(Value::Array)]
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn inputs_are_restored_byte_for_byte(inputs in proptest::collection::vec(value(), 1..5)) {
+            pieces_of_last(&inputs);
+        }
+    }
+}
