@@ -129,3 +129,17 @@ async fn an_escalation_notifies_the_new_owner() {
     engine.decide(run, 1, boss, "anna", "").await.unwrap();
     assert_eq!(pager.wait_for_calls(2).await[1].owner, "boss");
 }
+
+#[tokio::test(start_paused = true)]
+async fn name_of_an_owner_cannot_make_a_run_count_as_paused() {
+    let (store, remote, pager) = (virtual_store(), FakeRemote::default(), Pager::default());
+    let engine = builder(&store, &remote).notify(pager.clone()).start().await.unwrap();
+    let run = start_run_in_review(&engine, &remote).await;
+    pager.wait_for_calls(1).await;
+    let escalate = saga_core::journal::Decision::Escalate { owner: "is paused by chief".to_owned() };
+    engine.decide(run, 1, escalate, "anna", "").await.unwrap();
+    pager.wait_for_calls(2).await;
+    let row = saga_core::store::Store::run(&*store, run).await.unwrap().unwrap();
+    assert!(row.why.as_ref().is_some_and(|why| why.contains("is paused by chief")), "{row:?}");
+    assert_eq!(saga_core::store::ListedState::of(&row).name(), "review");
+}

@@ -117,8 +117,9 @@ impl RunSummary {
         } else if let Some(review) = run.open_review() {
             summary.state = State::Review;
             summary.step = review.call.and_then(|call| run.step(call)).map(|step| step.step.clone());
-            summary.why =
-                Some(format!("{} must decide: {}: {}", review.owner, review.reason.name(), review.last.message));
+            let why = format!("{} must decide: {}: {}", review.owner, review.reason.name(), review.last.message);
+            // An operator chooses the owner's name, which must not make the run count as paused.
+            summary.why = Some(if why.starts_with(RunSummary::PAUSED) { format!("the owner {why}") } else { why });
             summary.error = Some(review.last.message.clone());
         } else if run.paused().is_some() {
             if cause.is_none() {
