@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::iter::repeat_n;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -109,8 +109,6 @@ pub(crate) struct Queue {
     pub(crate) stored: Notify,
     /// Notified when a ticket is granted that stands for a run in the stored queue.
     pub(crate) proxy_granted: Notify,
-    /// The number of runs in the stored queue that have no ticket here, as far as they were counted.
-    pub(crate) unlisted: AtomicU32,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -188,6 +186,8 @@ pub(crate) struct Snapshot {
     pub(crate) usage: Usage,
     /// When the usage next changes because a sent attempt stops counting against the rate.
     pub(crate) expires: Option<Instant>,
+    /// The number of waiting attempts whose runs have a lease.
+    pub(crate) waiting_here: usize,
     /// The number of tickets issued so far.
     issued: u64,
     taken_at: Instant,
@@ -197,8 +197,8 @@ pub(crate) struct Snapshot {
 
 impl Queue {
     pub(crate) fn new(id: QueueId, limit: Limit) -> Arc<Queue> {
-        let (state, changed, stored, proxy_granted, unlisted) = Default::default();
-        Arc::new(Queue { id, limit: Mutex::new(limit), state, changed, stored, proxy_granted, unlisted })
+        let (state, changed, stored, proxy_granted) = Default::default();
+        Arc::new(Queue { id, limit: Mutex::new(limit), state, changed, stored, proxy_granted })
     }
 
     pub(crate) fn limit(&self) -> Limit {
@@ -317,6 +317,7 @@ impl Queue {
         Snapshot {
             usage,
             expires: state.sent.front().map(|(until, _)| *until),
+            waiting_here: state.waiting.values().flatten().count(),
             issued: state.next,
             taken_at: now,
             wanted_spares,

@@ -21,9 +21,14 @@ pub(crate) struct Waiter {
     pub(crate) inbox_seen: u64,
 }
 
-/// Returns the prefix of the registers of one queue. The length keeps it from being a prefix of another limit's.
+/// Returns the prefix of the registers of a limit's queues. The length keeps it from being a prefix of another limit's.
+pub(crate) fn prefix_of_limit(limit: &str) -> String {
+    format!("{PREFIX}{} {limit} ", limit.len())
+}
+
+/// Returns the prefix of the registers of one queue.
 pub(crate) fn prefix_of(QueueId { limit, key }: &QueueId) -> String {
-    format!("{PREFIX}{} {limit} {} ", limit.len(), key.as_deref().unwrap_or("-"))
+    format!("{}{} ", prefix_of_limit(limit), key.as_deref().unwrap_or("-"))
 }
 
 /// Returns the prefix of the registers of one rank in a queue.

@@ -55,6 +55,10 @@ impl Limits {
         self.declared.is_empty()
     }
 
+    pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {
+        self.declared.keys().copied()
+    }
+
     /// Returns the names of the limits that have keys.
     pub(crate) fn with_keys(&self) -> impl Iterator<Item = &'static str> {
         self.declared.values().filter(|declared| declared.has_keys).map(|declared| declared.limit.name)
@@ -81,6 +85,10 @@ impl Limits {
         state.unserved.push(queue.clone());
         self.opened.notify_one();
         Some(queue)
+    }
+
+    pub(crate) fn open_queues(&self) -> usize {
+        self.state.lock().queues.len()
     }
 
     pub(crate) fn is_open(&self, id: &QueueId) -> bool {

@@ -65,6 +65,9 @@ impl Worker {
             if !shared.limits.is_empty() {
                 loops.push(spawn(shared, "limits", limits::settings_loop(shared.clone())));
             }
+            for limit in shared.limits.names() {
+                loops.push(spawn(shared, "limits", limits::stored_gauge_loop(shared.clone(), limit)));
+            }
             loops.push(spawn(shared, "open_reviews", open_reviews::open_reviews_loop(shared.clone(), client.clone())));
             loops.push(spawn(shared, "open_runs", open_runs::open_runs_loop(shared.clone())));
             for saga in shared.registry.with_amounts() {

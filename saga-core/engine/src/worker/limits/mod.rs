@@ -3,12 +3,15 @@
 //! Each worker has one [`Queue`] per limit or key, and one task that *exchanges* it with the limit's register: a single write
 //! reports all of the worker's changes and takes free capacity. A worker's share of a limit lasts as long as its lease.
 
+mod gauge;
 mod ledger;
 mod stored_queue;
 mod sweep;
 
+pub(super) use self::gauge::stored_gauge_loop;
 pub(super) use self::sweep::LimitSweep;
 
+use self::gauge::WaitingGauge;
 use self::ledger::{Ledger, REPEAT, register_of};
 use self::stored_queue::stored_queue_loop;
 use crate::runtime::concurrent::try_join_all;
@@ -17,7 +20,6 @@ use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
 use saga_store::{RegisterStore, StoreError, registers};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -27,9 +29,6 @@ const POLL: Duration = Duration::from_millis(20);
 
 /// How often a waiting worker checks whether the other workers that have shares are still alive.
 const LIVENESS_POLL: Duration = Duration::from_secs(1);
-
-/// A limit with keys can have many queues that wait, so each of those polls this many times less often.
-const KEY_POLL_FACTOR: u32 = 5;
 
 /// The queue of a key closes after it has been idle for this long. Its register keeps what still counts against a rate.
 const KEY_LINGER: Duration = Duration::from_secs(2);
@@ -82,21 +81,6 @@ async fn serve(shared: Arc<Shared>, queue: Arc<Queue>) {
     }
 }
 
-/// A queue's contribution to the gauge of its limit.
-struct WaitingGauge(metrics::Gauge, u32);
-
-impl WaitingGauge {
-    fn set(&mut self, waiting: u32) {
-        self.0.increment(f64::from(waiting) - f64::from(std::mem::replace(&mut self.1, waiting)));
-    }
-}
-
-impl Drop for WaitingGauge {
-    fn drop(&mut self) {
-        self.set(0);
-    }
-}
-
 async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &Arc<Queue>) {
     let (name, mut checked) = (queue.limit().name, None::<Instant>);
     let mut is_restored = queue.id.key.is_none();
@@ -106,12 +90,11 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
     if queue.id.key.is_none() {
         queue.changed.notified().await;
     }
-    let mut gauge = WaitingGauge(metrics::gauge!("saga_limit_waiting", "limit" => name), 0);
+    let mut gauge = WaitingGauge::of(name);
     loop {
         let snapshot = queue.snapshot();
         let usage = &snapshot.usage;
-        let waiting = usage.waiting.into_iter().fold(queue.unlisted.load(Ordering::Relaxed), u32::saturating_add);
-        gauge.set(waiting);
+        gauge.set(snapshot.waiting_here);
         let checks_liveness = usage.is_waiting() && checked.is_none_or(|at| at.elapsed() >= LIVENESS_POLL);
         let request = Request { usage, wanted_spares: snapshot.wanted_spares, checks_liveness };
         let reply = match exchange(shared, registers, queue, request, &mut is_restored).await {
@@ -160,7 +143,9 @@ fn next_exchange(shared: &Shared, queue: &Queue, usage: &Usage, reply: &Reply) -
         // Keep reporting while an attempt is unsent: if this worker is lost, its last report bounds the send time.
         return usage.has_unsent().then_some(REPEAT);
     }
-    let poll = if queue.id.key.is_some() { POLL * KEY_POLL_FACTOR } else { POLL };
+    // The queues of keys can be many, so they share one budget. Each still has to report before it counts as silent.
+    let queues = if queue.id.key.is_some() { shared.limits.open_queues() } else { 1 };
+    let poll = POLL.saturating_mul(u32::try_from(queues).unwrap_or(u32::MAX)).min(REPEAT);
     let poll = if shared.random.is_simulated() { REPEAT } else { poll.mul_f64(0.5 + shared.random.jitter()) };
     // Report again shortly before the rate frees up, so that other workers reserve capacity for this worker.
     let exhausted = reply.exhausted_until.map(|until| until.since(shared.clock.now()).saturating_sub(2 * REPEAT));

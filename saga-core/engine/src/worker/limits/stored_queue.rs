@@ -15,12 +15,11 @@ use saga_model::run::RunMap;
 use saga_store::{InboxPost, RegisterStore, RunRow, StoreError, limits};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a worker looks for runs that other workers have queued. It also counts the queue then. The queues of keys
-/// can be many, so each is served only by the workers that add runs to it, or that the sweep has assigned.
+/// How often a worker looks for runs that other workers have queued. The queues of keys can be many, so each is
+/// served only by the workers that add runs to it, or that the sweep has assigned.
 const REFRESH: Duration = Duration::from_secs(5);
 
 /// How often a worker checks its proxies and reservations while the queue moves.
@@ -63,14 +62,15 @@ struct Proxy {
 
 impl Head<'_> {
     async fn serve(mut self) {
-        let (shared, queue, mut counted) = (self.shared, self.queue, Instant::now());
+        let (shared, queue, mut refreshed) = (self.shared, self.queue, Instant::now());
         let is_refreshed = !shared.random.is_simulated() && queue.id.key.is_none();
         loop {
             // Keeps the queue of a key from closing.
             let in_use = Arc::clone(queue);
-            let counts = is_refreshed && counted.elapsed() >= REFRESH;
-            counted = if counts { Instant::now() } else { counted };
-            if let Err(error) = self.advance(counts).await {
+            if is_refreshed && refreshed.elapsed() >= REFRESH {
+                (self.is_outdated, refreshed) = (true, Instant::now());
+            }
+            if let Err(error) = self.advance().await {
                 warn!(limit = queue.id.limit, %error, "could not wake the runs that wait at a limit; the worker tries again");
                 self.is_outdated = true;
                 tokio::time::sleep(RETRY).await;
@@ -85,7 +85,7 @@ impl Head<'_> {
                 () = queue.stored.notified() => self.is_outdated = true,
                 () = queue.proxy_granted.notified() => {}
                 () = tokio::time::sleep(TICK), if is_moving => {}
-                () = shared.paused_time.sleep(REFRESH.saturating_sub(counted.elapsed())), if is_refreshed => {}
+                () = shared.paused_time.sleep(REFRESH.saturating_sub(refreshed.elapsed())), if is_refreshed => {}
             }
         }
     }
@@ -95,9 +95,9 @@ impl Head<'_> {
         (2 * self.queue.burst().max(self.queue.pace()).max(1)).min(MAX_QUEUE_LEN)
     }
 
-    async fn advance(&mut self, counts: bool) -> Result<(), StoreError> {
-        if std::mem::take(&mut self.is_outdated) || counts {
-            self.read(counts).await?;
+    async fn advance(&mut self) -> Result<(), StoreError> {
+        if std::mem::take(&mut self.is_outdated) {
+            self.read().await?;
         }
         self.end_reservations().await?;
         self.wake_ready().await?;
@@ -107,9 +107,9 @@ impl Head<'_> {
     }
 
     /// Makes the proxies match the start of the stored queue.
-    async fn read(&mut self, counts: bool) -> Result<(), StoreError> {
+    async fn read(&mut self) -> Result<(), StoreError> {
         let (id, registers, window) = (&self.queue.id, self.registers, self.window());
-        let limit = u32::try_from(if counts { MAX_QUEUE_LEN } else { window }).unwrap_or(limits::LONGEST_BATCH);
+        let limit = u32::try_from(window).unwrap_or(limits::LONGEST_BATCH);
         let read = |prefix: String| async move { Waiter::read(registers, &prefix, &prefix, limit).await };
         let mut found = read(prefix_of(id)).await?;
         // A long rank must not hide the later ones, whose oldest run gets a share of the permits.
@@ -122,10 +122,6 @@ impl Head<'_> {
         let ranks = || found.chunk_by(|one, other| one.rank == other.rank);
         self.truncated = ranks().filter(|rank| rank.len() >= window).map(|rank| rank[0].rank).collect();
         let mut waiters = Vec::from_iter(ranks().flat_map(|rank| rank.iter().take(window)).cloned());
-        let unlisted = u32::try_from(found.len() - waiters.len()).unwrap_or(u32::MAX);
-        if (counts || self.truncated.is_empty()) && self.queue.unlisted.swap(unlisted, Ordering::Relaxed) != unlisted {
-            self.queue.changed.notify_one();
-        }
         let names = BTreeSet::from_iter(waiters.iter().map(Waiter::name));
         self.proxies.retain(|name, _| names.contains(name));
         waiters.retain(|waiter| !self.proxies.contains_key(&waiter.name()));

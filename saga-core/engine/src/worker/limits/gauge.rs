@@ -1,0 +1,66 @@
+//! The gauge `saga_limit_waiting`. Each worker adds the attempts that wait in its memory, and one worker adds the runs in
+//! the stored queues. The sum over all workers is therefore the total.
+
+use crate::runtime::limit_waiters::prefix_of_limit;
+use crate::runtime::shared::Shared;
+use crate::telemetry::metrics::count_store_error;
+use crate::worker::figures::Figure;
+use saga_store::StoreError;
+use saga_store::registers::RegisterPage;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The count of stored runs stops here, so that its cost does not grow with the queue.
+const MAX_COUNT: usize = 10_000;
+
+/// The maximum time between two counts.
+const MAX_PAUSE: Duration = Duration::from_secs(300);
+
+/// A contribution to the gauge of one limit.
+pub(super) struct WaitingGauge(metrics::Gauge, u32);
+
+impl WaitingGauge {
+    pub(super) fn of(limit: &'static str) -> WaitingGauge {
+        WaitingGauge(metrics::gauge!("saga_limit_waiting", "limit" => limit), 0)
+    }
+
+    pub(super) fn set(&mut self, waiting: usize) {
+        let waiting = u32::try_from(waiting).unwrap_or(u32::MAX);
+        self.0.increment(f64::from(waiting) - f64::from(std::mem::replace(&mut self.1, waiting)));
+    }
+}
+
+impl Drop for WaitingGauge {
+    fn drop(&mut self) {
+        self.set(0);
+    }
+}
+
+/// Adds the runs in a limit's stored queues to the gauge, while it is this worker's turn to count them.
+pub(crate) async fn stored_gauge_loop(shared: Arc<Shared>, limit: &'static str) {
+    let (mut gauge, mut figure) = (WaitingGauge::of(limit), Figure::new(&format!("limit {limit}"), MAX_PAUSE));
+    loop {
+        shared.paused_time.sleep(figure.pause).await;
+        let mut stored = 0;
+        let count = async { count_stored(&shared, limit).await.map(|count| stored = count) };
+        match figure.update(&shared, false, count).await {
+            Ok(_) => gauge.set(stored),
+            Err(error) => {
+                count_store_error("count");
+                warn!(limit, %error, "could not count the runs that wait at a limit; the worker tries again");
+            }
+        }
+    }
+}
+
+async fn count_stored(shared: &Shared, limit: &str) -> Result<usize, StoreError> {
+    let Some(registers) = shared.store.registers() else { return Ok(0) };
+    let (prefix, mut from, mut count) = (prefix_of_limit(limit), None, 0);
+    loop {
+        let page = RegisterPage::read(registers, &prefix, from.as_deref()).await?;
+        (count, from) = (count + page.entries.len(), page.next);
+        if from.is_none() || count >= MAX_COUNT {
+            return Ok(count.min(MAX_COUNT));
+        }
+    }
+}
