@@ -4,6 +4,7 @@
 //! its number is recorded last. The next process to open the store completes an interrupted migration.
 
 use crate::connection::{Fault, Pipeline, Sql, sql};
+use crate::statements::STATE_INDEX;
 use saga_core::store::StoreError;
 use std::collections::HashMap;
 
@@ -113,9 +114,9 @@ pub(crate) async fn problem(pipeline: &mut Pipeline<'_>) -> Result<Option<String
 /// Advises the index on states if a large store lacks it. It is not a migration, because the store's user need not have
 /// the `INDEX` privilege, and because earlier releases work with and without it.
 pub(crate) async fn missing_index(pipeline: &mut Pipeline<'_>) -> Result<Option<String>, Fault> {
-    const ADVICE: &str = "searches for abandoned runs and for amounts read all ended runs: have an administrator run \
+    const ADVICE: &str = "counts, and searches for abandoned runs and for amounts, read all ended runs: have an administrator run \
         `CREATE INDEX by_state ON saga_runs (state, created)`";
-    let index = sql!("SHOW INDEX FROM saga_runs WHERE key_name = 'by_state'");
+    let index = sql!("{STATE_INDEX}");
     let large = sql!("SELECT 1 FROM saga_runs LIMIT 1 OFFSET 10000");
     let is_missing = match pipeline.fetch(index).await {
         // `problem` reports a missing table.

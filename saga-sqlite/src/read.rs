@@ -82,19 +82,28 @@ pub(crate) fn list(connection: &Connection, query: &RunQuery, paging: Page) -> R
 }
 
 pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(State, u64)>, Fault> {
+    const NO_LIMIT: i64 = -1;
     let RunCondition { index, sql, values } = RunCondition::new(query);
-    // A count needs no order, so a table scan is faster than the index by creation time.
-    let index = if index.ends_with("created") { "NOT INDEXED" } else { index };
-    let readable = "r.rowid NOT IN (SELECT row FROM saga_unreadable)";
-    let counting = |index: &str, part: &str| {
-        format!("SELECT r.state, count(*) FROM saga_runs r {index} WHERE {part}{sql} AND {readable} GROUP BY r.state")
+    let counting = |index: &str, part: &str, limit: i64| {
+        format!(
+            "SELECT state, count(*) FROM (
+                 SELECT r.state FROM saga_runs r {index}
+                 WHERE {part} AND {sql} AND r.rowid NOT IN (SELECT row FROM saga_unreadable) LIMIT {limit}
+             ) GROUP BY state"
+        )
     };
-    let sql = if *query == (RunFilter { states: query.filter.states.clone(), ..RunFilter::default() }).into() {
-        // These two indexes cover the query.
-        let ended = counting("INDEXED BY saga_runs_ended", "r.ended = 1 AND ");
-        format!("{ended} UNION ALL {}", counting("INDEXED BY saga_runs_open", "r.ended = 0 AND "))
+    // A count needs no order, so the index by creation time helps only with a period.
+    let reads_all = index.ends_with("created") && query.filter.created_from.is_none();
+    let is_covered = *query == (RunFilter { states: query.filter.states.clone(), ..RunFilter::default() }).into();
+    let sql = if is_covered || reads_all && query.count_ended_up_to.is_some() {
+        let limit = query.count_ended_up_to.and_then(|most| i64::try_from(most).ok()).unwrap_or(NO_LIMIT);
+        let ended = State::ALL.into_iter().filter(|state| state.is_terminal()).map(|state| {
+            counting("INDEXED BY saga_runs_ended", &format!("r.ended = 1 AND r.state = '{state}'"), limit)
+        });
+        Vec::from_iter(ended.chain([counting("INDEXED BY saga_runs_open", "r.ended = 0", NO_LIMIT)]))
+            .join(" UNION ALL ")
     } else {
-        counting(index, "")
+        counting(if reads_all { "NOT INDEXED" } else { index }, "1", NO_LIMIT)
     };
     page(connection, &sql, params_from_iter(values), ALL)
 }

@@ -11,5 +11,5 @@ mod select;
 mod transaction;
 pub(crate) mod workers;
 
-pub(crate) use query::orphans;
+pub(crate) use query::{STATE_INDEX, orphans};
 pub(crate) use transaction::{Tx, now};

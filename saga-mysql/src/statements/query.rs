@@ -5,13 +5,17 @@ use super::messages::UNDELIVERED;
 use super::select::{ENTRY, RUNS, Select, items_with_id, lenient, strict};
 use super::workers;
 use crate::connection::{Fault, Pipeline, Sql, all, decodable, list, sql};
+use saga_core::decide::State;
 use saga_core::store::backend::{Query, Rows, TypedQuery, unsupported};
-use saga_core::store::{DefinitionRow, Health, Page, rules};
+use saga_core::store::{DefinitionRow, Health, Page, RunQuery, rules};
 use saga_core::{RunId, Timestamp};
 use std::collections::HashSet;
 
 /// Reads only the open runs.
 const OPEN: &str = "FROM saga_runs r FORCE INDEX (by_due) WHERE ended = 0";
+
+/// Returns rows if the optional index `by_state` exists.
+pub(crate) const STATE_INDEX: &str = "SHOW INDEX FROM saga_runs WHERE key_name = 'by_state'";
 
 const ITEM: &str = "i.number, i.at, i.body, i.sent_by, i.note";
 
@@ -25,8 +29,27 @@ pub(super) async fn run(pipeline: &mut Pipeline<'_>, query: &Query, now: Timesta
             let sql = sql!("{RUNS} FORCE INDEX ({index}) WHERE ended = 0 AND saga = ? AND created >= ?", saga, from);
             lenient(reply, sql).fetch(pipeline).await?
         }
+        // Without the index, each state would need its own scan of the table.
+        TypedQuery::RunCounts { query, reply }
+            if let Some(most) = query.count_ended_up_to
+                && !pipeline.fetch(sql!("{STATE_INDEX}")).await?.is_empty() =>
+        {
+            lenient(reply, bounded_counts(query, most)).fetch(pipeline).await?
+        }
         _ => statements(query, now)?.fetch(pipeline).await?,
     })
+}
+
+/// Counts the runs in each state, and stops at `most` in a terminal one.
+fn bounded_counts(query: &RunQuery, most: u64) -> Sql {
+    let requested = if query.filter.states.is_empty() { &State::ALL[..] } else { &query.filter.states };
+    let count = |state: State| {
+        let (mut query, limit) = (query.clone(), if state.is_terminal() { most } else { u64::MAX });
+        query.filter.states = vec![state];
+        let runs = sql!("SELECT r.state FROM saga_runs r ? LIMIT ?", filter::runs(&query), limit);
+        sql!("(SELECT state, COUNT(*) FROM (?) r GROUP BY state)", runs)
+    };
+    Sql::join(State::ALL.into_iter().filter(|state| requested.contains(state)).map(count), " UNION ALL ", "")
 }
 
 /// The server adds the offset and the limit, and the sum must not overflow.
