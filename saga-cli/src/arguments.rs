@@ -64,6 +64,9 @@ pub(crate) struct Arguments {
     /// Accepts fsync = off and a missing standby on PostgreSQL, and settings that do not sync each commit on MySQL
     #[arg(long, global = true)]
     pub(crate) durable_storage: bool,
+    /// Keeps no session on PostgreSQL, so that the URL may lead to PgBouncer in transaction mode
+    #[arg(long, global = true)]
+    pub(crate) pool_only: bool,
     /// The PostgreSQL schema that holds the tables. On MySQL, they are in the database that the URL names
     #[arg(long, global = true, env = "SAGA_SCHEMA", default_value = "saga")]
     pub(crate) schema: String,

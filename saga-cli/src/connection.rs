@@ -36,6 +36,9 @@ impl StoreAddress {
     pub(crate) fn of(arguments: &Arguments) -> Result<StoreAddress, Exit> {
         let address = StoreAddress::resolve(arguments)?;
         address.check_mysql_flags(arguments)?;
+        if arguments.pool_only && !address.servers().postgres {
+            return Err(Exit::Usage("`--pool-only` is for PostgreSQL".to_owned()));
+        }
         Ok(address)
     }
 
@@ -128,8 +131,13 @@ impl StoreAddress {
                 let options = SqliteOptions::file(path).readers(1);
                 Arc::new(if migrate { options.open()? } else { options.existing().open()? })
             }
+            StoreAddress::Postgres(_) if arguments.pool_only && migrate => {
+                let message = "a migration needs a session: connect to the server directly, without `--pool-only`";
+                return Err(Exit::Usage(message.to_owned()));
+            }
             StoreAddress::Postgres(url) => {
                 let options = PgOptions::url(&url).schema(&arguments.schema).listen(false);
+                let options = if arguments.pool_only { options.pool_only() } else { options };
                 let options = if arguments.replicated { options.replicated() } else { options };
                 let options = if arguments.durable_storage { options.durable_storage() } else { options };
                 Arc::new(if migrate { options.open().await? } else { options.existing().open().await? })

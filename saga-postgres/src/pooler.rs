@@ -39,6 +39,7 @@ async fn process(connection: &mut PgConnection, sql: &str) -> Result<i32, sqlx::
 pub(crate) fn refusal() -> StoreError {
     let message = "the connection URL points to a transaction pooler, but the store needs a session for each \
                    connection: set `pool_mode = session` for this database in PgBouncer, or connect to the server \
-                   directly. A process without a worker can use `PgOptions::pool_only` instead";
+                   directly. A process without a worker can use `PgOptions::pool_only` instead, and the \
+                   `saga` command `--pool-only`";
     StoreError::Unsafe(message.to_owned())
 }

@@ -1,7 +1,7 @@
-//! The `--shards`, `--shard` and `--replicated` flags.
+//! The `--shards`, `--shard`, `--replicated` and `--pool-only` flags.
 
 use super::{Cli, order};
-use saga_cluster::{Cluster, url_of};
+use saga_cluster::{Bouncer, Cluster, url_of};
 use saga_core::operator::{OperatorClient, Principal, Role};
 use saga_core::outbox::{AfterFailure, Outbox};
 use saga_core::shards::{ShardTable, Shards};
@@ -236,4 +236,23 @@ async fn an_unreachable_shard_fails_lists_but_not_other_shards_runs() {
     assert_eq!(anna.run(run, false).await.unwrap().deeds.len(), 1);
     two.restart().unwrap();
     wait_until!(list().await.is_ok());
+}
+
+#[test]
+fn pool_only_works_through_a_transaction_pooler() {
+    skip_without!(PgBouncer);
+    let cluster = Cluster::start().unwrap();
+    Cli { store: cluster.url() }.json(&["store", "migrate", "--yes"]);
+    let bouncer = Bouncer::before(&cluster, &["pool_mode = transaction", "server_round_robin = 1"]).unwrap();
+    let pooled = Cli { store: bouncer.url() };
+    let (code, _, stderr) = pooled.run(&["run", "list"]);
+    assert!(code == 1 && stderr.contains("`--pool-only`"), "{stderr}");
+    for command in [["run", "list"], ["store", "check"], ["limit", "list"]] {
+        let (code, _, stderr) = pooled.run(&[&["--pool-only"], &command[..]].concat());
+        assert_eq!(code, 0, "{command:?}: {stderr}");
+    }
+    let (code, _, stderr) = pooled.run(&["--pool-only", "store", "migrate", "--yes"]);
+    assert!(code == 2 && stderr.contains("a migration needs a session"), "{stderr}");
+    let (code, _, stderr) = Cli { store: "sagas.db".to_owned() }.run(&["--pool-only", "run", "list"]);
+    assert!(code == 2 && stderr.contains("is for PostgreSQL"), "{stderr}");
 }
