@@ -176,6 +176,28 @@ async fn in_doubt_append_is_acknowledged_on_retry() {
     assert!(matches!(answers[0], Err(Refused::WrongLength { expected: 1, found: 2, .. })), "{answers:?}");
 }
 
+/// Without a session, the fast path is a transaction, and its outcome cannot be looked up while the server is away.
+#[tokio::test]
+async fn in_doubt_append_of_a_pool_only_store_is_acknowledged_on_retry() {
+    let cluster = Cluster::start().unwrap();
+    let run = leased_run(&PgStore::open(&cluster.url()).await.unwrap(), "order-1").await;
+    let proxy = Proxy::to(cluster.port()).unwrap();
+    let pool = PgPoolOptions::new().max_connections(1).connect(&proxy.url()).await.unwrap();
+    let store = PgOptions::pool(pool).pool_only().open().await.unwrap();
+    commit_one(&store, Write::Append(append(run, 1))).await;
+    proxy.cut_at("COMMIT\0", Cut::Answer);
+    proxy.refuse_connections(true);
+    let mut commit = store.commit(vec![Write::Append(append(run, 2))]);
+    tokio::time::timeout(Duration::from_secs(2), &mut commit).await.unwrap_err();
+    // Skip the minute for which the store keeps trying.
+    tokio::time::pause();
+    commit.await.unwrap_err();
+    tokio::time::resume();
+    proxy.refuse_connections(false);
+    assert!(matches!(commit_one(&store, Write::Append(append(run, 2))).await, Written::Appended { .. }));
+    assert_eq!((proxy.cuts(), store.run(run).await.unwrap().unwrap().length), (1, 3));
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn in_doubt_start_with_a_register_is_acknowledged_on_retry() {
     let cluster = Cluster::start().unwrap();

@@ -126,7 +126,11 @@ async fn book_queries_return_the_expected_rows() {
     let store = PgStore::open(&url).await.unwrap();
     store.enroll(&worker(), vec![definition()], common::LEASE).await.unwrap();
     incident(&store).await;
-    commit_one(&store, Write::Create(NewRun { claim: None, ..new_run("order-2") })).await;
+    let mut unstarted = NewRun { claim: None, ..new_run("order-2") };
+    // This entry uses the column `step`, but is not about a step.
+    let priority = entry("prioritized", r#"{"prioritized":{"priority":"low"}}"#);
+    unstarted.entries.push(NewEntry { call: None, step: Some("low".to_owned()), ..priority });
+    commit_one(&store, Write::Create(unstarted)).await;
     run_sql(&url, "UPDATE saga.saga_runs SET due = due - interval '1 hour' WHERE key = 'order-2'").await;
     let failing = leased_run(&store, "order-3").await;
     let report = r#"{"class":"transient","reference":null,"message":"the gateway is down"}"#;
