@@ -33,6 +33,13 @@ pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
     .await
 }
 
+/// The second call waits for a rate limit, and no timer would wake it.
+#[saga(version = 1, owner = "shop")]
+pub async fn queued(cx: &mut Saga) -> Result<u64, SagaError> {
+    let _ = quote(cx).await?;
+    Ok(*quote(cx).await?)
+}
+
 #[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 2, initial_interval = "20s"))]
 pub async fn transfer(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().add(cx.key());

@@ -381,6 +381,22 @@ pub(super) const MUTANTS: &[Mutant] = &[
         wrong: "            page.retain(|(name, _)| name.starts_with(&queue));\n            if MUTANT {\n                page.reverse();\n            }\n",
     },
     Mutant {
+        name: "key_wakeup_lost",
+        saga: "deposits",
+        breaks: "the holder of an `exclusive` key ends without waking the next run",
+        file: "saga-core/engine/src/driver/exclusive/mod.rs",
+        right: "self.journal.post_once(wake);",
+        wrong: "if !MUTANT {\n            self.journal.post_once(wake);\n        }",
+    },
+    Mutant {
+        name: "permit_wakeup_lost",
+        saga: "queued",
+        breaks: "a run leaves a limit's stored queue without being woken",
+        file: "saga-core/engine/src/worker/limits/stored_queue.rs",
+        right: "waker.post(InboxPost { once, ..post }).await?;",
+        wrong: "if !MUTANT {\n        waker.post(InboxPost { once, ..post }).await?;\n    }",
+    },
+    Mutant {
         name: "sent_attempt_taken_for_unsent",
         saga: "timed_payout",
         breaks: "a worker that claims its own run again records an attempt that it has sent as unsent",

@@ -150,3 +150,23 @@ pub async fn transfer_only(cx: &mut Saga) -> Result<(), PlainFailure> {
 fn the_summary_lists_a_limit_that_the_competitors_do_not_fill() {
     assert_eq!(explore(transfer_only).everything().faults(0).prove().skipped, ["waiting at a wide limit"]);
 }
+
+#[saga(version = 1, owner = "billing")]
+pub async fn installment(cx: &mut Saga) -> Result<(), PlainFailure> {
+    posting(cx, 1).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "billing", priority = low, keeps(installment))]
+pub async fn dunning(cx: &mut Saga, is_last: bool) -> Result<(), PlainFailure> {
+    child(cx, installment()).await?;
+    if is_last {
+        return Ok(());
+    }
+    continue_as_new(cx, dunning(true)).await
+}
+
+#[test]
+fn children_of_each_turn_get_their_permit_at_a_low_priority() {
+    assert_simulated(&explore(|| dunning(false)).child::<installment>().everything().faults(0).prove(), &["compete"]);
+}
