@@ -5,9 +5,9 @@ use std::error::Error;
 use std::sync::Arc;
 use tokio::sync::Mutex;
 use typed_sagas::{
-    Engine, Limit, RunOutcome, Saga, StepCx, StepError, saga, step,
+    Engine, Limit, Priority, RunOutcome, Saga, StepCx, StepError, saga, step,
     store::MemoryStore,
-    time::{millis, seconds},
+    time::{hours, millis, seconds},
 };
 
 /// A mock bank that records its peak number of concurrent requests.
@@ -56,16 +56,41 @@ pub async fn deposit(cx: &mut Saga, account: usize, cents: u64) -> Result<(), St
 }
 // ANCHOR_END: exclusive
 
+// ANCHOR: key
+pub const STATEMENTS: Limit = Limit::named("statements").rate(1, hours(1));
+
+#[step(read_only, idempotent, limit = STATEMENTS, limit_key = account)]
+pub async fn statement(cx: &StepCx<Bank>, account: usize) -> Result<u64, GatewayError> {
+    cx.env().serve(|balances| balances[account]).await
+}
+// ANCHOR_END: key
+
+// ANCHOR: priority
+#[saga(version = 1, owner = "reporting", priority = low)]
+pub async fn report(cx: &mut Saga, account: usize) -> Result<u64, StepError<GatewayError>> {
+    Ok(*statement(cx, account).await?)
+}
+// ANCHOR_END: priority
+
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     let (store, bank) = (Arc::new(MemoryStore::new()), Bank::default());
-    let worker = || Engine::builder(store.clone(), bank.clone()).saga::<deposit>().settings(settings()).start();
+    let worker =
+        || Engine::builder(store.clone(), bank.clone()).saga::<deposit>().saga::<report>().settings(settings()).start();
     let (workers, mut runs) = ([worker().await?, worker().await?], Vec::new());
     for number in 0..12 {
         runs.push(workers[number % 2].start(deposit(number / 3, 100)).await?);
     }
     for run in runs {
         assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
+    }
+    for account in 0..4 {
+        let engine = &workers[0];
+        // ANCHOR: urgent
+        let run = engine.start(report(account)).priority(Priority::High).await?;
+        // ANCHOR_END: urgent
+        // Without a key, the second report would wait for an hour.
+        assert_eq!(tokio::time::timeout(seconds(60), run.outcome()).await??, RunOutcome::Completed(300));
     }
     let ledger = bank.0.lock().await;
     assert_eq!(ledger.balances, [300; 4]);
