@@ -43,13 +43,12 @@ pub(crate) async fn stored_gauge_loop(shared: Arc<Shared>, limit: &'static str) 
         shared.paused_time.sleep(figure.pause).await;
         let mut stored = 0;
         let count = async { count_stored(&shared, limit).await.map(|count| stored = count) };
-        match figure.update(&shared, false, count).await {
-            Ok(_) => gauge.set(stored),
-            Err(error) => {
-                count_store_error("count");
-                warn!(limit, %error, "could not count the runs that wait at a limit; the worker tries again");
-            }
+        if let Err(error) = figure.update(&shared, false, count).await {
+            count_store_error("count");
+            warn!(limit, %error, "could not count the runs that wait at a limit; the worker tries again");
         }
+        // After a failure, another worker takes over.
+        gauge.set(stored);
     }
 }
 
