@@ -131,10 +131,6 @@ impl StoreAddress {
                 let options = SqliteOptions::file(path).readers(1);
                 Arc::new(if migrate { options.open()? } else { options.existing().open()? })
             }
-            StoreAddress::Postgres(_) if arguments.pool_only && migrate => {
-                let message = "a migration needs a session: connect to the server directly, without `--pool-only`";
-                return Err(Exit::Usage(message.to_owned()));
-            }
             StoreAddress::Postgres(url) => {
                 let options = PgOptions::url(&url).schema(&arguments.schema).listen(false);
                 let options = if arguments.pool_only { options.pool_only() } else { options };

@@ -24,6 +24,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
     match command {
         StoreCommand::Check => check(&reader(arguments, false).await?, screen).await,
         StoreCommand::Migrate { print: true } => screen.print(migrations(arguments)?.trim_end()),
+        StoreCommand::Migrate { print: false } if arguments.pool_only => Err(Exit::Usage(
+            "a migration needs a session: connect to the server directly, without `--pool-only`".to_owned(),
+        )),
         StoreCommand::Migrate { print: false } => {
             let address = StoreAddress::of(arguments)?;
             let intent = Intent::new(
