@@ -165,8 +165,8 @@ impl StateHasher<'_> {
         let mut run = run.clone();
         for entry in pending {
             match serde_json::from_slice::<Entry>(&entry.body) {
-                Ok(entry) if run.apply(&entry, self.now).is_ok() => {}
-                // The entry cannot be applied to the run, so hash its raw bytes.
+                Ok(read) if read.stored_pieces(&entry.body).is_none() && run.apply(&read, self.now).is_ok() => {}
+                // The entry is incomplete or cannot be applied to the run, so hash its raw bytes.
                 _ => self.text(&entry.body),
             }
         }

@@ -125,7 +125,8 @@ async fn undo_after_restart(configure: impl Fn(EngineBuilder<Received>) -> Engin
     let second = start().await;
     let handle = second.find::<contract>("deed").await.unwrap().unwrap();
     let _ = handle.cancel("anna", "withdrawn").await.unwrap();
-    assert!(matches!(handle.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
+    let outcome = tokio::time::timeout(seconds(60), handle.outcome()).await.unwrap();
+    assert!(matches!(outcome.unwrap(), RunOutcome::Cancelled(_)));
     let mut expected = vec![text_of('a'); 12];
     expected[5..7].fill(text_of('a') + &text_of('A'));
     assert!(received.all() == expected);
@@ -160,6 +161,30 @@ async fn outputs_and_signals_are_stored_once_and_operators_see_whole_inputs() {
         entry.payload.as_ref().is_some_and(|shown| shown.contains(&letter.to_string().repeat(SIZE)))
     });
     assert_eq!(shown.count(), 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn operator_without_the_blob_store_still_sees_the_small_inputs() {
+    let (store, received) = (virtual_store(), Received::default());
+    let blobs = Blobs::new(MemoryBlobs::default()).above(SIZE / 2);
+    let run = waiting_contract(worker(store.clone(), &received).blobs(blobs).start().await.unwrap(), &received).await;
+    let operator = OperatorClient::new(store).operator(person("ada", Role::Admin));
+    let shown = operator.readable_history(run).await.unwrap().remove(3).payload.unwrap();
+    assert_eq!(shown, r#"copy: 1, document: "[large, and stored with entry 1]""#);
+}
+
+#[tokio::test(start_paused = true)]
+async fn adopted_step_is_undone_with_its_whole_inputs() {
+    let (store, received) = (virtual_store(), Received::default());
+    let engine = worker(store.clone(), &received).start().await.unwrap();
+    let adoption = engine.adopt(contract(text_of('a'))).applied::<file>(&(), "old-1", "the old system");
+    let admin = OperatorClient::new(store.clone()).operator(person("ada", Role::Admin));
+    let run = engine.run::<contract>(adoption.by(&admin, "moving").await.unwrap().unwrap()).await.unwrap();
+    wait_until!(received.all().len() == 5);
+    let _ = run.cancel("anna", "withdrawn").await.unwrap();
+    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
+    assert!(received.all().len() == 11 && received.all()[10] == text_of('a'));
+    assert_eq!(stored_texts(&store, run.id()).await, 2);
 }
 
 /// Makes each reference name an entry without a payload.

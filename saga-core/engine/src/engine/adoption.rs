@@ -18,7 +18,7 @@ use saga_model::definition::StoredDefinition;
 use saga_model::journal::{By, Entry, Phase, Run};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Due, LeaseAction, MemoryStore, NewRun, Refused, Store, StoredEntry, Write, limits};
+use saga_store::{Due, LeaseAction, MemoryStore, NewRun, Refused, Store, Write, limits};
 use std::collections::VecDeque;
 use std::fmt;
 use std::marker::PhantomData;
@@ -349,9 +349,9 @@ async fn await_replay(
     loop {
         let row = store.run(id).await?;
         let stored = store.journal(id, 0, limits::LONGEST_BATCH).await?;
-        let decode = |stored: &StoredEntry| codec::decode(stored, &Encoding::default()).map(|entry| (stored.at, entry));
-        let entries: Vec<(Timestamp, Entry)> =
-            stored.iter().map(decode).collect::<Result<_, _>>().map_err(journal_error)?;
+        let decoded: Vec<Entry> =
+            codec::decode_all(&stored, &Encoding::default()).collect::<Result<_, _>>().map_err(journal_error)?;
+        let entries = Vec::from_iter(stored.iter().map(|stored| stored.at).zip(decoded));
         let count = |is: &dyn Fn(&Entry) -> bool| entries.iter().filter(|(_, entry)| is(entry)).count();
         let called = entries.iter().filter_map(|(_, entry)| match entry {
             Entry::StepIntended { step, .. } => Some(step),

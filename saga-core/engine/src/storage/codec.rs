@@ -35,7 +35,7 @@ pub fn encode(entry: &mut Entry, run: Option<&Run>, encoding: &Encoding) -> Resu
     if let Some(payload) = entry.payload_mut() {
         encoding.encode("a payload", payload).map_err(|error| error.to_string())?;
     }
-    let mut body = match run.and_then(|run| run.large_payloads().split(entry)) {
+    let mut body = match run.and_then(|run| run.large_payloads().split(entry, LARGEST_VALUE)) {
         Some(mut pieces) => {
             encoding.encode("a payload", &mut pieces).map_err(|error| error.to_string())?;
             entry.to_stored_in_pieces(&pieces)
@@ -55,11 +55,7 @@ pub fn decode(stored: &StoredEntry, encoding: &Encoding) -> Result<Entry, Broken
 }
 
 /// Like [`decode`], but restores inputs from the large payloads of the `earlier` entries.
-pub fn decode_after(
-    earlier: Option<&LargePayloads>,
-    stored: &StoredEntry,
-    encoding: &Encoding,
-) -> Result<Entry, Broken> {
+fn decode_after(earlier: Option<&LargePayloads>, stored: &StoredEntry, encoding: &Encoding) -> Result<Entry, Broken> {
     let unreadable =
         |why: String| Broken::Unreadable { sequence: stored.sequence, kind: cut(&stored.kind), why: cut(&why) };
     let mut entry = Entry::from_stored(&stored.body).map_err(|error| unreadable(payload::unreadable(&error)))?;
@@ -77,10 +73,19 @@ pub fn decode_after(
             _ if pieces.plain().is_err() => *inputs = pieces,
             Some(Ok(joined)) => *inputs = joined,
             Some(Err(why)) if !encoding.is_lenient() => return Err(unreadable(why.to_owned())),
-            _ => {}
+            Some(Err(_)) => *inputs = LargePayloads::outline(pieces.bytes()).unwrap_or_else(|| inputs.clone()),
+            None => {}
         }
     }
     Ok(entry)
+}
+
+/// Decodes a journal from its first entry on, with whole inputs.
+pub fn decode_all(journal: &[StoredEntry], encoding: &Encoding) -> impl Iterator<Item = Result<Entry, Broken>> {
+    let mut earlier = LargePayloads::default();
+    journal.iter().map(move |stored| {
+        decode_after(Some(&earlier), stored, encoding).inspect(|entry| earlier.note(stored.sequence, entry))
+    })
 }
 
 /// Applies the next page of a journal to `run`, which is `None` before the first entry.

@@ -6,10 +6,11 @@
 use super::entry::Entry;
 use super::entry_fields::ChildReport;
 use super::state::Run;
-use crate::payload::Payload;
+use crate::payload::{Payload, hex};
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use sha2::{Digest, Sha256};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -40,6 +41,13 @@ struct Source {
 }
 
 #[derive(Serialize, Deserialize)]
+struct Pieces<'a> {
+    list: Vec<Piece<'a>>,
+    /// The digest of the whole inputs. It keeps a changed source from giving an undo other inputs than its step had.
+    sha256: String,
+}
+
+#[derive(Serialize, Deserialize)]
 #[serde(untagged)]
 enum Piece<'a> {
     Text(Cow<'a, str>),
@@ -66,10 +74,11 @@ impl LargePayloads {
         self.0.extend(Source::of(sequence, entry));
     }
 
-    /// Returns the pieces of an intent's inputs, or `None` if earlier entries contain no large part of them.
-    pub fn split(&self, entry: &Entry) -> Option<Payload> {
+    /// Returns the pieces of an intent's inputs, or `None` if earlier entries contain no large part of them. Inputs
+    /// above `max_size` are never split.
+    pub fn split(&self, entry: &Entry, max_size: usize) -> Option<Payload> {
         let Entry::StepIntended { call, inputs, .. } = entry else { return None };
-        if inputs.bytes().len() < MIN_SIZE {
+        if !(MIN_SIZE..=max_size).contains(&inputs.bytes().len()) {
             return None;
         }
         // The entry itself has been noted, and so have later ones if it is encoded again.
@@ -79,21 +88,24 @@ impl LargePayloads {
         let (text, mut copies) = (std::str::from_utf8(inputs.bytes()).ok()?, Vec::new());
         find_copies(&sources, text, text, 0, &mut copies);
         copies.sort_by_key(|(range, _)| range.start);
-        let (mut pieces, mut end) = (Vec::new(), 0);
+        if copies.is_empty() {
+            return None;
+        }
+        let (mut list, mut end) = (Vec::new(), 0);
         for (range, copy) in copies {
-            pieces.extend([Piece::Text(text.get(end..range.start)?.into()), copy]);
+            list.extend([Piece::Text(text.get(end..range.start)?.into()), copy]);
             end = range.end;
         }
-        pieces.push(Piece::Text(text.get(end..)?.into()));
+        list.push(Piece::Text(text.get(end..)?.into()));
+        let pieces = Pieces { list, sha256: hex(&Sha256::digest(text)) };
         serde_json::to_vec(&pieces).ok().filter(|pieces| pieces.len() < text.len()).map(Payload::from_bytes)
     }
 
     /// Rebuilds inputs from their pieces. Fails if a piece is invalid, or if the result would exceed `max_size`.
     pub fn join(&self, pieces: &[u8], max_size: usize) -> Result<Payload, &'static str> {
-        let pieces: Vec<Piece<'_>> =
-            serde_json::from_slice(pieces).map_err(|_| "its inputs are not a list of pieces")?;
+        let pieces: Pieces<'_> = serde_json::from_slice(pieces).map_err(|_| "its inputs are not a list of pieces")?;
         let mut inputs = Vec::new();
-        for piece in &pieces {
+        for piece in &pieces.list {
             let bytes = match piece {
                 Piece::Text(text) => text.as_bytes(),
                 &Piece::Copy { entry, start, length } => {
@@ -107,7 +119,20 @@ impl LargePayloads {
             }
             inputs.extend_from_slice(bytes);
         }
+        if hex(&Sha256::digest(&inputs)) != pieces.sha256 {
+            return Err("its inputs refer to a value that has changed");
+        }
         Ok(Payload::from_bytes(inputs))
+    }
+
+    /// Returns inputs for display, with a note in the place of each shared value. Use it if they cannot be joined.
+    pub fn outline(pieces: &[u8]) -> Option<Payload> {
+        let text = |piece| match piece {
+            Piece::Text(text) => text,
+            Piece::Copy { entry, .. } => format!("\"[large, and stored with entry {entry}]\"").into(),
+        };
+        let pieces: Pieces<'_> = serde_json::from_slice(pieces).ok()?;
+        Some(Payload::from_bytes(pieces.list.into_iter().map(text).collect::<String>().into_bytes()))
     }
 }
 
@@ -176,7 +201,7 @@ mod tests {
         let entries = Vec::from_iter((0..).zip(inputs).map(|(call, inputs)| intent(call, inputs)));
         (1..).zip(&entries).for_each(|(sequence, entry)| writer.note(sequence, entry));
         for ((sequence, entry), inputs) in (1..).zip(&entries).zip(inputs) {
-            pieces = writer.split(entry);
+            pieces = writer.split(entry, usize::MAX);
             if let Some(pieces) = &pieces {
                 assert_eq!(reader.join(pieces.bytes(), usize::MAX).unwrap().text(), inputs.to_string());
             }
@@ -191,7 +216,7 @@ mod tests {
         let pieces = pieces_of_last(&[json!({ "a": text }), json!({ "n": 1, "request": { "files": [text, 2] } })]);
         let copy = json!({ "entry": 1, "start": 5, "length": 4 * MIN_SIZE + 2 });
         let pieces: Value = serde_json::from_slice(pieces.unwrap().bytes()).unwrap();
-        assert_eq!(pieces, json!([r#"{"n":1,"request":{"files":["#, copy, ",2]}}"]));
+        assert_eq!(pieces["list"], json!([r#"{"n":1,"request":{"files":["#, copy, ",2]}}"]));
     }
 
     #[test]
@@ -205,15 +230,27 @@ mod tests {
     fn damaged_pieces_are_rejected() {
         let mut known = LargePayloads::default();
         known.note(1, &intent(0, &json!("x".repeat(MIN_SIZE))));
-        let join = |pieces: Value| known.join(pieces.to_string().as_bytes(), 2 * MIN_SIZE).map(|_| ());
+        let sha256 = hex(&Sha256::digest("x".repeat(2 * MIN_SIZE)));
+        let pieces = |list: Value| json!({ "list": list, "sha256": sha256 }).to_string();
+        let join = |list: Value| known.join(pieces(list).as_bytes(), 2 * MIN_SIZE).map(|_| ());
         let copy =
             |entry: u64, start: usize, length: usize| json!({ "entry": entry, "start": start, "length": length });
-        assert_eq!(join(json!([copy(1, 2, MIN_SIZE), copy(1, 0, MIN_SIZE)])), Ok(()));
+        assert_eq!(join(json!([copy(1, 1, MIN_SIZE), copy(1, 1, MIN_SIZE)])), Ok(()));
+        let changed = json!([copy(1, 1, MIN_SIZE), copy(1, 2, MIN_SIZE)]);
+        assert_eq!(join(changed), Err("its inputs refer to a value that has changed"));
         for pieces in [copy(2, 0, 1), copy(1, 3, MIN_SIZE), copy(1, usize::MAX, usize::MAX)] {
             assert_eq!(join(json!([pieces])), Err("its inputs refer to a value that no earlier entry has"));
         }
         assert_eq!(join(json!([copy(1, 0, MIN_SIZE), copy(1, 0, MIN_SIZE), "x"])), Err("its inputs are too large"));
         assert_eq!(join(json!([7])), Err("its inputs are not a list of pieces"));
+    }
+
+    #[test]
+    fn inputs_that_could_not_be_joined_are_not_split() {
+        let (mut known, inputs) = (LargePayloads::default(), json!("x".repeat(MIN_SIZE)));
+        (0..2).for_each(|call| known.note(u64::from(call) + 1, &intent(call, &inputs)));
+        let is_split = |max_size| known.split(&intent(1, &inputs), max_size).is_some();
+        assert_eq!([MIN_SIZE + 1, MIN_SIZE + 2].map(is_split), [false, true]);
     }
 
     fn value() -> impl Strategy<Value = Value> {

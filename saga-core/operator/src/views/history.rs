@@ -8,7 +8,7 @@ use saga_engine::storage::codec;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::definition::StoredDefinition;
 use saga_model::exchange::FailureReport;
-use saga_model::journal::{Entry, LargePayloads, Phase, describe};
+use saga_model::journal::{Entry, Phase, describe};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::StoredEntry;
@@ -112,13 +112,11 @@ pub(crate) fn readable(payload: &Payload) -> String {
 }
 
 pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, filter: PayloadFilter<'_>) -> Vec<HistoryEntry> {
-    let mut earlier = LargePayloads::default();
-    let describe = |(index, stored): (usize, &StoredEntry)| {
+    let describe = |((index, stored), decoded): ((usize, &StoredEntry), Result<Entry, _>)| {
         // An amount can come between an intent and its `step_queued`.
         let is_queued =
             || page[index..].iter().take(3).any(|next| next.kind == "step_queued" && next.call == stored.call);
-        let decoded = codec::decode_after(Some(&earlier), stored, encoding);
-        let (words, payload) = match decoded.inspect(|entry| earlier.note(stored.sequence, entry)) {
+        let (words, payload) = match decoded {
             Ok(mut entry @ Entry::StepIntended { .. }) if is_queued() => {
                 ("is called".to_owned(), filter.payload_of(&mut entry))
             }
@@ -130,7 +128,7 @@ pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, filter: Payload
         let step = step.filter(|_| kind != "labelled");
         HistoryEntry { sequence, at, kind, call, step, words, payload }
     };
-    page.iter().enumerate().map(describe).collect()
+    page.iter().enumerate().zip(codec::decode_all(page, encoding)).map(describe).collect()
 }
 
 /// Returns the attempts of each call, in order.
