@@ -4,7 +4,7 @@ use super::service::{Service, Site, pass};
 use saga_core::contract::LimitSize;
 use saga_core::operator::{Access, Identity, Operator, OperatorAction, OperatorClient, Refusal, Role};
 use saga_core::store::Store;
-use saga_core::time::{hours, minutes, seconds};
+use saga_core::time::{hours, millis, minutes, seconds};
 use saga_core::{BuildError, Limit, PlainFailure, Priority, Saga, StepCx, all, saga, step};
 use saga_faults::wait_until;
 
@@ -117,6 +117,56 @@ async fn another_worker_serves_the_keys_of_one_that_has_stopped() {
     let _second = site.worker().saga::<sync>().start().await.unwrap();
     first.stop(seconds(10)).await;
     wait_until!(site.service.total() == 40, seconds = 120);
+}
+
+const POST: Limit = Limit::named("post").max_concurrent(1);
+
+#[step(no_undo, idempotent, limit = POST, limit_key = name.is_empty())]
+pub async fn post(cx: &StepCx<Service>, name: &str, takes: u64) -> Result<(), PlainFailure> {
+    cx.env().call(name, takes).await
+}
+
+#[saga(version = 1, owner = "ops")]
+pub async fn parcel(cx: &mut Saga, name: String, takes: u64) -> Result<(), PlainFailure> {
+    post(cx, &name, takes).await?;
+    Ok(())
+}
+
+/// Has a worker queue five runs behind a slow one, and stop.
+async fn leave_a_queue(site: &Site) {
+    let first = site.worker().saga::<parcel>().start().await.unwrap();
+    first.start(parcel("slow".into(), 4_000)).await.unwrap();
+    for number in 0..5 {
+        tokio::time::sleep(millis(50)).await;
+        first.start(parcel(number.to_string(), 100)).await.unwrap();
+    }
+    pass(2).await;
+    first.stop(seconds(10)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn new_run_does_not_pass_the_queue_that_a_stopped_worker_left() {
+    let site = Site::new();
+    leave_a_queue(&site).await;
+    let second = site.worker().saga::<parcel>().start().await.unwrap();
+    second.start(parcel("new".into(), 100)).await.unwrap();
+    wait_until!(site.service.total() == 7, seconds = 120);
+    assert_eq!(site.service.log(), ["slow", "0", "1", "2", "3", "4", "new"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn worker_that_keeps_using_a_key_finds_the_queue_of_a_stopped_one() {
+    let site = Site::new();
+    let second = site.worker().saga::<parcel>().start().await.unwrap();
+    // This attempt keeps the key's queue open in the second worker, which has read the stored queue by then.
+    second.start(parcel("slow".into(), 6_000)).await.unwrap();
+    leave_a_queue(&site).await;
+    pass(4).await;
+    for _ in 0..6 {
+        second.start(parcel("new".into(), 0)).await.unwrap();
+        pass(1).await;
+    }
+    assert_eq!(site.service.count("4"), 1, "{:?}", site.service.log());
 }
 
 #[tokio::test(start_paused = true)]

@@ -13,7 +13,7 @@ pub(super) use self::sweep::LimitSweep;
 
 use self::gauge::WaitingGauge;
 use self::ledger::{Ledger, REPEAT, register_of};
-use self::stored_queue::stored_queue_loop;
+use self::stored_queue::{Head, REFRESH};
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
 use crate::runtime::shared::Shared;
@@ -69,8 +69,9 @@ pub(crate) async fn settings_loop(shared: Arc<Shared>) {
 /// Serves a queue until it closes.
 async fn serve(shared: Arc<Shared>, queue: Arc<Queue>) {
     let Some(registers) = shared.store.registers() else { return };
+    let head = Head::open(&shared, registers, &queue).await;
     let stored = async {
-        stored_queue_loop(&shared, registers, &queue).await;
+        head.serve_until_stopped().await;
         // Attempts still need permits while the worker stops.
         std::future::pending().await
     };
@@ -83,7 +84,7 @@ async fn serve(shared: Arc<Shared>, queue: Arc<Queue>) {
 
 async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &Arc<Queue>) {
     let (name, mut checked) = (queue.limit().name, None::<Instant>);
-    let mut is_restored = queue.id.key.is_none();
+    let (mut is_restored, mut refreshed) = (queue.id.key.is_none(), Instant::now());
     // A write that reported failure may still take effect later, and record permits that no attempt holds. After any
     // failed write, the worker therefore keeps synchronizing even when it is idle.
     let mut failed_at = None::<Instant>;
@@ -112,6 +113,10 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
             checked = Some(Instant::now());
         }
         queue.admit(reply.granted, reply.spares, &snapshot);
+        if queue.id.key.is_some() && reply.granted + reply.spares > 0 && refreshed.elapsed() >= REFRESH {
+            refreshed = Instant::now();
+            queue.stored.notify_one();
+        }
         if !reply.has_plenty && queue.drop_spares() {
             continue;
         }

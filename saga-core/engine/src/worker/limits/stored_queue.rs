@@ -18,9 +18,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a worker looks for runs that other workers have queued. The queues of keys can be many, so each is
-/// served only by the workers that add runs to it, or that the sweep has assigned.
-const REFRESH: Duration = Duration::from_secs(5);
+/// How often a worker looks for runs that other workers have queued. The queues of keys can be many, so it reads each only
+/// while it admits attempts there.
+pub(super) const REFRESH: Duration = Duration::from_secs(5);
 
 /// How often a worker checks its proxies and reservations while the queue moves.
 const TICK: Duration = Duration::from_millis(50);
@@ -28,18 +28,8 @@ const TICK: Duration = Duration::from_millis(50);
 /// The delay after an error.
 const RETRY: Duration = Duration::from_millis(400);
 
-/// Serves the stored queue of one limit until a stop is requested.
-pub(super) async fn stored_queue_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &Arc<Queue>) {
-    let (proxies, reserved, truncated) = Default::default();
-    let head = Head { shared, registers, queue, proxies, reserved, is_outdated: queue.id.key.is_none(), truncated };
-    tokio::select! {
-        biased;
-        () = shared.stop_requested() => {}
-        () = head.serve() => {}
-    }
-}
-
-struct Head<'a> {
+/// The start of one stored queue.
+pub(super) struct Head<'a> {
     shared: &'a Shared,
     registers: &'a dyn RegisterStore,
     queue: &'a Arc<Queue>,
@@ -60,7 +50,28 @@ struct Proxy {
     may_wake_early: bool,
 }
 
-impl Head<'_> {
+impl<'a> Head<'a> {
+    /// The queue of a key opens for a new attempt, which must not pass the runs that other workers have queued. Those
+    /// are therefore read first.
+    pub(super) async fn open(shared: &'a Shared, registers: &'a dyn RegisterStore, queue: &'a Arc<Queue>) -> Head<'a> {
+        let (proxies, reserved, truncated) = Default::default();
+        let mut head = Head { shared, registers, queue, proxies, reserved, is_outdated: true, truncated };
+        if queue.id.key.is_some() {
+            head.is_outdated = head.read().await.is_err();
+        }
+        head
+    }
+
+    /// Serves the queue until a stop is requested.
+    pub(super) async fn serve_until_stopped(self) {
+        let shared = self.shared;
+        tokio::select! {
+            biased;
+            () = shared.stop_requested() => {}
+            () = self.serve() => {}
+        }
+    }
+
     async fn serve(mut self) {
         let (shared, queue, mut refreshed) = (self.shared, self.queue, Instant::now());
         let is_refreshed = !shared.random.is_simulated() && queue.id.key.is_none();
