@@ -76,6 +76,16 @@ async fn fan_out_with_too_many_items_stops_before_its_first_effect() {
     assert_eq!(site.service.total(), 0);
 }
 
+/// In one run, these batches would need 12,000 entries.
+#[tokio::test(start_paused = true)]
+async fn batches_in_children_stay_within_the_limit() {
+    let site = Site::new();
+    let engine = site.worker().saga::<payroll_in_children>().saga::<payroll>().start().await.unwrap();
+    let run = engine.start(payroll_in_children(150, 40)).await.unwrap();
+    wait_until!(site.service.total() == 150 * 41);
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(()));
+}
+
 /// A fan-out of 100 items raises the limit to 12,000 entries, and needs room for 1,000.
 #[tokio::test(start_paused = true)]
 async fn run_stops_before_a_fan_out_or_a_call_that_does_not_fit_and_retry_raises_its_limit() {

@@ -55,10 +55,18 @@ fn report(message: String) -> FailureReport {
 pub(super) fn check_call(at: &Situation<'_>, call: CallNumber) -> Option<FailureReport> {
     let (used, limit) = (at.run.counted_length(), journal_limit(at.run, at.body));
     let items = fan_outs(at.body).map_or(0, |fan_outs| fan_outs.widest_from(call));
-    if items > extended(at.run, MAX_ITEMS) || items > 0 && used + items * ROOM_PER_ITEM > limit {
+    let max_items = extended(at.run, MAX_ITEMS);
+    if items > max_items {
         return Some(report(format!(
-            "a fan-out of {items} items does not fit into this run, whose journal has {used} entries, so none of them \
-             has started. `retry` raises the limit. To stay within it, give each child run at most {MAX_ITEMS} items"
+            "a fan-out of {items} items exceeds this run's limit of {max_items}, so none of them has started. Each \
+             `retry` adds {MAX_ITEMS}. To stay within the limit, give each child run at most {MAX_ITEMS} items"
+        )));
+    }
+    if items > 0 && used + items * ROOM_PER_ITEM > limit {
+        return Some(report(format!(
+            "a fan-out of {items} items does not fit into the journal, which has {used} of {limit} entries, so none of \
+             them has started. `retry` raises the limit. To stay within it, process all items in one `all!`, or each \
+             batch in a child run"
         )));
     }
     let message =
