@@ -1,8 +1,8 @@
 //! A backlog or a hanging service does not block other sagas, other tenants or started runs.
 
-use super::service::{Site, pass, request};
+use super::service::{Service, Site, pass, request};
 use crate::harness::Go;
-use saga_core::{PlainFailure, Saga, saga, signal};
+use saga_core::{Limit, PlainFailure, Saga, StepCx, saga, signal, step};
 use saga_faults::wait_until;
 
 const HANGS: u64 = 3_000_000;
@@ -83,4 +83,29 @@ async fn worker_that_starts_into_a_backlog_has_slots_for_local_starts() {
     }
     pass(1).await;
     assert_eq!(site.service.count("local"), 10);
+}
+
+const CARRIER: Limit = Limit::named("carrier").max_concurrent(32);
+
+#[step(no_undo, idempotent, timeout = "1h", limit = CARRIER)]
+pub async fn ship(cx: &StepCx<Service>) -> Result<(), PlainFailure> {
+    cx.env().call("hangs", HANGS).await
+}
+
+#[saga(version = 1, owner = "ops")]
+pub async fn delivery(cx: &mut Saga) -> Result<(), PlainFailure> {
+    request(cx, "paid", 0).await?;
+    ship(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn limit_on_a_hanging_step_leaves_slots_for_the_refunds_of_its_own_saga() {
+    let site = Site::new();
+    let engine = site.worker().saga::<delivery>().start().await.unwrap();
+    let runs = site.start(300, |_| delivery()).await;
+    pass(30).await;
+    let _ = engine.run::<delivery>(runs[299]).await.unwrap().cancel("anna", "refund it").await.unwrap();
+    pass(30).await;
+    assert_eq!(["paid", "hangs", "undo"].map(|name| site.service.count(name)), [300, 32, 1]);
 }
