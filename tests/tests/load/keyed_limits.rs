@@ -132,7 +132,7 @@ pub async fn parcel(cx: &mut Saga, name: String, takes: u64) -> Result<(), Plain
     Ok(())
 }
 
-/// Has a worker queue five runs behind a slow one, and stop.
+/// Has a worker queue five runs after a slow one, and stop.
 async fn leave_a_queue(site: &Site) {
     let first = site.worker().saga::<parcel>().start().await.unwrap();
     first.start(parcel("slow".into(), 4_000)).await.unwrap();

@@ -6,6 +6,7 @@ use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
 use super::error::Broken;
 use super::long_failures::KEY_FORGOTTEN;
 use super::review::Review;
+use super::shared_inputs::LargePayloads;
 use super::state::{
     Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, Index, RetryCause, RulesVersion, Run, RunPhase,
     StepState, StepStatus, Takeover, ValueKind, ValueState,
@@ -100,6 +101,18 @@ impl Run {
         }
         if let Entry::AttemptStarted { call, phase: Phase::Forward, attempt: 2.., .. } = entry {
             self.rare().retries.insert(*call, at);
+        }
+    }
+
+    /// Returns the large payloads of the journal so far.
+    #[doc(hidden)]
+    pub fn large_payloads(&self) -> &LargePayloads {
+        self.rare.as_ref().map_or(LargePayloads::NONE, |rare| &rare.large_payloads)
+    }
+
+    fn note_large_payload(&mut self, sequence: u64, entry: &Entry) {
+        if LargePayloads::would_note(entry) {
+            self.rare().large_payloads.note(sequence, entry);
         }
     }
 

@@ -5,7 +5,6 @@
 
 use super::entry::Entry;
 use super::entry_fields::ChildReport;
-use super::state::Run;
 use crate::payload::{Payload, hex};
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
@@ -69,6 +68,12 @@ impl Source {
 }
 
 impl LargePayloads {
+    pub(super) const NONE: &LargePayloads = &LargePayloads(Vec::new());
+
+    pub(super) fn would_note(entry: &Entry) -> bool {
+        Source::of(0, entry).is_some()
+    }
+
     /// Keeps the payload of the journal's next entry if it is large.
     pub fn note(&mut self, sequence: u64, entry: &Entry) {
         self.0.extend(Source::of(sequence, entry));
@@ -165,21 +170,6 @@ fn find_copies(
     };
     for member in members.unwrap_or_default() {
         find_copies(sources, inputs, member.get(), depth + 1, copies);
-    }
-}
-
-impl Run {
-    /// Returns the large payloads of the journal so far.
-    #[doc(hidden)]
-    pub fn large_payloads(&self) -> &LargePayloads {
-        static NONE: LargePayloads = LargePayloads(Vec::new());
-        self.rare.as_ref().map_or(&NONE, |rare| &rare.large_payloads)
-    }
-
-    pub(super) fn note_large_payload(&mut self, sequence: u64, entry: &Entry) {
-        if let Some(source) = Source::of(sequence, entry) {
-            self.rare().large_payloads.0.push(source);
-        }
     }
 }
 
