@@ -33,11 +33,17 @@ pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
     .await
 }
 
-/// The second call waits for a rate limit, and no timer would wake it.
+const RATES: Limit = Limit::named("rates").max_concurrent(1);
+
+#[step(read_only, idempotent, limit = RATES)]
+pub async fn exchange_rate(_cx: &StepCx<World>) -> Result<u64, ServiceError> {
+    Ok(1)
+}
+
+/// A competing run makes it wait for a permit, and no timer would wake it.
 #[saga(version = 1, owner = "shop")]
 pub async fn queued(cx: &mut Saga) -> Result<u64, SagaError> {
-    let _ = quote(cx).await?;
-    Ok(*quote(cx).await?)
+    Ok(*exchange_rate(cx).await?)
 }
 
 #[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 2, initial_interval = "20s"))]
