@@ -3,7 +3,7 @@
 
 use crate::sagas::{Decision, SagaError, ServiceError, announce, board, pack, payment, publish, reserve};
 use saga_core::simulate::World;
-use saga_core::time::{days, hours, minutes};
+use saga_core::time::{days, hours, minutes, seconds};
 use saga_core::{Limit, Saga, StepCx, child, first, join, saga, signal, sleep, start_detached, step, undo};
 
 /// Its pivot relies on an effect of its child.
@@ -22,12 +22,13 @@ pub async fn quote(_cx: &StepCx<World>) -> Result<u64, ServiceError> {
     Ok(1)
 }
 
-/// One branch waits for a rate limit while the other branch's timer expires.
+/// One branch waits for a rate limit while the other branch's timer expires. The timer is shorter than the queued run's
+/// first check, after which the simulator itself claims the run at each timer.
 #[saga(version = 1, owner = "shop")]
 pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
     let _ = quote(cx).await?;
     first!(cx, { Ok(*quote(cx).await?) }, {
-        sleep(cx, minutes(10)).await;
+        sleep(cx, seconds(20)).await;
         Ok(0)
     })
     .await
