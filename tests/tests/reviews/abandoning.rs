@@ -149,3 +149,47 @@ async fn resuming_a_family_reaches_the_child_of_an_abandoned_run() {
     leaf.send(Go).await.unwrap();
     assert_eq!(outcome!(leaf), RunOutcome::Completed(()));
 }
+
+#[saga(version = 1, owner = "shop")]
+pub async fn paid_and_supervising(cx: &mut Saga) -> Result<(), saga_core::PlainFailure> {
+    charge(cx, 5).await.map_err(to_refusal)?;
+    join!(cx, { child(cx, waiting()).await.map(drop).map_err(to_refusal) }, {
+        debit(cx).await.map(drop).map_err(to_refusal)
+    })
+    .await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_missing_effect_pauses_the_child_of_a_run_that_was_abandoned_before() {
+    for is_root_abandoned in [false, true] {
+        let harness = Harness::new();
+        harness.remote.script("debit", &[Act::LoseReply]);
+        let worker = harness.worker().saga::<prepaid>().saga::<paid_and_supervising>().saga::<supervising>();
+        let engine = worker.saga::<waiting>().start().await.unwrap();
+        let root = match is_root_abandoned {
+            true => engine.start(paid_and_supervising()).await.unwrap().id(),
+            false => engine.start(prepaid()).await.unwrap().id(),
+        };
+        let_workers_run().await;
+        let child_of =
+            async |run| engine.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
+        let abandoned = if is_root_abandoned { root } else { child_of(root).await };
+        let leaf = engine.run::<waiting>(child_of(abandoned).await).await.unwrap();
+        abandon(&harness, abandoned).await;
+        let_workers_run().await;
+
+        let missing = Report::not_applied::<charge>(harness.remote.keys("charge").remove(0));
+        harness.program(Role::Operator).report(missing).await.unwrap();
+        leaf.send(Go).await.unwrap();
+        let_workers_run().await;
+        assert!(engine.inspect(leaf.id()).await.unwrap().paused().is_some());
+
+        let reviews = harness.reviews(root).await;
+        let review = reviews.iter().find(|review| review.reason == Reason::Discrepancy).unwrap().review;
+        assert_done(harness.anna().decide(root, review, Decision::MarkUndone, "paid by transfer", None).await.unwrap());
+        let resumed = if is_root_abandoned { leaf.id() } else { root };
+        assert_done(harness.anna().resume_run(resumed, "").await.unwrap());
+        assert_eq!(outcome!(leaf), RunOutcome::Completed(()));
+    }
+}

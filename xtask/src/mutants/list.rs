@@ -337,8 +337,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "prepaid",
         breaks: "an effect of a child that is reported missing does not pause the parent",
         file: "saga-core/operator/src/actions/pauses.rs",
-        right: "self.client.topmost_relying_on(run, call).await? {",
-        wrong: "self.client.topmost_relying_on(run, call).await?.filter(|top| !MUTANT || *top == run.id) {",
+        right: "relying.iter().rfind(|run| run.phase == RunPhase::Forward)",
+        wrong: "relying.iter().rfind(|top| top.phase == RunPhase::Forward && (!MUTANT || top.id == run.id))",
     },
     Mutant {
         name: "limit_holds_up_timers",

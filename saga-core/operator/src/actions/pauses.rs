@@ -67,7 +67,7 @@ impl Operator {
             let related = children.chain(run.parent.map(|parent| parent.run));
             for other in related.filter(|other| Some(*other) != came_from).collect::<Vec<_>>() {
                 pending.push((other, Some(id)));
-                if matches!(run.ended(), Some(End::Abandoned { .. })) {
+                if is_abandoned(&run) {
                     let end = Directive::EndPauses { causes: causes.clone(), by: self.id(), from: Some(id) };
                     self.propagate(other, &end).await?;
                 }
@@ -120,23 +120,54 @@ impl Operator {
         record: &AuditRecord,
     ) -> Result<(), ClientError> {
         let (cause, reason) = (PauseCause::MissingEffect { run: run.id, review }, missing_effect(run, call, review));
+        let pause = async |top: RunId| self.pause_from(top, cause, &reason, record).await;
         let mut refused_by = None;
         // If the topmost run ends concurrently, the store refuses the pause. Retry with the new topmost run.
-        while let Some(top) = self.client.topmost_relying_on(run, call).await? {
-            if self.engine().pauses(top).await?.contains(&cause) {
-                break;
-            }
-            let pause = Directive::PauseWithFamily { cause, by: self.id(), why: reason.clone(), from: None };
-            let record = AuditRecord { action: "pause_run".to_owned(), run: Some(top), ..record.clone() };
-            match self.post_directive(top, &pause, record).await? {
-                Err(refused) if refused_by.replace(top) == Some(top) => {
-                    return Err(Refused::Rejected(format!("run {top} could not be paused: {refused}")).into());
+        let relying = loop {
+            let relying = self.client.runs_relying_on(run, call).await?;
+            let Some(top) = relying.iter().rfind(|run| run.phase == RunPhase::Forward) else { break relying };
+            match pause(top.id).await? {
+                Err(refused) if refused_by.replace(top.id) == Some(top.id) => {
+                    return Err(Refused::Rejected(format!("run {} could not be paused: {refused}", top.id)).into());
                 }
                 Err(_) => {}
-                Ok(_) => return self.pause_descendants(top, cause, &reason).await,
+                Ok(()) => break relying,
             }
+        };
+        // An abandoned run does not forward a pause, so each of its open children needs its own.
+        let mut pending = Vec::from_iter(relying.iter().map(|run| (run.id, false)));
+        while let Some((id, is_orphan)) = pending.pop() {
+            let Some(run) = if_readable(self.engine().inspect(id).await)? else { continue };
+            if is_orphan && run.phase == RunPhase::Forward && pause(id).await?.is_err() {
+                // It has just ended, and may have been abandoned too.
+                pending.push((id, false));
+                continue;
+            }
+            // Skip the children that have completed, which can be thousands.
+            let unfinished =
+                run.steps().filter_map(|(_, step)| step.child.filter(|child| child.gone || step.output().is_none()));
+            pending.extend(unfinished.map(|child| (child.run, is_abandoned(&run))));
         }
         Ok(())
+    }
+
+    /// Pauses a run and its descendants, unless the run already has this pause.
+    async fn pause_from(
+        &self,
+        top: RunId,
+        cause: PauseCause,
+        reason: &str,
+        record: &AuditRecord,
+    ) -> Result<Result<(), Refused>, ClientError> {
+        if self.engine().pauses(top).await?.contains(&cause) {
+            return Ok(Ok(()));
+        }
+        let pause = Directive::PauseWithFamily { cause, by: self.id(), why: reason.to_owned(), from: None };
+        let record = AuditRecord { action: "pause_run".to_owned(), run: Some(top), ..record.clone() };
+        match self.post_directive(top, &pause, record).await? {
+            Ok(_) => self.pause_descendants(top, cause, reason).await.map(Ok),
+            Err(refused) => Ok(Err(refused)),
+        }
     }
 
     /// Reads each run only after posting the pause to it, so that the traversal cannot miss a newly started child.
@@ -200,26 +231,36 @@ impl OperatorClient {
         Ok(causes)
     }
 
-    /// Returns the outermost open run that relies on the effect of this call: the run itself, an ancestor, or the
-    /// current turn of an endless saga.
-    async fn topmost_relying_on(&self, run: &Run, mut call: CallNumber) -> Result<Option<RunId>, ClientError> {
+    /// Returns the runs that rely on the effect of this call, from the inside out: the run itself, its ancestors, and
+    /// the latest turn of an endless saga. Some of them may have ended.
+    async fn runs_relying_on(&self, run: &Run, mut call: CallNumber) -> Result<Vec<Run>, ClientError> {
         let is_relied_on =
             |step: &StepState| step.undone.is_none() && !matches!(step.status, StepStatus::Failed { .. });
-        let (mut next, mut top) = (Some(run.id), None);
+        let (mut next, mut relying) = (Some(run.id), Vec::new());
         while let Some(id) = next
             && let Some(run) = self.inspect_if_stored(id).await?
         {
-            let is_wanted = !run.has_lost(call) && run.step(call).is_some_and(is_relied_on);
-            match &run.phase {
-                _ if !is_wanted => break,
-                RunPhase::Forward => top = Some(id),
-                RunPhase::Ended(_) if run.next_turn.is_some() => return Ok(self.current_turn(id).await?.or(top)),
-                RunPhase::Ended(End::Completed { .. } | End::Abandoned { .. }) => {}
-                _ => break,
+            let has_next_turn = run.next_turn.is_some();
+            let keeps_effects = has_next_turn
+                || matches!(
+                    run.phase,
+                    RunPhase::Forward | RunPhase::Ended(End::Completed { .. } | End::Abandoned { .. })
+                );
+            if !keeps_effects || run.has_lost(call) || !run.step(call).is_some_and(is_relied_on) {
+                break;
             }
             next = run.parent.map(|parent| parent.run);
             call = run.parent.map_or(call, |parent| parent.call);
+            relying.push(run);
+            if has_next_turn && let Some(latest) = self.latest_turn(id).await? {
+                relying.extend(self.inspect_if_stored(latest.run).await?);
+                break;
+            }
         }
-        Ok(top)
+        Ok(relying)
     }
+}
+
+fn is_abandoned(run: &Run) -> bool {
+    matches!(run.ended(), Some(End::Abandoned { .. }))
 }

@@ -5,6 +5,8 @@ use super::commit::Commit;
 use crate::context::Context;
 use crate::record::Call;
 use crate::runs::{RunSnapshot, Runs};
+use saga_model::journal::End;
+use saga_model::run::RunId;
 
 pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     commit.sends(run).find_map(|(call, step)| {
@@ -14,11 +16,23 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
             return Some(format!("`{step}` ({call}) is sent with the evidence of `{undone}`, which is undone"));
         }
         let record = context.record();
-        let is_relied_on =
-            |(owner, call): &&Call| runs.family(*owner) == runs.family(run.id) && runs.relies_on(*owner, *call);
+        let is_relied_on = |(owner, call): &&Call| {
+            runs.family(*owner) == runs.family(run.id)
+                && runs.relies_on(*owner, *call)
+                && !is_left_by_a_finished_relative(runs, run, *owner)
+        };
         let &(owner, missing) =
             record.missing.difference(&record.only_disputed).filter(|_| step.pivot).find(is_relied_on)?;
         let missing = &runs.by_id(owner)?.step(missing)?.step;
         Some(format!("the pivot `{}` ({call}) is sent while the effect of `{missing}` is reported missing", step.step))
     })
+}
+
+/// Whether the run has outlived an ancestor that has finished its body and does not contain `owner`. That takes an
+/// abandoned run between them, whose call an operator has settled.
+fn is_left_by_a_finished_relative(runs: &Runs, run: &RunSnapshot, owner: RunId) -> bool {
+    let has_finished = |run: &RunSnapshot| {
+        run.held.is_some() || run.next_turn.is_some() || matches!(run.ended(), Some(End::Completed { .. }))
+    };
+    runs.lineage(run.id).skip(1).any(|ancestor| has_finished(ancestor) && !runs.is_within(owner, ancestor.id))
 }
