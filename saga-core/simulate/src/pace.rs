@@ -14,6 +14,10 @@ pub(crate) const HORIZON: Duration = Duration::from_secs(2 * 86_400);
 /// Register reads are not throttled for this long after a change.
 const UNTHROTTLED: Duration = Duration::from_millis(50);
 
+/// Skipping polls ends this long before a timer or a rate expires. The engine then has to wake the run in time itself,
+/// so a lost wakeup is not hidden.
+const LEAD: Duration = Duration::from_secs(1);
+
 #[derive(Debug)]
 pub(crate) struct Pace {
     /// The number of changes so far. Each event and each commit with entries is a change.
@@ -91,7 +95,8 @@ impl Pace {
         };
         let quiet = self.quiet_for(polled);
         let later = (quiet < HORIZON).then(|| polled.plus(quiet * 15));
-        let next = timers.chain(self.rates.iter().copied()).filter(|at| *at > polled).chain(later).min();
+        let events = timers.chain(self.rates.iter().copied()).filter(|at| *at > polled);
+        let next = events.map(|at| at.minus(LEAD)).chain(later).min();
         next.map(|next| next.max(due))
     }
 

@@ -3,7 +3,7 @@
 
 use crate::sagas::{Decision, SagaError, ServiceError, announce, board, pack, payment, publish, reserve};
 use saga_core::simulate::World;
-use saga_core::time::{days, hours, minutes, seconds};
+use saga_core::time::{days, hours, minutes};
 use saga_core::{Limit, Saga, StepCx, child, first, join, saga, signal, sleep, start_detached, step, undo};
 
 /// Its pivot relies on an effect of its child.
@@ -22,29 +22,22 @@ pub async fn quote(_cx: &StepCx<World>) -> Result<u64, ServiceError> {
     Ok(1)
 }
 
-/// One branch waits for a rate limit while the other branch's timer expires. The timer is shorter than the queued run's
-/// first check, after which the simulator itself claims the run at each timer.
+/// One branch waits for a rate limit while the other branch's timer expires.
 #[saga(version = 1, owner = "shop")]
 pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
     let _ = quote(cx).await?;
     first!(cx, { Ok(*quote(cx).await?) }, {
-        sleep(cx, seconds(20)).await;
+        sleep(cx, minutes(10)).await;
         Ok(0)
     })
     .await
 }
 
-const RATES: Limit = Limit::named("rates").max_concurrent(1);
-
-#[step(read_only, idempotent, limit = RATES)]
-pub async fn exchange_rate(_cx: &StepCx<World>) -> Result<u64, ServiceError> {
-    Ok(1)
-}
-
-/// A competing run makes it wait for a permit, and no timer would wake it.
+/// Its second call waits for the rate, and no timer would wake it.
 #[saga(version = 1, owner = "shop")]
 pub async fn queued(cx: &mut Saga) -> Result<u64, SagaError> {
-    Ok(*exchange_rate(cx).await?)
+    let _ = quote(cx).await?;
+    Ok(*quote(cx).await?)
 }
 
 #[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 2, initial_interval = "20s"))]
