@@ -55,11 +55,11 @@ enum ExtraField {
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum InPieces {
-    StepIntended { inputs: Pieces },
+    StepIntended { inputs: SplitInputs },
 }
 
 #[derive(Deserialize)]
-struct Pieces {
+struct SplitInputs {
     pieces: Payload,
 }
 
