@@ -15,8 +15,8 @@ pub(crate) const HORIZON: Duration = Duration::from_secs(2 * 86_400);
 const UNTHROTTLED: Duration = Duration::from_millis(50);
 
 /// Skipping polls ends this long before a timer or a rate expires. The engine then has to wake the run in time itself,
-/// so a lost wakeup is not hidden.
-const LEAD: Duration = Duration::from_secs(1);
+/// so a lost wakeup is not hidden. It is longer than a waiting run keeps its lease.
+const LEAD: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 pub(crate) struct Pace {
@@ -71,6 +71,8 @@ impl Pace {
         match append.then {
             LeaseAction::Release(Due::At(due)) => self.released.insert(append.run, due),
             LeaseAction::Release(Due::After(delay)) => self.released.insert(append.run, now.plus(delay)),
+            // A poll can store the reason for its wait before it releases the run.
+            LeaseAction::Keep if self.is_poll(append) => None,
             _ => self.released.remove(&append.run),
         };
     }

@@ -106,7 +106,10 @@ impl SimulatedStore {
             options.extend(events::before_commit(context, append).await);
         }
         // The pending entries are recorded nowhere else, so they must be part of the state hash.
-        let state = context.state_hash(run, &description, entries).await;
+        // So must an empty release, or it would look like a loop after the empty commit that precedes it at a limit.
+        let is_release = matches!(first, Some(Write::Append(Append { then: LeaseAction::Release(_), .. })));
+        let label = if entries.is_empty() && is_release { "a release" } else { &description };
+        let state = context.state_hash(run, label, entries).await;
         let choice = context.chooser.at(format!("worker {} commits {description}", self.worker), options, state).await;
         if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
             context.excuse_lost_worker();
