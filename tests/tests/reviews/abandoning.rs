@@ -162,7 +162,7 @@ pub async fn paid_and_supervising(cx: &mut Saga) -> Result<(), saga_core::PlainF
 
 #[tokio::test(start_paused = true)]
 async fn a_missing_effect_pauses_the_child_of_a_run_that_was_abandoned_before() {
-    for is_root_abandoned in [false, true] {
+    for (is_root_abandoned, is_cancelled) in [(false, false), (true, false), (false, true)] {
         let harness = Harness::new();
         harness.remote.script("debit", &[Act::LoseReply]);
         let worker = harness.worker().saga::<prepaid>().saga::<paid_and_supervising>().saga::<supervising>();
@@ -186,10 +186,17 @@ async fn a_missing_effect_pauses_the_child_of_a_run_that_was_abandoned_before() 
         assert!(engine.inspect(leaf.id()).await.unwrap().paused().is_some());
 
         let reviews = harness.reviews(root).await;
-        let review = reviews.iter().find(|review| review.reason == Reason::Discrepancy).unwrap().review;
-        assert_done(harness.anna().decide(root, review, Decision::MarkUndone, "paid by transfer", None).await.unwrap());
-        let resumed = if is_root_abandoned { leaf.id() } else { root };
-        assert_done(harness.anna().resume_run(resumed, "").await.unwrap());
-        assert_eq!(outcome!(leaf), RunOutcome::Completed(()));
+        let review = reviews.iter().find(|review| review.reason == Reason::Discrepancy).unwrap();
+        let advice = format!("each needs a resume or a cancel: {}", leaf.id());
+        assert!(review.last.message.ends_with(&advice), "{}", review.last.message);
+        let anna = harness.anna();
+        assert_done(anna.decide(root, review.review, Decision::MarkUndone, "paid by transfer", None).await.unwrap());
+        if is_cancelled {
+            assert!(anna.cancel(leaf.id(), "not paid").await.unwrap().is_accepted());
+            assert!(matches!(outcome!(leaf), RunOutcome::Cancelled(_)));
+        } else {
+            assert_done(anna.resume_run(leaf.id(), "").await.unwrap());
+            assert_eq!(outcome!(leaf), RunOutcome::Completed(()));
+        }
     }
 }

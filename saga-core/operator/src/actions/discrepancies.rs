@@ -4,6 +4,7 @@
 //! event opens another. An example is a debit that bounces, is collected again, and bounces a second time.
 
 use super::attempt::{Attempt, Step, Stop};
+use super::pauses::with_orphans;
 use super::plan::ActionOutcome;
 use crate::{Effect, Operator, Refusal, Reported};
 use saga_engine::{ClientError, storage::reviews, telemetry::metrics::count_reviews};
@@ -15,6 +16,7 @@ use saga_model::journal::{Discrepancy, Reason, ReviewKind, Run};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::audit::AuditRecord;
 use saga_store::{ReviewFilter, ReviewRow, rules};
+use std::collections::BTreeSet;
 
 struct Finding {
     call: CallNumber,
@@ -96,7 +98,7 @@ impl Operator {
         // Pause before opening the review. After a crash in between, the retry finds no review and repeats both steps.
         let paused = match *pauses && current.is_none_or(|review| review.settled.is_none()) {
             true => self.pause_for_missing_effect(run, *call, number, &record).await,
-            false => Ok(()),
+            false => Ok(BTreeSet::new()),
         };
         if let Some(review) = current {
             paused?;
@@ -113,7 +115,8 @@ impl Operator {
         let owner =
             promise.and_then(|promise| promise.owner.as_ref()).or(definition.as_ref().map(|known| &known.owner));
         let owner = owner.map_or(rules::OPERATORS, String::as_str);
-        let change = reviews::discrepancy(run, *call, number, owner, message.clone());
+        let message = paused.as_ref().map_or_else(|_| message.clone(), |orphans| with_orphans(message, orphans));
+        let change = reviews::discrepancy(run, *call, number, owner, message);
         let record = AuditRecord { review: Some(number), ..record };
         let opened = super::attempt::completed_at(self.client.store.change_review(run.id, change, record).await?);
         if opened.is_ok() {

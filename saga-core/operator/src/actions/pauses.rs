@@ -10,10 +10,12 @@ use crate::{Operator, OperatorClient, Refusal};
 use saga_engine::ClientError;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::effect_reports::missing_effect;
+use saga_model::exchange::{FailureReport, cut};
 use saga_model::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;
 use saga_store::{Change, InboxPost, Refused, ReviewFilter};
+use std::collections::BTreeSet;
 
 impl Operator {
     pub(super) async fn pause_family(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
@@ -112,13 +114,15 @@ impl Operator {
     }
 
     /// Pauses the open runs that rely on this call's effect, because the remote service has no record of the effect.
+    ///
+    /// Returns the *orphans* among them: the children of abandoned runs. A cancel of the family does not reach those.
     pub(super) async fn pause_for_missing_effect(
         &self,
         run: &Run,
         call: CallNumber,
         review: u32,
         record: &AuditRecord,
-    ) -> Result<(), ClientError> {
+    ) -> Result<BTreeSet<RunId>, ClientError> {
         let (cause, reason) = (PauseCause::MissingEffect { run: run.id, review }, missing_effect(run, call, review));
         let pause = async |top: RunId| self.pause_from(top, cause, &reason, record).await;
         let mut refused_by = None;
@@ -135,20 +139,24 @@ impl Operator {
             }
         };
         // An abandoned run does not forward a pause, so each of its open children needs its own.
-        let mut pending = Vec::from_iter(relying.iter().map(|run| (run.id, false)));
+        let (mut pending, mut orphans) = (Vec::from_iter(relying.iter().map(|run| (run.id, false))), BTreeSet::new());
         while let Some((id, is_orphan)) = pending.pop() {
-            let Some(run) = if_readable(self.engine().inspect(id).await)? else { continue };
-            if is_orphan && run.phase == RunPhase::Forward && pause(id).await?.is_err() {
-                // It has just ended, and may have been abandoned too.
-                pending.push((id, false));
-                continue;
+            let run = if_readable(self.engine().inspect(id).await)?;
+            if is_orphan && run.as_ref().is_none_or(|run| run.phase == RunPhase::Forward) {
+                if pause(id).await?.is_err() {
+                    // It has ended, and may have been abandoned too.
+                    pending.push((id, false));
+                    continue;
+                }
+                orphans.insert(id);
             }
+            let Some(run) = run else { continue };
             // Skip the children that have completed, which can be thousands.
             let unfinished =
                 run.steps().filter_map(|(_, step)| step.child.filter(|child| child.gone || step.output().is_none()));
             pending.extend(unfinished.map(|child| (child.run, is_abandoned(&run))));
         }
-        Ok(())
+        Ok(orphans)
     }
 
     /// Pauses a run and its descendants, unless the run already has this pause.
@@ -159,7 +167,7 @@ impl Operator {
         reason: &str,
         record: &AuditRecord,
     ) -> Result<Result<(), Refused>, ClientError> {
-        if self.engine().pauses(top).await?.contains(&cause) {
+        if if_readable(self.engine().pauses(top).await)?.is_some_and(|causes| causes.contains(&cause)) {
             return Ok(Ok(()));
         }
         let pause = Directive::PauseWithFamily { cause, by: self.id(), why: reason.to_owned(), from: None };
@@ -252,13 +260,40 @@ impl OperatorClient {
             next = run.parent.map(|parent| parent.run);
             call = run.parent.map_or(call, |parent| parent.call);
             relying.push(run);
-            if has_next_turn && let Some(latest) = self.latest_turn(id).await? {
-                relying.extend(self.inspect_if_stored(latest.run).await?);
+            if has_next_turn {
+                relying.extend(self.load_latest_turn(id).await?);
                 break;
             }
         }
         Ok(relying)
     }
+
+    /// Loads the latest turn after this one. Returns `None` if that turn has ended and cannot be read.
+    async fn load_latest_turn(&self, mut turn: RunId) -> Result<Option<Run>, ClientError> {
+        while let Some(row) = self.latest_turn(turn).await?.filter(|latest| latest.run != turn) {
+            let loaded = self.client.inspect(row.run).await;
+            match if row.state.is_terminal() { if_readable(loaded)? } else { Some(loaded?) } {
+                // The saga has continued meanwhile.
+                Some(latest) if latest.next_turn.is_some() => turn = latest.id,
+                latest => return Ok(latest),
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Adds the paused orphans to the message of a review, so that they are not left paused unnoticed.
+pub(super) fn with_orphans(report: &FailureReport, orphans: &BTreeSet<RunId>) -> FailureReport {
+    const NAMED: usize = 5;
+    if orphans.is_empty() {
+        return report.clone();
+    }
+    let mut names = Vec::from_iter(orphans.iter().take(NAMED).map(RunId::to_string));
+    names.extend((orphans.len() > NAMED).then(|| format!("and {} more", orphans.len() - NAMED)));
+    let (message, names) = (&report.message, names.join(", "));
+    let message =
+        format!("{message}. These children of abandoned runs are paused, and each needs a resume or a cancel: {names}");
+    FailureReport { message: cut(&message), ..report.clone() }
 }
 
 fn is_abandoned(run: &Run) -> bool {
