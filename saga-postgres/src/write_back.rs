@@ -45,7 +45,7 @@ const ADD_ITEMS: &str = "
 const TAKE_ITEMS: &str = "
     UPDATE {schema}.saga_inbox i SET taken = v.at
     FROM unnest($1::uuid[], $2::bigint[], $3::timestamptz[]) v (run, number, at)
-    WHERE i.run = v.run AND i.number = v.number AND i.taken IS NULL";
+    WHERE i.run = v.run AND i.number = v.number AND (i.taken IS NULL) IS TRUE";
 
 /// Inserts the review that [`bind_review`] binds. Reviews are rare, so they are not batched.
 pub(crate) const INSERT_REVIEW: &str = "

@@ -5,7 +5,7 @@ use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::store::{Append, NewRun, OperatorStore, Page, RunFilter, RunQuery, Store, Write};
 use saga_core::time::days;
-use saga_core::{Client, Engine, RunOutcome, Saga, Settings, Signal, saga, signal};
+use saga_core::{Client, Engine, RunOutcome, Saga, Settings, Signal, child, saga, signal};
 use saga_postgres::PgStore;
 use serde::{Deserialize, Serialize};
 use sqlx::{Connection, Executor, PgConnection};
@@ -72,6 +72,17 @@ async fn old_snapshot_does_not_slow_down_claims() {
     assert!(with_snapshot < before * 2, "{with_snapshot} buffers for a claim, and {before} before the snapshot");
 }
 
+/// Adds 20,000 ended runs, one of them abandoned, and updates the statistics.
+async fn add_history(url: &str) {
+    let history = "
+        INSERT INTO saga.saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, past_pivot, length,
+                                    inbox_last, fence, claims, created, updated)
+        SELECT gen_random_uuid(), '', n, 'approval', 1, '0123456789abcdef', '', 'shop', CASE n WHEN 1 THEN 'abandoned' ELSE 'completed' END,
+               false, 1, 0, 1, 0, clock_timestamp(), now() FROM generate_series(1, 20000) n";
+    run_sql(url, history).await;
+    run_sql(url, "VACUUM ANALYZE saga.saga_runs").await;
+}
+
 /// The open runs are the oldest, so a scan from the newest run would find them last.
 #[tokio::test(flavor = "multi_thread")]
 async fn lists_of_open_runs_and_counts_do_not_read_the_rows_of_ended_runs() {
@@ -79,13 +90,7 @@ async fn lists_of_open_runs_and_counts_do_not_read_the_rows_of_ended_runs() {
     let url = cluster.url();
     let store = PgStore::open(&url).await.unwrap();
     store.commit(due(20)).await.unwrap();
-    let history = "
-        INSERT INTO saga.saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, past_pivot, length,
-                                    inbox_last, fence, claims, created, updated)
-        SELECT gen_random_uuid(), '', n, 'approval', 1, '0123456789abcdef', '', 'shop', CASE n WHEN 1 THEN 'abandoned' ELSE 'completed' END,
-               false, 1, 0, 1, 0, clock_timestamp(), now() FROM generate_series(1, 20000) n";
-    run_sql(&url, history).await;
-    run_sql(&url, "VACUUM ANALYZE saga.saga_runs").await;
+    add_history(&url).await;
     let pages = query_number(&url, "SELECT pg_relation_size('saga.saga_runs') / 8192").await;
     let reset = async || run_sql(&url, "SELECT pg_stat_statements_reset()").await;
     let assert_cheap = async |request: &str| {
@@ -201,4 +206,35 @@ async fn one_start_does_not_wake_the_whole_fleet() {
     let claims = "SELECT sum(calls)::bigint FROM pg_stat_statements WHERE query LIKE '%SKIP LOCKED%'";
     let claims = query_number(&cluster.url(), claims).await;
     assert!(claims < STARTS * WORKERS * 2 / 3, "{STARTS} starts caused {claims} claims");
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn parent(cx: &mut Saga) -> Result<(), Forgotten> {
+    child(cx, nothing()).await.map(drop).map_err(|_| Forgotten)
+}
+
+/// The statistics are from a quiet moment, so the index of open runs looks empty to the planner.
+#[tokio::test(flavor = "multi_thread")]
+async fn report_to_a_parent_does_not_scan_the_open_runs() {
+    let cluster = Cluster::with(&["shared_preload_libraries=pg_stat_statements", "autovacuum=off"]).unwrap();
+    let url = cluster.url();
+    run_sql(&url, "CREATE EXTENSION pg_stat_statements").await;
+    let store = Arc::new(PgStore::open(&url).await.unwrap());
+    add_history(&url).await;
+    let engine: Engine = Engine::builder(store.clone(), ()).saga::<parent>().saga::<nothing>().start().await.unwrap();
+    let buffers_per_report = async || {
+        run_sql(&url, "SELECT pg_stat_statements_reset()").await;
+        for _ in 0..10 {
+            assert_eq!(engine.start(parent()).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(()));
+        }
+        let sql = "SELECT (sum(shared_blks_hit + shared_blks_read) / sum(calls))::bigint FROM pg_stat_statements
+                   WHERE query LIKE '%recipients AS%'";
+        query_number(&url, sql).await
+    };
+    let quiet = buffers_per_report().await;
+    for _ in 0..50 {
+        store.commit(due(200)).await.unwrap();
+    }
+    let busy = buffers_per_report().await;
+    assert!(busy < quiet * 2, "{busy} buffers with 10,000 open runs, and {quiet} without");
 }

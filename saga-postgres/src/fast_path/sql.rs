@@ -2,6 +2,9 @@
 //!
 //! The server initializes every part of a statement on each execution. The statement therefore includes only the parts
 //! that its writes need, and takes a single write as scalars instead of arrays.
+//!
+//! A condition of a partial index is wrapped in `IS TRUE`. If the statistics are from a quiet moment, the planner would
+//! otherwise take that index for empty, and scan all of it for each row instead of using the primary key.
 
 use crate::rows::{LENGTH, RUN, USED_PREFIX};
 use std::sync::OnceLock;
@@ -20,7 +23,7 @@ const REGISTER: &str = "run name value";
 const ENTRY: &str = "run sequence kind call step body";
 
 /// The conditions mirror [`saga_store::rules::Standing::append`]. Quarantined runs are left to the kernel, which closes
-/// their review. `IS TRUE` hides the conditions from the planner, which might otherwise scan all open runs.
+/// their review.
 const CHANGE: &str = "
     UPDATE {schema}.saga_runs r
     SET state = a.state, step = a.step, why = a.why, error = a.error, past_pivot = a.past_pivot, length = a.length + a.entries, claims = 0,
@@ -73,7 +76,7 @@ const TELL: &str = "
                m.worker IS NOT NULL AND t.worker IS NULL AND t.quarantined IS NULL AS is_claimed
         FROM messages m, LATERAL (
             SELECT {columns}, {length} AS reach FROM {schema}.saga_runs r WHERE r.run = m.recipient FOR UPDATE) t
-        WHERE NOT t.ended),
+        WHERE (NOT t.ended) IS TRUE),
     told AS (
         UPDATE {schema}.saga_runs r
         SET inbox_last = t.inbox_last + 1, length = t.reach, fence = t.fence + t.is_claimed::integer,
@@ -108,7 +111,7 @@ const DELETE_REGISTERS: &str = "
 const TAKE: &str = "
     taken AS (
         UPDATE {schema}.saga_inbox i SET taken = {now} FROM ({rows}) e
-        WHERE i.run = ANY(ARRAY[e.run]) AND i.number = e.number AND i.taken IS NULL AND {accepted}),";
+        WHERE i.run = ANY(ARRAY[e.run]) AND i.number = e.number AND (i.taken IS NULL) IS TRUE AND {accepted}),";
 
 /// Inserts the entries.
 const JOURNAL: &str = "
