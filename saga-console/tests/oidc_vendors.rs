@@ -142,6 +142,17 @@ async fn a_verification_applies_only_to_its_own_address() {
 }
 
 #[tokio::test]
+async fn userinfo_may_have_strings_for_all_claims_but_must_be_about_the_user() {
+    let userinfo = json!({"email": ANN, "email_verified": "True", "updated_at": "1700000000", "address": "1 Main St"});
+    let case = |change| json!({"mapping": {"groups": "email"}, "userinfo": merged(userinfo.clone(), &change)});
+    log_in(&case(json!({}))).await.unwrap();
+    assert_refused(&case(json!({"email_verified": "False"})), "is not verified").await;
+    for subject in [json!("u2"), Value::Null] {
+        log_in(&case(json!({"sub": subject}))).await.unwrap_err();
+    }
+}
+
+#[tokio::test]
 async fn an_unverified_address_is_not_used_as_the_name() {
     for (is_verified, name) in [(false, "u1"), (true, ANN)] {
         let case = json!({"mapping": {"name": "email"}, "token": {"email": ANN, "email_verified": is_verified}});

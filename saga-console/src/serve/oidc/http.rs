@@ -10,9 +10,11 @@ use hyper_util::client::proxy::matcher::Matcher;
 use hyper_util::rt::TokioExecutor;
 use openidconnect::url::{Host, Url};
 use openidconnect::{AsyncHttpClient, HttpRequest, HttpResponse};
+use serde_json::{Map, Value, json};
 use std::error::Error;
 use std::io;
 use std::pin::Pin;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 /// The time limit of one request, including its response body.
@@ -38,7 +40,7 @@ pub(super) fn describe(error: &(dyn Error + 'static)) -> String {
 }
 
 /// Opens a connection for each request, because logins are too rare for a pool.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Http {
     proxy: Option<Tunnel<HttpConnector>>,
 }
@@ -68,6 +70,30 @@ impl<'c> AsyncHttpClient<'c> for Http {
                 Err(_) => format!("no response within {} seconds", TIMEOUT.as_secs()),
             };
             Err(io::Error::other(format!("{uri}: {reason}")))
+        })
+    }
+}
+
+/// A client for the userinfo endpoint, which keeps the claims of a JSON response and passes on only `sub`.
+///
+/// `openidconnect` rejects the whole response if any standard claim has the wrong type, such as a string in
+/// `updated_at`, even if the mapping does not use that claim.
+pub(super) struct SubjectOnly {
+    pub(super) http: Http,
+    pub(super) claims: OnceLock<Map<String, Value>>,
+}
+
+impl<'c> AsyncHttpClient<'c> for SubjectOnly {
+    type Error = io::Error;
+    type Future = Pin<Box<dyn Future<Output = io::Result<HttpResponse>> + Send + 'c>>;
+
+    fn call(&'c self, request: HttpRequest) -> Self::Future {
+        Box::pin(async move {
+            let mut response = self.http.call(request).await?;
+            if let Ok(claims) = serde_json::from_slice(response.body()) {
+                *response.body_mut() = json!({"sub": self.claims.get_or_init(|| claims).get("sub")}).to_string().into();
+            }
+            Ok(response)
         })
     }
 }

@@ -10,7 +10,7 @@ use attempt::{Attempt, Attempts};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use claims::Claims;
-use http::{Http, describe, is_protected};
+use http::{Http, SubjectOnly, describe, is_protected};
 use openidconnect::core::{CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod, CoreGenderClaim};
 use openidconnect::url::Url;
 use openidconnect::{
@@ -23,7 +23,7 @@ use saga_operator::text::parse_duration;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::fmt;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The path that starts a login, relative to the console.
@@ -302,9 +302,11 @@ impl Oidc {
             // With a subject, the request rejects the claims of any other user.
             let request =
                 client.user_info(tokens.access_token().clone(), Some(subject)).map_err(failed("read userinfo"))?;
+            let http = SubjectOnly { http: self.http.clone(), claims: OnceLock::new() };
             let info: UserInfoClaims<OtherClaims, CoreGenderClaim> =
-                request.request_async(&self.http).await.map_err(failed("read userinfo"))?;
-            sources.push(serde_json::to_value(info).and_then(serde_json::from_value).map_err(failed("read userinfo"))?);
+                request.request_async(&http).await.map_err(failed("read userinfo"))?;
+            let signed = || serde_json::to_value(info).and_then(serde_json::from_value);
+            sources.push(http.claims.into_inner().map_or_else(signed, Ok).map_err(failed("read userinfo"))?);
         }
         let logout = logout_url.map(|url| LogoutRequest::from(url).set_client_id(self.client_id.clone()));
         let mut logout = logout.map(|logout| logout.set_id_token_hint(id_token).http_get_url());
