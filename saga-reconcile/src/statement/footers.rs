@@ -1,5 +1,6 @@
 //! Recognizes the footer records of a table, such as `TRL,2,75.00`. Their cells do not follow the table's columns.
 
+use super::names::{self, Name};
 use super::text::{is_listed, normalize};
 use super::{date, key};
 use crate::source::Row;
@@ -9,7 +10,7 @@ const LABELS: &str = "trailer|footer|trl|trlr|eof|end of file|end of report|end 
                       number of records|number of transactions";
 
 /// The types of the records around a section, a report or a file. They count only if the first column holds record
-/// types, because they could also be a row number or a country.
+/// types or dates, or the table has no bookings, because they could also be a row number or a country.
 const RECORD_TYPES: &str = "sf|sc|sh|rf|rc|rh|ff|fh|t|tr|tl|f|ft|z|end|9|99";
 
 /// The names of a first column that holds record types.
@@ -31,7 +32,12 @@ impl Footers {
         let mut types = below().filter(|row| looks_like_booking(row, width, step)).map(|row| row.cell(0));
         let booking_type = types.next().map(str::to_owned);
         let is_constant = booking_type.as_ref().is_some_and(|first| types.all(|other| other == first));
-        let has_record_types = is_constant || is_listed(COLUMN_NAMES, &normalize(header.cell(0)));
+        let is_date = |name: &str| names::kind(name) == Some(Name::Date);
+        let is_undated = |column| !below().any(|row| date::fits_date_column(row.cell(column)));
+        let is_empty =
+            booking_type.is_none() && header.cells.iter().position(|name| is_date(name)).is_some_and(is_undated);
+        let has_record_types =
+            is_constant || is_empty || is_date(header.cell(0)) || is_listed(COLUMN_NAMES, &normalize(header.cell(0)));
         Footers { width, has_record_types, booking_type }
     }
 
