@@ -1,68 +1,98 @@
-//! Determines whether the batches without details are large enough for the missing lines. Does no I/O.
+//! Determines whether the batches without details explain the missing lines. Does no I/O.
 
 use crate::booking::Booking;
 use crate::finding::{Finding, Kind, Money};
 use crate::verdict::Case;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// The first batch that could contain a missing line.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Candidate {
-    batch: usize,
-    total: Money,
-}
+/// The indexes of the batches that could contain a missing line. Never empty.
+pub(crate) type Candidates = Vec<usize>;
 
 /// A finding whose kind depends on how many other lines are missing.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Deferred {
     pub(crate) first_line: Option<i64>,
     pub(crate) finding: Finding,
-    pub(crate) candidate: Candidate,
+    pub(crate) candidates: Candidates,
 }
 
-/// The missing lines of one currency and sign.
-#[derive(Debug, Default)]
-struct Pool {
-    missing: i128,
-    /// The totals of the batches that could contain any of them, by index.
-    totals: BTreeMap<usize, i128>,
+/// A number of transactions and their absolute sum, as far as they are known.
+#[derive(Debug, Clone, Copy)]
+struct Size {
+    count: Option<i128>,
+    units: Option<i128>,
 }
 
-fn pool_key(total: &Money) -> (String, bool) {
-    (total.currency.clone(), total.units < 0)
+impl Size {
+    const ZERO: Size = Size { count: Some(0), units: Some(0) };
+
+    fn plus(self, other: &Size) -> Size {
+        let add = |one: Option<i128>, other: Option<i128>| Some(one? + other?);
+        Size { count: add(self.count, other.count), units: add(self.units, other.units) }
+    }
+
+    /// A batch may also have lines that need no finding, but any small sum fits into a large, unrelated one.
+    fn fills_half_of(self, batch: Size) -> bool {
+        self.units.zip(batch.units).or(self.count.zip(batch.count)).is_some_and(|(own, all)| own * 2 >= all)
+    }
+
+    fn fits_into(self, batches: Size) -> bool {
+        let spare = |own: Option<i128>, all: Option<i128>| Some(all? - own?);
+        let (count, units) = (spare(self.count, batches.count), spare(self.units, batches.units));
+        // A remaining amount needs a remaining transaction.
+        !matches!((count, units), (Some(..=-1), _) | (_, Some(..=-1)) | (Some(0), Some(1..)))
+    }
 }
 
 /// The batch totals that match no effect.
 #[derive(Debug)]
 pub(crate) struct Batches {
-    lines: Vec<Booking>,
-    pools: BTreeMap<(String, bool), Pool>,
+    pub(crate) lines: Vec<Booking>,
+    /// The sizes of the batches that are candidates, in the currency of the effects.
+    sizes: BTreeMap<usize, Size>,
+    missing: BTreeMap<Candidates, Size>,
 }
 
 impl Batches {
     pub(crate) fn new(lines: Vec<Booking>) -> Batches {
-        Batches { lines, pools: BTreeMap::new() }
+        Batches { lines, sizes: BTreeMap::new(), missing: BTreeMap::new() }
     }
 
     /// Counts a difference against the batches that could explain it, if there are any.
-    pub(crate) fn claim(&mut self, case: &Case<'_>, kind: Kind) -> Option<Candidate> {
-        let mut first = None;
+    pub(crate) fn claim(&mut self, case: &Case<'_>, kind: Kind) -> Option<Candidates> {
+        let mut candidates = Vec::new();
         for (batch, line) in self.lines.iter().enumerate() {
             let Some(total) = case.fitting_total(line, kind) else { continue };
-            let pool = self.pools.entry(pool_key(&total)).or_default();
-            pool.totals.insert(batch, total.units.abs());
-            if first.is_none() {
-                pool.missing += Money::of(case.effect).map_or(1, |own| own.units);
-                first = Some(Candidate { batch, total });
-            }
+            self.sizes.insert(batch, Size { count: line.batch_size.map(i128::from), units: Some(total.units.abs()) });
+            candidates.push(batch);
         }
-        first
+        if candidates.is_empty() {
+            return None;
+        }
+        let missing = self.missing.entry(candidates.clone()).or_insert(Size::ZERO);
+        *missing = missing.plus(&Size { count: Some(1), units: Money::of(case.effect).map(|own| own.units) });
+        Some(candidates)
     }
 
-    /// Returns the candidate's batch, unless more is missing than the batches hold. Call this after the last claim.
-    pub(crate) fn confirm(&self, candidate: &Candidate) -> Option<&Booking> {
-        let pool = self.pools.get(&pool_key(&candidate.total))?;
-        self.lines.get(candidate.batch).filter(|_| pool.missing <= pool.totals.values().sum::<i128>())
+    /// Returns the batches that explain the lines which they could contain. Call this after the last claim.
+    pub(crate) fn explaining(&self) -> BTreeSet<usize> {
+        let mut claimed = vec![Size::ZERO; self.lines.len()];
+        for (candidates, missing) in &self.missing {
+            candidates.iter().for_each(|&batch| claimed[batch] = claimed[batch].plus(missing));
+        }
+        // Batches that could contain the same line form a pool, which must have room for all of its lines.
+        let mut pools = Vec::<(BTreeSet<usize>, Size)>::new();
+        for (candidates, missing) in &self.missing {
+            let is_related = |batch: &usize| claimed[*batch].fills_half_of(self.sizes[batch]);
+            let own = BTreeSet::from_iter(candidates.iter().copied().filter(is_related));
+            let overlapping = pools.extract_if(.., |(batches, _)| !batches.is_disjoint(&own));
+            let pool = overlapping.fold((own.clone(), *missing), |all, pool| (&all.0 | &pool.0, all.1.plus(&pool.1)));
+            pools.push(pool);
+        }
+        let room =
+            |batches: &BTreeSet<usize>| batches.iter().map(|batch| &self.sizes[batch]).fold(Size::ZERO, Size::plus);
+        pools.retain(|(batches, missing)| missing.fits_into(room(batches)));
+        pools.into_iter().flat_map(|(batches, _)| batches).collect()
     }
 }

@@ -4,6 +4,9 @@ use crate::finding::{Money, PassedOverAs};
 use saga_core::Timestamp;
 use serde::{Deserialize, Serialize};
 
+/// Shorter words in free text are too likely to equal a reference by accident.
+pub(crate) const MIN_WORD_LENGTH: usize = 5;
+
 /// An effect key that was found in a line.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Key {
@@ -101,6 +104,8 @@ pub(crate) struct Booking {
     pub(crate) later_status: Option<LaterStatus>,
     /// Whether the line is a batch whose transactions the statement does not list.
     pub(crate) is_batch_total: bool,
+    /// The number of transactions that the batch declares.
+    pub(crate) batch_size: Option<u64>,
     pub(crate) fallback: Fallback,
     /// An index into `Contents::ambiguities`. The user has to resolve the ambiguity if the line matches an effect.
     pub(crate) ambiguity: Option<usize>,

@@ -96,6 +96,7 @@ impl Reconciliation {
         let mut matcher =
             Matcher { statement: &mut statement, summary: &mut summary, operator, signs: [0; 2], batches: Vec::new() };
         matcher.load_effects(&mut progress).await?;
+        matcher.exclude_copies()?;
         matcher.match_lines(&mut progress).await?;
         let Matcher { signs, batches, .. } = matcher;
         if statement.contents.is_sign_in_doubt {
@@ -235,26 +236,30 @@ impl Reconciliation {
             self.summary.sent_earlier += u64::from(tally.payments > 0 && case.is_earlier());
             return self.statement.spill.add_agreeing(id);
         };
-        let (candidate, description) = (self.batches.claim(&case, kind), case.describe(kind));
+        let (candidates, description) = (self.batches.claim(&case, kind), case.describe(kind));
         let finding = Finding::new(kind, effect.key.clone(), tally.places, tally.net, description);
         let finding = Finding { effect: Some(effect), ..finding };
-        match candidate {
-            Some(candidate) => self.statement.spill.add_deferred(&Deferred { first_line, finding, candidate }),
+        match candidates {
+            Some(candidates) => self.statement.spill.add_deferred(&Deferred { first_line, finding, candidates }),
             None => self.add_finding(first_line, &finding),
         }
     }
 
     fn add_deferred_findings(&mut self) -> Result<(), Error> {
-        let mut after = 0;
+        let (explaining, mut after) = (self.batches.explaining(), 0);
         loop {
             let page = self.statement.spill.deferred_after(after)?;
             let Some((last, _)) = page.last() else { return Ok(()) };
             after = *last;
-            for (_, Deferred { first_line, mut finding, candidate }) in page {
-                if let Some(batch) = self.batches.confirm(&candidate) {
-                    let (name, place) = (excerpt(&batch.text()), self.statement.place(batch));
-                    finding.kind = Kind::MaybeInBatch;
-                    finding.words = format!("pass the camt.054 of the batch `{name}` ({place}): {}", finding.words);
+            for (_, Deferred { first_line, mut finding, candidates }) in page {
+                let explanation = candidates.iter().find(|batch| explaining.contains(batch));
+                let batch = &self.batches.lines[*explanation.unwrap_or(&candidates[0])];
+                let (name, place) = (excerpt(&batch.text()), self.statement.place(batch));
+                let advice = format!("pass the camt.054 of the batch `{name}` ({place})");
+                if explanation.is_some() {
+                    (finding.kind, finding.words) = (Kind::MaybeInBatch, format!("{advice}: {}", finding.words));
+                } else {
+                    finding.words += &format!(". Before you correct it, {advice}, which could contain the line");
                 }
                 self.add_finding(first_line, &finding)?;
             }

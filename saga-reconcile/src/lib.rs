@@ -22,6 +22,7 @@
 mod batches;
 mod booking;
 mod compare;
+mod copies;
 mod error;
 mod finding;
 mod matching;

@@ -1,6 +1,6 @@
 //! Matches each line to an effect: by its effect key, by a truncated key, or by another reference.
 
-use crate::booking::{Booking, Fallback, Key};
+use crate::booking::{Booking, Fallback, Key, MIN_WORD_LENGTH};
 use crate::error::{Error, excerpt};
 use crate::finding::{Finding, Kind, Money, PassedOver, PassedOverAs, Place};
 use crate::options::Match;
@@ -17,9 +17,6 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 const CONCURRENT_LOOKUPS: usize = 25;
-
-/// Shorter words in free text are too likely to equal a reference by accident.
-const MIN_WORD_LENGTH: usize = 5;
 
 /// The result of looking up a line's effect.
 enum Lookup {
@@ -109,6 +106,24 @@ impl Matcher<'_> {
             _ => "a string or number at that path in its output".to_owned(),
         };
         Err(Error::Setting(format!("`--match`: no effect of the period has {missing}")))
+    }
+
+    /// Excludes the lines that another file reports too. Call this after the effects are loaded.
+    pub(crate) fn exclude_copies(&mut self) -> Result<(), Error> {
+        let Some(copies) = self.statement.copies.take() else { return Ok(()) };
+        let mut after = 0;
+        while let page = self.statement.spill.bookings_after(after)?
+            && let Some((last, _)) = page.last()
+        {
+            after = *last;
+            for (id, booking) in &page {
+                let effects = self.candidates(booking)?;
+                let unknown = booking.key.as_ref().filter(|_| effects.is_empty()).map(Key::text);
+                copies.set_effects(*id, effects.iter().map(|stored| stored.effect.key.as_str()).chain(unknown))?;
+            }
+        }
+        self.statement.contents.bookings -= copies.exclude_from(&mut self.statement.spill)?;
+        Ok(())
     }
 
     /// Matches every line. A line without an effect becomes a finding, or is excluded from the comparison.

@@ -7,7 +7,7 @@ use crate::booking::Booking;
 use crate::error::Error;
 use crate::finding::{Finding, Matched, PassedOver, PassedOverAs};
 use crate::tally::{MatchedLine, Movement};
-use rusqlite::{Connection, Params, params};
+use rusqlite::{Connection, OptionalExtension, Params, params};
 use saga_core::operator::Effect;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -112,6 +112,18 @@ impl Spill {
             *totals.entry(amount.currency.clone()).or_default() += amount.units;
         }
         self.insert("INSERT INTO passed_over VALUES (?, ?)", params![id, json(line)?]).map(drop)
+    }
+
+    /// Removes a line that has not been matched yet, and returns whether it was a booking.
+    pub(crate) fn remove_line(&mut self, id: i64) -> Result<bool, Error> {
+        let mut delete = self.connection.prepare_cached("DELETE FROM passed_over WHERE id = ? RETURNING json")?;
+        if let Some(line) = delete.query_row([id], |row| row.get::<_, String>(0)).optional()? {
+            self.passed_over -= 1;
+            if let PassedOver { amount: Some(amount), why, .. } = serde_json::from_str(&line)? {
+                *self.passed_over_totals.entry(why).or_default().entry(amount.currency).or_default() -= amount.units;
+            }
+        }
+        Ok(self.connection.prepare_cached("DELETE FROM bookings WHERE id = ?")?.execute([id])? > 0)
     }
 
     /// Builds the lookup indexes. Call this once, after the effects of the period are added.

@@ -4,12 +4,13 @@ use crate::booking::{Booking, Entry, LaterStatus, Signs};
 use crate::finding::{Money, Place};
 use saga_core::Timestamp;
 use serde::{Deserialize, Serialize};
+use std::collections::HashMap;
 
 /// The maximum number of lines that a finding lists.
 const MAX_LINES: usize = 10;
 
 /// The way in which a line moves money.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Movement {
     Payment,
     Refund,
@@ -110,6 +111,10 @@ pub(crate) struct Tally {
     /// Set if the lines do not show how much money moved. Completes the sentence "the statement has …".
     pub(crate) unclear: Option<&'static str>,
     pub(crate) places: Vec<Place>,
+    /// Whether two files have a booked line with the same movement and amount.
+    pub(crate) may_have_copy: bool,
+    /// The first file with each movement and amount.
+    sources: HashMap<(Movement, Option<i128>), String>,
     /// One sum for each currency; none if the statement has no amounts.
     pub(crate) net: Vec<Money>,
     /// The kind (`Failed` or `Pending`) of the last payment attempt.
@@ -139,6 +144,12 @@ fn add_to(sums: &mut Vec<Money>, amount: Money) {
 
 impl Tally {
     pub(crate) fn add(&mut self, mut line: MatchedLine) {
+        if let Some(source) =
+            line.place.source.as_ref().filter(|_| !matches!(line.entry, Entry::Failed | Entry::Pending))
+        {
+            let key = (line.movement, line.amount.as_ref().map(|amount| amount.units));
+            self.may_have_copy |= self.sources.entry(key).or_insert_with(|| source.clone()) != source;
+        }
         if self.places.len() < MAX_LINES {
             self.places.push(line.place);
         }

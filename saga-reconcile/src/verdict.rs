@@ -161,12 +161,13 @@ impl Case<'_> {
                 ", sent on {}. An earlier statement may have the same booking: compare both files together",
                 day(self.effect.at)
             ),
-            Kind::Twice if self.tally.places.iter().any(|place| place.source != self.tally.places[0].source) => {
-                ". A line may be a copy from another file: check whether the files overlap before you refund".to_owned()
-            }
             _ => String::new(),
         };
-        format!("the statement has {}; the journal {journal}{advice}", self.tally.describe())
+        let warning = match self.tally.may_have_copy {
+            true => "a line may be a copy from another file, so move no money until the bank confirms both: ",
+            false => "",
+        };
+        format!("{warning}the statement has {}; the journal {journal}{advice}", self.tally.describe())
     }
 }
 

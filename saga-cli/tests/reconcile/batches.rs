@@ -98,7 +98,7 @@ async fn a_line_that_may_be_in_a_batch_total_opens_no_review() {
     let mut shop = shop().await;
     shop.order("undone", "north", 500, Some(("reserve", Act::Refuse))).await;
     let listed = entry("A", 35, &[("{order-a}", 30), ("{undone}", 5)]);
-    let (credits, debits) = (entry("B1", 60, &[]), entry("B1", -60, &[]));
+    let (credits, debits) = (entry("B1", 60, &[]), entry("B1", -10, &[]));
     let refers_to_details = "<AddtlInfInd><MsgNmId>camt.054.001.08</MsgNmId></AddtlInfInd><NtryDtls>";
     let unexplained = ["of_no_run B1", "only_here order-b", "only_there undone"];
     let has_payment = ["maybe_in_batch order-b", "of_no_run B1", "only_there undone"];
@@ -107,6 +107,7 @@ async fn a_line_that_may_be_in_a_batch_total_opens_no_review() {
         (credits.replace("</Btch>", "</Btch><TxDtls><Amt Ccy='EUR'>60</Amt></TxDtls>"), has_payment),
         (entry("B1", 60, &[("", 60)]).replace("<NtryDtls>", refers_to_details), has_payment),
         (debits.clone(), ["maybe_in_batch undone", "of_no_run B1", "only_here order-b"]),
+        (entry("B1", -11, &[]), unexplained),
         (entry("B1", 29, &[]), unexplained),
         (credits.replace("{0}", "{-3}"), unexplained),
     ] {
@@ -130,14 +131,93 @@ async fn a_copy_without_keys_may_omit_the_bank_references() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_duplicate_in_another_file_is_described_as_a_possible_copy() {
+async fn any_finding_that_a_copy_could_cause_warns_against_moving_money() {
+    let mut shop = shop().await;
+    shop.order("undone", "north", 500, Some(("reserve", Act::Refuse))).await;
+    let (paid, refunded) = (entry("", 5, &[("{undone}", 5)]), entry("", -5, &[("{undone}:undo", 5)]));
+    let (a, b) = (entry("", 30, &BOTH[..1]), entry("", 30, &BOTH[1..]));
+    let all = format!("{a}{b}{paid}{refunded}");
+    for (again, finding) in [(&a, "twice order-a"), (&paid, "only_there undone"), (&refunded, "amount_differs undone")]
+    {
+        assert_eq!(compare(&shop, &[notification(&[&all]), notification(&[again])]), [finding]);
+        assert!(shop.json(&["1.xml"]).1.to_string().contains("move no money"), "{finding}");
+        shop.statement(&statement(&[&all, again]));
+        assert!(!shop.json(&[]).1.to_string().contains("move no money"), "{finding}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_batch_that_another_format_splits_counts_once() {
     let shop = shop().await;
-    let (batch, a, b) = (entry("B1", 60, BOTH), entry("A", 30, &BOTH[..1]), entry("B", 30, &BOTH[1..]));
-    let files = [statement(&[&batch]), notification(&[&a, &b])];
-    assert_eq!(compare(&shop, &files), ["twice order-a", "twice order-b"]);
-    assert!(shop.json(&["1.xml"]).1.to_string().contains("may be a copy"));
-    shop.statement(&statement(&[&batch, &a, &b]));
-    assert!(!shop.json(&[]).1.to_string().contains("may be a copy"));
+    let (total, batch) = (entry("B1", 60, &[]), entry("B1", 60, BOTH));
+    for [first, second] in [["A", "B"], ["B1", "B1"], ["", ""]] {
+        let (a, b) = (entry(first, 30, &BOTH[..1]), entry(second, 30, &[("order-b", 30)]));
+        for whole in [&batch, &total] {
+            let files = [statement(&[whole]), notification(&[&a]), notification(&[&b])];
+            assert_eq!(compare(&shop, &files), [""; 0], "{files:?}");
+        }
+    }
+    let (a, b) = (entry("A", 30, &BOTH[..1]), entry("B", 30, &BOTH[1..]));
+    for (booked, notified, expected) in [
+        (batch.clone(), a.clone(), "twice order-a"),
+        (batch.clone(), format!("{a}{b}{a}"), "twice order-a"),
+        (format!("{total}{a}{b}"), format!("{a}{b}"), "of_no_run B1"),
+        (total.repeat(2), format!("{a}{b}"), "of_no_run B1"),
+        (total.replace(">2<", ">3<"), format!("{a}{b}"), "of_no_run B1"),
+    ] {
+        assert_eq!(compare(&shop, &[statement(&[&booked]), notification(&[&notified])]), [expected], "{booked}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_copy_may_have_only_a_value_date_or_an_account_number() {
+    let shop = shop().await;
+    let batch = entry("B1", 60, BOTH).replace("<NtryDtls>", "<ValDt><Dt>{1}</Dt></ValDt><NtryDtls>");
+    let fee = entry("F", -2, &[("", 2)])
+        .replace("<NtryDtls>", "<BkTxCd><Domn><Fmly><SubFmlyCd>CHRG</SubFmlyCd></Fmly></Domn></BkTxCd><NtryDtls>");
+    let [booked, notified] =
+        [statement, notification].map(|file| file(&[&batch, &fee]).replace("DE01", "DE0100123456"));
+    for notified in [
+        notified.replacen("<BookgDt><Dt>{0}</Dt></BookgDt>", "", 1),
+        notified.replace("<IBAN>DE0100123456</IBAN>", "<Othr><Id>123456</Id></Othr>"),
+    ] {
+        assert_eq!(compare(&shop, &[booked.clone(), notified]), [""; 0]);
+        let (_, found) = shop.json(&["1.xml"]);
+        assert!(found["passed_over_totals"]["fee"]["EUR"] == -200 && found["lines_passed_over"] == 4, "{found}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lines_about_different_payments_are_not_copies() {
+    let shop = shop().await;
+    let line = |text| entry("B1", 30, &[(text, 30)]);
+    for [a, b] in [["order-a", "order-b"], ["{order-a}", "Thanks for order-b"]] {
+        assert_eq!(compare(&shop, &[statement(&[&line(a)]), notification(&[&line(b)])]), [""; 0], "{a}");
+    }
+    let b = entry("B", 30, &BOTH[1..]);
+    let numbered =
+        |id| line("order-a").replace("<TxDtls>", &format!("<TxDtls><Refs><AcctSvcrRef>{id}</AcctSvcrRef></Refs>"));
+    for (other, expected) in [
+        (entry("B1", 30, &[]), "of_no_run B1"),
+        (line("order-99"), "of_no_run order-99 B1"),
+        (numbered("T2"), "twice order-a"),
+    ] {
+        assert_eq!(compare(&shop, &[statement(&[&numbered("T1"), &b]), notification(&[&other])]), [expected]);
+    }
+    let [first, second] = ["A1", "A2"].map(|reference| notification(&[&entry(reference, 30, &BOTH[..1])]));
+    assert_eq!(compare(&shop, &[statement(&[&entry("", 30, &BOTH[..1]), &b]), first, second]), ["twice order-a"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_large_batch_is_named_but_prevents_no_review() {
+    let shop = shop().await;
+    let booked = statement(&[&entry("A", 30, &BOTH[..1]), &entry("B1", 9_000, &[])]);
+    shop.statement(&booked);
+    let (_, printed, _) = shop.reconcile(&["--to", &shop.day(1), "--open-reviews", "--reason", "daily", "--yes"]);
+    assert!(printed.contains("pass the camt.054 of the batch `B1`"), "{printed}");
+    assert_eq!(shop.open_reviews().await, 1);
+    let details = notification(&[&entry("B1", 9_000, &[BOTH[1], ("rent", 8_970)])]);
+    assert_eq!(compare(&shop, &[booked, details]), ["of_no_run rent"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -164,6 +244,10 @@ async fn a_batch_excuses_only_what_it_can_contain() {
     for (totals, kind) in [
         (enough.clone(), "maybe_in_batch"),
         (half.repeat(2), "maybe_in_batch"),
+        (enough.clone() + entry("B3", 9_000, &[]).as_str(), "maybe_in_batch"),
+        (half.clone() + entry("B3", 9_000, &[]).as_str(), "only_here"),
+        (entry("B1", 70, &[]).replace(">2<", ">3<"), "maybe_in_batch"),
+        (entry("B1", 70, &[]), "only_here"),
         (entry("B1", 59, &[]), "only_here"),
         (enough.replace("EUR", "USD"), "only_here"),
         (format!("{half}{late}"), "only_here"),

@@ -87,7 +87,7 @@ fn day_and_minute(text: &str) -> Option<(Date, u16)> {
 
 /// An amount in billionths. `parse` allows at most 18 integer digits, so the sum of a file's amounts cannot overflow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Amount(i128);
+pub(super) struct Amount(pub(super) i128);
 
 impl Amount {
     /// Parses an unsigned decimal with a point or a comma, and without grouping.

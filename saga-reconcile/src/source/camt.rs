@@ -58,6 +58,7 @@ struct Item {
     texts: Vec<String>,
     /// The `texts` that the bank assigned to identify the item.
     bank_ids: Vec<String>,
+    bank_reference: Option<String>,
     size: usize,
 }
 
@@ -78,6 +79,9 @@ impl Item {
         }
         if matches!(path, ["NtryRef" | "AcctSvcrRef"] | ["Refs", "AcctSvcrRef"]) && is_given(&leaf.text) {
             self.bank_ids.push(leaf.text.clone());
+            if path != ["NtryRef"] {
+                self.bank_reference = Some(leaf.text.trim().to_owned());
+            }
         }
         let size = leaf.text.len() + 1;
         match path {
@@ -110,7 +114,6 @@ struct Entry {
     item: Item,
     number: i64,
     account: String,
-    bank_reference: Option<String>,
     /// Whether the entry has a `Btch` element, or refers to a camt.054.
     mentions_batch: bool,
     /// Whether the entry has no enclosing statement element. Only such an entry may omit `CdtDbtInd`.
@@ -147,10 +150,6 @@ impl Entry {
             ["NtryDtls", "Btch", "NbOfTxs"] => self.declared = self.declared.saturating_add(leaf.count()?),
             ["NtryDtls", "Btch"] => self.mentions_batch = true,
             ["AddtlInfInd", "MsgNmId"] => self.mentions_batch |= leaf.text.contains("054"),
-            ["AcctSvcrRef"] => {
-                self.bank_reference = is_given(&leaf.text).then(|| leaf.text.trim().to_owned());
-                self.item.read_field(path, leaf)?;
-            }
             _ => self.item.read_field(path, leaf)?,
         }
         Ok(())
@@ -171,14 +170,20 @@ impl Entry {
         let entry_amounts = self.item.amounts.iter().rev().filter(|_| self.transactions <= 1);
         let original =
             part.amounts.iter().rev().chain(entry_amounts).flatten().find(|(_, code)| *code != currency).cloned();
+        let payer_text = format!("{} {}", part.reference, part.remittance);
         let texts = std::iter::once(part.remittance).chain(part.texts).collect();
-        let total = self.total().ok().filter(|_| self.status == Status::Booked);
-        let entry = total.map(|(total, currency, _)| CamtEntry {
+        let day = |date: &String| date.chars().take(10).collect();
+        let entry = (self.status == Status::Booked).then(|| CamtEntry {
             number: self.number,
             account: self.account.clone(),
-            day: date.chars().take(10).collect(),
-            amount: (total.to_string(), currency),
-            reference: self.bank_reference.clone(),
+            currency: currency.clone(),
+            day: self.booking_date.as_ref().map(day),
+            value_day: self.value_date.as_ref().map(day),
+            row_amount: amount.0,
+            payer_text,
+            transaction_reference: part.bank_reference,
+            reference: self.item.bank_reference.clone(),
+            batch_size: Some(self.declared).filter(|size| *size > 1),
             bank_ids: part.bank_ids,
             is_batch_total,
         });

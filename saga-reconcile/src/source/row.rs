@@ -32,15 +32,24 @@ pub(crate) struct CamtEntry {
     /// The position among the entries of its file.
     pub(crate) number: i64,
     pub(crate) account: String,
-    pub(crate) day: String,
-    /// The signed amount of the whole entry, and its currency.
-    pub(crate) amount: (String, String),
+    pub(crate) currency: String,
+    /// The booking day.
+    pub(crate) day: Option<String>,
+    pub(crate) value_day: Option<String>,
+    /// The signed amount of this row, in billionths.
+    pub(crate) row_amount: i128,
+    /// The end-to-end ID and the remittance text of this row.
+    pub(crate) payer_text: String,
+    /// The `AcctSvcrRef` of this row's transaction.
+    pub(crate) transaction_reference: Option<String>,
     /// The bank's reference, `AcctSvcrRef`.
     pub(crate) reference: Option<String>,
     /// The bank's references in the text of this row. Another report of the entry may omit them.
     pub(crate) bank_ids: Vec<String>,
     /// Whether it is a batch whose transactions are not listed.
     pub(crate) is_batch_total: bool,
+    /// The number of transactions that it declares, if there are several.
+    pub(crate) batch_size: Option<u64>,
 }
 
 impl Row {

@@ -2,7 +2,6 @@
 
 mod amounts;
 mod columns;
-mod copies;
 mod currency;
 mod date;
 mod days;
@@ -28,6 +27,7 @@ mod zone;
 pub use layout::{Column, Layout};
 
 use crate::booking::Booking;
+use crate::copies::Copies;
 use crate::error::Error;
 use crate::finding::{PassedOverAs, Place};
 use crate::options::Options;
@@ -36,7 +36,6 @@ use crate::setting::Setting;
 use crate::spill::Spill;
 use crate::tally::Movement;
 use crate::verdict::Scope;
-use copies::Copies;
 use files::Part;
 use jiff::civil::Date;
 use std::collections::BTreeSet;
@@ -55,6 +54,8 @@ pub struct Statement {
     pub(crate) spill: Spill,
     pub(crate) scope: Scope,
     pub(crate) contents: Contents,
+    /// The lines of the camt files, if there are several.
+    pub(crate) copies: Option<Copies>,
 }
 
 impl Statement {
@@ -90,10 +91,11 @@ impl Statement {
     }
 
     fn from_parts(parts: &[Part], options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Statement, Error> {
+        let camt_files = parts.iter().filter(|part| part.source.is_camt()).count();
         let mut builder = StatementBuilder {
             options,
             has_several_tables: parts.len() > 1,
-            copies: find_copies(parts, options)?,
+            copies: (camt_files > 1).then(Copies::new).transpose()?,
             spill: Spill::new()?,
             tables: Vec::new(),
             contents: Contents::default(),
@@ -102,10 +104,10 @@ impl Statement {
             signs: [0; 2],
             keyed_signs: [0; 2],
         };
-        for (file, Part { name, source, is_read }) in (0..).zip(parts) {
+        for Part { name, source, is_read } in parts {
             if *is_read {
                 let within = |error: Error| if parts.len() > 1 { error.within(name) } else { error };
-                builder.read(file, name, source, progress).map_err(within)?;
+                builder.read(name, source, progress).map_err(within)?;
             } else if let Some(row) = source.first(1)?.first() {
                 builder.position += 1;
                 builder.pass_over(name, row, PassedOverAs::OtherSheet, None)?;
@@ -114,7 +116,10 @@ impl Statement {
         if builder.tables.is_empty() {
             return Err(Error::file("the statement is empty: export it again"));
         }
-        if options.negative.is_none() && builder.signs[1] > builder.signs[0] {
+        if builder.copies.is_some() {
+            // The counts of signs still include the copies.
+            builder.contents.is_sign_in_doubt = options.negative.is_none();
+        } else if options.negative.is_none() && builder.signs[1] > builder.signs[0] {
             if builder.tables.iter().all(|table| table.infers_sign) {
                 return Statement::from_parts(parts, &Options { negative: Some(true), ..options.clone() }, progress);
             }
@@ -128,7 +133,7 @@ impl Statement {
             let next = to.tomorrow().map_err(|error| Error::Setting(format!("{to} is out of range: {error}")))?;
             Ok::<_, Error>(start_of(from, options)?..start_of(next, options)?)
         };
-        let StatementBuilder { mut tables, spill, contents, .. } = builder;
+        let StatementBuilder { mut tables, spill, contents, copies, .. } = builder;
         for table in &mut tables {
             (table.layout.from, table.layout.to) = (from.to_string(), to.to_string());
         }
@@ -138,7 +143,7 @@ impl Statement {
             delay: i64::from(options.booked_within.unwrap_or(BOOKED_WITHIN)) * 86_400_000_000,
             lists_refunds: tables.iter().any(|table| table.lists_refunds),
         };
-        Ok(Statement { options: options.clone(), tables, spill, scope, contents })
+        Ok(Statement { options: options.clone(), tables, spill, scope, contents, copies })
     }
 
     /// Returns the layout of the first file or sheet.
@@ -161,16 +166,6 @@ impl Statement {
         self.options.currency.as_deref().is_none_or(|own| own == currency)
             || self.contents.currencies.contains(currency)
     }
-}
-
-fn find_copies(parts: &[Part], options: &Options) -> Result<Copies, Error> {
-    let (copies, camt) = (Copies::new()?, (0..).zip(parts).filter(|(_, part)| part.source.is_camt()));
-    if camt.clone().count() > 1 {
-        for (file, Part { name, source, .. }) in camt {
-            copies.read(file, source, &options.step).map_err(|error| error.within(name))?;
-        }
-    }
-    Ok(copies)
 }
 
 /// Asks for the sign of effects if most of their lines are negative.

@@ -1,10 +1,10 @@
 //! Reads one file or sheet into the temporary file, and collects the properties of the table as a whole.
 
 use super::columns::Columns;
-use super::copies::Copies;
 use super::layout::{Column, Layout};
 use super::lines::{Line, Lines, ParsedBooking};
 use crate::booking::{Entry, Fallback, Key, Signs};
+use crate::copies::Copies;
 use crate::error::{Error, Question};
 use crate::finding::{Money, PassedOver, PassedOverAs};
 use crate::options::Options;
@@ -51,7 +51,7 @@ pub(crate) struct Contents {
 pub(super) struct StatementBuilder<'a> {
     pub(super) options: &'a Options,
     pub(super) has_several_tables: bool,
-    pub(super) copies: Copies,
+    pub(super) copies: Option<Copies>,
     pub(super) spill: Spill,
     pub(super) tables: Vec<Table>,
     pub(super) contents: Contents,
@@ -85,7 +85,6 @@ pub(super) fn start_of(day: Date, options: &Options) -> Result<Timestamp, Error>
 impl StatementBuilder<'_> {
     pub(super) fn read(
         &mut self,
-        file: i64,
         name: &str,
         source: &Source,
         progress: &mut dyn FnMut(Progress),
@@ -98,10 +97,10 @@ impl StatementBuilder<'_> {
         let (mut lines, mut state) = (Lines::new(source, &columns, &sample, options), TableState::default());
         let declared = source.each(&mut |row| {
             self.position += 1;
+            if let Some(copies) = &self.copies {
+                copies.add(self.position, name, source.format(), &row)?;
+            }
             match lines.read(&row)? {
-                _ if self.copies.contains(file, &row)? => {
-                    self.pass_over(name, &row, PassedOverAs::InOtherFile, None)?
-                }
                 Line::Header => {}
                 Line::PassedOver { reason, amount, day } => {
                     state.has_debits |= amount.as_ref().is_some_and(|amount| amount.units < 0);
@@ -174,6 +173,7 @@ impl StatementBuilder<'_> {
         let ParsedBooking { mut booking, day, is_debit, ambiguity, unknown_type } = read;
         self.add_day(day);
         booking.is_batch_total = row.entry.as_ref().is_some_and(|entry| entry.is_batch_total);
+        booking.batch_size = row.entry.as_ref().and_then(|entry| entry.batch_size);
         booking.table = self.tables.len();
         booking.day = day.map(|day| start_of(day, self.options).map(|at| (day.to_string(), at))).transpose()?;
         let refers_to_effect = match &booking.key {
