@@ -16,6 +16,7 @@ mod export;
 mod extras;
 mod failures;
 mod fairness;
+mod gauge_share;
 #[doc(hidden)]
 pub mod group_commit;
 mod item_kind;
@@ -52,6 +53,7 @@ pub use export::ExportedRun;
 pub use extras::{Delivery, DirectClaim, Extras, RegisterChange};
 pub use failures::{FailureReader, FailureScan, RunFailures};
 pub use fairness::{TenantLimits, in_turn};
+pub use gauge_share::GaugeShare;
 pub use journals::{LOAD_BATCH, journals};
 pub use labels::{BadLabelFilter, LabelFilter};
 pub use limit_settings::LimitSetting;

@@ -3,7 +3,6 @@
 //! Any worker can play a round: the one that stores its result issues the passes. If it dies before that, the next probe
 //! starts the recovery again.
 
-use super::gauge_share::GaugeShare;
 use crate::runtime::breakers::{BreakerWaiter, LocalBreaker};
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::queue_place::{QueuePlace, still_waiting};
@@ -14,7 +13,7 @@ use saga_model::outage::{Demand, Lane, MAX_PASSES, Outage, ROUND};
 use saga_model::payload::Payload;
 use saga_model::run::Timestamp;
 use saga_store::breakers::{self, OUTAGE_PREFIX, QUEUE_PREFIX, StoredBreaker, queue_prefix};
-use saga_store::{RegisterStore, StoreError, registers};
+use saga_store::{GaugeShare, RegisterStore, StoreError, registers};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

@@ -8,7 +8,6 @@ mod continued;
 mod counters;
 mod direct_claims;
 mod figures;
-mod gauge_share;
 pub(crate) mod incidents;
 mod limits;
 pub(crate) mod notifier;

@@ -7,7 +7,7 @@ use crate::client::Client;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use saga_model::journal::Reason;
-use saga_store::{Page, StoreError, limits};
+use saga_store::{GaugeShare, Page, StoreError, limits};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,36 +17,18 @@ const MAX_PAUSE: Duration = Duration::from_secs(300);
 
 type Counts = HashMap<Reason, u32>;
 
-/// This worker's contribution to the gauge. A process has one worker per shard, and their contributions add up.
-struct Share(Counts);
-
-impl Share {
-    fn set(&mut self, counts: Counts) {
-        for reason in Reason::every() {
-            let of = |counts: &Counts| counts.get(&reason).copied().map_or(0.0, f64::from);
-            metrics::gauge!("saga_reviews_open", "reason" => reason.name()).increment(of(&counts) - of(&self.0));
-        }
-        self.0 = counts;
-    }
-}
-
-impl Drop for Share {
-    fn drop(&mut self) {
-        if !self.0.is_empty() {
-            self.set(Counts::new());
-        }
-    }
-}
-
 pub(crate) async fn open_reviews_loop(shared: Arc<Shared>, client: Client) {
-    let (mut share, mut figure) = (Share(Counts::new()), Figure::new("open reviews", MAX_PAUSE));
+    let (mut shares, mut figure) = (HashMap::new(), Figure::new("open reviews", MAX_PAUSE));
     // Only a worker that knows the configured owner can move a review to it.
     let has_owners = shared.registry.sagas.values().any(|saga| saga.has_configured_owner);
     loop {
         shared.paused_time.sleep(figure.pause).await;
         match figure.update(&shared, has_owners, count(&shared, &client)).await {
             Ok(Some(counts)) => {
-                share.set(counts);
+                for reason in Reason::every() {
+                    let register = || GaugeShare::of(metrics::gauge!("saga_reviews_open", "reason" => reason.name()));
+                    shares.entry(reason).or_insert_with(register).set(counts.get(&reason).copied().unwrap_or(0));
+                }
                 metrics::counter!("saga_review_counts_total").increment(1);
             }
             Ok(None) => {}

@@ -5,9 +5,8 @@ use crate::runtime::limit_waiters::prefix_of_limit;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use crate::worker::figures::Figure;
-use crate::worker::gauge_share::GaugeShare;
-use saga_store::StoreError;
 use saga_store::registers::RegisterPage;
+use saga_store::{GaugeShare, StoreError};
 use std::sync::Arc;
 use std::time::Duration;
 
