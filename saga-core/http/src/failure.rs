@@ -3,7 +3,7 @@
 use crate::transport::{TransportError, root_cause};
 use crate::{encoding, grpc, not_found, status};
 use http::{HeaderMap, StatusCode};
-use saga_engine::authoring::{Explicit, PlainFailure};
+use saga_engine::authoring::{PlainFailure, Unstored};
 use saga_model::contract::Class;
 use saga_model::exchange::{Failure, KEY_MISMATCH, KEY_REUSED};
 use serde::de::DeserializeOwned;
@@ -68,7 +68,7 @@ struct Details {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_only_doubt: bool,
     #[serde(skip)]
-    explicit: Explicit,
+    explicit: Unstored<bool>,
 }
 
 /// What the settings of a remote make of a response. `None` selects the default.
@@ -106,7 +106,7 @@ impl HttpFailure {
     #[must_use]
     pub fn with_class(mut self, class: Class) -> HttpFailure {
         self.0.class = class;
-        self.0.explicit = Explicit(class == Class::Refused || self.0.is_only_doubt);
+        self.0.explicit = Unstored(class == Class::Refused || self.0.is_only_doubt);
         self
     }
 
@@ -158,7 +158,7 @@ impl HttpFailure {
             retry_after: None,
             is_not_found: false,
             is_only_doubt: false,
-            explicit: Explicit(false),
+            explicit: Unstored(false),
         }))
     }
 
@@ -211,7 +211,7 @@ impl HttpFailure {
             retry_after: status::retry_after(status, headers, SystemTime::now()),
             is_not_found: false,
             is_only_doubt: false,
-            explicit: Explicit(false),
+            explicit: Unstored(false),
         }))
     }
 
@@ -342,7 +342,8 @@ impl Failure for HttpFailure {
     }
 }
 
-/// Keeps the class, the message and the requested delay.
+/// Keeps the class, the message and the requested delay. The engine and operators also get the code and the reference,
+/// but the saga's body does not.
 #[diagnostic::do_not_recommend]
 impl From<HttpFailure> for PlainFailure {
     fn from(failure: HttpFailure) -> PlainFailure {

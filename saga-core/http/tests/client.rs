@@ -86,6 +86,7 @@ async fn a_failure_keeps_the_details_of_its_response() {
     assert_eq!(serde_json::from_str::<HttpFailure>(&serde_json::to_string(&failure).unwrap()).unwrap(), failure);
     let plain = PlainFailure::from(failure);
     assert_eq!((plain.class(), plain.retry_after()), (Class::Transient, Some(seconds(7))));
+    assert_eq!((plain.code(), plain.reference().as_deref()), (Some("http_429"), Some("req_1")));
 }
 
 #[tokio::test]

@@ -59,7 +59,7 @@ pub use join::{All, Branch, Branches, Given, Join};
 pub use label::{Label, Labelled, Labels, Ordered};
 pub use params::{consumed, items, lent, needed, owned, text};
 pub use part::{Part, WithParts, definition_of_part};
-pub use plain_failure::{Classify, Explicit, PlainFailure};
+pub use plain_failure::{Classify, PlainFailure, Unstored};
 pub use race::Race;
 pub use requests::{Answers, AskedOf, Reply, Request, Shows, answer_request, publish_state, request};
 pub(crate) use saga_inputs::saga_reader;

@@ -44,18 +44,26 @@ pub struct PlainFailure {
     message: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     retry_after: Option<Duration>,
+    /// Whether the step's author chose the class, knowing the responses to its requests.
     #[serde(skip)]
-    explicit: Explicit,
+    explicit: Unstored<bool>,
+    #[serde(skip)]
+    origin: Unstored<Option<Box<Origin>>>,
 }
 
-/// Whether the step's author chose the class of an error, knowing the responses to its requests.
-///
-/// It matters only until the attempt ends. It is not stored, so comparisons ignore it.
-#[derive(Debug, Clone, Copy, Default, Eq)]
-pub struct Explicit(pub bool);
+/// The details of the failure that a [`PlainFailure`] was converted from. The attempt's report records them.
+#[derive(Clone, PartialEq, Eq)]
+struct Origin {
+    code: Option<String>,
+    reference: Option<String>,
+}
 
-impl PartialEq for Explicit {
-    fn eq(&self, _: &Explicit) -> bool {
+/// A part of an error that matters only until its attempt ends. It is not stored, so comparisons ignore it.
+#[derive(Debug, Clone, Copy, Default, Eq)]
+pub struct Unstored<T>(pub T);
+
+impl<T> PartialEq for Unstored<T> {
+    fn eq(&self, _: &Unstored<T>) -> bool {
         true
     }
 }
@@ -83,7 +91,7 @@ impl PlainFailure {
     ///
     /// The engine trusts it even after a successful request, so use it for a decline inside a `200 OK`.
     pub fn refused(message: impl Into<String>) -> PlainFailure {
-        PlainFailure { explicit: Explicit(true), ..PlainFailure::new(Class::Refused, message.into()) }
+        PlainFailure { explicit: Unstored(true), ..PlainFailure::new(Class::Refused, message.into()) }
     }
 
     /// Creates an error for an attempt that may have had an effect. The step's contract determines what happens next.
@@ -96,15 +104,17 @@ impl PlainFailure {
         PlainFailure { retry_after: Some(wait), ..self }
     }
 
-    /// Copies the class, the message and the requested delay of another failure.
+    /// Copies everything that the engine reads from another failure.
     #[doc(hidden)]
     pub fn of(failure: &impl Failure) -> PlainFailure {
-        let (retry_after, explicit) = (failure.retry_after(), Explicit(failure.__is_explicit()));
-        PlainFailure { class: failure.class(), message: failure.to_string(), retry_after, explicit }
+        let (retry_after, explicit) = (failure.retry_after(), Unstored(failure.__is_explicit()));
+        let origin = Origin { code: failure.code().map(str::to_owned), reference: failure.reference() };
+        let origin = Unstored(Some(Box::new(origin)));
+        PlainFailure { class: failure.class(), message: failure.to_string(), retry_after, explicit, origin }
     }
 
     fn new(class: Class, message: String) -> PlainFailure {
-        PlainFailure { class, message, retry_after: None, explicit: Explicit(false) }
+        PlainFailure { class, message, retry_after: None, explicit: Unstored(false), origin: Unstored(None) }
     }
 }
 
@@ -120,6 +130,14 @@ impl<E: fmt::Display> From<StepError<E>> for PlainFailure {
 impl Failure for PlainFailure {
     fn class(&self) -> Class {
         self.class
+    }
+
+    fn code(&self) -> Option<&str> {
+        self.origin.0.as_ref()?.code.as_deref()
+    }
+
+    fn reference(&self) -> Option<String> {
+        self.origin.0.as_ref()?.reference.clone()
     }
 
     fn retry_after(&self) -> Option<Duration> {
