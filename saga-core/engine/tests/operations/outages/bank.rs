@@ -198,10 +198,13 @@ impl Site {
     }
 
     pub async fn maintain(&self, duration: Option<Duration>) {
+        self.perform(OperatorAction::SetMaintenance { breaker: "bank".to_owned(), duration }).await;
+    }
+
+    pub async fn perform(&self, action: OperatorAction) {
         let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
         let admin = Principal { actor, role: Role::Admin, payloads: false, origin: "a test".to_owned() };
         let operator = OperatorClient::new(self.store.clone()).operator(admin);
-        let action = OperatorAction::SetMaintenance { breaker: "bank".to_owned(), duration };
         operator.perform(&action, "announced").await.unwrap().unwrap();
     }
 

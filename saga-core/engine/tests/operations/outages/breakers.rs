@@ -4,6 +4,7 @@ use super::bank::*;
 use saga_core::contract::{Class, Retry};
 use saga_core::decide::State;
 use saga_core::journal::Reason;
+use saga_core::operator::OperatorAction;
 use saga_core::store::Store;
 use saga_core::time::{hours, millis, minutes, seconds};
 use saga_core::{Breaker, Engine, Failure, PlainFailure, Saga, StepCx, saga, step};
@@ -341,6 +342,22 @@ async fn working_lookups_do_not_hide_failing_writes() {
     engine.start(saving()).await.unwrap();
     sleep(seconds(6)).await;
     assert_eq!((site.requests("find"), site.registers("breaker ").await), (4, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn pause_does_not_count_as_a_wait() {
+    let site = Site::new();
+    let engine = site.worker().await;
+    site.go_down();
+    let run = engine.start(sale()).await.unwrap().id();
+    sleep(seconds(12)).await;
+    site.perform(OperatorAction::PauseRun { run }).await;
+    site.recover();
+    sleep(hours(3)).await;
+    assert_eq!(site.effects("capture"), 0);
+    site.perform(OperatorAction::ResumeRun { run }).await;
+    sleep(minutes(1)).await;
+    assert_eq!((site.count(State::Completed).await, site.reviews().await.len()), (1, 0));
 }
 
 #[derive(Debug, thiserror::Error, serde::Serialize, serde::Deserialize)]
