@@ -45,6 +45,9 @@ pub struct Outage {
     pub issued: Timestamp,
     /// The time of the last pass for a fragile call.
     issued_fragile: Timestamp,
+    /// The tenant of the last probe.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub probed: String,
 }
 
 /// The calls of one run that wait at a breaker.
@@ -81,7 +84,7 @@ impl Demand {
 
 impl Outage {
     fn starting(at: Timestamp) -> Outage {
-        let (trigger, maintenance_until, is_recovering, earned) = Default::default();
+        let (trigger, maintenance_until, is_recovering, earned, probed) = Default::default();
         Outage {
             since: at,
             trigger,
@@ -91,6 +94,7 @@ impl Outage {
             earned,
             issued: at,
             issued_fragile: at,
+            probed,
         }
     }
 
@@ -140,6 +144,11 @@ impl Outage {
         self.trigger.as_ref().filter(|_| self.window(now).is_none())
     }
 
+    /// Returns whether the next round issues a probe, because no answer has earned a pass.
+    pub fn is_probing(&self) -> bool {
+        self.earned == 0
+    }
+
     /// Returns the most passes that the next round can issue.
     pub fn max_passes(&self) -> u32 {
         self.earned.max(1)
@@ -179,7 +188,7 @@ impl Outage {
         let (mut left, mut passes) = (outage.max_passes(), Vec::new());
         for demand in queue {
             let count =
-                if outage.earned == 0 && demand.is_fragile() != probes_fragile { 0 } else { demand.calls.min(left) };
+                if outage.is_probing() && demand.is_fragile() != probes_fragile { 0 } else { demand.calls.min(left) };
             if count > 0 && demand.is_fragile() {
                 outage.issued_fragile = now;
             }

@@ -55,7 +55,8 @@ impl RunDriver {
         let (run, fence, inbox_seen) = (self.id(), self.lease.fence, self.inbox.seen);
         for (name, demand, since) in demands(&self.run) {
             let Some(local) = shared.breakers.get(name) else { continue };
-            BreakerWaiter { breaker: name.to_owned(), demand, since, run, fence, inbox_seen }.join(registers).await?;
+            let (breaker, tenant) = (name.to_owned(), self.run.tenant.clone());
+            BreakerWaiter { breaker, demand, tenant, since, run, fence, inbox_seen }.join(registers).await?;
             local.changed.notify_one();
         }
         Ok(())

@@ -5,6 +5,7 @@ use crate::sync::Mutex;
 use saga_model::contract::Breaker;
 use saga_model::journal::Phase;
 use saga_model::outage::{Demand, Lane, Outage, Trigger};
+use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::breakers::{StoredBreaker, queue_prefix};
 use saga_store::{Store, StoreError};
@@ -124,6 +125,8 @@ impl State {
 pub(crate) struct BreakerWaiter {
     pub(crate) breaker: String,
     pub(crate) demand: Demand,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) tenant: String,
     pub(crate) since: Timestamp,
     pub(crate) run: RunId,
     pub(crate) fence: u64,
@@ -135,12 +138,30 @@ impl BreakerWaiter {
     pub(crate) fn prefix(breaker: &str, lane: Lane) -> String {
         format!("{}{} ", queue_prefix(breaker), lane as u8)
     }
+
+    /// Returns the position in each lane at which the next round starts.
+    ///
+    /// Tenants may have separate accounts, of which only one fails. Probes therefore rotate among them, and earned
+    /// passes go first to the tenant that got an answer.
+    pub(crate) fn cursor(outage: &Outage) -> String {
+        // `:` sorts after the digits of a time, and before the next section.
+        section(&outage.probed) + if outage.is_probing() { ":" } else { "" }
+    }
+}
+
+/// Returns the text that keeps a tenant's places together in a lane.
+fn section(tenant: &str) -> String {
+    match tenant {
+        "" => String::new(),
+        _ => format!("t{:.16} ", Payload::from_bytes(tenant.as_bytes().to_vec()).digest()),
+    }
 }
 
 impl QueuePlace for BreakerWaiter {
     fn name(&self) -> String {
-        let BreakerWaiter { breaker, demand, since, run, fence, inbox_seen } = self;
-        format!("{}{:020} {run} {fence} {inbox_seen}", BreakerWaiter::prefix(breaker, demand.lane), since.0)
+        let BreakerWaiter { breaker, demand, tenant, since, run, fence, inbox_seen } = self;
+        let (prefix, section) = (BreakerWaiter::prefix(breaker, demand.lane), section(tenant));
+        format!("{prefix}{section}{:020} {run} {fence} {inbox_seen}", since.0)
     }
 
     fn lease(&self) -> (RunId, u64) {

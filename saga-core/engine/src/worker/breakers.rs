@@ -77,9 +77,15 @@ async fn exchange(
     let is_due = |outage: &Outage| outage.next_round(breaker, &[]).is_some_and(|due| due <= now);
     let count =
         stored.outage.as_ref().map_or(MAX_PASSES, |outage| if is_due(outage) { outage.max_passes() } else { 1 });
-    let waiters = head(shared, registers, breaker.name, count).await?;
+    let cursor = stored.outage.as_ref().map(BreakerWaiter::cursor).unwrap_or_default();
+    let waiters = head(shared, registers, breaker.name, &cursor, count).await?;
     let queue = Vec::from_iter(waiters.iter().map(|waiter| waiter.demand));
+    let is_probe = stored.outage.as_ref().is_some_and(Outage::is_probing);
     let passes = Outage::issue(&mut stored.outage, breaker, &queue, now);
+    let admitted = Vec::from_iter(waiters.into_iter().zip(passes).filter(|(_, calls)| *calls > 0));
+    if is_probe && let Some((outage, (probe, _))) = stored.outage.as_mut().zip(admitted.first()) {
+        outage.probed.clone_from(&probe.tenant);
+    }
     if !stored.save(registers).await? {
         return Ok(Some(now));
     }
@@ -88,16 +94,16 @@ async fn exchange(
         None => (!queue.is_empty()).then(|| now.plus(ROUND)),
     };
     local.update(stored.outage, &observed);
-    let admitted = waiters.into_iter().zip(passes).filter(|(_, calls)| *calls > 0);
-    wake(shared, registers, admitted.collect(), now).await?;
+    wake(shared, registers, admitted, now).await?;
     Ok(next)
 }
 
-/// Returns the first `count` waiters of each lane that can use a pass.
+/// Returns `count` waiters of each lane that can use a pass. Starts at `cursor`, and wraps around.
 async fn head(
     shared: &Shared,
     registers: &dyn RegisterStore,
     breaker: &str,
+    cursor: &str,
     count: u32,
 ) -> Result<Vec<BreakerWaiter>, StoreError> {
     let mut head = Vec::new();
@@ -105,10 +111,13 @@ async fn head(
         return Ok(head);
     }
     for prefix in Lane::ALL.map(|lane| BreakerWaiter::prefix(breaker, lane)) {
-        let (wanted, mut from, mut limit) = (head.len() + count as usize, Some(prefix.clone()), count);
-        while let Some(start) = from.take().filter(|_| head.len() < wanted) {
-            let page = BreakerWaiter::read(registers, &prefix, &start, limit).await?;
-            from = page.last().map(|last| last.name() + " ");
+        let (wanted, first, mut limit) = (head.len() + count as usize, format!("{prefix}{cursor}"), count);
+        let mut ranges = vec![(prefix.clone(), Some(&first)), (first.clone(), None)];
+        while let Some((start, end)) = ranges.pop().filter(|_| head.len() < wanted) {
+            let mut page = BreakerWaiter::read(registers, &prefix, &start, limit).await?;
+            page.retain(|waiter| end.is_none_or(|end| waiter.name() < *end));
+            let Some(last) = page.last() else { continue };
+            ranges.push((last.name() + " ", end));
             limit = (limit * 4).min(MAX_PASSES);
             let mut paused = Vec::new();
             for (waiter, row) in still_waiting(&*shared.store, registers, page).await? {
@@ -158,7 +167,7 @@ pub(super) async fn sweep(shared: &Shared) -> Result<(), StoreError> {
         }
         stored.outage = None;
         stored.save(registers).await?;
-        let waiters = head(shared, registers, &name, MAX_PASSES).await?;
+        let waiters = head(shared, registers, &name, "", MAX_PASSES).await?;
         wake(shared, registers, waiters.into_iter().map(|waiter| (waiter, 0)).collect(), shared.clock.now()).await?;
     }
     Ok(())

@@ -360,6 +360,29 @@ async fn pause_does_not_count_as_a_wait() {
     assert_eq!((site.count(State::Completed).await, site.reviews().await.len()), (1, 0));
 }
 
+#[tokio::test(start_paused = true)]
+async fn failing_calls_of_one_tenant_do_not_hold_back_another() {
+    for (failing, healthy) in [("acme", "globex"), ("globex", "acme"), ("", "acme"), ("acme", "")] {
+        let site = Site::new();
+        let engine = site.worker().await;
+        site.books().fault = Some(("debit", PlainFailure::transient("the account is locked")));
+        for _ in 0..100 {
+            let start = engine.start(order());
+            if failing.is_empty() { start } else { start.tenant(failing) }.await.unwrap();
+            sleep(millis(50)).await;
+        }
+        for _ in 0..50 {
+            let start = engine.start(sale());
+            if healthy.is_empty() { start } else { start.tenant(healthy) }.await.unwrap();
+        }
+        sleep(seconds(30)).await;
+        assert_eq!(site.effects("capture"), 50, "{failing:?} fails");
+        site.recover();
+        sleep(minutes(1)).await;
+        assert_eq!(site.count(State::Completed).await, 150);
+    }
+}
+
 #[derive(Debug, thiserror::Error, serde::Serialize, serde::Deserialize)]
 #[error("too many requests")]
 struct Throttled;
