@@ -55,6 +55,17 @@ impl RegisterPage {
         Ok(RegisterPage { entries, next })
     }
 
+    /// Reads the places of a stored queue for a count. Stops at 10,000, so that the cost does not grow with the queue.
+    pub async fn read_queue(registers: &dyn RegisterStore, prefix: &str) -> Result<Self, StoreError> {
+        let mut all = RegisterPage::read(registers, prefix, None).await?;
+        while all.next.is_some() && all.entries.len() < 10_000 {
+            let page = RegisterPage::read(registers, prefix, all.next.as_deref()).await?;
+            all.entries.extend(page.entries);
+            all.next = page.next;
+        }
+        Ok(all)
+    }
+
     /// Keeps the registers whose runs have ended. `run_of` receives a name and a value.
     pub async fn retain_ended(
         &mut self,

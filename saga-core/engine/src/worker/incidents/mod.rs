@@ -22,9 +22,6 @@ use saga_store::registers::{self, RegisterPage};
 use saga_store::{Notice, Page, RegisterStore, StoreError, limits};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The count of the runs at a breaker stops here, so that its cost does not grow with the queue.
-const MAX_COUNT: usize = 10_000;
-
 /// Adds a review to its incident. Returns `false` if it needs a notice of its own.
 pub(super) async fn absorb(shared: &Shared, notice: &Notice) -> bool {
     let Some(registers) = shared.store.registers().filter(|_| notice.reason != Reason::AnswerWanted) else {
@@ -154,17 +151,11 @@ impl Incidents<'_> {
     }
 
     async fn count_waiting(&self, breaker: &str) -> Result<Extent, StoreError> {
-        let (prefix, mut from, mut runs) = (breakers::queue_prefix(breaker), None, BTreeSet::new());
-        loop {
-            let page = RegisterPage::read(self.registers, &prefix, from.as_deref()).await?;
-            let waiters = page.entries.iter().filter_map(|(_, text)| serde_json::from_str::<BreakerWaiter>(text).ok());
-            runs.extend(waiters.map(|waiter| waiter.run));
-            from = page.next;
-            if from.is_none() || runs.len() >= MAX_COUNT {
-                // The run that has opened the breaker may be in its backoff, and not in the queue.
-                return Ok(Extent { runs: runs.len().clamp(1, MAX_COUNT) as u64, witness: None });
-            }
-        }
+        let queue = RegisterPage::read_queue(self.registers, &breakers::queue_prefix(breaker)).await?;
+        let waiters = queue.entries.iter().filter_map(|(_, text)| serde_json::from_str::<BreakerWaiter>(text).ok());
+        let runs = BTreeSet::from_iter(waiters.map(|waiter| waiter.run));
+        // The run that has opened the breaker may be in its backoff, and not in the queue.
+        Ok(Extent { runs: runs.len().max(1) as u64, witness: None })
     }
 
     /// Returns the extent of each cause that has open reviews, by the name of its register.

@@ -10,9 +10,6 @@ use saga_store::{GaugeShare, StoreError};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The count of stored runs stops here, so that its cost does not grow with the queue.
-const MAX_COUNT: usize = 10_000;
-
 /// The maximum time between two counts.
 const MAX_PAUSE: Duration = Duration::from_secs(300);
 
@@ -38,12 +35,5 @@ pub(crate) async fn stored_gauge_loop(shared: Arc<Shared>, limit: &'static str) 
 
 async fn count_stored(shared: &Shared, limit: &str) -> Result<usize, StoreError> {
     let Some(registers) = shared.store.registers() else { return Ok(0) };
-    let (prefix, mut from, mut count) = (prefix_of_limit(limit), None, 0);
-    loop {
-        let page = RegisterPage::read(registers, &prefix, from.as_deref()).await?;
-        (count, from) = (count + page.entries.len(), page.next);
-        if from.is_none() || count >= MAX_COUNT {
-            return Ok(count.min(MAX_COUNT));
-        }
-    }
+    Ok(RegisterPage::read_queue(registers, &prefix_of_limit(limit)).await?.entries.len())
 }
