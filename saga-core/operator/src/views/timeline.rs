@@ -91,6 +91,8 @@ enum Subject {
 #[derive(Default)]
 struct Rows {
     attempted: BTreeSet<CallNumber>,
+    /// The calls whose first attempt has waited at a circuit breaker.
+    held: BTreeSet<CallNumber>,
     rows: Vec<Row>,
     index: BTreeMap<Subject, usize>,
     /// The open blocking review, with its call.
@@ -98,8 +100,6 @@ struct Rows {
     /// The call and the opening time of each blocking review.
     reviewed: Vec<(Option<CallNumber>, Timestamp)>,
 }
-
-const AT_BREAKER: &str = "waits at its circuit breaker";
 
 /// Returns the rows of one run, without those of its children.
 pub(super) fn rows(run: &Run, entries: &[StoredEntry], encoding: &Encoding, now: Timestamp) -> Vec<Row> {
@@ -116,10 +116,10 @@ pub(super) fn rows(run: &Run, entries: &[StoredEntry], encoding: &Encoding, now:
     }
     for (call, attempts) in attempts(entries, encoding) {
         let reviews = Vec::from_iter(rows.reviewed.iter().filter(|(about, _)| *about == Some(call)).map(|(_, at)| *at));
+        let was_held = rows.held.contains(&call);
         let Some(row) = rows.get(Subject::Step(call)) else { continue };
         // The entry that settles a step during its backoff has left a period without a length.
         let settled = row.periods.pop_if(|period| period.activity == Activity::Attempt);
-        let was_held = row.periods.first().is_some_and(|wait| wait.text == AT_BREAKER);
         row.close(attempts[0].began, if was_held { "waited at its circuit breaker" } else { "waited for a permit" });
         add_attempts(row, &attempts, &reviews, settled);
     }
@@ -208,7 +208,8 @@ impl Rows {
             Entry::BreakerAwaited(hold) if !self.attempted.contains(&hold.call) => {
                 let queued = self.get(Subject::Step(hold.call)).and_then(|row| row.periods.first_mut());
                 if let Some(wait) = queued.filter(|period| period.activity == Activity::Wait) {
-                    AT_BREAKER.clone_into(&mut wait.text);
+                    "waits at its circuit breaker".clone_into(&mut wait.text);
+                    self.held.insert(hold.call);
                 }
             }
             Entry::AttemptStarted { call, .. } => drop(self.attempted.insert(call)),
