@@ -98,21 +98,25 @@ impl FaultInjector {
         let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
         finish_arrivals(&context, &cx).await;
         let call = (cx.run, cx.call);
-        let outages::Arrival { failure, is_probe } = outages::arrive(&context, call).await;
+        let outages::Arrival { failure, loses_reply, is_probe } = outages::arrive(&context, call).await;
         let rejection = failure.or_else(|| context.record().faults.rejection(contract, phase, &cx));
         let is_polling = phase == Phase::Check && cx.attempt > 1 && context.record().faults.is_in_progress(call);
-        let is_waiting = is_polling || rejection.is_some() || is_probe && cx.attempt > EXPLORED_ATTEMPTS;
+        let is_waiting = is_polling || loses_reply || rejection.is_some() || is_probe && cx.attempt > EXPLORED_ATTEMPTS;
         let is_skipped = context.record().long_retries.skips_attempt(&self.retries, contract, phase, &cx, is_waiting);
         if let Some(report) = rejection {
             return Ok(Outcome::Failed(report, None).into());
+        }
+        let failure = |class, message: &str| {
+            Ok(Outcome::Failed(FailureReport::internal(class, "simulated", message), None).into())
+        };
+        if loses_reply {
+            self.deliver(phase, cx, input, false).await?;
+            return failure(Class::Unknown, "the reply was lost");
         }
         if is_skipped || !events::is_explored(&context, cx.run) {
             return self.deliver(phase, cx, input, false).await;
         }
         let state = context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await;
-        let failure = |class, message: &str| {
-            Ok(Outcome::Failed(FailureReport::internal(class, "simulated", message), None).into())
-        };
         let mut options = options(contract, phase);
         options.extend(self.may_lag(phase, &cx).await.then_some(Choice::Lags));
         if context.has_concurrent_attempt(cx.run, cx.call).await {

@@ -2,6 +2,7 @@
 //!
 //! Truthful reports and decisions are derived from it, and the invariants compare the engine's state with it.
 
+use super::choice::event::Kind;
 use super::runs::RunSnapshot;
 use saga_model::contract::Limit;
 use saga_model::journal::Phase;
@@ -139,8 +140,8 @@ pub(crate) struct Downtime {
     pub(crate) breaker: &'static str,
     pub(crate) since: Timestamp,
     pub(crate) until: Timestamp,
-    /// Whether an operator has opened the breaker for it.
-    pub(crate) is_maintenance: bool,
+    /// The event that has started it.
+    pub(crate) kind: Kind,
 }
 
 /// A message that a run accepted.

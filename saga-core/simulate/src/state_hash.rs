@@ -47,7 +47,7 @@ impl Context {
                 state.until(Some(lease_end));
             }
             let downtime = self.record().downtime_at(self.now());
-            state.add(downtime.map(|downtime| (downtime.breaker, downtime.is_maintenance)));
+            state.add(downtime.map(|downtime| (downtime.breaker, downtime.kind)));
             state.until(downtime.map(|downtime| downtime.until));
             for (breaker, registers) in
                 self.sagas.breakers().into_iter().filter_map(|it| Some((it, self.store.registers()?)))

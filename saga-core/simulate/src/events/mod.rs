@@ -134,7 +134,9 @@ pub(super) async fn perform(context: &Context, event: Event) {
 async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), ClientError> {
     match event.kind {
         Kind::Compete => return competitors::start(context).await,
-        Kind::Outage | Kind::LongOutage | Kind::Maintenance => return outages::perform(context, event).await,
+        Kind::Outage | Kind::LongOutage | Kind::LostReplies | Kind::Maintenance => {
+            return outages::perform(context, event).await;
+        }
         Kind::DirectClaims | Kind::SeparateClaims => {
             context.record().has_direct_claims = event.kind == Kind::DirectClaims;
             return Ok(());

@@ -17,24 +17,26 @@ pub(super) fn options(context: &Context) -> Vec<Event> {
     }
     // Operators know a breaker only after a worker has described it.
     let maintenance = (!context.workers().is_empty()).then_some(Kind::Maintenance);
-    let (kinds, breakers) =
-        ([Kind::Outage, Kind::LongOutage].into_iter().chain(maintenance), context.sagas.breakers().len());
+    let kinds = [Kind::Outage, Kind::LongOutage, Kind::LostReplies].into_iter().chain(maintenance);
+    let breakers = context.sagas.breakers().len();
     kinds.flat_map(|kind| (0..breakers).map(move |index| kind.of(index))).collect()
 }
 
 pub(super) async fn perform(context: &Context, event: Event) -> Result<(), ClientError> {
     let Some(breaker) = context.sagas.breakers().get(usize::from(event.run)).copied() else { return Ok(()) };
-    let duration = if event.kind == Kind::Outage { breaker.max_wait / 12 } else { breaker.max_wait * 3 / 2 };
-    let (since, is_maintenance) = (context.now(), event.kind == Kind::Maintenance);
-    if is_maintenance {
+    let (since, kind) = (context.now(), event.kind);
+    let duration = match kind {
+        Kind::Outage | Kind::LostReplies => breaker.max_wait / 12,
+        _ => breaker.max_wait * 3 / 2,
+    };
+    if kind == Kind::Maintenance {
         let action = OperatorAction::SetMaintenance { breaker: breaker.name.to_owned(), duration: Some(duration) };
         if context.person().perform(&action, "simulated").await?.is_err() {
             return Ok(());
         }
         context.workers().iter().for_each(|worker| worker.read_breakers());
     }
-    context.record().downtime =
-        Some(Downtime { breaker: breaker.name, since, until: since.plus(duration), is_maintenance });
+    context.record().downtime = Some(Downtime { breaker: breaker.name, since, until: since.plus(duration), kind });
     Ok(())
 }
 
@@ -43,6 +45,8 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
 pub(crate) struct Arrival {
     /// The attempt's failure, if the service is down.
     pub(crate) failure: Option<FailureReport>,
+    /// Whether the service performs the request, but its reply is lost.
+    pub(crate) loses_reply: bool,
     /// Whether the attempt repeats one that a breaker has excused.
     pub(crate) is_probe: bool,
 }
@@ -57,8 +61,11 @@ pub(crate) async fn arrive(context: &Context, (run, call): Call) -> Arrival {
     let (mut record, now) = (context.record(), context.now());
     record.breaker_attempts.insert(breaker.name, now);
     let downtime = record.downtime_at(now).filter(|downtime| downtime.breaker == breaker.name);
+    let loses_reply = downtime.is_some_and(|downtime| downtime.kind == Kind::LostReplies);
+    let rejecting = downtime.filter(|_| !loses_reply);
     Arrival {
-        failure: downtime.map(|_| FailureReport::internal(Class::Transient, "simulated", "the service is down")),
+        loses_reply,
+        failure: rejecting.map(|_| FailureReport::internal(Class::Transient, "simulated", "the service is down")),
         is_probe,
     }
 }

@@ -1,6 +1,7 @@
 //! No attempt starts during a maintenance window, and a circuit breaker keeps probing while a call waits at it.
 
 use super::commit::{Commit, TOLERANCE};
+use crate::choice::event::Kind;
 use crate::context::Context;
 use crate::record::{Generation, Rollout};
 use crate::runs::RunSnapshot;
@@ -13,8 +14,9 @@ pub(super) fn check(context: &Context, run: &RunSnapshot, commit: &Commit) -> Op
 fn check_window(context: &Context, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let (record, now) = (context.record(), context.now());
     // Old workers may not know the breaker, and a worker that was cut off may not know the window.
-    let window =
-        record.downtime_at(now).filter(|window| window.is_maintenance && commit.generation == Generation::New)?;
+    let window = record
+        .downtime_at(now)
+        .filter(|window| window.kind == Kind::Maintenance && commit.generation == Generation::New)?;
     let known = record.excused_until.map_or(window.since, |until| until.max(window.since));
     let mut started = commit.calls_of("step_intended").chain(commit.calls_of("attempt_started"));
     let call = started.find(|call| {
@@ -32,7 +34,7 @@ fn check_probes(context: &Context, run: &RunSnapshot, commit: &Commit) -> Option
     if record.may_delay_runs() || record.rollout != Rollout::None {
         return None;
     }
-    let window_end = record.downtime.filter(|downtime| downtime.is_maintenance).map(|window| window.until);
+    let window_end = record.downtime.filter(|downtime| downtime.kind == Kind::Maintenance).map(|window| window.until);
     let last_probe = record.breaker_attempts.get(breaker.name).copied();
     let times = [last_probe, window_end, record.excused_until, run.breaker_wait(call).map(|wait| wait.at)];
     let silence = context.now().since(times.into_iter().flatten().max()?);

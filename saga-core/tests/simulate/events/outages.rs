@@ -59,7 +59,7 @@ pub async fn billing(cx: &mut Saga, is_due: bool) -> Result<(), PlainFailure> {
     Err(PlainFailure::refused("withdrawn"))
 }
 
-const EVENTS: [&str; 3] = ["outage", "long-outage", "maintenance"];
+const EVENTS: [&str; 4] = ["outage", "long-outage", "lost-replies", "maintenance"];
 
 #[test]
 fn step_and_undo_survive_an_outage_with_every_fault() {
