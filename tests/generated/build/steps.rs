@@ -151,7 +151,16 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
         ]),
         when(random.one_in(8), "total_timeout = \"30s\""),
         when(class != Class::ReadOnly, approval),
-        random.pick(&["limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "", "", "", "", "", ""]),
+        random.pick(&[
+            "limit = ONE_AT_ONCE",
+            "limit = ONE_A_MINUTE",
+            "breaker = FUSE",
+            "breaker = FUSE, limit = ONE_AT_ONCE",
+            "",
+            "",
+            "",
+            "",
+        ]),
     ];
     properties.extend(others.map(str::to_owned));
     properties.push(match random.fork().below(8) {

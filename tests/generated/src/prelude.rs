@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 pub const ONE_AT_ONCE: Limit = Limit::named("one at once").max_concurrent(1);
 pub const ONE_A_MINUTE: Limit = Limit::named("one a minute").rate(1, minutes(1));
+pub const FUSE: Breaker = Breaker::named("fuse").failure_threshold(2).probe_interval(minutes(1)).max_wait(hours(1));
 
 /// The error of every step.
 #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]

@@ -21,7 +21,7 @@ const CONSTRUCTS: &[&str] = &[
     "step(irreversible", "step(read_only", ", idempotent,", "idempotent(key)", "ttl = ", "not_idempotent",
     "transactional", "unknown = review", "retriable", "total_timeout = ", "amount(", "approval(above", "approval = \"two\"",
     "expires_after = ", "limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "evidence: &Done<", "evidence: Done<",
-    "once(payment", "once(item", "provisional", "requires(",
+    "once(payment", "once(item", "provisional", "requires(", "breaker = FUSE",
     // Bodies.
     "undo(cx, done", "sleep(cx", "sleep_until(cx", ".forever()", "signal::<Go>", "signal::<Verdict>",
     "signal::<Countersign>", ".matching(", "request::<", "publish_state::<", "join!(", "all!(", "at most", "fail fast",
@@ -71,6 +71,8 @@ fn no_random_schedule_breaks_an_invariant() {
         "adopt",
         "keep",
         "release-claim",
+        "outage",
+        "lost-replies",
     ];
     assert!(expected.iter().all(|event| events.contains(event)), "only these events occurred: {events:?}");
 }
