@@ -106,6 +106,23 @@ async fn setting_of_a_limit_reaches_every_shard() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn maintenance_window_reaches_every_shard() {
+    let two = TwoShards::new().await;
+    let worker = |store: &SqliteStore| {
+        Engine::builder(Arc::new(store.clone()), FakeRemote::default()).saga::<super::breakers::remittance>()
+    };
+    let _engines = two.stores.try_map(async |store| worker(store).start().await).await.unwrap();
+    let states =
+        || ["", "--shard one ", "--shard two "].map(|shard| two.column(&format!("{shard}breaker list"), "/state"));
+    two.json("--shard two breaker open bank --for 1h --reason x --yes");
+    assert_eq!(states(), [["maintenance"], ["closed"], ["maintenance"]]);
+    two.json("breaker open bank --for 2h --reason x --yes");
+    assert_eq!(states(), [["maintenance"]; 3]);
+    two.json("breaker close bank --reason x --yes");
+    wait_until!(states() == [["closed"]; 3], seconds = 60);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn reviews_batches_pauses_and_purges_reach_every_shard() {
     let (two, remote) = (TwoShards::new().await, FakeRemote::default());
     remote.script("pay", &[Act::LoseReply; 6]);
