@@ -5,6 +5,7 @@ use anyhow::{Context, Result};
 use payments::Payments;
 use sqlx::postgres::PgConnectOptions;
 use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::time::Duration;
 use typed_sagas::console::Users;
 use typed_sagas::webhook::{Signatures, Webhook};
@@ -18,6 +19,7 @@ pub struct Config {
     pub(crate) authorize_timeout: Duration,
     pub(crate) webhook_signatures: Signatures,
     pub(crate) carrier: Carrier,
+    pub(crate) breaker_threshold: NonZeroU32,
     pub(crate) console_users: Users,
     pub(crate) console_url: Option<String>,
     pub(crate) pager: Option<Webhook>,
@@ -54,6 +56,8 @@ impl Config {
                 .context("PAYMENTS_WEBHOOK_SECRETS is invalid")?,
             carrier: Carrier::new(&required("CARRIER_URL")?, &required("CARRIER_API_KEY")?)
                 .context("CARRIER_URL or CARRIER_API_KEY is invalid")?,
+            breaker_threshold: (optional("BREAKER_THRESHOLD").as_deref().unwrap_or("5").parse())
+                .context("BREAKER_THRESHOLD: expected a positive whole number")?,
             console_users: Users::read(&required("CONSOLE_USERS")?)
                 .context("CONSOLE_USERS: expected a JSON array of the objects that `saga token` prints")?,
             console_url: optional("CONSOLE_URL"),

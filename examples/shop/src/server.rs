@@ -48,6 +48,9 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
     let mut engine = register(Engine::builder(Arc::new(store.clone()), services))
         .step_policy::<payments::authorize>(|policy| policy.timeout(config.authorize_timeout))
         .settings(settings);
+    for name in ["payments", "carrier"] {
+        engine = engine.breaker(Breaker::named(name).failure_threshold(config.breaker_threshold.get()));
+    }
     if let Some(pager) = config.pager {
         engine = engine.notify_by_cause(pager, config.console_url.as_deref());
     }

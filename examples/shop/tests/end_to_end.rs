@@ -195,6 +195,7 @@ async fn a_missing_or_invalid_variable_is_named() {
         "PAYMENTS_WEBHOOK_SECRETS",
         "CONSOLE_USERS",
         "LEASE_SECONDS",
+        "BREAKER_THRESHOLD",
         "AUTHORIZE_TIMEOUT_SECONDS",
     ];
     for (name, value) in invalid.map(|name| (name, "?")).into_iter().chain([("PAYMENTS_API_KEY", "")]) {

@@ -23,6 +23,8 @@ const ORDER_INTERVAL: Duration = Duration::from_millis(50);
 const MAX_CUSTOMERS: usize = 32;
 /// Shorter than a slow write, so the proxy gives up on requests that still take effect.
 const GATEWAY_TIMEOUT: Duration = Duration::from_secs(1);
+/// Open breakers keep most calls from seeing the proxy's errors, so they stay closed before this deploy.
+const FIRST_DEPLOY_WITH_BREAKERS: u32 = 4;
 const TIME_LIMIT: Duration = Duration::from_secs(270);
 
 #[tokio::test(flavor = "multi_thread")]
@@ -38,7 +40,7 @@ async fn each_difference_from_the_ledgers_has_a_review() {
     for (name, server) in &servers {
         traefik.add_route(name, &server.url(), GATEWAY_TIMEOUT).await;
     }
-    let mut shop = start_shop(&outside, &traefik).await;
+    let mut shop = start_shop(&outside, &traefik, 0).await;
 
     let is_busy = Cell::new(true);
     let customers = async {
@@ -54,9 +56,9 @@ async fn each_difference_from_the_ledgers_has_a_review() {
         }
     };
     let deploys = async {
-        for signal in ["TERM", "TERM", "KILL"].into_iter().cycle().take_while(|_| is_busy.get()) {
+        for (signal, deploy) in ["TERM", "TERM", "KILL"].into_iter().cycle().zip(1..).take_while(|_| is_busy.get()) {
             sleep(seconds(8)).await;
-            let mut old = std::mem::replace(&mut shop, start_shop(&outside, &traefik).await);
+            let mut old = std::mem::replace(&mut shop, start_shop(&outside, &traefik, deploy).await);
             old.signal(signal);
             assert_eq!(old.exit_status().await.success(), signal == "TERM");
         }
@@ -99,10 +101,13 @@ async fn check_books(outside: &Surroundings) {
 }
 
 /// Starts an instance of the shop, and routes the customers to it.
-async fn start_shop(outside: &Surroundings, traefik: &Traefik) -> Shop {
+async fn start_shop(outside: &Surroundings, traefik: &Traefik, deploy: u32) -> Shop {
     let mut command = outside.command();
     command.env("PAYMENTS_URL", traefik.url("provider")).env("CARRIER_URL", traefik.url("carrier"));
     command.env("RUST_LOG", "error,shop=info");
+    if deploy < FIRST_DEPLOY_WITH_BREAKERS {
+        command.env("BREAKER_THRESHOLD", u32::MAX.to_string());
+    }
     let shop = spawn_blocking(move || Shop::start(&mut command)).await.unwrap();
     traefik.add_route("shop", &shop.url, seconds(30)).await;
     shop
