@@ -75,6 +75,10 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             let has_unheld = shared.can_renew() && !unheld_before.is_empty();
             if shared.leases.count() == 0 && !has_unheld {
                 shared.leases.taken.notified().await;
+                // A worker that has reconnected claims nothing until it has renewed.
+                if !shared.can_renew() {
+                    continue;
+                }
             }
             tokio::time::sleep(shared.settings.renew).await;
             continue;
