@@ -19,7 +19,7 @@ pub(crate) enum BatchCommand {
         /// The ID or key of a run to include, instead of filters; can be repeated
         #[arg(long = "run", value_name = "RUN", conflicts_with_all = selectors::FILTERS)]
         runs: Vec<String>,
-        /// Selects the runs of an earlier batch, instead of filters
+        /// Selects the runs on which an earlier batch has taken effect, or its proposals for `approve`
         #[arg(long, conflicts_with_all = selectors::FILTERS, conflicts_with_all = ["runs", "tenant"])]
         batch: Option<Uuid>,
         /// The new owner; only with `escalate`

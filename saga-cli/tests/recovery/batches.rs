@@ -2,7 +2,6 @@
 
 use super::*;
 use saga_core::Payload;
-use saga_core::journal::Decision;
 use saga_core::operator::ItemOutcome;
 use saga_core::store::{ListedState, RunQuery};
 use saga_faults::Act;

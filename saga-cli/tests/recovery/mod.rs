@@ -1,12 +1,14 @@
 //! Recovering from an outage: "retry now", restarts and batches. The rules are tested in virtual time.
 
 mod batches;
+mod follow_ups;
 mod front_ends;
 mod restarts;
 mod retry_now;
 mod sagas;
 
 use saga_core::decide::State;
+use saga_core::journal::Decision;
 use saga_core::operator::{
     ActionOutcome, BatchOperation, BatchPreview, BatchSelection, Operator, OperatorAction, OperatorClient, Role,
     open_states,
@@ -72,6 +74,18 @@ async fn preview(operator: &Operator, operation: BatchOperation) -> BatchPreview
     let_workers_run().await;
     let open = RunFilter { states: open_states(), ..RunFilter::default() };
     operator.preview_batch(BatchSelection::Matching(Box::new(open.into())), operation).await.unwrap()
+}
+
+async fn follow(operator: &Operator, earlier: &BatchRow, operation: BatchOperation) -> BatchPreview {
+    operator.preview_batch(BatchSelection::Batch(Box::new(earlier.clone())), operation).await.unwrap()
+}
+
+fn restart(run: RunId) -> OperatorAction {
+    OperatorAction::RestartWithStoredInput { run, key: None }
+}
+
+fn decide(run: RunId, decision: Decision) -> OperatorAction {
+    OperatorAction::Decide { run, review: 1, decision, seen: None }
 }
 
 async fn create(operator: &Operator, preview: &BatchPreview) -> Uuid {

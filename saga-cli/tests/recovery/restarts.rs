@@ -1,18 +1,9 @@
 //! A restart with the stored input happens once, and never repeats an effect.
 
 use super::*;
-use saga_core::journal::Decision;
 use saga_core::operator::Report;
 use saga_core::store::RunQuery;
 use saga_faults::Act;
-
-fn restart(run: RunId) -> OperatorAction {
-    OperatorAction::RestartWithStoredInput { run, key: None }
-}
-
-fn decide(run: RunId, decision: Decision) -> OperatorAction {
-    OperatorAction::Decide { run, review: 1, decision, seen: None }
-}
 
 #[tokio::test(start_paused = true)]
 async fn interrupted_and_repeated_batches_restart_each_run_once() {
@@ -60,9 +51,9 @@ async fn a_run_whose_effect_may_exist_is_not_restarted() {
 async fn a_report_that_contradicts_a_mark_prevents_the_restart() {
     let outage = Outage::new().await;
     outage.bank.script("transfer", &[Act::LoseReply]);
-    let run = start_payouts(&outage.engine, &[1]).await[0];
-    outage.perform(decide(run, Decision::MarkNotApplied)).await;
-    let seen = preview(&outage.anna, BatchOperation::Restart).await;
+    start_payouts(&outage.engine, &[1]).await;
+    let marks = carry_out(&outage.anna, &preview(&outage.anna, BatchOperation::MarkNotApplied).await).await;
+    let seen = follow(&outage.anna, &marks, BatchOperation::Restart).await;
     let webhook = outage.anna.client().operator_for(crate::company::identity("program/operator//").unwrap());
     webhook.report(Report::applied::<sagas::transfer>(&outage.bank.keys("transfer")[0], &1)).await.unwrap();
     assert_eq!((carry_out(&outage.anna, &seen).await.refused, outage.bank.made("transfer")), (1, 1));
@@ -132,8 +123,10 @@ async fn a_report_about_a_replaced_run_prevents_the_next_restart() {
 async fn a_filter_restarts_cancelled_runs_only_if_it_names_their_state() {
     let outage = Outage::new().await;
     outage.bank.script("hold", &[Act::Busy]);
-    let run = outage.engine.start(deposit(1)).await.unwrap().id();
-    assert_eq!(outage.perform(OperatorAction::Cancel { run }).await, "");
+    let run = outage.engine.start(deposit(1)).await.unwrap();
+    let_workers_run().await;
+    assert!(matches!(run.cancel("the shop", "too slow").await.unwrap(), saga_core::CancelResult::Accepted));
+    let_workers_run().await;
     for (states, expected) in [(vec![], (0, 1)), (vec![State::Cancelled], (1, 0))] {
         let query = RunQuery::from(RunFilter { states, ..RunFilter::default() });
         let selection = BatchSelection::Matching(Box::new(query));

@@ -141,12 +141,27 @@ impl Operator {
         reason: &str,
         batch: Uuid,
     ) -> Checked<ActionOutcome> {
-        let refusal = self.prepare_item(&mut action).await?;
-        let mut attempt = self.attempt(Mode::Perform, &action, reason);
-        attempt.record.batch = Some(batch);
+        let refusal = match action {
+            // The preview has checked which batch decided the run. No batch can decide it after its end.
+            OperatorAction::RestartWithStoredInput { run, .. } => self.client.takeover_refusal(run, |_| true).await?,
+            _ => self.prepare_item(&mut action).await?,
+        };
+        self.perform_unless(refusal, &action, reason, Some(batch)).await
+    }
+
+    /// Performs an action, or audits the given refusal of it.
+    pub(super) async fn perform_unless(
+        &self,
+        refusal: Option<String>,
+        action: &OperatorAction,
+        reason: &str,
+        batch: Option<Uuid>,
+    ) -> Checked<ActionOutcome> {
+        let mut attempt = self.attempt(Mode::Perform, action, reason);
+        attempt.record.batch = batch;
         match refusal {
             Some(refusal) => self.record_refusal(attempt.record, Refusal::InvalidState(refusal)).await.map(Err),
-            None => self.execute(&action, attempt).await,
+            None => self.execute(action, attempt).await,
         }
     }
 

@@ -3,7 +3,6 @@
 use super::action::{OperatorAction, decision_name};
 use super::batch_items::item_action;
 use super::batch_operation::BatchOperation;
-use super::batch_outcomes::ItemResult;
 use super::batch_totals::{Affected, Totals};
 use super::batches::{MAX_RUNS, offers};
 use super::retry_now::QUARANTINED;
@@ -19,6 +18,7 @@ use saga_store::{BatchRow, ListedReview, Page, ReviewFilter, ReviewQuery, RunPag
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
 
 /// The runs to consider for a batch.
 #[derive(Debug, Clone)]
@@ -32,8 +32,8 @@ pub enum BatchSelection {
     MatchingWithoutBackoffs(Box<RunQuery>),
     /// These runs.
     Runs(Vec<RunId>),
-    /// The runs of an earlier batch. A restart skips the cancelled ones, unless that batch has cancelled them,
-    /// and those that it has not handled or was refused for.
+    /// The runs on which an earlier batch has taken effect or, for an approval, that batch's open proposals. Only this
+    /// selection restarts runs that were marked or cancelled by an operator.
     Batch(Box<BatchRow>),
 }
 
@@ -116,6 +116,8 @@ struct Builder<'a> {
     has_amounts: bool,
     skips_cancelled: bool,
     skips_backoffs: bool,
+    /// The batch whose marks and cancels do not prevent a restart.
+    follows: Option<Uuid>,
     reviews: BTreeMap<RunId, Vec<ListedReview>>,
     /// The runs whose backoffs an included item ends.
     retried: BTreeSet<RunId>,
@@ -143,6 +145,7 @@ impl Operator {
             has_amounts: !self.sagas_with_amounts().await?.is_empty(),
             reviews: if operation.decides_reviews() { self.open_reviews_by_run().await? } else { BTreeMap::new() },
             skips_cancelled: false,
+            follows: None,
             skips_backoffs: matches!(selection, BatchSelection::MatchingWithoutBackoffs(_)),
             retried: BTreeSet::new(),
             items: Vec::new(),
@@ -171,19 +174,18 @@ impl Operator {
             BatchSelection::Runs(runs) => builder.add_runs(runs.into_iter().collect()).await?,
             BatchSelection::Batch(earlier) => {
                 builder.skips_cancelled = BatchOperation::of(&earlier) != Some(BatchOperation::Cancel);
-                let mut runs: BTreeSet<RunId> = earlier.frozen.items.iter().map(|(run, _)| *run).collect();
-                if operation == BatchOperation::Restart {
-                    for outcome in self.batch_outcomes(&earlier).await? {
-                        let reason = match outcome.result {
-                            ItemResult::Pending => "the earlier batch has not handled it",
-                            ItemResult::Refused(_) => "the earlier batch was refused for it",
-                            ItemResult::Accepted | ItemResult::Proposed => continue,
-                        };
-                        runs.remove(&outcome.run);
-                        builder.skipped.add(reason, outcome.run);
+                if let BatchOperation::Approve { .. } = operation {
+                    for (run, review) in &earlier.frozen.items {
+                        builder
+                            .reviews
+                            .entry(*run)
+                            .and_modify(|open| open.retain(|row| Some(row.review.review) == *review));
                     }
                 }
-                builder.add_runs(runs).await?;
+                let follow_up = self.follow_up(&earlier, &operation).await?;
+                builder.follows = follow_up.origin;
+                follow_up.skipped.into_iter().for_each(|(run, reason)| builder.skipped.add(reason, run));
+                builder.add_runs(follow_up.runs).await?;
             }
         }
         let Builder { mut items, included, skipped, refused, proposals, totals, reviews, .. } = builder;
@@ -250,6 +252,7 @@ impl Builder<'_> {
             BatchOperation::Cancel => self.operator.cancel_refusal(row),
             BatchOperation::Restart if self.skips_cancelled && row.is_cancelled() => Some("it was cancelled"),
             BatchOperation::Restart => state_refusal(row.state),
+            BatchOperation::MarkAndRestart if row.is_cancelled() => Some("it was cancelled"),
             _ if self.reviews.contains_key(&row.run) => None,
             _ if row.state.is_terminal() => Some("the run has ended"),
             BatchOperation::Retry => None,
@@ -262,8 +265,13 @@ impl Builder<'_> {
             return skip(format!("a batch has at most {MAX_RUNS} runs"));
         }
         if !self.operation.decides_reviews() {
-            let refusal =
-                if *self.operation == BatchOperation::Restart { self.plan(row.run, None).await? } else { None };
+            let refusal = match self.operation {
+                BatchOperation::Restart => match self.plan(row.run, None).await? {
+                    None => self.takeover_refusal(row.run, self.follows).await?,
+                    refusal => refusal,
+                },
+                _ => None,
+            };
             let item = Item { review: None, description: row.state.to_string(), affected: vec![(row.run, None)] };
             return refusal.map_or(Ok(Ok(item)), skip);
         }
@@ -277,6 +285,11 @@ impl Builder<'_> {
         let fits =
             |listed: &&ListedReview| wanted.map_or(listed.proposal.is_some(), |action| offers(&listed.review, action));
         if let Some(listed) = reviews.iter().find(fits).cloned() {
+            if *self.operation == BatchOperation::MarkAndRestart
+                && let Some(reason) = self.takeover_refusal(row.run, None).await?
+            {
+                return skip(reason);
+            }
             return self.judge_review(listed).await;
         }
         let reason = match (wanted, reviews.first().map(|listed| &listed.review)) {
@@ -334,6 +347,10 @@ impl Builder<'_> {
         let description = own.map_or_else(|| "a child".to_owned(), |step| format!("`{}`", step.step)) + ", in backoff";
         let affected = backoffs.iter().map(|(member, all)| (*member, Some(all.iter().map(|one| one.call).collect())));
         Ok(Ok(Item { review: None, description, affected: affected.collect() }))
+    }
+
+    async fn takeover_refusal(&self, run: RunId, follows: Option<Uuid>) -> Result<Option<String>, ClientError> {
+        self.operator.client.takeover_refusal(run, |batch| Some(batch) == follows).await
     }
 
     /// Plans the action for one run, and returns the reason for its refusal.

@@ -272,8 +272,9 @@ impl Operator {
                 }
                 if status.state == State::Refused && !status.cancel_requested {
                     let restart = OperatorAction::RestartWithStoredInput { run: status.run, key: None };
+                    let refusal = self.client.takeover_refusal(status.run, |other| other == id).await?;
                     // A refusal is audited, and the batch's outcomes show the run as not restarted.
-                    drop(self.perform(&restart, &batch.why).await?);
+                    drop(self.perform_unless(refusal, &restart, &batch.why, None).await?);
                     tokio::time::sleep(pause).await;
                 }
                 marked.remove(&status.run);

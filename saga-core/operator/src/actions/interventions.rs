@@ -1,0 +1,130 @@
+//! What operators have done to a run, and in which batch.
+//!
+//! A person who marks, cancels or annotates a run may have done its work in another way, which no journal shows. Nobody
+//! reads each run of a batch, so a batch must not restart such a run.
+
+use super::legacy::RestartLink;
+use crate::client::if_readable;
+use crate::role::joint_name;
+use crate::{OperatorClient, is_sensitive};
+use saga_engine::ClientError;
+use saga_model::journal::Action;
+use saga_model::run::RunId;
+use saga_store::audit::{AuditFilter, AuditRecord};
+use saga_store::{ReviewFilter, ReviewRow};
+use uuid::Uuid;
+
+/// The accepted actions on one run, oldest first, and its reviews.
+pub(super) struct Interventions {
+    records: Vec<AuditRecord>,
+    reviews: Vec<ReviewRow>,
+}
+
+/// The records of a decision that has taken effect. They are the same unless it needed two people.
+pub(super) struct Decided<'a> {
+    pub(super) proposed: &'a AuditRecord,
+    pub(super) approved: &'a AuditRecord,
+}
+
+impl Interventions {
+    /// Returns the latest proposal about a review, which may have been withdrawn.
+    pub(super) fn proposal(&self, review: u32) -> Option<&AuditRecord> {
+        self.latest(review, &["propose"])
+    }
+
+    /// Returns the decision that has settled a review, unless the audit log does not explain it.
+    pub(super) fn decision(&self, review: u32) -> Option<Decided<'_>> {
+        let (decision, by, _) = self.reviews.iter().find(|row| row.review == review)?.settled.as_ref()?;
+        let approved = self.latest(review, &[decision.as_str(), "approve"])?;
+        if approved.action != "approve" {
+            return (approved.actor.id == *by).then_some(Decided { proposed: approved, approved });
+        }
+        let proposed = self.proposal(review)?;
+        (joint_name(&proposed.actor.id, &approved.actor.id) == *by).then_some(Decided { proposed, approved })
+    }
+
+    fn latest(&self, review: u32, actions: &[&str]) -> Option<&AuditRecord> {
+        self.records.iter().rfind(|record| record.review == Some(review) && actions.contains(&record.action.as_str()))
+    }
+
+    /// Returns the run that this one has replaced.
+    fn predecessor(&self) -> Option<RunId> {
+        let mut links =
+            self.records.iter().filter(|record| record.action == "start_again").filter_map(RestartLink::decode);
+        links.find_map(|link| if let RestartLink::From(run) = link { Some(run) } else { None })
+    }
+
+    fn has_note_since_restart(&self) -> bool {
+        self.records
+            .iter()
+            .rev()
+            .take_while(|record| record.action != "start_again")
+            .any(|record| record.action == "note")
+    }
+
+    /// Lists the actions with which a person may have taken over the work, each with its batch.
+    fn takeovers(&self) -> impl Iterator<Item = (&str, Option<Uuid>)> {
+        // The reviews also show the decisions of `Client::decide`, which has no audit record.
+        let decisions = self.reviews.iter().filter_map(|row| {
+            let (decision, by, _) = row.settled.as_ref()?;
+            let action = Action::named(decision).filter(|action| is_sensitive(*action))?;
+            let is_report = |record: &AuditRecord| record.action == "report" && record.actor.id == *by;
+            match self.decision(row.review) {
+                None if self.records.iter().any(is_report) => None,
+                decided => Some((action.name(), decided.and_then(|decided| decided.proposed.batch))),
+            }
+        });
+        let others = self.records.iter().filter(|record| matches!(record.action.as_str(), "cancel" | "note"));
+        others.map(|record| (record.action.as_str(), record.batch)).chain(decisions)
+    }
+}
+
+impl OperatorClient {
+    pub(super) async fn interventions(&self, run: RunId) -> Result<Interventions, ClientError> {
+        // The reviews come first, so that each settled one has its record.
+        let reviews = self.review_rows(ReviewFilter { run: Some(run), settled: true, ..Default::default() }).await?;
+        let records = self.scan_accepted(AuditFilter { run: Some(run), ..Default::default() }, 0, usize::MAX).await?;
+        Ok(Interventions { records: records.into_iter().map(|record| record.deed).collect(), reviews })
+    }
+
+    /// Returns the reason why a batch must not restart this run: a person has intervened in it or in a descendant,
+    /// other than through a batch that the restart follows. `restart_refusal` covers unreadable runs.
+    pub(super) async fn takeover_refusal(
+        &self,
+        run: RunId,
+        follows: impl Fn(Uuid) -> bool,
+    ) -> Result<Option<String>, ClientError> {
+        if self.store.run(run).await?.is_none() {
+            return Ok(None);
+        }
+        // A child of another owner counts too, so the reason quotes no person and no text.
+        let (whole, mut pending) = (self.unrestricted(), vec![run]);
+        while let Some(id) = pending.pop() {
+            let mut interventions = whole.interventions(id).await?;
+            let takeover = interventions.takeovers().find(|(_, batch)| !batch.is_some_and(&follows));
+            if let Some((action, batch)) = takeover {
+                let (action, target) = (action.replace('_', " "), if id == run { "it" } else { "its child" });
+                let advice = match batch {
+                    Some(batch) => format!("restart the runs of batch {batch}, or this run individually"),
+                    None => "handle it individually".to_owned(),
+                };
+                return Ok(Some(format!(
+                    "an operator may have settled {target} by hand ({action}): if the work is still due, {advice}"
+                )));
+            }
+            // People still know the work by the key of its first run.
+            while let Some(earlier) = interventions.predecessor() {
+                interventions = whole.interventions(earlier).await?;
+                if interventions.has_note_since_restart() {
+                    return Ok(Some(
+                        "a run that it replaces has a new note: read it, and handle this run individually".to_owned(),
+                    ));
+                }
+            }
+            if let Some(run) = if_readable(whole.client.inspect(id).await)? {
+                pending.extend(run.steps().filter_map(|(_, step)| Some(step.child?.run)));
+            }
+        }
+        Ok(None)
+    }
+}
