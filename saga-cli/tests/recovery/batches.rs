@@ -102,3 +102,14 @@ async fn mark_and_restart_skips_a_child() {
     let seen = preview(&outage.anna, BatchOperation::MarkAndRestart).await;
     assert_eq!((seen.items.len(), skipped(&seen, "cannot be restarted: it is a child")), (0, 1));
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_total_of_mark_and_restart_has_every_step_that_is_sent_again() {
+    let Outage { bank, engine, anna, .. } = &Outage::new().await;
+    bank.script("transfer", &[Act::LoseRequest]);
+    engine.start(exchange()).await.unwrap();
+    let seen = preview(anna, BatchOperation::MarkAndRestart).await;
+    assert_eq!(Vec::from_iter(seen.totals.iter().map(ToString::to_string)), ["1.00 EUR", "1.10 USD"]);
+    carry_out(anna, &seen).await;
+    assert_eq!(["hold", "transfer"].map(|step| bank.count(step)), [2, 2]);
+}

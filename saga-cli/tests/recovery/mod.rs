@@ -16,7 +16,7 @@ use saga_core::operator::{
 use saga_core::store::{BatchRow, MemoryStore, RunFilter, Store, VirtualClock};
 use saga_core::{Engine, RunId, Settings};
 use saga_faults::{FakeRemote, person};
-use sagas::{deposit, greeting, letter, payout, rental, two_deposits};
+use sagas::{deposit, exchange, greeting, letter, payout, rental, two_deposits};
 use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
@@ -26,7 +26,8 @@ const IBAN: &str = "DE02-secret";
 async fn start_worker(store: Arc<dyn Store>, bank: &FakeRemote) -> Engine<FakeRemote> {
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(200);
-    let engine = Engine::builder(store, bank.clone()).settings(settings).saga::<payout>().saga::<deposit>();
+    let engine =
+        Engine::builder(store, bank.clone()).settings(settings).saga::<payout>().saga::<deposit>().saga::<exchange>();
     engine.saga::<two_deposits>().saga::<rental>().saga::<greeting>().saga::<letter>().start().await.unwrap()
 }
 

@@ -107,3 +107,10 @@ pub async fn letter(cx: &mut Saga, greets: bool, detaches: bool) -> Result<(), F
     post(cx).await?;
     Ok(())
 }
+
+#[saga(version = 1, owner = "finance")]
+pub async fn exchange(cx: &mut Saga) -> Result<(), Failed> {
+    hold(cx, 110).await?;
+    transfer(cx, "DE02", 100).await?;
+    Ok(())
+}

@@ -290,7 +290,7 @@ impl Builder<'_> {
             {
                 return skip(reason);
             }
-            return self.judge_review(listed).await;
+            return self.judge_review(listed, run).await;
         }
         let reason = match (wanted, reviews.first().map(|listed| &listed.review)) {
             (_, Some(review)) if review.requested.is_some() => Some("its review is decided already".to_owned()),
@@ -306,7 +306,11 @@ impl Builder<'_> {
         }
     }
 
-    async fn judge_review(&mut self, ListedReview { review, proposal, .. }: ListedReview) -> Verdict {
+    async fn judge_review(
+        &mut self,
+        ListedReview { review, proposal, .. }: ListedReview,
+        run: Option<&Run>,
+    ) -> Verdict {
         if let Some(reason) = self.plan(review.run, Some(review.review)).await? {
             self.refused += 1;
             return skip(reason);
@@ -319,7 +323,10 @@ impl Builder<'_> {
             }
             (action, _) => (action, format!("in review ({})", review.reason.name().replace('_', " "))),
         };
-        let calls = review.call.filter(|_| action != Some(Action::Abandon)).map(|call| vec![call]);
+        // A new run sends every step again. After a pivot there is no new run, and only this step is repeated.
+        let is_past_pivot = run.is_some_and(|run| run.steps().any(|(_, step)| step.pivot && step.output().is_some()));
+        let restarts = *self.operation == BatchOperation::MarkAndRestart && !is_past_pivot;
+        let calls = review.call.filter(|_| action != Some(Action::Abandon) && !restarts).map(|call| vec![call]);
         let description = format!("{subject}, {detail}");
         Ok(Ok(Item { review: Some(review.review), description, affected: vec![(review.run, calls)] }))
     }

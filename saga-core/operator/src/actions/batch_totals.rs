@@ -75,7 +75,7 @@ async fn whole_run(
         promise.is_some_and(|promise| !promise.child && promise.reversibility == Reversibility::Kept)
     };
     let steps = Vec::from_iter(run.steps().filter(|(call, step)| match operation {
-        BatchOperation::Restart => !run.has_lost(*call),
+        BatchOperation::Restart | BatchOperation::MarkAndRestart => !run.has_lost(*call),
         BatchOperation::Cancel | BatchOperation::Compensate => step.may_have_an_effect() && !stays(&step.step),
         _ => step.may_have_an_effect(),
     }));
