@@ -4,11 +4,12 @@
 //! writes nothing for it. Only the journals of runs whose summary has an error are read.
 
 use crate::limits::LONGEST_BATCH;
-use crate::{LOAD_BATCH, ListedState, Page, RunQuery, RunRow, Store, StoreError, StoredEntry, journals};
+use crate::{LOAD_BATCH, ListedState, Page, RunQuery, RunRow, Store, StoreError, StoredEntry, fold_journal, journals};
 use saga_model::decide::State;
-use saga_model::journal::{Action, Amount, Entry, FailingCall, RulesVersion, Run};
+use saga_model::journal::{Action, Amount, Entry, FailingCall, Run};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use std::collections::{HashMap, VecDeque};
+use std::error::Error;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The number of runs at which the cache drops its older half.
@@ -25,22 +26,21 @@ pub struct RunFailures {
     pub actions: Vec<Action>,
 }
 
+/// Returns `None` if the journal cannot be read. A worker quarantines such a run. Payloads stay encoded.
+fn fold(row: &RunRow, mut journal: Vec<StoredEntry>) -> Option<Run> {
+    // Later entries would not agree with the row.
+    journal.retain(|stored| stored.sequence <= row.length);
+    fold_journal::<Box<dyn Error>>(None, row.run, &journal, |_, stored| Ok(Entry::from_stored(&stored.body)?)).ok()?
+}
+
 impl RunFailures {
-    /// Returns `None` if the journal cannot be read. A worker quarantines such a run. Payloads stay encoded.
-    fn of(row: &RunRow, journal: &[StoredEntry]) -> Option<RunFailures> {
-        let (first, rest) = journal.split_first()?;
-        let mut run = Run::begin(row.run, &Entry::from_stored(&first.body).ok()?, first.at).ok()?;
-        run.rules = RulesVersion::from_stored(&first.body);
-        // Later entries would not agree with the row.
-        for stored in rest.iter().take_while(|stored| stored.sequence <= row.length) {
-            run.apply(&Entry::from_stored(&stored.body).ok()?, stored.at).ok()?;
-        }
+    fn of(run: &Run) -> RunFailures {
         let calls = run.failing_calls();
         let is_failing = |call| calls.binary_search_by_key(&Some(call), |failing| failing.call).is_ok();
         let at_stake = run.steps().filter(|(call, step)| step.may_have_an_effect() || is_failing(*call));
         let amounts = at_stake.filter_map(|(call, _)| Some((call, run.amount(call)?.clone()))).collect();
         let actions = run.open_review().map(|review| review.actions.clone()).unwrap_or_default();
-        Some(RunFailures { calls, amounts, actions })
+        RunFailures { calls, amounts, actions }
     }
 }
 
@@ -121,7 +121,8 @@ impl FailureReader {
         }
         for rows in missing.chunks(LOAD_BATCH) {
             for (row, journal) in rows.iter().zip(journals(store, rows).await?) {
-                let Some(failures) = RunFailures::of(row, &journal).map(Arc::new) else { continue };
+                let Some(run) = fold(row, journal) else { continue };
+                let failures = Arc::new(RunFailures::of(&run));
                 self.remember(row, failures.clone());
                 found.insert(row.run, failures);
             }

@@ -54,7 +54,7 @@ pub use extras::{Delivery, DirectClaim, Extras, RegisterChange};
 pub use failures::{FailureReader, FailureScan, RunFailures};
 pub use fairness::{TenantLimits, in_turn};
 pub use gauge_share::GaugeShare;
-pub use journals::{LOAD_BATCH, journals};
+pub use journals::{LOAD_BATCH, fold_journal, journals};
 pub use labels::{BadLabelFilter, LabelFilter};
 pub use limit_settings::LimitSetting;
 pub use listed_state::ListedState;

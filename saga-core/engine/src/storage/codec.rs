@@ -4,7 +4,7 @@ use super::encoding::Encoding;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::{Command, Item};
 use saga_model::exchange::cut;
-use saga_model::journal::{Broken, Entry, LargePayloads, RulesVersion, Run};
+use saga_model::journal::{Broken, Entry, LargePayloads, Run};
 use saga_model::payload::{self, PayloadError, unwritable};
 use saga_model::run::RunId;
 use saga_store::blobs::LARGEST_VALUE;
@@ -90,26 +90,8 @@ pub fn decode_all(journal: &[StoredEntry], encoding: &Encoding) -> impl Iterator
 }
 
 /// Applies the next page of a journal to `run`, which is `None` before the first entry.
-pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], encoding: &Encoding) -> Result<Option<Run>, Broken> {
-    for stored in page {
-        let expected = run.as_ref().map_or(0, |run| run.length) + 1;
-        if stored.sequence != expected {
-            return Err(Broken::Gap { expected, found: stored.sequence });
-        }
-        let entry = decode_after(run.as_ref().map(Run::large_payloads), stored, encoding)?;
-        match &mut run {
-            Some(run) => {
-                run.apply(&entry, stored.at)?;
-                run.read_key_forms(&entry, &stored.body);
-            }
-            None => {
-                let mut new_run = Run::begin(id, &entry, stored.at)?;
-                new_run.rules = RulesVersion::from_stored(&stored.body);
-                run = Some(new_run);
-            }
-        }
-    }
-    Ok(run)
+pub fn fold(run: Option<Run>, id: RunId, page: &[StoredEntry], encoding: &Encoding) -> Result<Option<Run>, Broken> {
+    saga_store::fold_journal(run, id, page, |run, stored| decode_after(run.map(Run::large_payloads), stored, encoding))
 }
 
 /// Loads a run by folding its whole journal, one page at a time.
@@ -203,6 +185,7 @@ pub fn decode_item(stored: &InboxItem, encoding: &Encoding) -> Result<Item, Load
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use saga_model::journal::RulesVersion;
     use saga_model::run::Timestamp;
 
     const ENTRIES: [&str; 6] = [
