@@ -9,7 +9,9 @@ use crate::company::{ADMIN, identity};
 use earlier_store::EarlierStore;
 use saga_core::decide::State;
 use saga_core::journal::{Phase, Reason};
-use saga_core::operator::{BatchAction, FailureCause, Operator, OperatorClient, open_states};
+use saga_core::operator::{
+    BatchAction, BatchOperation, BatchSelection, FailureCause, Operator, OperatorClient, open_states,
+};
 use saga_core::shards::ShardTable;
 use saga_core::store::{ListedState, MemoryStore, OperatorStore, Page, ReviewQuery, RunFilter, RunQuery};
 use saga_core::time::minutes;
@@ -167,4 +169,19 @@ async fn a_run_is_retrying_from_its_first_failure_until_it_succeeds_unless_it_is
     clock.advance(minutes(61));
     wait_until!(causes().await.is_empty());
     assert_eq!(run.status().await.unwrap().retrying, []);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_preview_by_code_reads_each_journal_once() {
+    let store = Arc::new(EarlierStore::default());
+    let _workers = outage::seed(store.inner.clone(), store.inner.clone()).await;
+    let (admin, mut query) = (admin(store.clone()), with_code("http_503", None));
+    query.filter.tenant = Some("globex".to_owned());
+    // The second preview finds the failures in the cache.
+    for _ in 0..2 {
+        let selection = BatchSelection::Matching(Box::new(query.clone()));
+        let preview = admin.preview_batch(selection, BatchOperation::Retry).await.unwrap();
+        assert_eq!(preview.totals[0].to_string(), "10.00 EUR");
+        assert_eq!(store.journal_reads.swap(0, Ordering::Relaxed), 1);
+    }
 }

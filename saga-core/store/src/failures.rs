@@ -93,7 +93,14 @@ impl FailureReader {
             query.code.is_some() || !query.listed.is_empty() && query.listed.iter().all(has_error);
         // The summary names only one step, but several branches can fail.
         candidates.filter.step = None;
-        FailureScan { reader: self, query, candidates, unread: VecDeque::new(), found: VecDeque::new() }
+        FailureScan {
+            reader: self,
+            query,
+            candidates,
+            unread: VecDeque::new(),
+            found: VecDeque::new(),
+            folded: HashMap::new(),
+        }
     }
 
     /// Returns the calls that each run is retrying, in the order of `rows`.
@@ -102,15 +109,17 @@ impl FailureReader {
         store: &(impl Store + ?Sized),
         rows: &[RunRow],
     ) -> Result<Vec<Vec<FailingCall>>, StoreError> {
-        Ok(self.read(store, rows, can_retry).await?.iter().map(|failures| failures.calls.clone()).collect())
+        Ok(self.read(store, rows, can_retry, drop).await?.iter().map(|failures| failures.calls.clone()).collect())
     }
 
     /// Returns the failures of each run, in the order of `rows`. A run that is not wanted has none.
+    /// `on_fold` gets each run whose journal had to be read.
     async fn read(
         &self,
         store: &(impl Store + ?Sized),
         rows: &[RunRow],
         is_wanted: impl Fn(&RunRow) -> bool,
+        mut on_fold: impl FnMut(Run),
     ) -> Result<Vec<Arc<RunFailures>>, StoreError> {
         let (mut found, mut missing) = (HashMap::new(), Vec::new());
         for row in rows.iter().filter(|row| row.error.is_some() && is_wanted(row)) {
@@ -125,6 +134,7 @@ impl FailureReader {
                 let failures = Arc::new(RunFailures::of(&run));
                 self.remember(row, failures.clone());
                 found.insert(row.run, failures);
+                on_fold(run);
             }
         }
         Ok(rows.iter().map(|row| found.get(&row.run).cloned().unwrap_or_default()).collect())
@@ -154,9 +164,15 @@ pub struct FailureScan<'a> {
     candidates: RunQuery,
     unread: VecDeque<RunRow>,
     found: VecDeque<(RunRow, Arc<RunFailures>)>,
+    folded: HashMap<RunId, Run>,
 }
 
 impl FailureScan<'_> {
+    /// Takes the run that `next` has just returned, unless its failures were cached. Its payloads are still encoded.
+    pub fn take_folded(&mut self, run: RunId) -> Option<Run> {
+        self.folded.remove(&run)
+    }
+
     /// Returns the next matching run, or `None` at the end.
     pub async fn next(
         &mut self,
@@ -171,7 +187,9 @@ impl FailureScan<'_> {
             let rows = Vec::from_iter(self.unread.drain(..self.unread.len().min(LOAD_BATCH)));
             let has_code = self.query.code.is_some();
             let is_wanted = |row: &RunRow| if row.state.is_terminal() { has_code } else { row.quarantined.is_none() };
-            let failures = self.reader.read(store, &rows, is_wanted).await?;
+            self.folded.clear();
+            let failures =
+                self.reader.read(store, &rows, is_wanted, |run| drop(self.folded.insert(run.id, run))).await?;
             let runs = rows.into_iter().zip(failures);
             self.found.extend(runs.filter(|(row, failures)| is_match(&self.query, row, &failures.calls)));
         }

@@ -18,6 +18,7 @@ use saga_store::{BatchRow, ListedReview, Page, ReviewFilter, ReviewQuery, RunPag
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
 use uuid::Uuid;
 
 /// The runs to consider for a batch.
@@ -137,7 +138,7 @@ impl Operator {
         selection: BatchSelection,
         operation: BatchOperation,
     ) -> Result<BatchPreview, ClientError> {
-        let (store, now) = (&*self.client.store, self.client.now().await?);
+        let now = self.client.now().await?;
         let mut builder = Builder {
             operator: self,
             operation: &operation,
@@ -164,12 +165,7 @@ impl Operator {
                     query.filter.states = vec![State::Refused];
                 }
                 builder.skips_cancelled = !query.filter.states.contains(&State::Cancelled);
-                let mut pages = RunPages::new(*query);
-                while let rows = pages.next(store).await?
-                    && !rows.is_empty()
-                {
-                    builder.add_page(rows).await?;
-                }
+                builder.add_matching(*query).await?;
             }
             BatchSelection::Runs(runs) => builder.add_runs(runs.into_iter().collect()).await?,
             BatchSelection::Batch(earlier) => {
@@ -209,28 +205,53 @@ impl Operator {
 }
 
 impl Builder<'_> {
+    async fn add_matching(&mut self, query: RunQuery) -> Result<(), ClientError> {
+        let client = &self.operator.client;
+        if !query.is_about_failures() {
+            let mut pages = RunPages::new(query);
+            while let rows = pages.next(&*client.store).await?
+                && !rows.is_empty()
+            {
+                self.add_page(rows, BTreeMap::new()).await?;
+            }
+            return Ok(());
+        }
+        let (mut scan, mut rows, mut folded) = (client.failures.scan(query), Vec::new(), BTreeMap::new());
+        while let Some((row, _)) = scan.next(&*client.store).await? {
+            folded.extend(scan.take_folded(row.run).map(|run| (run.id, run)));
+            rows.push(row);
+            if rows.len() == codec::LOAD_BATCH {
+                self.add_page(take(&mut rows), take(&mut folded)).await?;
+            }
+        }
+        self.add_page(rows, folded).await
+    }
+
     async fn add_runs(&mut self, runs: BTreeSet<RunId>) -> Result<(), ClientError> {
         for runs in Vec::from_iter(runs).chunks(LONGEST_BATCH as usize) {
             let rows = self.operator.client.store.runs_by_id(runs.to_vec()).await?;
             for missing in runs.iter().filter(|run| rows.iter().all(|row| row.run != **run)) {
                 self.skipped.add("there is no such run", *missing);
             }
-            self.add_page(rows).await?;
+            self.add_page(rows, BTreeMap::new()).await?;
         }
         Ok(())
     }
 
-    async fn add_page(&mut self, mut rows: Vec<RunRow>) -> Result<(), ClientError> {
+    /// `folded` has the runs whose journals were read already.
+    async fn add_page(&mut self, mut rows: Vec<RunRow>, mut folded: BTreeMap<RunId, Run>) -> Result<(), ClientError> {
         rows.retain(|row| self.refusal_by_row(row).map(|reason| self.skipped.add(reason, row.run)).is_none());
         let client = self.operator.client.unrestricted();
         let needs_journals = matches!(self.operation, BatchOperation::Retry | BatchOperation::MarkAndRestart);
         for rows in rows.chunks(codec::LOAD_BATCH) {
-            let runs = match self.has_amounts || needs_journals {
-                true => codec::load_many(&*client.store, self.operator.encoding(), rows).await?,
-                false => Vec::new(),
-            };
-            for (index, row) in rows.iter().enumerate() {
-                let run = runs.get(index).and_then(Option::as_ref);
+            let unread = Vec::from_iter(rows.iter().filter(|row| !folded.contains_key(&row.run)).cloned());
+            if (self.has_amounts || needs_journals) && !unread.is_empty() {
+                let runs = codec::load_many(&*client.store, self.operator.encoding(), &unread).await?;
+                folded.extend(runs.into_iter().flatten().map(|run| (run.id, run)));
+            }
+            for row in rows {
+                let run = folded.remove(&row.run);
+                let run = run.as_ref();
                 match self.judge(row, run).await? {
                     Ok(Item { review, description, affected }) => {
                         self.items.push((row.run, review));
