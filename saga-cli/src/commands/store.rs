@@ -176,10 +176,11 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     let dead = undelivered.iter().filter(|message| message.dead_since.is_some());
     let waited = workers.iter().map(|worker| worker.claims.waited).max().unwrap_or_default();
     let listed = operator.count_listed(RunQuery::default()).await?;
+    let failing = operator.failing_runs(None, None).await?;
     let report = HealthReport {
         runs: health.runs.iter().map(|(state, count)| (state.to_string(), *count)).collect(),
-        retrying: operator.count_retrying(RunQuery::default()).await?.iter().map(|(_, count)| count).sum(),
-        failing: operator.causes(None, None).await?.into_iter().filter(|cause| cause.is_lasting(now)).collect(),
+        retrying: failing.retrying.len() as u64,
+        failing: failing.causes.into_iter().filter(|cause| cause.is_lasting(now)).collect(),
         due: health.due,
         longest_claim_wait_seconds: waited.as_secs_f64(),
         runs_taken_over: workers.iter().map(|worker| worker.claims.taken_over).sum(),

@@ -10,7 +10,6 @@ use crate::query::Query;
 use maud::{Markup, html};
 use saga_core::journal::QUARANTINE_REVIEW;
 use saga_core::operator::{ActionOutcome, OperatorAction};
-use saga_core::store::RunQuery;
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_operator::text::duration;
 use std::time::Duration;
@@ -33,8 +32,8 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     let definitions = context.operator.definitions().await?;
     let warnings = context.operator.warnings().await?;
     let has_amounts = !context.operator.sagas_with_amounts().await?.is_empty();
-    let retrying: u64 = operator.count_retrying(RunQuery::default()).await?.iter().map(|(_, count)| count).sum();
-    let mut lasting = if retrying > 0 { operator.causes(None, None).await? } else { Vec::new() };
+    let failing = operator.failing_runs(None, None).await?;
+    let (retrying, mut lasting) = (failing.retrying.len() as u64, failing.causes);
     lasting.retain(|cause| cause.is_lasting(overview.now));
     let (health, now) = (&overview.health, overview.now);
     let missing = definitions.iter().map(|(row, _)| row).filter(|row| {

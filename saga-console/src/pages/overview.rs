@@ -6,7 +6,8 @@ use crate::error::PageResult;
 use crate::layout;
 use axum::response::IntoResponse;
 use maud::html;
-use saga_core::store::{Page, ReviewQuery, RunQuery};
+use saga_core::store::{Page, ReviewQuery};
+use saga_operator::FailingRuns;
 
 const OLDEST_REVIEWS: u32 = 5;
 
@@ -17,13 +18,12 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
     }
     let (operator, all_reviews) = (&context.operator, ReviewQuery::default());
     let (store, now) = (operator.client().store(), operator.client().now().await?);
-    let causes = operator.causes(None, None).await?;
-    let retrying: u64 = operator.count_retrying(RunQuery::default()).await?.iter().map(|(_, count)| count).sum();
+    let FailingRuns { causes, retrying, .. } = operator.failing_runs(None, None).await?;
     let open_reviews = reviews::count(&context, all_reviews.clone()).await?;
     let oldest = operator.query_reviews(all_reviews.clone(), Page::first(OLDEST_REVIEWS)).await?;
     let rewinds = reviews::rewinds_to_approve(&context, &all_reviews).await?;
     let (workers, quarantined) = (store.workers().await?.len(), operator.quarantined(Page::first(1)).await?);
-    let recent = throughput::read(&context, now).await?;
+    let recent = throughput::read(&context, &retrying, now).await?;
     let breakers = operator.breakers().await?;
     let figure = |path: &str, number: String, label: &str, is_bad: bool, description: &str| {
         html! { a.figure.bad[is_bad] href=(context.url(path)) { b { (number) } " " span { (label) } " " small { (description) } } }
@@ -39,7 +39,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
         section #figures data-live {
             div.figures {
                 (figure("/reviews", open_reviews, "open reviews", causes.iter().any(|cause| cause.review.is_some()), "waiting for a person"))
-                (figure("/runs?state=retrying", retrying.to_string(), "retrying", causes.iter().any(|cause| cause.is_lasting(now)), "runs with a failing step"))
+                (figure("/runs?state=retrying", retrying.len().to_string(), "retrying", causes.iter().any(|cause| cause.is_lasting(now)), "runs with a failing step"))
                 (figure("/runs?state=all&within=1h", recent.started().to_string(), "started", false, &format!("in the last hour, {} completed", recent.completed())))
                 (figure("/health", workers.to_string(), if workers == 1 { "worker" } else { "workers" }, workers == 0, "alive and claiming runs"))
             }

@@ -24,13 +24,14 @@ const PARTS: [(&str, &str); 5] = [
 /// The number of runs in each of [`PARTS`], for each period from the oldest.
 pub(crate) struct Throughput(Vec<[u64; PARTS.len()]>);
 
-pub(crate) async fn read(context: &RequestContext, now: Timestamp) -> PageResult<Throughput> {
+/// `retrying` has the start time of each retrying run.
+pub(crate) async fn read(context: &RequestContext, retrying: &[Timestamp], now: Timestamp) -> PageResult<Throughput> {
     let (ago, mut periods) = (|periods| now.minus(minutes(periods * PERIOD_MINUTES)), Vec::new());
     for period in (0..PERIODS).rev() {
         let (created_from, created_before) = (Some(ago(period + 1)), (period > 0).then(|| ago(period)));
         let query = RunQuery::from(RunFilter { created_from, created_before, ..RunFilter::default() });
         let [mut completed, mut ended, mut open, mut review] = [0; 4];
-        for (state, count) in context.operator.count_runs(query.clone()).await? {
+        for (state, count) in context.operator.count_runs(query).await? {
             match state {
                 State::Completed => completed += count,
                 State::Review => review += count,
@@ -38,8 +39,9 @@ pub(crate) async fn read(context: &RequestContext, now: Timestamp) -> PageResult
                 _ => open += count,
             }
         }
-        let retrying = if open > 0 { context.operator.count_retrying(query).await? } else { Vec::new() };
-        let retrying = retrying.iter().map(|(_, count)| count).sum::<u64>().min(open);
+        let is_in_period =
+            |start: &&Timestamp| Some(**start) >= created_from && created_before.is_none_or(|end| **start < end);
+        let retrying = (retrying.iter().filter(is_in_period).count() as u64).min(open);
         periods.push([completed, ended, open - retrying, retrying, review]);
     }
     Ok(Throughput(periods))

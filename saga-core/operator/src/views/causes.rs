@@ -110,15 +110,32 @@ impl FailureCause {
     }
 }
 
+/// The result of one scan of the failing runs.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct FailingRuns {
+    /// See [`Operator::causes`].
+    pub causes: Vec<FailureCause>,
+    /// The start time of each retrying run.
+    pub retrying: Vec<Timestamp>,
+}
+
 impl Operator {
     /// Groups the runs that are retrying or in review by their cause, largest first. `saga` and `tenant` narrow them.
     ///
     /// This reads the journal of each such run, unless the client has read it since the run last changed.
     pub async fn causes(&self, saga: Option<String>, tenant: Option<String>) -> Result<Vec<FailureCause>, ClientError> {
+        Ok(self.failing_runs(saga, tenant).await?.causes)
+    }
+
+    /// Like [`Operator::causes`], but also returns the retrying runs.
+    #[doc(hidden)]
+    pub async fn failing_runs(&self, saga: Option<String>, tenant: Option<String>) -> Result<FailingRuns, ClientError> {
         let query = RunQuery::from(RunFilter { saga, tenant, ..RunFilter::default() });
         let mut scan = self.client.failures.scan(query.in_states([ListedState::Retrying, State::Review.into()]));
-        let mut causes = BTreeMap::new();
+        let (mut causes, mut retrying) = (BTreeMap::new(), Vec::new());
         while let Some((row, run)) = scan.next(&*self.client.store).await? {
+            retrying.extend((row.state != State::Review).then_some(row.created));
             let (saga, mut groups) = (&row.definition.saga, BTreeMap::<_, Vec<_>>::new());
             for call in &run.calls {
                 let key = (saga.clone(), call.step.clone(), call.code.clone(), call.review.map(Reason::name));
@@ -130,6 +147,6 @@ impl Operator {
         }
         let mut causes = Vec::from_iter(causes.into_values());
         causes.sort_by_key(|cause| Reverse(cause.runs));
-        Ok(causes)
+        Ok(FailingRuns { causes, retrying })
     }
 }

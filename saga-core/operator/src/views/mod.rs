@@ -38,7 +38,7 @@ pub mod timeline;
 pub use amounts::StepFacts;
 pub use audit::AuditVerifier;
 pub use breakers::{BreakerState, BreakerView};
-pub use causes::FailureCause;
+pub use causes::{FailingRuns, FailureCause};
 pub use effects::{Effect, EffectDetails, EffectState, Effects};
 pub use evidence::Evidence;
 pub use export::{Export, KeepReason, ended_before};
