@@ -1,6 +1,7 @@
 //! Markup and form handling shared by several pages: filters, pagination, form fields and form errors.
 
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::PageResult;
 use crate::fields::Fields;
 use crate::layout;
@@ -39,7 +40,7 @@ impl FormError {
                 } else {
                     format!("{by} {were} first")
                 };
-                format!("Nothing was done: {who} ({}, {}).", crate::display::plain(what), crate::display::instant(*at))
+                format!("Nothing was done: {who} ({}, {}).", display::plain(what), display::instant(*at))
             }
             Refusal::AlreadyProposed { by, decision, .. } => {
                 format!("Nothing was done: {by} has proposed: {decision}.")
@@ -99,7 +100,7 @@ pub(crate) fn form_error(form_error: Option<&FormError>) -> Markup {
     html! {
         @match form_error {
             Some(FormError { message, .. }) if message.is_empty() => span hidden data-posted {},
-            Some(FormError { message, .. }) => p.notice.bad role="alert" { (message) },
+            Some(FormError { message, .. }) => p.notice.bad role="alert" { (display::message(message)) },
             None => {}
         }
     }
@@ -206,7 +207,7 @@ pub(crate) fn reason_field(label: &str, required: bool, submitted: Option<&str>)
 
 /// Renders an unavailable action with the reason why it is unavailable.
 pub(crate) fn disabled_action(name: &str, reason: &str) -> Markup {
-    html! { div.offer.off aria-disabled="true" { b { (name) } small { (reason) } } }
+    html! { div.offer.off aria-disabled="true" { b { (name) } small { (display::message(reason)) } } }
 }
 
 /// Renders a link to the form of an action, or the reason why the user's role forbids the action.

@@ -54,6 +54,14 @@ pub(crate) fn plain(name: &str) -> String {
     name.replace('_', " ")
 }
 
+/// Renders one of the library's messages, with the names between backticks as code.
+pub(crate) fn message(text: impl std::fmt::Display) -> Markup {
+    let text = text.to_string();
+    // An unpaired backtick belongs to a name, so the pairs are unknown.
+    let parts = if text.matches('`').count().is_multiple_of(2) { text.split('`').collect() } else { vec![&*text] };
+    html! { @for pair in parts.chunks(2) { (pair[0]) @if let Some(name) = pair.get(1) { code { (name) } } } }
+}
+
 /// Renders a state badge.
 pub(crate) fn state(state: impl Into<ListedState>) -> Markup {
     let state = state.into();
@@ -90,6 +98,12 @@ pub(crate) fn reason(reason: Reason) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn names_in_messages_are_code_and_stay_text() {
+        assert_eq!(message("<i> `<b>` or `c`").0, "&lt;i&gt; <code>&lt;b&gt;</code> or <code>c</code>");
+        assert_eq!(message("the key `a`b`").0, "the key `a`b`");
+    }
 
     #[test]
     fn timestamps_are_shown_to_the_second() {

@@ -1,6 +1,7 @@
 //! Authentication, error pages, CSRF protection and security headers. Authorization is left to the operator API.
 
 use crate::context::{RequestContext, base_path};
+use crate::display;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
@@ -49,7 +50,7 @@ fn error_page(context: &RequestContext, error: &PageError) -> Markup {
     let back = context.reviews_url();
     let content = html! {
         h1 { (title) }
-        p.notice.bad role="alert" { (error.message) }
+        p.notice.bad role="alert" { (display::message(&error.message)) }
         @for (text, url) in &error.links { p { a href=(url) { (text) } } }
         p { a href=(back) { "Back to the reviews" } }
     };

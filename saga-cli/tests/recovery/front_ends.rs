@@ -97,7 +97,7 @@ async fn the_console_settles_an_incident_with_one_batch_for_each_cause() {
     wait_until!(company.bank.made("hold") == 1);
 
     browser.open("/batches/new?do=retry").await;
-    browser.wait_for_text("does not offer retry").await;
+    browser.wait_for_text("about transfer does not offer retry").await;
     confirm(&browser, "550.00 USD", "retry 55").await;
     browser.wait_for_text("Current states: 55 completed").await;
     browser.run("document.querySelector('[rel=next]').click()").await;

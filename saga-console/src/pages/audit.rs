@@ -116,7 +116,7 @@ fn row(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Markup 
 }
 
 fn result(recorded: &Recorded) -> Markup {
-    html! { @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (reason) } None => span.state.completed { "accepted" } } }
+    html! { @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (display::message(reason)) } None => span.state.completed { "accepted" } } }
 }
 
 /// Renders audit records as a compact list, for the page of a run or a review.
@@ -127,7 +127,7 @@ pub(crate) fn compact_list(records: &[&Recorded], now: Timestamp) -> Markup {
             li {
                 b title=(record.actor.id) { (record.actor.name) } ": " (saga_operator::text::audit_action(record)) " "
                 @if !record.why.is_empty() { (components::quote(&record.why)) " " }
-                @if let Some(reason) = &recorded.refused { span.state.review { "refused" } " " small { (reason) " " } }
+                @if let Some(reason) = &recorded.refused { span.state.review { "refused" } " " small { (display::message(reason)) " " } }
                 small { (display::age(recorded.at, now)) " ago" }
             }
         } }

@@ -93,7 +93,7 @@ fn row(context: &RequestContext, item: &ItemOutcome, names: &RunNames) -> Markup
                 @if let Some(run) = item.latest() { (display::run_state(run)) }
                 @if let Some(new) = &item.restart { " " a href=(context.run_url(new.run)) title=(new.key) { "new run" } }
             }
-            td.long title=[&details] { @if let Some(details) = &details { span.two-lines { (details) } } }
+            td.long title=[&details] { @if let Some(details) = &details { span.two-lines { (display::message(details)) } } }
         }
     }
 }

@@ -315,7 +315,7 @@ fn groups(context: &RequestContext, groups: &[RunGroup], examples: &BTreeMap<Run
         @for RunGroup { description, runs, .. } in groups {
             li.break {
                 b { (runs.len()) } " \u{d7} "
-                (description)
+                (display::message(description))
                 small {
                     @for (run, name) in runs.iter().take(EXAMPLES).filter_map(|run| examples.get_key_value(run)) {
                         " \u{b7} " a href=(context.run_url(*run)) { (name) }

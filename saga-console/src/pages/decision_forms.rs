@@ -5,6 +5,7 @@
 use super::review_plans::ReviewPlans;
 use super::undo_preview::UndoPreview;
 use crate::context::RequestContext;
+use crate::display;
 use crate::fields::Fields;
 use crate::{components, value_form};
 use maud::{Markup, html};
@@ -119,7 +120,7 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
 
 /// Explains why this person cannot approve a proposal.
 pub(crate) fn approval_refusal(refusal: &Refusal) -> Markup {
-    html! { p.hint { "A second person must approve. " @if *refusal == Refusal::OwnProposal { "This proposal is yours." } @else { (refusal) } } }
+    html! { p.hint { "A second person must approve. " @if *refusal == Refusal::OwnProposal { "This proposal is yours." } @else { (display::message(refusal)) } } }
 }
 
 fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {

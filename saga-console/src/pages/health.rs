@@ -61,7 +61,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                 @if removed >= MAX_PURGED { " There may be more: repeat this to remove them." }
             }
         }
-        section #warnings data-live { @for warning in &warnings { p.notice.bad role="alert" { (warning) } } }
+        section #warnings data-live { @for warning in &warnings { p.notice.bad role="alert" { (display::message(warning)) } } }
         section #figures data-live {
             div.figures {
                 (figure("workers", health.workers, health.workers == 0, "alive and claiming runs"))

@@ -96,7 +96,7 @@ fn decision_forms(context: &RequestContext, details: &MessageDetails, (retry, sk
             summary { @if retry.refusal.is_some() { "Show the message" } @else { "Retry or skip" } }
             p { (details.row.error) }
             div { (components::value(context, &details.body)) }
-            @if let Some(reason) = &retry.refusal { small { (reason) } } @else {
+            @if let Some(reason) = &retry.refusal { small { (display::message(reason)) } } @else {
                 form method="post" action=(context.url("/messages")) {
                     (hidden(retry))
                     button type="submit" name="action" value="retry" { "Retry" }

@@ -68,7 +68,7 @@ fn warnings(context: &RequestContext, page: &RunPage, restarts: &[Restart], now:
 fn stored_form(page: &RunPage, version: u32, plan: &FormPlan, form_error: Option<&FormError>) -> Markup {
     html! {
         @match &plan.refusal {
-            Some(reason) => p.notice.warn { "Not possible: " (reason) "." },
+            Some(reason) => p.notice.warn { "Not possible: " (display::message(reason)) "." },
             None => form.sheet.stored method="post" {
                 (components::form_key())
                 (components::plan_field(&plan.token))

@@ -82,7 +82,7 @@ pub(crate) async fn page(
         div #decision-status data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out)) } }
         div #outcome data-live { (outcome(step, carried_out.as_ref())) }
         div #notices data-live {
-            @if let Some(warning) = &warning { p.notice.warn { (warning) } }
+            @if let Some(warning) = &warning { p.notice.warn { (display::message(warning)) } }
             @if let Some(holder) = holder { p.notice { "Before you decide, check " a href=(context.run_url(holder)) { "the run that holds the claim" } "." } }
             (warnings(context, run_page, view, &plan, failed, now))
         }
@@ -143,7 +143,7 @@ fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &Ca
                 " or " a href=(context.run_url(run)) { "see what the run did next" }
             }
             CarriedOut::No { why: reason } => p.notice.bad role="status" {
-                "A worker could not carry this out" @if !view.offers.is_empty() { ", and the review is still open" } ": " (reason)
+                "A worker could not carry this out" @if !view.offers.is_empty() { ", and the review is still open" } ": " (display::message(reason))
             }
             CarriedOut::NotYet => p.notice role="status" data-soon { "Accepted. A worker for this saga will carry it out." }
         }
@@ -213,7 +213,7 @@ fn evidence(
                     }
                 }
             }
-            @if let Some(reason) = &run_page.broken { dt { "Journal" } dd { (reason) } }
+            @if let Some(reason) = &run_page.broken { dt { "Journal" } dd { (display::message(reason)) } }
         }
     }
 }

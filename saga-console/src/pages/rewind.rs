@@ -78,7 +78,7 @@ async fn page(
             Some((preview, plan, effects)) => (preview_form(context, preview, plan, effects, submitted, now)),
             None => @match &steps {
                 Ok(_) => p.hint { "Choose a step to see what would be undone. This changes nothing yet." },
-                Err(reason) => p.empty { "The run cannot be rewound: " (reason) "." },
+                Err(reason) => p.empty { "The run cannot be rewound: " (display::message(reason)) "." },
             }
         }
     };
@@ -94,7 +94,7 @@ fn preview_form(
     now: Timestamp,
 ) -> Markup {
     if let Some(reason) = &preview.refused {
-        return html! { p.notice.warn { "Not possible: " (reason) "." } };
+        return html! { p.notice.warn { "Not possible: " (display::message(reason)) "." } };
     }
     let operator = &context.operator;
     let proposed_at = preview.proposed.as_ref().map(|proposal| proposal.at.0.to_string()).unwrap_or_default();
@@ -112,7 +112,7 @@ fn preview_form(
             }
             @match &plan.refusal {
                 Some(refusal) if preview.two_people => (approval_refusal(refusal)),
-                Some(refusal) => p.hint { (refusal) }
+                Some(refusal) => p.hint { (display::message(refusal)) }
                 None => {
                     @if preview.two_people { p.hint { "A second person must approve." } input type="hidden" name="two_people" value="yes"; }
                     (components::form_key())

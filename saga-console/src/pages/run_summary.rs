@@ -52,9 +52,9 @@ pub(crate) async fn overview(
     reason.extend(child_errors.get(&status.run).map(|error| format!("; {error}")));
     let (reason, error) = (operator.with_run_name(&reason).await?, operator.with_run_name(error).await?);
     Ok(html! {
-        @if !reason.is_empty() { p.why { span { b { "Why it is not moving: " } (status_first(&reason)) } (button) } }
+        @if !reason.is_empty() { p.why { span { b { "Why it is not moving: " } (display::message(status_first(&reason))) } (button) } }
         @else if !button.0.is_empty() { p.why { span { "A person is needed." } (button) } }
-        @if let Some(broken) = &page.broken { p.notice.bad { "The journal is damaged or does not match the code. This page shows what can be read. " (broken) } }
+        @if let Some(broken) = &page.broken { p.notice.bad { "The journal is damaged or does not match the code. This page shows what can be read. " (display::message(broken)) } }
         dl.facts.across {
             div { dt { "Started" } dd { (display::time(status.created)) ", " (display::age(status.created, now)) " ago" } }
             div { dt { "Updated" } dd { (display::age(status.updated, now)) " ago" } }

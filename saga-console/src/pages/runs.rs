@@ -160,7 +160,7 @@ fn cells(
         }
         td { (display::run_state(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } (super::restart::link(context, restart)) }
         td data-label="At step" { (run.step.as_deref().unwrap_or_default()) }
-        td.long title=[&reason] { @if let Some(reason) = &reason { span.two-lines { (reason) } } }
+        td.long title=[&reason] { @if let Some(reason) = &reason { span.two-lines { (display::message(reason)) } } }
         td.age data-label="Updated" { (display::age(run.updated, now)) }
     }
 }

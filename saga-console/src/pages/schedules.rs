@@ -2,6 +2,7 @@
 
 use crate::components::{self, FormError, PAGE_SIZE};
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::{PageError, PageResult};
 use crate::fields::{Fields, encode_segment};
 use crate::layout;
@@ -71,7 +72,7 @@ fn state(context: &RequestContext, view: &ScheduleView) -> Markup {
 
 fn cause(context: &RequestContext, held_up: &HoldUp) -> Markup {
     let Some(run) = held_up.run else { return html! { (held_up) } };
-    html! { "held up by " a href=(context.run_url(run)) { "run " (run) } ", which " (held_up.reason) }
+    html! { "held up by " a href=(context.run_url(run)) { "run " (run) } ", which " (display::message(&held_up.reason)) }
 }
 
 /// Renders the state of the run that the user has just requested with "Run now", if any.

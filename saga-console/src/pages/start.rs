@@ -3,6 +3,7 @@
 use super::sagas;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::{PageError, PageResult};
 use crate::extractors::SagaPath;
 use crate::fields::Fields;
@@ -88,7 +89,7 @@ fn confirmation(context: &RequestContext, warning: &StartWarning, submitted: Opt
     html! {
         div.notice.warn.start-warning {
             p {
-                (warning)
+                (display::message(warning))
                 @if let StartWarning::Repeated { run, .. } = warning { " " a href=(context.run_url(*run)) { "See that run" } }
             }
             label.tick {

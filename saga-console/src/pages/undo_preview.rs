@@ -1,6 +1,7 @@
 //! Lists of the effects that a cancel, a decision or a rewind affects, with their amounts and those of children.
 
 use crate::context::RequestContext;
+use crate::display;
 use maud::{Markup, html};
 use saga_core::decide::{Plan, Planned};
 use saga_core::operator::PlannedEffect;
@@ -30,7 +31,7 @@ impl UndoPreview {
     /// Renders the plan for unwinding the whole run.
     pub(crate) fn in_order(&self) -> Markup {
         html! {
-            @if let Some(error) = &self.unknown { p.notice.warn { "The effects to undo are unknown: " (error) } }
+            @if let Some(error) = &self.unknown { p.notice.warn { "The effects to undo are unknown: " (display::message(error)) } }
             @else if self.plan.is_empty() { p.hint { "There is nothing to undo." } }
             @else { p.hint { "The run's effects are undone in this order:" } (self.list(&self.plan, text::undo)) }
         }
@@ -39,7 +40,7 @@ impl UndoPreview {
     /// Renders the effects that remain if the run is abandoned.
     pub(crate) fn remaining(&self) -> Markup {
         html! {
-            @if let Some(error) = &self.unknown { p.notice.warn { "Effects may remain, but they are unknown: " (error) } }
+            @if let Some(error) = &self.unknown { p.notice.warn { "Effects may remain, but they are unknown: " (display::message(error)) } }
             @else if self.plan.is_empty() { p.hint { "No effects remain." } }
             @else {
                 p.hint { "These effects, certain or possible, remain and will not be undone:" }

@@ -201,7 +201,7 @@ async fn a_new_tenant_needs_confirmation(fixture: &Fixture) {
     };
     let before = fixture.runs().await.len();
     start("10").await;
-    fixture.browser.wait_for_text("The tenant `acmee` has no runs yet").await;
+    fixture.browser.wait_for_text("The tenant acmee has no runs yet").await;
     assert_eq!(fixture.runs().await.len(), before);
     fixture.browser.click("[name=confirmed]").await;
     fixture.submit().await;
