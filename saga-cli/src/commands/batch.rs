@@ -126,7 +126,7 @@ async fn start(
             print_message(&format!("skipped: `{run}` does not allow {name}: {}", quoted(description)));
         }
     }
-    let (text, details) = describe_preview(preview);
+    let (text, details) = describe_preview(operator, preview).await?;
     let request = Request::new(operator, preview.action(), reason, format!("{name} {count} runs")).await?;
     if count == 0 {
         let which = if names.is_empty() { "no run matches these filters and" } else { "no chosen run" };
@@ -153,8 +153,13 @@ async fn start(
 }
 
 /// Returns a preview as text and as JSON.
-fn describe_preview(preview: &BatchPreview) -> (String, serde_json::Value) {
-    let sample = Vec::from_iter(preview.items.iter().take(SAMPLE).map(|(run, _)| run.to_string()));
+async fn describe_preview(operator: &Operator, preview: &BatchPreview) -> Result<(String, serde_json::Value), Exit> {
+    let sample = Vec::from_iter(preview.items.iter().take(SAMPLE).map(|(run, _)| *run));
+    let mut examples = operator.statuses_by_id(sample.clone()).await?;
+    examples.sort_by_key(|status| sample.iter().position(|run| *run == status.run));
+    let names = operator.run_names(examples.iter().map(|run| run.key.as_str()).collect()).await?;
+    let examples =
+        Vec::from_iter(examples.iter().map(|run| one_line(&key(&run.tenant, &names.of(&run.tenant, &run.key)), 300)));
     let line = |group: &RunGroup| format!("  {} of {}", run_count(group.runs.len()), quoted(&group.description));
     let mut lines = Vec::from_iter(preview.included.iter().map(line));
     lines.extend(batch_total(preview).map(|total| quoted(&total)));
@@ -162,7 +167,7 @@ fn describe_preview(preview: &BatchPreview) -> (String, serde_json::Value) {
         (preview.proposals > 0).then(|| format!("A second person must approve {}.", run_count(preview.proposals))),
     );
     lines.extend(batch_caveat(&preview.operation).map(str::to_owned));
-    lines.push(format!("For example:\n  {}", sample.join("\n  ")));
+    lines.push(format!("For example:\n  {}", examples.join("\n  ")));
     let group = |RunGroup { description, runs, .. }: &RunGroup| {
         let sample = &runs[..runs.len().min(SAMPLE)];
         json!({ "description": description, "count": runs.len(), "sample": sample })
@@ -176,7 +181,7 @@ fn describe_preview(preview: &BatchPreview) -> (String, serde_json::Value) {
         "totals": preview.totals,
         "unreadable": preview.unreadable,
     });
-    (lines.join("\n"), details)
+    Ok((lines.join("\n"), details))
 }
 
 fn outcome_cells(item: &ItemOutcome, names: &RunNames, screen: Screen) -> Vec<String> {

@@ -41,7 +41,12 @@ async fn the_command_settles_an_incident() {
     saga(ANNA, "run retry deposit-0 --yes", 0, &[]);
     wait_until!(company.bank.made("hold") == 1);
     saga(ANNA, "batch start retry --reason back --yes", 3, &["skipped 2 runs: it is in backoff", "skipped 3 runs"]);
-    saga(ANNA, "batch start retry --state retrying --reason back --dry-run", 0, &["retry 2 runs", "20.00 USD"]);
+    saga(
+        ANNA,
+        "batch start retry --state retrying --reason back --dry-run",
+        0,
+        &["retry 2 runs", "20.00 USD", "  deposit-1\n"],
+    );
     saga(ANNA, "batch start retry --state retrying --reason back --yes", 0, &["2 of 2 accepted"]);
     wait_until!(company.bank.made("hold") == 3);
 
