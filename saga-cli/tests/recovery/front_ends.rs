@@ -65,9 +65,12 @@ async fn the_command_settles_an_incident() {
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_api_calls_restart_a_run_once_with_its_redacted_input() {
     let (company, _engine, runs) = incident(&[100], 1).await;
+    let offers_restart = async || company.page(ANNA, &format!("GET /runs/{}", runs[0])).await.text.contains("/restart");
+    assert!(!offers_restart().await);
     assert_eq!(company.call(ANNA, &format!("POST /v1/runs/{}/retry {{}}", runs[1])).await.status, 200);
     company.command(ANNA, "batch start mark-not-applied --reason r --yes");
     wait_until!(company.store.ended(runs.clone()).await.unwrap().len() == 2);
+    assert!(offers_restart().await);
     let restart = async |key: &str| {
         company.call(ANNA, &format!(r#"POST /v1/runs/{}/restart {{"reason":"r","key":"{key}"}}"#, runs[0])).await
     };

@@ -179,7 +179,9 @@ fn general_actions(
                     }
                 }
             }
-            (action_link(context, &super::restart::empty_action(status.run), &url("restart"), "Restart", "Start a new run with the stored input, or with another"))
+            @if status.state.is_terminal() {
+                (action_link(context, &super::restart::empty_action(status.run), &url("restart"), "Restart", "Start a new run with the stored input, or with another"))
+            }
             @match context.forbidden(&OperatorAction::Note { run: status.run, review: None }) {
                 Some(reason) => (disabled_action("Add a note", &reason)),
                 None => form.note method="post" action=(url("note")) {
