@@ -45,6 +45,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
             @let submitted = form_error.as_ref().map(|error| &error.submitted).filter(|form| form.text("breaker") == breaker.name);
             h2 { (breaker.name) }
             (status(context, breaker))
+            @if let Some(reason) = &breaker.reason { div.notice { "Reason: " (components::quote(reason)) } }
             (form(context, breaker, true, submitted))
             @if breaker.state != BreakerState::Closed { (form(context, breaker, false, submitted)) }
         } }

@@ -21,6 +21,8 @@ pub struct Maintenance {
     pub until: Timestamp,
     /// The ID of the operator.
     pub by: String,
+    /// The reason that the operator gave, unless an earlier version has stored the window.
+    pub reason: Option<String>,
 }
 
 impl OperatorState for Maintenance {

@@ -4,6 +4,7 @@ use super::attempt::{Attempt, Step, refuse};
 use crate::views::BreakerState;
 use crate::{Operator, Refusal};
 use saga_model::contract::duration::days;
+use saga_model::exchange::cut;
 use saga_store::breakers::Maintenance;
 use std::time::Duration;
 
@@ -30,7 +31,8 @@ impl Operator {
             }
             _ => {
                 let until = self.client.now().await?.plus(duration.unwrap_or_default());
-                self.write_setting(attempt, breaker, Some(Maintenance { until, by: self.id() })).await
+                let window = Maintenance { until, by: self.id(), reason: Some(cut(attempt.reason())) };
+                self.write_setting(attempt, breaker, Some(window)).await
             }
         }
     }

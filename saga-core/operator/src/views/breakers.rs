@@ -52,6 +52,8 @@ pub struct BreakerView {
     pub maintenance_until: Option<Timestamp>,
     /// The operator who set that window.
     pub opened_by: Option<String>,
+    /// The reason for that window. It can name any tenant, so it is hidden from a principal with limited access.
+    pub reason: Option<String>,
 }
 
 impl Operator {
@@ -68,6 +70,9 @@ impl Operator {
         }
         views.sort_by(|one, other| one.name.cmp(&other.name).then(other.state.cmp(&one.state)));
         views.dedup_by(|later, first| later.name == first.name);
+        if self.access().is_limited() {
+            views.iter_mut().for_each(|view| view.reason = None);
+        }
         Ok(views)
     }
 }
@@ -87,6 +92,7 @@ impl BreakerView {
             since: outage.as_ref().map(|outage| outage.since),
             code: outage.and_then(|outage| outage.trigger?.code),
             maintenance_until,
+            reason: maintenance_until.and(maintenance.as_ref()).and_then(|window| window.reason.clone()),
             opened_by: maintenance_until.and(maintenance).map(|window| window.by),
         }
     }
