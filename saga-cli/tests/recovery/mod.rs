@@ -5,6 +5,7 @@ mod follow_ups;
 mod front_ends;
 mod restarts;
 mod retry_now;
+mod runbook;
 mod sagas;
 
 use saga_core::decide::State;
