@@ -51,6 +51,7 @@ async fn the_command_lists_counts_and_reports_retrying_runs() {
     assert_eq!(company.command(ADMIN, "run list --code=").status, 2);
     let check = company.command("sam/admin/globex/", "store check");
     assert!(check.text.contains("failing: authorize in 1 run of dinner, for 12"), "{check:?}");
+    assert_eq!(check.text.matches("failing: ").count(), 1, "{check:?}");
     assert!(check.status == 4 && check.text.contains("see `saga run causes`"), "{check:?}");
 }
 

@@ -90,6 +90,10 @@ async fn check(store: Arc<dyn OperatorStore>) {
             in_states(&[ListedState::Retrying, State::Refused.into()]),
             "awkward bare bundle carrier child declined down-1 down-2 foreign undoing",
         ),
+        (
+            in_states(&[ListedState::Retrying, ListedState::Quarantined]),
+            "awkward bare bundle carrier child down-1 down-2 foreign undoing",
+        ),
         (with_code("http_503", None), "bundle carrier down-1 down-2 foreign"),
         (with_code("http_503", Some("quote")), "carrier"),
         (with_code("503", None), ""),
