@@ -27,8 +27,8 @@ impl Outage {
     }
 }
 
-/// Places orders evenly over an outage, and checks their ends. Every tenth fails its fraud check.
-async fn ride_out(orders: u32, duration: Duration) -> (Arc<Outage>, Shop, Surroundings) {
+/// Places orders evenly over an outage. Every tenth fails its fraud check.
+async fn place_orders(orders: u32, duration: Duration, has_breaker: bool) -> (Arc<Outage>, Shop, Surroundings) {
     let (outside, outage) = (Surroundings::start().await, Arc::<Outage>::default());
     let (at_proxy, at_pager) = (outage.clone(), outage.clone());
     let proxy = from_fn(move |request: Request, next: Next| {
@@ -42,6 +42,9 @@ async fn ride_out(orders: u32, duration: Duration) -> (Arc<Outage>, Shop, Surrou
     command.env("PAYMENTS_URL", serve(provider::router(outside.provider.clone()).layer(proxy)).await.unwrap());
     command.env("PAGER_URL", serve(pager).await.unwrap()).env("PAGER_SECRET", WEBHOOK_SECRET);
     command.env("CONSOLE_URL", "https://shop.example/admin");
+    if !has_breaker {
+        command.env("BREAKER_THRESHOLD", u32::MAX.to_string());
+    }
 
     let (mut shop, started) = (Shop::start(&mut command), Instant::now());
     for number in 1..=orders {
@@ -54,6 +57,12 @@ async fn ride_out(orders: u32, duration: Duration) -> (Arc<Outage>, Shop, Surrou
         }
         sleep_until(started + duration * number / orders).await;
     }
+    (outage, shop, outside)
+}
+
+/// Places the orders, ends the outage, and checks how they end.
+async fn ride_out(orders: u32, duration: Duration) -> (Arc<Outage>, Shop, Surroundings) {
+    let (outage, shop, outside) = place_orders(orders, duration, true).await;
     eventually("the owner is notified", async || !outage.notices().is_empty()).await;
     outage.is_over.store(true, SeqCst);
 
@@ -85,12 +94,17 @@ async fn outage_sends_one_notice_and_needs_no_person() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes 13 minutes"]
 async fn outage_of_ten_minutes_with_2000_orders() {
-    let (outage, _shop, _outside) = ride_out(2_000, Duration::from_secs(600)).await;
+    let (orders, duration) = (2_000, Duration::from_secs(600));
+    let without_breaker = async { place_orders(orders, duration, false).await.0.requests.load(SeqCst) };
+    let ((outage, _shop, _outside), baseline) = tokio::join!(ride_out(orders, duration), without_breaker);
     // An incident ends a minute after its cause.
     tokio::time::sleep(Duration::from_secs(60)).await;
     eventually("the end is reported", async || outage.notices().len() > 1).await;
     let requests = outage.requests.load(SeqCst);
-    eprintln!("{requests} requests during the outage; notices: {:?}", outage.notices.lock().unwrap());
-    assert!(requests < 200);
+    eprintln!(
+        "{requests} requests during the outage, {baseline} without a breaker; notices: {:?}",
+        outage.notices.lock().unwrap()
+    );
+    assert!(requests < 200 && requests * 10 < baseline);
     assert_eq!(outage.notices(), ["incident.opened", "incident.ended"]);
 }
