@@ -197,3 +197,31 @@ async fn a_declared_schema_applies_to_signals_answers_and_outputs() {
     assert_eq!(schema("OrderOutput"), json!({"type": "string"}));
     assert_eq!(schema("OrderError")["oneOf"][0]["required"], json!(["Failed"]));
 }
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+struct Stock {
+    depot: String,
+    #[serde(flatten)]
+    counts: BTreeMap<String, u64>,
+}
+
+#[saga(version = 1, owner = "shop")]
+async fn stocktake(cx: &mut Saga, stock: Stock) -> Result<Stock, PlainFailure> {
+    let _ = saga_core::now(cx).await;
+    Ok(stock)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_declared_schema_checks_the_values_of_a_flattened_map() {
+    let company = Company::open().await;
+    let _worker = worker(&company).saga::<stocktake>().schema::<Stock>().start().await.unwrap();
+    let line = r#"POST /v1/sagas/stocktake/runs {"input":{"stock":{"depot":"d","lamps":"many"}}}"#;
+    let refused = company.call(SHOP, line).await;
+    assert_problem(&refused, 422, "invalid");
+    assert!(
+        refused.text.contains("`stock.1` must be a whole number") && !refused.text.contains("lamps"),
+        "{refused:?}"
+    );
+    let run = start(&company, SHOP, "stocktake", json!({"stock": {"depot": "d", "lamps": u64::MAX.to_string()}})).await;
+    assert_eq!(outcome(&company, SHOP, run).await["result"]["value"], json!({"depot": "d", "lamps": u64::MAX}));
+}

@@ -30,7 +30,9 @@ impl From<&JsonShape> for BasicShape {
     fn from(shape: &JsonShape) -> BasicShape {
         let boxed = |shape: &JsonShape| Box::new(BasicShape::from(shape));
         match shape {
-            JsonShape::Any | JsonShape::OpenObject(_) | JsonShape::AnyOf(_) => BasicShape::Any,
+            JsonShape::Any | JsonShape::OpenObject(_) | JsonShape::ObjectWithMap(..) | JsonShape::AnyOf(_) => {
+                BasicShape::Any
+            }
             JsonShape::Null => BasicShape::Null,
             JsonShape::Bool => BasicShape::Bool,
             JsonShape::Number => BasicShape::Number,

@@ -61,7 +61,10 @@ impl JsonShape {
                     _ => Err(Misfit { path: path.to_owned(), problem: Problem::Value(self.to_string()) }),
                 };
             }
-            (JsonShape::Object(members) | JsonShape::OpenObject(members), Node::Object(entries)) => {
+            (
+                JsonShape::Object(members) | JsonShape::OpenObject(members) | JsonShape::ObjectWithMap(members, _),
+                Node::Object(entries),
+            ) => {
                 let mut required = members.iter().filter(|member| member.is_required());
                 if let Some(member) = required.find(|member| !entries.iter().any(|(name, _)| member.has_name(name))) {
                     return Err(Misfit { path: join(path, &member.name), problem: Problem::Missing });
@@ -73,10 +76,9 @@ impl JsonShape {
             }
             _ => {}
         }
-        // The path reaches the audit log, so it names an entry of a map by its position. The key is the user's data.
-        let is_map = matches!(self.without_null(), JsonShape::Map(..));
+        // The path reaches the audit log, so it names an entry of a map by its position.
         self.children(&node).into_iter().enumerate().try_for_each(|(position, (name, shape, json))| {
-            shape.fits(json, &if is_map { join(path, position.to_string()) } else { join(path, name) })
+            shape.fits(json, &if self.is_map_key(&name) { join(path, position.to_string()) } else { join(path, name) })
         })
     }
 
@@ -97,7 +99,11 @@ impl JsonShape {
     }
 
     fn has_tags_of(&self, node: &Node<'_>) -> bool {
-        let (JsonShape::Object(members) | JsonShape::OpenObject(members), Node::Object(entries)) = (self, node) else {
+        let (
+            JsonShape::Object(members) | JsonShape::OpenObject(members) | JsonShape::ObjectWithMap(members, _),
+            Node::Object(entries),
+        ) = (self, node)
+        else {
             return true;
         };
         let is_tag = |member: &&Member| {
@@ -122,7 +128,8 @@ impl JsonShape {
             | (JsonShape::Text(_), Node::Text(_))
             // serde also accepts an array for a struct.
             | (JsonShape::List(_) | JsonShape::Prefix(_) | JsonShape::Object(_) | JsonShape::OpenObject(_), Node::List(_))
-            | (JsonShape::Map(..) | JsonShape::Object(_) | JsonShape::OpenObject(_), Node::Object(_)) => true,
+            | (JsonShape::Map(..) | JsonShape::Object(_) | JsonShape::OpenObject(_), Node::Object(_))
+            | (JsonShape::ObjectWithMap(..), Node::Object(_)) => true,
             (JsonShape::AnyOf(shapes), node) => shapes.iter().any(|shape| shape.fits_outside(node)),
             // serde_json reads `-0` as a float.
             (JsonShape::Integer(min, max), Node::Number(number)) => {

@@ -164,13 +164,19 @@ impl<'a> Converter<'a> {
         let others =
             ["additionalProperties", "unevaluatedProperties"].into_iter().filter_map(|keyword| schema.get(keyword));
         let others = Vec::from_iter(others.chain(patterns).filter(|schema| schema.as_bool() != Some(false)));
-        match (members.is_empty(), others.is_empty()) {
-            (_, true) => JsonShape::Object(members),
-            (true, false) => {
-                JsonShape::Map(Box::default(), Box::new(any_of(others.into_iter().map(|schema| self.convert(schema)))))
-            }
-            (false, false) => JsonShape::OpenObject(members),
+        if others.is_empty() {
+            return JsonShape::Object(members);
         }
+        with_map(members, any_of(others.into_iter().map(|schema| self.convert(schema))))
+    }
+}
+
+/// Returns the shape of an object whose other fields have the shape `rest`.
+fn with_map(members: Vec<Member>, rest: JsonShape) -> JsonShape {
+    match rest {
+        _ if members.is_empty() => JsonShape::Map(Box::default(), Box::new(rest)),
+        JsonShape::Any => JsonShape::OpenObject(members),
+        _ => JsonShape::ObjectWithMap(members, Box::new(rest)),
     }
 }
 
@@ -214,7 +220,7 @@ fn any_of(shapes: impl IntoIterator<Item = JsonShape>) -> JsonShape {
 
 /// Returns the shape of the values that have both shapes. `flatten` and tagged newtype variants combine objects so.
 fn both(one: &JsonShape, other: &JsonShape) -> JsonShape {
-    use JsonShape::{Any, AnyOf, Map, Maybe, Object, OpenObject};
+    use JsonShape::{Any, AnyOf, Map, Maybe, Object, ObjectWithMap, OpenObject};
     match (one, other) {
         (Any, _) => other.clone(),
         (Maybe(one), Maybe(other)) => both(one, other).or_null(),
@@ -222,10 +228,18 @@ fn both(one: &JsonShape, other: &JsonShape) -> JsonShape {
         (Maybe(one), other) | (other, Maybe(one)) => both(other, one),
         (AnyOf(shapes), shape) | (shape, AnyOf(shapes)) => any_of(shapes.iter().map(|variant| both(shape, variant))),
         (Object(one), Object(other)) => Object([&one[..], other].concat()),
-        (Object(one) | OpenObject(one), Object(other) | OpenObject(other)) => OpenObject([&one[..], other].concat()),
-        (Object(members), Any | Map(..)) | (Map(..), Object(members) | OpenObject(members)) => {
-            OpenObject(members.clone())
+        (Object(members), Map(_, rest)) | (Map(_, rest), Object(members)) => {
+            with_map(members.clone(), (**rest).clone())
         }
+        (Object(one), ObjectWithMap(other, rest)) | (ObjectWithMap(one, rest), Object(other)) => {
+            ObjectWithMap([&one[..], other].concat(), rest.clone())
+        }
+        (
+            Object(one) | OpenObject(one) | ObjectWithMap(one, _),
+            Object(other) | OpenObject(other) | ObjectWithMap(other, _),
+        ) => OpenObject([&one[..], other].concat()),
+        (Object(members) | ObjectWithMap(members, _), Any)
+        | (Map(..), OpenObject(members) | ObjectWithMap(members, _)) => OpenObject(members.clone()),
         _ => one.clone(),
     }
 }

@@ -68,6 +68,8 @@ pub enum JsonShape {
     OneOf(Vec<(String, Option<JsonShape>)>),
     /// An object with these fields, and with others that are not known.
     OpenObject(Vec<Member>),
+    /// An object with these fields, whose other fields have this shape: a struct with a flattened map.
+    ObjectWithMap(Vec<Member>, Box<JsonShape>),
     /// A value of at least one of these shapes, such as the variants of a tagged or untagged enum.
     AnyOf(Vec<JsonShape>),
 }
@@ -138,7 +140,7 @@ impl JsonShape {
     /// Makes the shape accept any value for a tagged or untagged enum, or for a struct with `flatten`.
     pub fn relax(&mut self) {
         match self {
-            JsonShape::OpenObject(_) | JsonShape::AnyOf(_) => *self = JsonShape::Any,
+            JsonShape::OpenObject(_) | JsonShape::ObjectWithMap(..) | JsonShape::AnyOf(_) => *self = JsonShape::Any,
             JsonShape::Maybe(shape) | JsonShape::List(shape) | JsonShape::Map(_, shape) => shape.relax(),
             JsonShape::Prefix(shapes) | JsonShape::Tuple(shapes) => shapes.iter_mut().for_each(JsonShape::relax),
             JsonShape::Object(members) => members.iter_mut().for_each(|member| member.shape.relax()),
@@ -176,6 +178,11 @@ impl JsonShape {
             S::Maybe(shape) | S::List(shape) => shape.names(),
             S::Prefix(shapes) | S::Tuple(shapes) | S::AnyOf(shapes) => shapes.iter().flat_map(S::names).collect(),
             S::Map(key, value) => [key.names(), value.names()].concat(),
+            S::ObjectWithMap(members, rest) => members
+                .iter()
+                .flat_map(|member| member.names().chain(member.shape.names()))
+                .chain(rest.names())
+                .collect(),
             S::Object(members) | S::OpenObject(members) => {
                 members.iter().flat_map(|member| member.names().chain(member.shape.names())).collect()
             }
@@ -204,7 +211,7 @@ impl JsonShape {
                 key => object(&key.to_string(), value.example()),
             },
             JsonShape::AnyOf(shapes) => shapes.first().map(JsonShape::example).unwrap_or_default(),
-            JsonShape::Object(members) | JsonShape::OpenObject(members) => {
+            JsonShape::Object(members) | JsonShape::OpenObject(members) | JsonShape::ObjectWithMap(members, _) => {
                 let wanted = members.iter().filter(|member| member.presence != Presence::Optional);
                 Value::Object(wanted.map(|member| (member.name.clone(), member.shape.example())).collect())
             }
@@ -232,7 +239,9 @@ impl fmt::Display for JsonShape {
             JsonShape::List(_) | JsonShape::Prefix(_) => write!(f, "a list, such as `{}`", self.example()),
             JsonShape::Tuple(shapes) => write!(f, "a list of {}, such as `{}`", shapes.len(), self.example()),
             JsonShape::Map(..) | JsonShape::Object(_) => write!(f, "an object, such as `{}`", self.example()),
-            JsonShape::OpenObject(_) => write!(f, "an object with fields such as `{}`", self.example()),
+            JsonShape::OpenObject(_) | JsonShape::ObjectWithMap(..) => {
+                write!(f, "an object with fields such as `{}`", self.example())
+            }
             JsonShape::AnyOf(shapes) => {
                 let examples = Vec::from_iter(shapes.iter().map(|shape| format!("`{}`", shape.example())));
                 write!(f, "like one of {}", examples.join(", "))

@@ -74,12 +74,23 @@ impl JsonShape {
         }
     }
 
+    /// Returns whether this name is the key of a map. A key is the user's data, so messages must not quote it.
+    pub(super) fn is_map_key(&self, name: &str) -> bool {
+        match self.without_null() {
+            JsonShape::ObjectWithMap(members, _) => !members.iter().any(|member| member.has_name(name)),
+            shape => matches!(shape, JsonShape::Map(..)),
+        }
+    }
+
     /// Returns the shape of the value under this key.
     pub(super) fn entry(&self, name: &str) -> Option<&JsonShape> {
         match self {
             JsonShape::Map(_, value) => Some(value),
             JsonShape::Object(members) | JsonShape::OpenObject(members) => {
                 members.iter().find(|member| member.has_name(name)).map(|found| &found.shape)
+            }
+            JsonShape::ObjectWithMap(members, rest) => {
+                Some(members.iter().find(|member| member.has_name(name)).map_or(rest, |found| &found.shape))
             }
             JsonShape::OneOf(variants) => {
                 let (_, content) = variants.iter().find(|(known, _)| known == name)?;

@@ -52,6 +52,11 @@ impl JsonShape {
                 schema["additionalProperties"] = true.into();
                 schema
             }
+            JsonShape::ObjectWithMap(members, rest) => {
+                let mut schema = object(members, path, docs);
+                schema["additionalProperties"] = rest.schema(&[]);
+                schema
+            }
             JsonShape::AnyOf(shapes) => json!({"anyOf": items(shapes)}),
             JsonShape::OneOf(variants) => one_of(variants, path, docs),
         };

@@ -61,10 +61,12 @@ impl JsonShape {
         if let Some(problem) = own {
             return Some(format!("{subject} {problem}"));
         }
-        // The keys of a map are part of the value, so a message must not name them.
-        let has_names = matches!(shape, JsonShape::Object(_) | JsonShape::OpenObject(_) | JsonShape::OneOf(_));
+        let is_field = |name: &str| matches!(node, Node::Object(_)) && !shape.is_map_key(name);
         shape.children(&node).into_iter().find_map(|(name, shape, json)| {
-            shape.find_mistake(json, &if has_names { format!("`{name}` in {subject}") } else { subject.to_owned() })
+            shape.find_mistake(
+                json,
+                &if is_field(&name) { format!("`{name}` in {subject}") } else { subject.to_owned() },
+            )
         })
     }
 
