@@ -27,6 +27,8 @@ for (const id of [0n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 53n + 1n, 2n ** 64n - 1n]
   assert.deepEqual(metadata, basket(id).metadata);
 }
 for (const id of [2n ** 64n, -1n, '', '007', '1e3', ' 1']) await checkout(id, { status: 422 });
+assert.match((await checkout(2 ** 60, { status: 422 })).detail, /may have rounded/);
+await checkout(Number.MAX_SAFE_INTEGER);
 await checkout(1, { integers: 'yes', status: 400 });
 
 const plain = { integers: null };
@@ -40,6 +42,8 @@ assert.deepEqual((await output()).type, ['integer', 'string']);
 
 const review = `/runs/${process.env.RUN}/reviews/1`;
 assert.equal((await call(review)).amount.units, '18446744073709551615');
+const rounded = await call(`${review}/decisions/mark_applied`, { output: 2 ** 53, reason: 'r' }, { status: 409 });
+assert.match(rounded.detail, /may have rounded/);
 for (const action of ['withdrawal', 'approval']) {
   await call(`${review}/decisions/mark_applied`, { output: 2n ** 53n + 1n, reason: 'r' });
   const { proposal } = await call(review);

@@ -9,14 +9,14 @@ use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor}
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The notations that are accepted for an integer. Each includes those before it.
+/// The notations that are accepted for an integer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Integers {
     /// Only digits. A person who types `12.00` for a number of cents has probably made a mistake.
     Plain,
     /// Also `5.0` and `0.5e1`, as in JSON Schema, and quoted digits for a value that JavaScript would round.
     Schema,
-    /// Also quoted digits for any value of a type with 64 bits or more.
+    /// Also quoted digits for any value of a type with 64 bits or more. A value that JavaScript would round needs them.
     Quoted,
 }
 
@@ -92,6 +92,17 @@ impl JsonShape {
             let plain = is_integer(shape).then(|| Digits::parse(digits))??.integer()?;
             let may_be_quoted = shape.is_wide_integer() && (accepted == Integers::Quoted || !is_safe_integer(&plain));
             (digits == number || (may_be_quoted && digits == plain)).then_some(plain)
+        })
+    }
+
+    /// Describes the mistake of a caller that quotes large integers, but has sent one as a number.
+    pub fn rounded_integer(&self, text: &str, accepted: Integers, whole: &str) -> Option<String> {
+        let remove_unsafe = |shape: &JsonShape, number: &str| {
+            let plain = shape.is_wide_integer().then(|| Digits::parse(number))??.integer()?;
+            (!is_safe_integer(&plain)).then(|| "0".to_owned())
+        };
+        (accepted == Integers::Quoted && self.with_numbers(text, &remove_unsafe) != text).then(|| {
+            format!("{whole} has an integer that JavaScript may have rounded: expected a string of digits from 2^53 on")
         })
     }
 

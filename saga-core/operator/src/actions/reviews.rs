@@ -176,7 +176,7 @@ impl Operator {
             self.confirm_output(attempt, row, output, entered).await?;
         }
         // An earlier version of this library may have stored the proposal without this check.
-        if let Err(invalid) = self.client.check_output(row, &decision).await? {
+        if let Err(invalid) = self.client.for_stored_values().check_output(row, &decision).await? {
             return refuse(Refusal::InvalidInput(format!(
                 "{invalid}: withdraw what {by} proposed, and propose it again"
             )));

@@ -166,17 +166,6 @@ impl Operator {
         Ok(self.client.values(definition).await?.and_then(|values| values.priority))
     }
 
-    /// Checks that a run can be built from a definition's description alone. Returns the input to store.
-    async fn check_described(&self, definition: &DefinitionRow, input: &str) -> Checked<String> {
-        Ok(match self.client.values(definition).await?.filter(|values| values.started.is_object()) {
-            None => Err(Refusal::InvalidState(
-                "a worker with an older version of the library has registered the saga: update that worker".to_owned(),
-            )),
-            Some(values) if values.is_coded && !self.encoding().has_codec() => Err(Refusal::CodecRequired),
-            Some(_) => self.client.check_input(definition, input).await?,
-        })
-    }
-
     /// Validates a request to start a run, except for its key. Returns the definition that the run would use, and the
     /// input to store.
     pub(crate) async fn check_start(&self, start: &NewStart) -> Checked<(DefinitionRow, String)> {
@@ -184,7 +173,7 @@ impl Operator {
             Ok(definition) => definition,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let checked = self.check_described(&definition, &start.input).await?;
+        let checked = self.client.check_described(&definition, &start.input).await?;
         let names =
             [("a tenant", Some(&start.tenant).filter(|tenant| !tenant.is_empty())), ("a key", start.key.as_ref())];
         let invalid = names.into_iter().find_map(|(what, name)| limits::name(what, name?).err());
@@ -237,7 +226,7 @@ impl Operator {
         let key = key.or(derived_key.as_deref());
         let input = &match input {
             Some(input) if is_unchanged => self.client.check_input(&definition, input).await??,
-            Some(input) => self.check_described(&definition, input).await??,
+            Some(input) => self.client.check_described(&definition, input).await??,
             None => self.stored_input(&row, &inputs, &definition).await?,
         };
         if let Some(parent) = parent.map(|parent| parent.run)
@@ -286,7 +275,7 @@ impl Operator {
         if *definition == old.definition {
             let shape = self.client.values(definition).await?.unwrap_or_default().input;
             shape.misfit(input.bytes()).map_err(|_| mismatch())?;
-        } else if let Err(refusal) = self.check_described(definition, &input.text()).await? {
+        } else if let Err(refusal) = self.client.for_stored_values().check_described(definition, &input.text()).await? {
             return refuse(if matches!(refusal, Refusal::InvalidInput(_)) { mismatch() } else { refusal });
         }
         Ok(input.text())

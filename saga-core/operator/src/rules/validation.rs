@@ -28,6 +28,11 @@ impl OperatorClient {
         Ok(Some((name, shapes.remove(&step).unwrap_or_default())))
     }
 
+    /// Returns a client that checks stored values, to which the caller's notation of integers does not apply.
+    pub(crate) fn for_stored_values(&self) -> OperatorClient {
+        self.clone().with_integers(crate::json::Integers::Plain)
+    }
+
     /// Checks the input of a saga, and returns the JSON to store.
     pub(crate) async fn check_input(&self, definition: &DefinitionRow, input: &str) -> Checked<String> {
         let parsed = serde_json::from_str::<std::collections::BTreeMap<String, serde::de::IgnoredAny>>(input);
@@ -35,9 +40,11 @@ impl OperatorClient {
             format!("found no JSON object of saga parameters: {}", saga_model::payload::unreadable(&error))
         });
         let shape = self.values(definition).await?.map(|values| values.input).unwrap_or_default();
+        let rounded = shape.rounded_integer(input, self.integers, "the input");
         let input = &shape.with_plain_integers(input, self.integers);
         let mismatch = || Some(shape.misfit(input.as_bytes()).err()?.words("the input"));
-        let Some(mut message) = syntax_error.or_else(mismatch).or_else(|| shape.mistake(input.as_bytes(), "the input"))
+        let Some(mut message) =
+            syntax_error.or_else(mismatch).or_else(|| shape.mistake(input.as_bytes(), "the input")).or(rounded)
         else {
             return Ok(Ok(shape.with_exact_decimals(input.trim())));
         };
@@ -46,6 +53,17 @@ impl OperatorClient {
             message = format!("{message}. An input of this saga looks like {example}");
         }
         Ok(Err(Refusal::InvalidInput(message)))
+    }
+
+    /// Checks that a run can be built from a definition's description alone. Returns the input to store.
+    pub(crate) async fn check_described(&self, definition: &DefinitionRow, input: &str) -> Checked<String> {
+        Ok(match self.values(definition).await?.filter(|values| values.started.is_object()) {
+            None => Err(Refusal::InvalidState(
+                "a worker with an older version of the library has registered the saga: update that worker".to_owned(),
+            )),
+            Some(values) if values.is_coded && !self.client.encoding().has_codec() => Err(Refusal::CodecRequired),
+            Some(_) => self.check_input(definition, input).await?,
+        })
     }
 
     /// Checks the output that a decision supplies, if it has one. Returns the decision to store.
@@ -68,12 +86,13 @@ impl OperatorClient {
 
     /// Checks that `text` is JSON of this shape, and returns the JSON to store. Messages call the value `name`.
     pub(crate) fn check_value(&self, shape: &JsonShape, text: &[u8], name: &str) -> Result<String, Refusal> {
+        let rounded = shape.rounded_integer(&String::from_utf8_lossy(text), self.integers, name);
         let normalized = std::str::from_utf8(text).map(|text| shape.with_plain_integers(text, self.integers));
         let text = normalized.as_deref().map_or(text, str::as_bytes);
         let message = match (serde_json::from_slice::<serde::de::IgnoredAny>(text), shape) {
             (Err(_), JsonShape::Any) => Some(format!("{name} is not JSON: a string needs quotes, such as `\"...\"`")),
             (Err(_), shape) => Some(format!("{name} is not JSON: it must be {shape}")),
-            (Ok(_), shape) => shape.refusal(text, name).or_else(|| shape.mistake(text, name)),
+            (Ok(_), shape) => shape.refusal(text, name).or_else(|| shape.mistake(text, name)).or(rounded),
         };
         match message {
             Some(message) => Err(Refusal::InvalidInput(message)),
