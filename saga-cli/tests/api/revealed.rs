@@ -148,3 +148,95 @@ async fn the_field_and_variant_names_of_a_result_are_not_masked() {
     let expected = json!({"type": "sepa_debit", "sepa_debit_id": 7, "iban": "[redacted]"});
     assert_eq!(outcome(&company, PROGRAM, run).await["result"]["value"], expected);
 }
+
+#[step(read_only, idempotent)]
+async fn look_up(_cx: &StepCx<FakeRemote>, order: &str) -> Result<usize, PlainFailure> {
+    Ok(order.len())
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+struct Wallet {
+    number: String,
+    limits: std::collections::BTreeMap<String, u8>,
+}
+
+#[saga(version = 1, owner = "shop", reveal(result))]
+async fn screening(cx: &mut Saga, order: String, card: String) -> Result<String, StepError<PlainFailure>> {
+    let _ = look_up(cx, &order).await?;
+    let Wallet { number, limits } = signal::<Wallet>(cx).forever().await;
+    if number == card {
+        let _ = examine(cx, &number).await?;
+    }
+    Ok(format!("{order} {card} {number} {}", String::from_iter(limits.into_keys())))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_secret_that_never_reaches_its_step_is_masked_in_a_revealed_result() {
+    let company = Company::open().await;
+    let _worker = worker(&company).saga::<screening>().start().await.unwrap();
+    let run = start(&company, PROGRAM, "screening", json!({"order": "order-1234", "card": CARD})).await;
+    let wallet = json!({"value": {"number": "5555555555554444", "limits": {"378282246310005": 1}}});
+    ok(&company, ADMIN, &format!("POST /v1/runs/{run}/signals/Wallet {wallet}")).await;
+    for (user, card) in [(ADMIN, "[redacted]"), (PROGRAM, CARD)] {
+        assert_eq!(
+            outcome(&company, user, run).await["result"]["value"],
+            format!("order-1234 {card} [redacted] [redacted]")
+        );
+    }
+}
+
+#[saga(version = 1, owner = "shop", reveal(result, text))]
+async fn receipt(cx: &mut Saga, text: String) -> Result<String, StepError<PlainFailure>> {
+    let _ = examine(cx, "signature").await?;
+    Ok(text)
+}
+
+#[saga(version = 1, owner = "shop")]
+async fn sale(cx: &mut Saga, card: String) -> Result<(), StepError<StepError<PlainFailure>>> {
+    if examine(cx, &card).await.is_ok() {
+        child(cx, receipt(format!("paid with {card}"))).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_secret_of_a_parent_is_masked_in_what_its_child_reveals() {
+    let company = Company::open().await;
+    let _worker = worker(&company).saga::<sale>().saga::<receipt>().start().await.unwrap();
+    let run = start(&company, PROGRAM, "sale", json!({"card": CARD})).await;
+    outcome(&company, ADMIN, run).await;
+    let details = ok(&company, ADMIN, &format!("GET /v1/runs/{run}")).await;
+    let inner = details["steps"][1]["child"].as_str().unwrap().parse().unwrap();
+    assert_eq!(outcome(&company, ADMIN, inner).await["result"]["value"], "paid with [redacted]");
+}
+
+#[saga(version = 1, owner = "shop", reveal(result, answers, published_state))]
+async fn renewal(cx: &mut Saga, turn: u8, card: String) -> Result<String, StepError<PlainFailure>> {
+    if turn == 0 {
+        let Wallet { number, .. } = signal::<Wallet>(cx).forever().await;
+        let _ = examine(cx, &card).await?;
+        publish_state::<String>(cx, format!("spare {number}")).await;
+    } else if turn == 3 {
+        let (Pin(pin), reply) = request::<Pin>(cx).forever().await;
+        answer_request(cx, reply, format!("PIN {pin}")).await;
+        return Ok(format!("expired {card}"));
+    }
+    saga_core::continue_as_new(cx, renewal(turn + 1, card)).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn secrets_are_masked_across_turns() {
+    let company = Company::open().await;
+    let _worker = worker(&company).saga::<renewal>().start().await.unwrap();
+    let run = start(&company, PROGRAM, "renewal", json!({"turn": 0, "card": CARD})).await;
+    let ask = format!(r#"POST /v1/runs/{run}/requests/Pin {{"value":"9876","wait":30}}"#);
+    let (asked, _) = tokio::join!(ok(&company, ADMIN, &ask), async {
+        saga_faults::wait_until!(!company.records("ask").await.is_empty());
+        let wallet = json!({"value": {"number": "5555555555554444", "limits": {}}});
+        ok(&company, ADMIN, &format!("POST /v1/runs/{run}/signals/Wallet {wallet}")).await
+    });
+    let ended = outcome(&company, ADMIN, run).await;
+    let last = ok(&company, ADMIN, &format!("GET /v1/runs/{}", ended["run"].as_str().unwrap())).await;
+    let shown = [&asked["reply"]["answer"], &last["result"], &last["published_state"]].map(|shown| &shown["value"]);
+    assert_eq!(shown, ["PIN [redacted]", "expired [redacted]", "spare [redacted]"]);
+}

@@ -3,9 +3,9 @@
 use super::history::readable;
 use crate::client::if_readable;
 use crate::rules::family::Member;
-use crate::{Operator, json};
+use crate::{Operator, OperatorClient, json};
 use saga_engine::ClientError;
-use saga_engine::client::step_view::MASK;
+use saga_engine::client::step_view::{MASK, inputs};
 use saga_model::definition::{Revealed, StoredDefinition};
 use saga_model::journal::CallState;
 use saga_model::payload::Payload;
@@ -23,11 +23,14 @@ const LONG_SECRET: usize = 8;
 /// A shorter secret is masked if it has at least this many bytes and a digit, and is a whole word of a string.
 const SHORT_SECRET: usize = 3;
 
+/// The number of earlier turns that are searched for the one that published a state.
+const MAX_EARLIER_TURNS: usize = 32;
+
 /// The values of one run that one reader sees. The default is none.
 #[derive(Default)]
 pub(super) struct Disclosure {
     pub(super) revealed: Revealed,
-    /// The strings and numbers in the redacted values, longest first.
+    /// The strings and numbers that are or may be secret, longest first.
     secrets: Vec<String>,
     /// The field and variant names of the result and the answers. Callers need them to parse those values.
     names: BTreeSet<String>,
@@ -89,14 +92,10 @@ impl Operator {
             let revealed = Revealed { result: true, answers: true, published_state: true, parameters: Vec::new() };
             return Ok(Disclosure { revealed, ..Disclosure::default() });
         }
-        Ok(if_readable(self.despite_redaction(run, definition).await)?.flatten().unwrap_or_default())
+        Ok(if_readable(self.despite_redaction(run).await)?.flatten().unwrap_or_default())
     }
 
-    async fn despite_redaction(
-        &self,
-        run: RunId,
-        definition: &StoredDefinition,
-    ) -> Result<Option<Disclosure>, ClientError> {
+    async fn despite_redaction(&self, run: RunId) -> Result<Option<Disclosure>, ClientError> {
         let (whole, caller) = (self.client.unrestricted(), &self.principal.actor);
         let mut revealed = whole.values_of(run).await?.revealed;
         let is_starter = caller.kind == ActorKind::Key
@@ -105,23 +104,26 @@ impl Operator {
             return Ok(None);
         }
         let own = whole.member(run).await?;
-        let redacts =
-            |call| own.run.step(call).and_then(|step| definition.step(&step.step)).is_none_or(|child| child.masked);
-        let descendants = whole.descendants(&own.run, redacts).await?;
         let mut found = Secrets::default();
-        let mut family = descendants.members.iter().map(|(_, member)| member).chain([&own]);
-        if !descendants.unknown.is_empty() || family.try_for_each(|member| found.add(member)).is_none() {
+        if !found.add_tree(whole, &own).await? || !found.add_ancestors(whole, &own).await? {
             return Ok(None);
         }
+        revealed.published_state &= found.add_earlier_turns(whole, &own).await?;
         // A result can encode a secret in ways that no mask finds. That is harmless if the reader has sent the secret.
         let sent: BTreeSet<String> = leaves(&own.run.inputs.text()).collect();
         if is_starter && !found.has_output && found.texts.is_subset(&sent) && found.signalled.is_subset(&sent) {
             (revealed.result, revealed.answers) = (true, true);
         }
+        if is_starter {
+            found.visible.extend(sent);
+        }
+        // A value can be secret without having reached its step, for example if the body rejects a card number.
+        let suspects = found.hidden.difference(&found.visible);
         let shapes = own.values.results.iter().flat_map(|all| all.answers.values().chain([&all.output, &all.error]));
         let names: BTreeSet<String> = shapes.flat_map(JsonShape::names).cloned().collect();
         // A tag can also be part of a field name that the shape does not know.
-        let mut secrets = Vec::from_iter(found.texts.difference(&names).cloned());
+        let mut secrets =
+            Vec::from_iter(found.texts.iter().chain(suspects).filter(|text| !names.contains(*text)).cloned());
         secrets.sort_by_key(|secret| Reverse(secret.len()));
         Ok(Some(Disclosure { revealed, secrets, names }))
     }
@@ -134,14 +136,75 @@ struct Secrets {
     has_output: bool,
     /// The strings and numbers in signals. Each may be a secret that has not reached its step.
     signalled: BTreeSet<String>,
+    /// The strings and numbers in the values that are hidden because they may hold a secret, such as inputs and signals.
+    hidden: BTreeSet<String>,
+    /// The strings and numbers that the reader sees anyway.
+    visible: BTreeSet<String>,
 }
 
 impl Secrets {
+    /// Adds a run with its input and its descendants. Returns `false` if one cannot be read.
+    async fn add_tree(&mut self, client: &OperatorClient, top: &Member) -> Result<bool, ClientError> {
+        let (Some(definition), Some(input)) = (&top.definition, plain(&top.run.inputs)) else { return Ok(false) };
+        self.hidden.extend(leaves(input));
+        self.add_visible(&top.run.inputs, |name| top.values.revealed.parameters.iter().any(|shown| shown == name));
+        let redacts =
+            |call| top.run.step(call).and_then(|step| definition.step(&step.step)).is_none_or(|child| child.masked);
+        let descendants = client.descendants(&top.run, redacts).await?;
+        let mut tree = descendants.members.iter().map(|(_, member)| member).chain([top]);
+        Ok(descendants.unknown.is_empty() && tree.all(|member| self.add(member).is_some()))
+    }
+
+    /// Adds the stored ancestors, whose secrets can be in a revealed parameter. Returns `false` if one cannot be read.
+    async fn add_ancestors(&mut self, client: &OperatorClient, own: &Member) -> Result<bool, ClientError> {
+        let (mut next, mut theirs) = (own.run.parent, Secrets::default());
+        while let Some(parent) = next
+            && client.store.run(parent.run).await?.is_some()
+        {
+            let parent = client.member(parent.run).await?;
+            if theirs.add(&parent).is_none() {
+                return Ok(false);
+            }
+            next = parent.run.parent;
+        }
+        self.texts.extend(theirs.texts);
+        Ok(true)
+    }
+
+    /// Adds the previous turn, and all turns since the state was published. Returns whether the state's turn was read.
+    async fn add_earlier_turns(&mut self, client: &OperatorClient, own: &Member) -> Result<bool, ClientError> {
+        let mut has_publisher = own.run.shown.is_some() || own.run.published_state().is_none();
+        let mut previous = own.run.previous_turn;
+        for _ in 0..MAX_EARLIER_TURNS {
+            let Some(id) = previous else { break };
+            let Some(turn) = if_readable(client.member(id).await)? else { break };
+            let is_read = self.add_tree(client, &turn).await?;
+            has_publisher |= is_read && turn.run.shown.is_some();
+            previous = turn.run.previous_turn.filter(|_| is_read && !has_publisher);
+        }
+        Ok(has_publisher)
+    }
+
+    fn add_visible(&mut self, parameters: &Payload, shows: impl Fn(&str) -> bool) {
+        for (_, value) in inputs(parameters, shows).iter().filter(|(_, value)| value != MASK) {
+            self.visible.extend(leaves(value));
+        }
+    }
+
     /// Adds the redacted values of a run. Returns `None` if one cannot be read.
     fn add(&mut self, Member { run, definition, values }: &Member) -> Option<()> {
         let definition = definition.as_ref()?;
-        for (_, step) in run.steps() {
-            let names = &definition.step(&step.step)?.redacted;
+        for (call, step) in run.steps() {
+            let promise = definition.step(&step.step)?;
+            self.add_visible(&step.inputs, |name| promise.shows(name));
+            let output = step.output().and_then(plain).into_iter().flat_map(leaves);
+            if promise.shows("output") {
+                self.visible.extend(output);
+            } else if run.is_rewound(call) {
+                // A rewound child is no longer a descendant, but an earlier answer can quote its output.
+                self.hidden.extend(output);
+            }
+            let names = &promise.redacted;
             self.add_fields(&step.inputs, names)?;
             if let Some(output) = step.output().filter(|_| names.iter().any(|name| name == "output")) {
                 self.texts.extend(leaves(plain(output)?));
@@ -157,6 +220,7 @@ impl Secrets {
         let shapes = values.signals.iter().flat_map(|shapes| shapes.values());
         let declared: BTreeSet<String> = shapes.flat_map(JsonShape::names).cloned().collect();
         for signal in signals.clone() {
+            self.hidden.extend(leaves(plain(signal)?).filter(|text| !declared.contains(text)));
             let texts = json::scalars(plain(signal)?).map(|(_, scalar)| unquoted(scalar));
             self.signalled.extend(texts.filter(|text| !text.is_empty() && !declared.contains(text)));
         }
@@ -184,9 +248,12 @@ fn after_key<'a>(json: &'a str, (start, scalar): (usize, &str)) -> Option<&'a st
     json[start + scalar.len()..].trim_start().strip_prefix(':')
 }
 
-/// Returns the strings and numbers of a value, without its keys.
+/// Returns the strings and numbers of a value, without its field names. A key with several digits is data.
 fn leaves(json: &str) -> impl Iterator<Item = String> {
-    json::scalars(json).filter(move |scalar| after_key(json, *scalar).is_none()).map(|(_, scalar)| unquoted(scalar))
+    let is_data = |key: &str| key.bytes().filter(u8::is_ascii_digit).count() > SHORT_SECRET;
+    json::scalars(json)
+        .filter(move |scalar| after_key(json, *scalar).is_none() || is_data(scalar.1))
+        .map(|(_, scalar)| unquoted(scalar))
 }
 
 fn unquoted(scalar: &str) -> String {

@@ -93,27 +93,34 @@ impl Operator {
     ) -> Result<Option<RequestState>, ClientError> {
         let (deadline, whole) = (Instant::now() + timeout, self.client.unrestricted());
         let definition = self.client.definition(&self.client.definition_row(run).await?).await?;
+        let Some((turn, item)) = self.find_request(run, request).await? else { return Ok(None) };
+        let (definition, payloads) = (definition.as_deref(), self.principal.payloads);
+        Ok(Some(match whole.client.answer_before(turn, item, deadline).await? {
+            None => RequestState::Pending,
+            Some(Err(reason)) => RequestState::Unanswered(reason.to_owned()),
+            Some(Ok(answer)) => {
+                // During the wait, the request may have moved to a later turn, which has its own secrets.
+                let turn = self.find_request(turn, request).await?.map_or(turn, |(answering, _)| answering);
+                let disclosure = self.disclosure(turn, definition).await?;
+                let text = disclosure.text(disclosure.revealed.answers, &answer);
+                RequestState::Answered(PayloadFilter { definition, payloads, max_bytes: usize::MAX }.text(text))
+            }
+        }))
+    }
+
+    /// Returns the turn whose inbox has a request, and the request's number there.
+    async fn find_request(&self, mut current: RunId, request: Uuid) -> Result<Option<(RunId, u64)>, ClientError> {
+        let whole = self.client.unrestricted();
         let Some(sent) = whole.store.deduplication() else { return Ok(None) };
-        let mut current = run;
-        let (turn, item) = loop {
-            if let Some(found) = sent.sent_once(current, &request_id(request)).await? {
-                break found;
+        loop {
+            if let Some((turn, item)) = sent.sent_once(current, &request_id(request)).await? {
+                return Ok(Some((turn, item.number)));
             }
             // Only the latest turn sees the requests of all turns, and `current` may have ended meanwhile.
             match whole.latest_turn(current).await? {
                 Some(latest) if latest.run != current => current = latest.run,
                 _ => return Ok(None),
             }
-        };
-        let (definition, payloads) = (definition.as_deref(), self.principal.payloads);
-        Ok(Some(match whole.client.answer_before(turn, item.number, deadline).await? {
-            None => RequestState::Pending,
-            Some(Err(reason)) => RequestState::Unanswered(reason.to_owned()),
-            Some(Ok(answer)) => {
-                let disclosure = self.disclosure(turn, definition).await?;
-                let text = disclosure.text(disclosure.revealed.answers, &answer);
-                RequestState::Answered(PayloadFilter { definition, payloads, max_bytes: usize::MAX }.text(text))
-            }
-        }))
+        }
     }
 }
