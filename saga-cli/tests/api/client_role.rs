@@ -1,15 +1,20 @@
 //! The role for services.
 
+use super::stores::on_all_stores;
 use super::{assert_problem, ok, outcome, start, worker};
 use crate::access::table::{API, CONSOLE};
 use crate::company::sagas::Proceed;
-use crate::company::{ADMIN, Company};
-use saga_core::store::OperatorStore;
+use crate::company::{ADMIN, Company, identify, request, send};
+use saga_core::operator::{Operator, OperatorClient};
 use saga_core::store::audit::{ActorKind, AuditFilter};
+use saga_core::store::{OperatorStore, StoreFuture};
 use saga_core::{PlainFailure, RunId, Saga, StepError, child, saga, signal};
+use saga_faults::intercept::{InterceptedStore, Interceptor};
 use saga_faults::wait_for;
 use serde_json::json;
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI32, Ordering};
 
 const CLIENT: &str = "webshop/client//";
 
@@ -55,7 +60,7 @@ async fn no_route_gives_a_client_another_action() {
     let tenant = company.tenant("acme").await;
     let routes = CONSOLE.iter().map(|line| (&company.console, line)).chain(API.iter().map(|line| (&company.api, line)));
     for (router, line) in routes {
-        crate::company::send(router, crate::company::request(CLIENT, &tenant.fill(line.trim_start_matches('+')))).await;
+        send(router, request(CLIENT, &tenant.fill(line.trim_start_matches('+')))).await;
     }
     let records = company.store.audit(AuditFilter::default(), 0, 1_000).await.unwrap();
     let own = records.iter().map(|entry| &entry.recorded).filter(|record| record.deed.actor.id == "webshop");
@@ -95,4 +100,69 @@ async fn a_client_cannot_end_a_pause_by_a_cancel() {
         assert!(admin.resume_run(paused, "").await.unwrap().is_accepted());
         ok(&company, CLIENT, &cancel).await;
     }
+}
+
+/// Pauses a run after a number of requests to the store, unless the cancel has been stored by then.
+struct LatePause {
+    store: Arc<dyn OperatorStore>,
+    admin: Operator,
+    cancelled: RunId,
+    paused: RunId,
+    remaining: AtomicI32,
+}
+
+impl Interceptor for LatePause {
+    fn has_operator_state(&self) -> bool {
+        true
+    }
+
+    fn request<'a>(&'a self, _: &'static str) -> StoreFuture<'a, ()> {
+        Box::pin(async {
+            let is_cancelled = self.store.run(self.cancelled).await?.unwrap().cancel_requested;
+            if !is_cancelled && self.remaining.fetch_sub(1, Ordering::Relaxed) == 0 {
+                assert!(self.admin.pause_run(self.paused, "refunding by hand").await.unwrap().is_accepted());
+            }
+            Ok(())
+        })
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pause_at_any_point_during_a_cancel_refuses_the_client() {
+    on_all_stores(async |service| {
+        let worker = service.worker().saga::<consignment>().saga::<parcel>().start().await.unwrap();
+        let mut families = Vec::new();
+        for _ in 0..4 {
+            let parent = worker.start(consignment()).await.unwrap().id();
+            let steps = async || service.operator(ADMIN).run(parent, false).await.unwrap().steps;
+            families.push((parent, wait_for!(steps().await.first().and_then(|step| step.view.child), seconds = 20)));
+        }
+        worker.stop(std::time::Duration::from_secs(5)).await;
+        // Returns whether the pause came before the cancel, and the status of the cancel.
+        let race = async |cancelled: RunId, paused, requests: i32, has_key| {
+            let (store, admin) = (service.store.clone(), service.operator(ADMIN));
+            let hook = Arc::new(LatePause { store, admin, cancelled, paused, remaining: requests.into() });
+            let store = InterceptedStore::for_operators(service.store.clone(), hook.clone());
+            let api = saga_api::Api::new(OperatorClient::new(Arc::new(store)), identify).router();
+            let mut cancel = request(CLIENT, &format!(r#"POST /v1/runs/{cancelled}/cancel {{"reason":"r"}}"#));
+            if has_key {
+                cancel.headers_mut().insert("idempotency-key", cancelled.to_string().parse().unwrap());
+            }
+            let status = send(&api, cancel).await.status;
+            (hook.remaining.load(Ordering::Relaxed) < 0, status)
+        };
+        let mut requests = 0;
+        for ((run, inner), has_key) in [(families[0], false), (families[1], true)] {
+            requests = 0;
+            while let (true, status) = race(run, inner, requests, has_key).await {
+                assert_eq!(status, 403, "paused after {requests} requests");
+                assert!(service.operator(ADMIN).resume_run(inner, "").await.unwrap().is_accepted());
+                requests += 1;
+            }
+            assert!(service.row(run).await.cancel_requested);
+        }
+        assert_eq!(race(families[2].0, families[3].0, requests - 1, true).await, (true, 200), "an unrelated pause");
+        assert_eq!(race(families[3].1, families[3].1, i32::MAX, false).await, (false, 403), "a paused parent");
+    })
+    .await;
 }

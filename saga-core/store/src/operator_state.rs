@@ -35,6 +35,8 @@ pub struct StateChange {
     pub(crate) expected: Option<String>,
     pub(crate) value: Option<String>,
     pub(crate) is_on_every_shard: bool,
+    /// An action of which the audit log must have no record after this number.
+    pub(crate) unless_recorded: Option<(&'static str, u64)>,
 }
 
 pub(crate) fn register_name<T: OperatorState>(id: &str) -> String {
@@ -69,6 +71,7 @@ impl StateChange {
             expected: None,
             value: Some(serialize(value)?),
             is_on_every_shard: T::IS_ON_EVERY_SHARD,
+            unless_recorded: None,
         })
     }
 
@@ -84,6 +87,23 @@ impl StateChange {
             expected: Some(stored.text.clone()),
             value: None,
             is_on_every_shard: T::IS_ON_EVERY_SHARD,
+            unless_recorded: None,
+        }
+    }
+
+    /// Adds a condition to a post: the audit log has no record of `action` after the record `after`.
+    #[doc(hidden)]
+    pub fn unless_recorded(change: Option<StateChange>, action: &'static str, after: u64) -> StateChange {
+        let unless_recorded = Some((action, after));
+        match change {
+            Some(change) => StateChange { unless_recorded, ..change },
+            None => StateChange {
+                name: String::new(),
+                expected: None,
+                value: None,
+                is_on_every_shard: false,
+                unless_recorded,
+            },
         }
     }
 

@@ -1,6 +1,6 @@
 //! Cancelling a run, sending it a signal or a request, and adding a note.
 
-use super::attempt::{Attempt, Step, Stop, refuse};
+use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
 use super::receipts::Accepted;
 use crate::client::if_readable;
@@ -13,8 +13,11 @@ use saga_model::decide::Command;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::audit::ActorKind;
-use saga_store::{Change, InboxKind, InboxPost, Refused, RunRow};
+use saga_store::{Change, InboxKind, InboxPost, Refused, RunRow, StateChange};
 use uuid::Uuid;
+
+/// How often a client's cancel is tried while other runs are being paused.
+const MAX_CANCEL_ATTEMPTS: u32 = 5;
 
 impl Operator {
     /// Returns the run, or a refusal if it is missing or has ended. The refusal names an endless saga's current turn.
@@ -38,7 +41,7 @@ impl Operator {
         Ok(())
     }
 
-    /// Returns whether a run or one of its open descendants is paused.
+    /// Returns whether a run, one of its open descendants or one of its ancestors is paused.
     async fn has_pause_in_tree(&self, run: RunId) -> Result<bool, ClientError> {
         let top = self.engine().inspect(run).await?;
         for (_, member) in self.client.descendants(&top, |_| true).await?.members {
@@ -46,7 +49,57 @@ impl Operator {
                 return Ok(true);
             }
         }
+        // An ancestor's pause reaches this run only in a later commit.
+        let (whole, mut next) = (self.client.unrestricted(), top.parent);
+        while let Some(parent) = next
+            && let Some(parent) = if_readable(whole.client.inspect(parent.run).await)?
+        {
+            if parent.ended().is_none() && !whole.client.pauses(parent.id).await?.is_empty() {
+                return Ok(true);
+            }
+            next = parent.parent;
+        }
         self.is_paused(run).await
+    }
+
+    /// A cancel ends a pause, during which an operator may be undoing an effect by hand.
+    fn may_end_pauses(&self) -> Result<(), Refusal> {
+        self.role().require(Right::Act, "cancel a run while it or one of its children is paused")
+    }
+
+    /// Refuses a client's cancel of a paused run. Returns the last audit record that the check covers, if one was needed.
+    async fn check_pauses(&self, run: RunId) -> Step<Option<u64>> {
+        let Err(forbidden) = self.may_end_pauses() else { return Ok(None) };
+        let checked = match self.receipts() {
+            Ok(store) => store.last_audit_number(run).await?,
+            Err(_) => None,
+        };
+        let is_paused = if_readable(Box::pin(self.has_pause_in_tree(run)).await)? == Some(true);
+        if is_paused { refuse(forbidden) } else { Ok(checked) }
+    }
+
+    /// Posts a cancel on the condition that no run was paused after the audit record `checked`. Any run counts, because
+    /// this one may have started children since the check.
+    async fn cancel_unless_paused(&self, attempt: &Attempt<'_>, post: InboxPost, mut checked: u64) -> Step {
+        let record = attempt.proceed()?;
+        let receipt = match attempt.key {
+            Some(key) => Some(self.receipt(key, Accepted::Done).await?),
+            None => None,
+        };
+        for _ in 0..MAX_CANCEL_ATTEMPTS {
+            let state = StateChange::unless_recorded(receipt.clone(), "pause_run", checked);
+            let written = self.receipts()?.act_with_state(Change::Post(post.clone()), state, record.clone()).await?;
+            if !matches!(written, Err(Refused::StateChanged)) {
+                return Ok(ActionOutcome::Done { at: completed_at(written).map_err(Stop::by_store)? });
+            }
+            if let Some(key) = attempt.key
+                && self.replay(key).await?.is_some()
+            {
+                break;
+            }
+            checked = self.check_pauses(post.run).await?.unwrap_or(checked);
+        }
+        Err(Stop::by_store(Refused::StateChanged))
     }
 
     pub(super) async fn cancel_run(&self, attempt: &mut Attempt<'_>, run: RunId) -> Step {
@@ -54,16 +107,11 @@ impl Operator {
         self.cover_effects(attempt, run).await?;
         let reason = attempt.reason();
         let end_of_pause = self.engine().cancel_for_paused_unwind(&row, &self.id(), reason).await?;
-        // A cancel ends a pause, during which an operator may be undoing an effect by hand.
-        if let Err(forbidden) =
-            self.role().require(Right::Act, "cancel a run while it or one of its children is paused")
-            && (end_of_pause.is_some() || if_readable(Box::pin(self.has_pause_in_tree(run)).await)? == Some(true))
-        {
-            return refuse(forbidden);
-        }
         if let Some(post) = end_of_pause {
+            self.may_end_pauses()?;
             return self.finish(attempt, Change::Post(post)).await;
         }
+        let checked = self.check_pauses(run).await?;
         if row.cancel_requested {
             let first = self.client.accepted_records(run, "cancel").await?.into_iter().next();
             let (by, at) = first.map_or(("somebody".to_owned(), row.updated), |first| (first.deed.actor.id, first.at));
@@ -76,7 +124,11 @@ impl Operator {
             return refuse(Refused::PastPivot(run));
         }
         let command = Command::Cancel { by: self.id(), reason: reason.to_owned() };
-        self.finish(attempt, Change::Post(self.inbox_post(attempt, run, InboxKind::Cancel, command, reason)?)).await
+        let post = self.inbox_post(attempt, run, InboxKind::Cancel, command, reason)?;
+        match checked {
+            Some(checked) => Box::pin(self.cancel_unless_paused(attempt, post, checked)).await,
+            None => self.finish(attempt, Change::Post(post)).await,
+        }
     }
 
     /// Checks a signal, and returns the JSON to store.

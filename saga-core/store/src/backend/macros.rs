@@ -94,6 +94,7 @@ macro_rules! impl_store {
             }
             $crate::impl_store! { @ OperatorStateStore, $store, $kernel,
                 states_from(from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>>;
+                last_audit_number(run: RunId) -> StoreFuture<'_, Option<u64>>;
                 change_review_with_state(run: RunId, change: ReviewChange, state: StateChange, record: AuditRecord)
                     -> StoreFuture<'_, Result<Changed, Refused>>;
                 act_with_state(change: Change, state: StateChange, record: AuditRecord)

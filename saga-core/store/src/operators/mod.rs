@@ -171,6 +171,14 @@ pub trait OperatorStateStore: Send + Sync {
         self.states_from(from, 1)
     }
 
+    /// Returns the number of the newest audit record on the run's shard, if the store supports
+    /// `StateChange::unless_recorded`.
+    #[doc(hidden)]
+    fn last_audit_number(&self, run: RunId) -> StoreFuture<'_, Option<u64>> {
+        let _ = run;
+        Box::pin(std::future::ready(Ok(None)))
+    }
+
     /// Like [`OperatorStore::act`], and applies `state` in the same transaction. Either both take effect or neither
     /// does. Refuses with [`Refused::StateChanged`] if the stored state is not the expected one.
     fn act_with_state(

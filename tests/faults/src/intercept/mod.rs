@@ -42,6 +42,11 @@ pub trait Interceptor: Send + Sync + 'static {
         true
     }
 
+    /// Returns whether the store offers operator state. Those requests are not intercepted.
+    fn has_operator_state(&self) -> bool {
+        false
+    }
+
     /// Performs a compare-and-swap on a register.
     fn swap<'a>(
         &'a self,

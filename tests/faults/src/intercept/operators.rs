@@ -27,6 +27,10 @@ macro_rules! forward {
 }
 
 impl OperatorStore for InterceptedStore<Arc<dyn OperatorStore>> {
+    fn operator_state(&self) -> Option<&dyn saga_core::store::OperatorStateStore> {
+        self.operators.operator_state().filter(|_| self.interceptor.has_operator_state())
+    }
+
     forward! {
         act(change: Change, record: AuditRecord) -> Result<Changed, Refused>;
         change_review(run: RunId, change: ReviewChange, record: AuditRecord) -> Result<Changed, Refused>;

@@ -219,6 +219,13 @@ impl OperatorStateStore for ShardedStore {
         })
     }
 
+    fn last_audit_number(&self, run: RunId) -> StoreFuture<'_, Option<u64>> {
+        Box::pin(async move {
+            let shard = self.shard_of(run).await?;
+            self.read(shard, |store| Box::pin(async move { state_of(store)?.last_audit_number(run).await })).await
+        })
+    }
+
     fn change_review_with_state(
         &self,
         run: RunId,

@@ -2,7 +2,7 @@
 
 use super::operations::{load_set, store_set};
 use super::{Reader, load, retention};
-use crate::audit::{AuditEntry, AuditRecord};
+use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
 use crate::backend::{Assignment, Load, Mutation, Query, Transaction};
 use crate::working::Touched;
 use crate::{
@@ -48,7 +48,8 @@ pub(super) async fn perform<T: Transaction>(
         }
     }
     let now = tx.now().await?;
-    let mut context = Context { tx, record: record.clone(), now };
+    let unless_recorded = state.and_then(|state| state.unless_recorded);
+    let mut context = Context { tx, record: record.clone(), now, unless_recorded };
     let result = context.perform_with_state(action, state).await?;
     let Context { tx, mut record, .. } = context;
     if let Ok(Changed::Purged(runs)) = &result {
@@ -69,10 +70,12 @@ struct Context<'t, T> {
     tx: &'t mut T,
     record: AuditRecord,
     now: Timestamp,
+    unless_recorded: Option<(&'static str, u64)>,
 }
 
 impl<T: Transaction> Context<'_, T> {
     async fn perform_with_state(&mut self, action: &Action, state: Option<&StateChange>) -> Attempt<T, Changed> {
+        let state = state.filter(|state| state.expected.is_some() || state.value.is_some());
         let Some(StateChange { name, expected, value, .. }) = state else { return self.perform(action).await };
         let swap = |expected: &Option<String>, value: &Option<String>| Mutation::SwapRegister {
             name: name.clone(),
@@ -155,6 +158,14 @@ impl<T: Transaction> Context<'_, T> {
         let (mut set, now) = load_set(self.tx, touched).await?;
         if let Some((run, _)) = decided {
             accept!(set.get(run).and_then(|run| run.standing().is_as_seen(self.record.seen)));
+        }
+        if let Some((action, after)) = self.unless_recorded {
+            // Every action takes this lock after those of its runs, and holds it until it commits.
+            self.tx.load(&Load::AuditEnd).await?;
+            let filter = AuditFilter { action: Some(action.to_owned()), ..AuditFilter::default() };
+            if !self.tx.rows::<AuditEntry>(Query::Audit { filter, after, limit: 1 }).await?.is_empty() {
+                return Ok(Err(Refused::StateChanged));
+            }
         }
         accept!(set.write(write, now).and_then(rules::begun));
         if let Some((run, review)) = decided {

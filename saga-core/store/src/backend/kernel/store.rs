@@ -453,6 +453,11 @@ impl<B: Backend> OperatorStateStore for Kernel<B> {
         self.registers_from(from, limit)
     }
 
+    fn last_audit_number(&self, _: RunId) -> StoreFuture<'_, Option<u64>> {
+        let newest = self.audit(AuditFilter { newest_first: true, ..AuditFilter::default() }, 0, 1);
+        Box::pin(async { Ok(Some(newest.await?.first().map_or(0, |entry| entry.recorded.number))) })
+    }
+
     fn change_review_with_state(
         &self,
         run: RunId,
