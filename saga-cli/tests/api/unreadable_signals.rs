@@ -109,7 +109,7 @@ async fn the_reviews_of_a_flooded_child_are_bounded_and_outlive_it() {
     }
     send(&company, child, json!(5)).await;
     assert_eq!(outcome(&company, PROGRAM, run).await["state"], "completed");
-    assert_eq!((open_reviews(&company).await, company.review(child).await.owner.as_str()), (33, "billing"));
+    assert_eq!((open_reviews(&company).await, company.review(child).await.owner.as_str()), (32, "billing"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -137,4 +137,29 @@ async fn a_newer_rust_client_can_send_a_variant_that_the_workers_lack() {
     let run = saga_core::Client::new(store).find::<new::listen>("k").await.unwrap().unwrap();
     run.send(new::Event::Refunded).await.unwrap();
     wait_until!(old.reviews(saga_core::store::Page::first(9)).await.unwrap().len() == 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_flood_opens_another_review_whenever_its_shared_one_is_closed() {
+    let company = Company::open().await;
+    let _worker = worker(&company).saga::<turns>().start().await.unwrap();
+    let run = start(&company, PROGRAM, "turns", json!({})).await;
+    for (signals, reviews, ends_turn) in [(35, 32, false), (1, 1, true), (3, 1, true), (0, 0, true)] {
+        for _ in 0..signals {
+            send(&company, run, json!("5")).await;
+        }
+        if ends_turn {
+            let turn = async || company.operator(ADMIN).latest_turn(run).await.unwrap();
+            let before = turn().await;
+            send(&company, run, json!(5)).await;
+            wait_until!(turn().await != before);
+        }
+        wait_until!(open_reviews(&company).await == reviews);
+        let open = ok(&company, ADMIN, "GET /v1/reviews?limit=100").await;
+        assert_eq!(open.to_string().matches("this review covers all").count(), reviews.min(1));
+        for review in open["reviews"].as_array().unwrap() {
+            let path = format!("/v1/runs/{}/reviews/{}", review["run"].as_str().unwrap(), review["review"]);
+            ok(&company, ADMIN, &format!(r#"POST {path}/decisions/mark_undone {{"reason":"told the sender"}}"#)).await;
+        }
+    }
 }

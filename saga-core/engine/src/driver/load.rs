@@ -183,6 +183,7 @@ impl RunDriver {
     }
 
     async fn add_items(&mut self, shared: &Shared, items: Vec<InboxItem>) -> Result<(), LoadError> {
+        let mut shared_until = None;
         for mut stored in items {
             shared.encoding.restore_item(self.run.id, &mut stored).await?;
             let item = codec::decode_item(&stored, &shared.encoding)?;
@@ -192,7 +193,7 @@ impl RunDriver {
                 }
                 self.inbox.note_sender(&item, &stored);
                 if let Some(name) = self.unreadable_signal(&item) {
-                    Box::pin(self.review_unreadable(shared, name, &stored)).await?;
+                    Box::pin(self.review_unreadable(shared, name, &stored, &mut shared_until)).await?;
                 }
                 self.inbox.push(item, stored.at);
             }

@@ -1,16 +1,17 @@
-//! Opens a review for each signal from a program that the saga cannot deserialize.
+//! Opens the reviews about signals from a program that the saga cannot deserialize.
 //!
 //! A signal is checked when it is read from the inbox, and not at its wait, so that the owner has time to react.
 
 use super::RunDriver;
 use crate::runtime::shared::Shared;
-use crate::storage::reviews::{discrepancy, has_opened_since};
+use crate::storage::reviews::{discrepancy, find_opened_since};
 use crate::telemetry::metrics::count_reviews;
 use saga_model::decide::Item;
-use saga_model::decide::unreadable_signals::UnreadableSignal;
+use saga_model::decide::unreadable_signals::{SignalReview, UnreadableSignal};
 use saga_model::exchange::catch_panic;
 use saga_model::journal::Reason;
-use saga_store::{InboxItem, ReviewRow, StoreError};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{InboxItem, ReviewChange, ReviewRow, StoreError};
 
 impl RunDriver {
     /// Returns the name of the signal, if the item is a program's signal that the saga cannot deserialize.
@@ -20,23 +21,56 @@ impl RunDriver {
         catch_panic(|| signal.reads.0(payload)).is_none_or(|read| read.is_err()).then_some(signal.name)
     }
 
-    /// Buffers the review about an unreadable signal, unless this run or an earlier turn has opened it.
+    /// Buffers the review about an unreadable signal, unless a review of this run or an earlier turn covers it.
+    ///
+    /// `shared_until` caches the time until which the burst's shared review was open. It is valid only for the signals
+    /// that were read from the store before that review.
     pub(super) async fn review_unreadable(
         &mut self,
         shared: &Shared,
         name: &str,
         stored: &InboxItem,
+        shared_until: &mut Option<Timestamp>,
     ) -> Result<(), StoreError> {
-        let (id, position) = (self.id(), self.inbox.unreadable.record(stored.at));
+        let position = self.inbox.unreadable.record(stored.at);
         let signal = UnreadableSignal { name, item: stored.number, position, by: &stored.by, arrived: stored.at };
-        let Some((number, report)) = signal.review(&self.run) else { return Ok(()) };
-        // The signal keeps its inbox number when it moves to the next turn.
-        let is_about_it = |review: &ReviewRow| review.review == number && (review.run == id || review.last == report);
-        if !has_opened_since(&*shared.store, stored.at, is_about_it).await? {
-            count_reviews(Reason::Discrepancy, 1);
-            let review = discrepancy(&self.run, None, number, self.registered.definition.owner, report);
-            self.journal.review_changes.push(review);
+        if shared_until.is_none()
+            && let Some(review) = self.inbox.unreadable.shared.clone()
+        {
+            let found = find_review(shared, self.run.id, &self.journal.review_changes, &review).await?;
+            // Another worker may have opened it for its signal alone.
+            let found = found.filter(|row| row.last == review.report);
+            *shared_until = found.map(|row| row.settled.map_or(Timestamp::LATEST, |(.., at)| at));
         }
+        if shared_until.is_some_and(|until| signal.is_covered(until)) {
+            return Ok(());
+        }
+        let review = signal.review(&self.run);
+        if find_review(shared, self.run.id, &self.journal.review_changes, &review).await?.is_none() {
+            count_reviews(Reason::Discrepancy, 1);
+            let owner = self.registered.definition.owner;
+            self.journal.review_changes.push(discrepancy(&self.run, None, review.number, owner, review.report.clone()));
+        }
+        (self.inbox.unreadable.shared, *shared_until) = (signal.shares_review().then_some(review), None);
         Ok(())
     }
+}
+
+/// Finds a review among the buffered changes or in the store.
+async fn find_review(
+    shared: &Shared,
+    run: RunId,
+    buffered: &[ReviewChange],
+    review: &SignalReview,
+) -> Result<Option<ReviewRow>, StoreError> {
+    // The signal keeps its inbox number when it moves to the next turn.
+    let is_it = |row: &ReviewRow| row.review == review.number && (row.run == run || row.last == review.report);
+    for change in buffered {
+        if let ReviewChange::Open(row) = change
+            && is_it(row)
+        {
+            return Ok(Some((**row).clone()));
+        }
+    }
+    find_opened_since(&*shared.store, review.since, is_it).await
 }

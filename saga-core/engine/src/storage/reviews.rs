@@ -84,13 +84,22 @@ pub(crate) async fn has_opened_since(
     since: Timestamp,
     matches: impl Fn(&ReviewRow) -> bool,
 ) -> Result<bool, StoreError> {
+    Ok(find_opened_since(store, since, matches).await?.is_some())
+}
+
+/// Returns the first matching review, open or settled, that was opened at `since` or later.
+pub(crate) async fn find_opened_since(
+    store: &dyn Store,
+    since: Timestamp,
+    matches: impl Fn(&ReviewRow) -> bool,
+) -> Result<Option<ReviewRow>, StoreError> {
     let mut last = (since, RunId(uuid::Uuid::nil()), 0);
     loop {
         let reviews = after(|page| store.reviews(false, page), ReviewRow::sort_key, &last, LONGEST_BATCH).await?;
-        match reviews.last() {
-            None => return Ok(false),
-            Some(_) if reviews.iter().any(&matches) => return Ok(true),
-            Some(review) => last = review.sort_key(),
+        let Some(end) = reviews.last() else { return Ok(None) };
+        last = end.sort_key();
+        if let Some(found) = reviews.into_iter().find(&matches) {
+            return Ok(Some(found));
         }
     }
 }

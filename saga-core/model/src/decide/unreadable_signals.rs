@@ -9,8 +9,8 @@ use std::time::Duration;
 /// The code of the review.
 pub const UNREADABLE_SIGNAL: &str = "unreadable_signal";
 
-/// After this many unreadable signals in one burst, a review opens only each time that their number has doubled.
-const MAX_SINGLE_REVIEWS: u32 = 32;
+/// From this position in a burst on, a review also covers the signals that arrive while it is open.
+const FIRST_SHARED_REVIEW: u32 = 32;
 
 /// A burst ends after this time without an unreadable signal.
 const QUIET_TIME: Duration = Duration::from_secs(3_600);
@@ -25,6 +25,19 @@ pub struct Burst {
     /// The first and the latest arrival.
     span: Option<(Timestamp, Timestamp)>,
     count: u32,
+    /// The latest review of this burst that covers later signals.
+    pub shared: Option<SignalReview>,
+}
+
+/// Identifies the review of a signal in all turns of an endless saga.
+#[derive(Debug, Clone)]
+pub struct SignalReview {
+    /// Its number, which other runs use too.
+    pub number: u32,
+    /// Its report, which differs from those of other runs.
+    pub report: FailureReport,
+    /// The arrival of the signal. The review cannot have opened earlier.
+    pub since: Timestamp,
 }
 
 impl Burst {
@@ -36,7 +49,7 @@ impl Burst {
             }
             _ => (arrived, 1),
         };
-        *self = Burst { span: Some((first, arrived)), count };
+        *self = Burst { span: Some((first, arrived)), count, shared: self.shared.take().filter(|_| count > 1) };
         count
     }
 }
@@ -57,17 +70,23 @@ pub struct UnreadableSignal<'a> {
 }
 
 impl UnreadableSignal<'_> {
-    /// Returns the number and the report of the signal's review, if it gets one. The report is the same in all turns of
-    /// an endless saga, and differs from those of other runs.
-    pub fn review(self, run: &Run) -> Option<(u32, FailureReport)> {
-        let UnreadableSignal { name, item, position, by, arrived } = self;
+    /// Returns whether the signal shares a review with others.
+    pub fn shares_review(self) -> bool {
+        self.position >= FIRST_SHARED_REVIEW
+    }
+
+    /// Returns whether the burst's shared review covers the signal, given the time until which that review was open.
+    pub fn is_covered(self, open_until: Timestamp) -> bool {
+        self.shares_review() && self.arrived < open_until
+    }
+
+    /// Returns the review that the signal gets unless it is covered.
+    pub fn review(self, run: &Run) -> SignalReview {
+        let UnreadableSignal { name, item, by, arrived, .. } = self;
         let sender = if by.is_empty() { "a program" } else { by };
-        let flood = match position {
-            ..MAX_SINGLE_REVIEWS => String::new(),
-            _ if position.is_power_of_two() => {
-                format!(". The run got {position} such signals within a day: not all later ones get a review")
-            }
-            _ => return None,
+        let flood = match self.shares_review() {
+            true => ". The run gets many unreadable signals: this review covers all that arrive until it is closed",
+            false => "",
         };
         let message = format!(
             "a signal `{name}` arrived that the saga cannot read, so the run continues without it. It was sent to run \
@@ -75,10 +94,8 @@ impl UnreadableSignal<'_> {
              and resume the run. If the run no longer waits, check its outcome{flood}",
             run.first_turn().unwrap_or(run.id),
         );
-        Some((
-            ReviewKind::number_for_unreadable(item),
-            FailureReport::internal(Class::Unknown, UNREADABLE_SIGNAL, message),
-        ))
+        let report = FailureReport::internal(Class::Unknown, UNREADABLE_SIGNAL, message);
+        SignalReview { number: ReviewKind::number_for_unreadable(item), report, since: arrived }
     }
 }
 

@@ -46,6 +46,9 @@ impl ReviewKind {
     }
 
     /// Returns the number of the review about the unreadable signal with this inbox number.
+    ///
+    /// Released stores tell a non-blocking review only by its number, and silently drop a second one with that number.
+    /// Operators and older workers assign the numbers of recurrences concurrently, so those are not safe to share.
     pub(crate) fn number_for_unreadable(item: u64) -> u32 {
         // The numbers wrap around, to stay below those of recurrences.
         let item = item % u64::from((RECURRENCE_BASE - FIRST_NON_BLOCKING) / NUMBERS_PER_CALL);
