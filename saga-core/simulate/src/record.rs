@@ -43,6 +43,8 @@ pub(crate) struct Record {
     pub(crate) kept: BTreeSet<Call>,
     /// The inbox items of accepted actions, each with the name of its event.
     pub(crate) accepted: Vec<(RunId, u64, &'static str)>,
+    /// The runs that got an unreadable signal from a program, until a person has closed its review.
+    pub(crate) unreadable: Vec<RunId>,
     pub(crate) pauses: Vec<Pause>,
     pub(crate) saga_pause: Option<SagaPause>,
     pub(crate) rewinds: Vec<RewindPreview>,
@@ -264,6 +266,7 @@ impl Record {
         }
         parts.extend(self.late_answers.iter().map(|(run, _)| hash(("late", position(run)))));
         parts.extend(self.archived.iter().map(|run| hash(("archived", position(&run.id)))));
+        parts.extend(self.unreadable.iter().map(|run| hash(("unreadable", position(run)))));
         parts.sort_unstable();
         let paused_saga = self.saga_pause.as_ref().map(|pause| &pause.definition.saga);
         hash((parts, paused_saga, self.rollout, self.restarts, self.has_direct_claims))

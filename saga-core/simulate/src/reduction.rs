@@ -111,7 +111,7 @@ pub(crate) fn filter_commit_events(context: &Context, runs: &Runs, events: &mut 
 pub(crate) fn filter_idle_events(context: &Context, events: &mut Vec<Event>) {
     if context.chooser.is_searching() && !context.chooser.is_happy_path() && !context.chooser.has_had_event() {
         events.retain(|event| match event.kind {
-            Kind::Dispute | Kind::DisputeAndReport | Kind::ReportOtherOutput => false,
+            Kind::Dispute | Kind::DisputeAndReport | Kind::ReportOtherOutput | Kind::UnreadableFromProgram => false,
             Kind::PauseSaga => context.sagas.limits().next().is_some(),
             _ => true,
         });

@@ -62,6 +62,7 @@ pub(crate) enum Kind {
     SeparateClaims,
     Keep,
     ReleaseClaim,
+    UnreadableFromProgram,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -96,6 +97,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::AnswerLate, "answer-late", 3, COUNTED),
     (Kind::Resend, "resend", 1, COUNTED),
     (Kind::UnreadableSignal, "unreadable-signal", 2, COUNTED),
+    (Kind::UnreadableFromProgram, "unreadable-from-program", 2, COUNTED),
     (Kind::Compete, "compete", 0, COUNTED),
     (Kind::Restart, "restart", 0, COUNTED),
     (Kind::Outage, "outage", 1, COUNTED),

@@ -4,12 +4,12 @@ use super::reviews::approve;
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
 use crate::context::{Context, Message};
-use crate::record::{Sent, Topic};
+use crate::record::{Rollout, Sent, Topic};
 use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_engine::ClientError;
 use saga_engine::storage::codec;
 use saga_model::decide::Command;
-use saga_model::journal::{Reason, WaitName};
+use saga_model::journal::{Decision, Reason, WaitName};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{InboxKind, InboxPost, ReviewRow};
@@ -49,6 +49,8 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews
         events.push(run.event(Kind::Resend));
     }
     events.extend(awaited(run).next().map(|(call, _)| run.event(Kind::UnreadableSignal).at(call)));
+    let first_wait = awaited(run).next().filter(|_| !context.is_past_last_turn(run));
+    events.extend(first_wait.map(|(call, _)| run.event(Kind::UnreadableFromProgram).at(call)));
     // A late answer needs all workers to be down until the timer expires. They can be down only if they hold no run.
     let can_be_down = !context.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
     if can_be_down && first_timer(run).is_some() && !context.record().may_delay_runs() {
@@ -125,19 +127,38 @@ pub(super) async fn resend(context: &Context, run: &RunSnapshot) -> Result<(), C
     Ok(())
 }
 
-/// Posts an operator's signal that no type can deserialize. It bypasses the operator API, which rejects all but the
+/// Posts a signal that no type can deserialize. It bypasses the operator API, which rejects all but the
 /// values that only a custom `Deserialize` rejects.
-pub(super) async fn send_unreadable(context: &Context, run: &RunSnapshot, call: CallNumber) -> Result<(), ClientError> {
+pub(super) async fn send_unreadable(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
     let signals = context.declarations(run).map(|declared| declared.definition.signals()).unwrap_or_default();
-    let wait = awaited(run).find(|(open, _)| *open == call);
+    let wait = awaited(run).find(|(open, _)| *open == event.call());
     let Some(name) = wait.and_then(|(_, wait)| signals.into_iter().find(|name| WaitName(wait).is_for(name))) else {
         return Ok(());
     };
     let command = Command::Signal { name: name.to_owned(), payload: Payload::from_bytes(b"{".as_slice()) };
     let kind = InboxKind::Signal { name: name.to_owned() };
     let post = codec::inbox_post(run.id, kind, command, "anna", &context.encoding)?;
-    context.post(InboxPost { note: "simulated".to_owned(), ..post }).await;
+    if event.kind == Kind::UnreadableFromProgram {
+        context.record().unreadable.push(run.id);
+        context.post(post).await;
+    } else {
+        context.post(InboxPost { note: "simulated".to_owned(), ..post }).await;
+    }
     Ok(())
+}
+
+/// Closes the review about a program's unreadable signal. Leaving it open would change nothing for the run.
+pub(super) async fn close_unreadable(context: &Context, review: &ReviewRow) -> Result<(), ClientError> {
+    let is_expected = {
+        let mut record = context.record();
+        // The signal may have moved to a later turn. An archived turn takes its review with it.
+        record.unreadable.pop().is_some() || !record.archived.is_empty() || record.rollout != Rollout::None
+    };
+    if !is_expected {
+        context.chooser.report_violation(format!("an unexpected or repeated review: {}", review.last.message));
+    }
+    let answer = context.person().decide(review.run, review.review, Decision::MarkUndone, "simulated", None).await?;
+    approve(context, review, answer).await
 }
 
 pub(super) async fn answer(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {

@@ -22,6 +22,7 @@ use super::record::Topic;
 use super::reduction;
 use super::runs::Runs;
 use saga_engine::ClientError;
+use saga_model::decide::unreadable_signals::UNREADABLE_SIGNAL;
 use saga_model::run::RunId;
 use saga_store::Append;
 
@@ -84,6 +85,12 @@ pub(super) async fn when_idle(context: &Context, runs: &Runs) -> Vec<Choice> {
 /// Chooses a response to the first wait, review or pause that has none. Returns `false` if all have a response.
 pub(super) async fn respond(context: &Context, runs: &Runs) -> bool {
     let reviews = context.open_reviews().await;
+    if let Some(review) = reviews.iter().find(|review| review.last.code.as_deref() == Some(UNREADABLE_SIGNAL))
+        && context.record().handled.insert((review.run, Topic::Review(review.review)))
+    {
+        report_failure(context, "closing a review", messages::close_unreadable(context, review).await);
+        return true;
+    }
     let prompt = messages::prompt(context, runs, &reviews)
         .or_else(|| reviews::prompt(context, runs, &reviews))
         .or_else(|| pauses::prompt(context, runs));
@@ -161,7 +168,7 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
         Kind::Correct => reviews::correct(context, runs, run, event.call()).await,
         Kind::Answer | Kind::AnswerLate => messages::answer(context, run, event).await,
         Kind::Resend => messages::resend(context, run).await,
-        Kind::UnreadableSignal => messages::send_unreadable(context, run, event.call()).await,
+        Kind::UnreadableSignal | Kind::UnreadableFromProgram => messages::send_unreadable(context, run, event).await,
         Kind::Archive => archive::perform(context, runs).await,
         _ => reports::perform(context, run, event).await,
     }

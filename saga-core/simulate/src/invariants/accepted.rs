@@ -49,6 +49,11 @@ pub(super) async fn check_requests(context: &Context, runs: &Runs) -> Option<Str
 }
 
 pub(super) async fn check_inboxes(context: &Context, runs: &Runs) -> Option<String> {
+    let unreviewed = context.record().unreadable.clone();
+    let can_read = |run: &&RunSnapshot| run.row.quarantined.is_none() && run.row.state != State::Abandoned;
+    if let Some(run) = unreviewed.iter().filter_map(|id| runs.by_id(*id)).find(can_read) {
+        return Some(format!("no review reports the unreadable signal that a program sent to `{}`", run.saga));
+    }
     let accepted = context.record().accepted.clone();
     for (id, item, event) in accepted {
         let run = runs.by_id(id)?;

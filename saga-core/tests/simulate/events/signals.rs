@@ -69,3 +69,10 @@ fn an_unreadable_signal_is_discarded_in_a_child_and_in_a_later_turn() {
     let setup = explore(waiting_turns).child::<waiting_child>().signal_of::<waiting_child, _>(Paid).signal(Packed);
     assert_simulated(&setup.everything().faults(0).prove(), &["unreadable-signal"]);
 }
+
+#[test]
+fn an_unreadable_signal_from_a_program_gets_one_review_in_a_child_and_in_a_later_turn() {
+    let setup = explore(waiting_turns).child::<waiting_child>().signal_of::<waiting_child, _>(Paid).signal(Packed);
+    let setup = setup.check("a person has closed the review", |end| end.review.is_none());
+    assert_simulated(&setup.everything().faults(0).prove(), &["unreadable-from-program"]);
+}
