@@ -1,6 +1,7 @@
 //! The types of requests and responses. Their doc comments are the descriptions in the OpenAPI document.
 
 pub(crate) mod actions;
+pub(crate) mod breakers;
 pub(crate) mod causes;
 pub(crate) mod queries;
 pub(crate) mod reviews;

@@ -1,5 +1,6 @@
 //! The table of operations, and their handlers.
 
+mod breakers;
 mod causes;
 mod perform;
 mod reviews;
@@ -23,6 +24,7 @@ pub(crate) fn operations() -> Vec<Operation> {
         ),
         Operation::get(("/v1/runs", "list_runs", "Lists runs, newest first"), runs::list),
         Operation::get(("/v1/causes", "list_causes", "Groups the failing runs by step and error code"), causes::list),
+        Operation::get(("/v1/breakers", "list_breakers", "Lists the circuit breakers"), breakers::list),
         Operation::get(("/v1/search", "search_runs", "Searches open and ended runs"), runs::search),
         Operation::get(("/v1/runs/{run}", "get_run", "Describes a run and its steps"), runs::show),
         Operation::get(("/v1/runs/{run}/outcome", "get_outcome", "Waits for a run to end"), runs::outcome),

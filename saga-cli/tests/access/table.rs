@@ -100,6 +100,7 @@ pub const API: &[&str] = &[
     "GET /v1/openapi.json",
     "GET /v1/me",
     "GET /v1/sagas",
+    "GET /v1/breakers",
     r#"POST /v1/sagas/tab/runs {"input":{},"tenant":"<tenant>"}"#,
     r#"POST /v1/sagas/tab/versions/1/runs {"input":{},"tenant":"<tenant>","key":"<key>"}"#,
     "+GET /v1/runs",

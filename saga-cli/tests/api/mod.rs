@@ -1,5 +1,6 @@
 //! The HTTP API.
 
+mod breakers;
 mod client_role;
 mod deploys;
 mod failures;
