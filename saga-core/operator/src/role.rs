@@ -179,7 +179,7 @@ impl TryFrom<String> for AnyRole {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Right {
-    /// See runs, reviews and definitions.
+    /// See runs, reviews, definitions and breakers.
     Look,
     /// Add notes, assign and escalate reviews.
     Arrange,
@@ -193,7 +193,7 @@ pub enum Right {
     Approve,
     /// Abandon a run, and leave its effects.
     Abandon,
-    /// Pause and resume sagas; change limits; pause, resume, backfill and delete schedules.
+    /// Pause and resume sagas; change limits; open and close breakers; pause, resume, backfill and delete schedules.
     Pause,
     /// Export, import, archive and purge runs; back up, restore and migrate a store.
     Purge,
@@ -260,7 +260,7 @@ impl Right {
     /// Describes the actions that the permission allows, as a list of verb phrases.
     pub fn description(self) -> &'static str {
         match self {
-            Right::Look => "see runs, reviews and definitions",
+            Right::Look => "see runs, reviews, definitions and breakers",
             Right::Arrange => "add notes; assign or escalate reviews",
             Right::Act => {
                 "retry or verify steps; retry messages; start, cancel, pause or resume runs; trigger schedules; open discrepancy reviews"
@@ -271,7 +271,9 @@ impl Right {
             Right::Audit => "read the audit log",
             Right::Approve => "approve decisions that another person proposed",
             Right::Abandon => "abandon runs and leave their effects in place",
-            Right::Pause => "pause and resume sagas; change limits; pause, resume, backfill and delete schedules",
+            Right::Pause => {
+                "pause and resume sagas; change limits; open and close breakers; pause, resume, backfill and delete schedules"
+            }
             Right::Purge => "export runs; archive or purge ended runs; back up, restore or migrate the store",
             Right::Adopt => "adopt runs from another system",
         }
