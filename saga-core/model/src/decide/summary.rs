@@ -106,7 +106,8 @@ impl RunSummary {
         // Stores find the failing runs by their `error`, so a healthy branch must not hide one that fails.
         let retried = run.first_retried().filter(|_| run.paused().is_none());
         let at_step = retried.map(|(call, step, _)| (call, step)).or(running);
-        let at_step = at_step.or_else(|| run.open_steps().next_back()).or_else(|| run.open_undos().next());
+        let last_open = || run.open_steps().rfind(|(call, _)| !run.waits_for_other_undos(*call));
+        let at_step = at_step.or_else(last_open).or_else(|| run.open_undos().next());
         let mut summary = RunSummary {
             state: if cause.is_some() { State::Unwinding } else { State::Running },
             step: at_step.map(|(_, step)| step.step.clone()),

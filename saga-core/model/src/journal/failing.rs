@@ -80,7 +80,7 @@ impl Run {
     }
 
     fn retried_calls(&self) -> impl Iterator<Item = CallNumber> {
-        self.rare.iter().flat_map(|rare| rare.retried.iter())
+        self.rare.iter().flat_map(|rare| rare.retried.iter()).filter(|call| !self.waits_for_other_undos(*call))
     }
 
     fn failure(&self, call: CallNumber) -> Option<&(Phase, Timestamp, FailureReport)> {

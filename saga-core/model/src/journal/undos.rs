@@ -56,6 +56,11 @@ impl Run {
         requested.chain(leftovers).filter_map(|next| Some((next, self.step(next)?)))
     }
 
+    /// Returns whether a race or a rewind has withdrawn the call, and undoes a later one first.
+    pub(crate) fn waits_for_other_undos(&self, call: CallNumber) -> bool {
+        self.phase == RunPhase::Forward && self.has_lost(call) && self.open_undos().all(|(next, _)| next != call)
+    }
+
     /// Returns whether the call's effect stands: it is confirmed, and no undo of it or of its consumer was requested.
     pub(crate) fn stands(&self, call: CallNumber) -> bool {
         let Some(step) = self.step(call).filter(|step| step.output().is_some()) else { return false };

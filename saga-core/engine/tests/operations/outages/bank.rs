@@ -2,7 +2,7 @@
 
 use saga_core::decide::State;
 use saga_core::journal::{Decision, Reason};
-use saga_core::operator::{OperatorAction, OperatorClient, Principal, Role};
+use saga_core::operator::{Operator, OperatorAction, OperatorClient, Principal, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{MemoryStore, Page, ReviewRow, RunFilter, Store, VirtualClock};
 use saga_core::time::{millis, minutes};
@@ -202,10 +202,13 @@ impl Site {
     }
 
     pub async fn perform(&self, action: OperatorAction) {
+        self.operator().perform(&action, "announced").await.unwrap().unwrap();
+    }
+
+    pub fn operator(&self) -> Operator {
         let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
         let admin = Principal { actor, role: Role::Admin, payloads: false, origin: "a test".to_owned() };
-        let operator = OperatorClient::new(self.store.clone()).operator(admin);
-        operator.perform(&action, "announced").await.unwrap().unwrap();
+        OperatorClient::new(self.store.clone()).operator(admin)
     }
 
     pub async fn registers(&self, prefix: &str) -> usize {

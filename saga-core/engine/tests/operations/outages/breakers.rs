@@ -7,7 +7,7 @@ use saga_core::journal::Reason;
 use saga_core::operator::OperatorAction;
 use saga_core::store::Store;
 use saga_core::time::{hours, millis, minutes, seconds};
-use saga_core::{Breaker, Engine, Failure, PlainFailure, Saga, StepCx, saga, step};
+use saga_core::{Breaker, CallNumber, Engine, Failure, PlainFailure, Saga, StepCx, child, join, saga, step};
 use tokio::time::sleep;
 
 /// Opens the breaker with the failures of one order.
@@ -419,4 +419,37 @@ async fn throttling_does_not_open_the_breaker() {
     engine.start(audit()).await.unwrap();
     sleep(seconds(30)).await;
     assert_eq!((site.count(State::Running).await, site.registers("breaker").await), (1, 0));
+}
+
+#[saga(version = 1, owner = "finance", deadline = "210m")]
+async fn audited_order(cx: &mut Saga) -> Result<(), PlainFailure> {
+    join!(
+        cx,
+        {
+            balance(cx).await?;
+            Ok(())
+        },
+        {
+            child(cx, returned()).await?;
+            Ok(())
+        }
+    )
+    .await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn rewind_that_waits_for_a_child_is_not_listed_as_retrying_another_branch() {
+    let site = Site::new();
+    let engine = site.builder().saga::<audited_order>().start().await.unwrap();
+    site.books().fault = Some(("credit", PlainFailure::refused("locked")));
+    let run = engine.start(audited_order()).await.unwrap().id();
+    sleep(seconds(5)).await;
+    assert_eq!(engine.inspect(run).await.unwrap().failing_calls().len(), 1);
+    let preview = site.operator().preview_rewind(run, CallNumber(0)).await.unwrap();
+    assert!(site.operator().rewind(&preview, "again").await.unwrap().is_accepted());
+    sleep(minutes(1)).await;
+    let row = site.store.run(run).await.unwrap().unwrap();
+    assert!(row.state == State::Waiting && row.why.as_ref().unwrap().starts_with("waits for its child"), "{row:?}");
+    assert_eq!(engine.inspect(run).await.unwrap().failing_calls(), []);
 }
