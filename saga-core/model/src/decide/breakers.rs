@@ -87,18 +87,27 @@ pub(super) fn hold_back(at: &Situation<'_>, call: CallNumber, phase: Phase, step
     let OpenBreaker { breaker, outage, .. } = at.permits.open_breaker(&step.step)?;
     let (name, contract) = (breaker.name, at.definition.step(&step.step)?);
     let wait = at.run.breaker_wait(call).filter(|wait| wait.hold.phase == phase && wait.hold.breaker == name);
-    match wait.map(|wait| wait.pass) {
-        Some(Some(issued)) if outage.is_current(issued) => return None,
-        Some(None) => {}
-        _ => {
-            let lane = lane(at, phase, step, contract);
-            let hold = BreakerHold { call, phase, lane, breaker: name.to_owned(), report: reason(name, outage) };
-            return Some(Next::Write(vec![Entry::BreakerAwaited(hold)]));
-        }
-    }
+    let join_queue = || {
+        let lane = lane(at, phase, step, contract);
+        let hold = BreakerHold { call, phase, lane, breaker: name.to_owned(), report: reason(name, outage) };
+        Some(Next::Write(vec![Entry::BreakerAwaited(hold)]))
+    };
+    let joined = match wait.map(|wait| (wait.pass, wait.at)) {
+        Some((Some(issued), _)) if outage.is_current(issued) => return None,
+        Some((None, joined)) => joined,
+        _ => return join_queue(),
+    };
     let since = at.run.delayed_since(call).unwrap_or(at.now).max(outage.since);
     // An operator knows about a maintenance window.
     let mut overdue = outage.window(since).unwrap_or(since).plus(breaker.max_wait);
+    // A run that was paused or had no worker at that time could not probe, so the service may have recovered long ago.
+    if [&step.forward, &step.check, &step.undo].iter().all(|attempts| attempts.again <= Some(overdue)) {
+        if joined > overdue {
+            overdue = joined.plus(breaker.probe_interval + breaker.max_probe_interval());
+        } else if at.now.since(overdue) > breaker.probe_interval {
+            return join_queue();
+        }
+    }
     // The wait also holds up the undos that follow. A person needs time to act before one of them expires.
     if (phase == Phase::Undo || !at.run.goes_forward(call))
         && let Some((expiry, _)) = at.next_undo_expiry()

@@ -65,8 +65,6 @@ impl Run {
             | Entry::Kept { call } => drop(delayed.remove(call)),
             Entry::BranchesLost { lost, .. } => delayed.retain(|call, _| !lost.contains(call)),
             Entry::UnwindStarted { .. } | Entry::WentBack { .. } | Entry::Ended { .. } => delayed.clear(),
-            // A paused run cannot probe, so the service may have recovered long ago.
-            Entry::Resumed { .. } => delayed.values_mut().for_each(|own| own.since = at),
             // The review has stopped all branches, so none of them may be overdue afterwards.
             Entry::ReviewSettled { review, .. } if ReviewKind::of(*review) == ReviewKind::Blocking => delayed.clear(),
             _ => {}

@@ -345,19 +345,42 @@ async fn working_lookups_do_not_hide_failing_writes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn pause_does_not_count_as_a_wait() {
-    let site = Site::new();
-    let engine = site.worker().await;
-    site.go_down();
-    let run = engine.start(sale()).await.unwrap().id();
-    sleep(seconds(12)).await;
-    site.perform(OperatorAction::PauseRun { run }).await;
-    site.recover();
-    sleep(hours(3)).await;
-    assert_eq!(site.effects("capture"), 0);
-    site.perform(OperatorAction::ResumeRun { run }).await;
-    sleep(minutes(1)).await;
-    assert_eq!((site.count(State::Completed).await, site.reviews().await.len()), (1, 0));
+async fn runs_that_could_not_probe_get_a_review_only_if_the_service_is_still_down() {
+    for (cause, recovers) in [("run", true), ("saga", true), ("worker", true), ("saga", false)] {
+        let site = Site::new();
+        let mut engine = Some(site.worker().await);
+        site.go_down();
+        let mut runs = Vec::new();
+        for _ in 0..3 {
+            runs.push(engine.as_ref().unwrap().start(order()).await.unwrap().id());
+            sleep(seconds(6)).await;
+        }
+        let (saga, version) = ("order".to_owned(), 1);
+        let of_run = |run| (OperatorAction::PauseRun { run }, OperatorAction::ResumeRun { run });
+        let actions = match cause {
+            "run" => runs.into_iter().map(of_run).collect(),
+            "saga" => vec![(
+                OperatorAction::PauseSaga { saga: saga.clone(), version },
+                OperatorAction::ResumeSaga { saga, version },
+            )],
+            _ => Vec::new(),
+        };
+        engine.take_if(|_| cause == "worker");
+        for (pause, _) in actions.clone() {
+            site.perform(pause).await;
+        }
+        sleep(minutes(130)).await;
+        if recovers {
+            site.recover();
+        }
+        let _second = site.worker().await;
+        for (_, resume) in actions {
+            site.perform(resume).await;
+        }
+        sleep(minutes(16)).await;
+        let expected = if recovers { (3, 0) } else { (0, 3) };
+        assert_eq!((site.count(State::Completed).await, site.reviews().await.len()), expected, "{cause}");
+    }
 }
 
 #[tokio::test(start_paused = true)]
