@@ -46,6 +46,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                 None => BatchSelection::Runs(names.keys().copied().collect()),
             };
             let preview = operator.preview_batch(selection, operation).await?;
+            for run in &preview.annotated {
+                eprintln!("warning: run {run} or a parent has a note: check that nobody has done its work by hand");
+            }
             start(&operator, &preview, &names, &reason.text, *pause, screen).await
         }
         BatchCommand::List { limit, after } => {

@@ -82,10 +82,10 @@ async fn a_note_prevents_a_bulk_restart_even_after_the_preview() {
     assert_eq!(outage.perform(note(runs[2])).await, "");
     let previews = [follow(anna, &marks, Restart).await, preview(anna, MarkAndRestart).await];
     assert_eq!(skipped(&previews[1], "by hand (note)"), 1);
-    for (seen, run) in previews.iter().zip(runs) {
+    for ((seen, run), state) in previews.iter().zip(runs).zip([State::Refused, State::Review]) {
         assert_eq!((seen.items[0].0, outage.perform(note(run)).await), (run, String::new()));
         carry_out(anna, seen).await;
-        assert_eq!((outage.state(run).await, bank.made("transfer")), (State::Refused, 0));
+        assert_eq!((outage.state(run).await, bank.made("transfer")), (state, 0));
     }
 }
 
@@ -119,4 +119,43 @@ async fn only_a_new_note_on_a_replaced_run_prevents_a_bulk_restart() {
     assert_eq!(preview(&outage.anna, Restart).await.items.len(), 1);
     assert_eq!(outage.perform(note(first)).await, "");
     assert_eq!(skipped(&preview(&outage.anna, Restart).await, "has a new note"), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_note_prevents_a_bulk_mark_and_a_bulk_approval() {
+    let (outage, runs) = in_doubt(&[200_000; 3]).await;
+    let Outage { anna, bert, .. } = &outage;
+    assert_eq!(outage.perform(note(runs[0])).await, "");
+    let marks = carry_out(anna, &preview(anna, MarkNotApplied).await).await;
+    assert_eq!(outage.perform(OperatorAction::Note { run: runs[1], review: Some(1) }).await, "");
+    let seen = follow(bert, &marks, approve(bert).await).await;
+    assert_eq!((marks.done, skipped(&seen, "has a note"), seen.items), (2, 1, vec![(runs[2], Some(1))]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_bulk_retry_warns_of_a_note_on_a_parent() {
+    let outage = Outage::new().await;
+    ["book", "void"].into_iter().for_each(|step| outage.bank.script(step, &[Act::Refuse]));
+    let parent = outage.engine.start(rental()).await.unwrap().id();
+    assert_eq!(preview(&outage.anna, BatchOperation::Retry).await.annotated, []);
+    assert_eq!(outage.perform(note(parent)).await, "");
+    let seen = preview(&outage.anna, BatchOperation::Retry).await;
+    assert_eq!(seen.annotated, [seen.items[0].0]);
+    assert_has(&seen.included[0].description, "with a note");
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_batch_continues_a_run_that_was_restarted_while_open() {
+    let outage = Outage::new().await;
+    let Outage { bank, engine, anna, .. } = &outage;
+    bank.script("remit", &[Act::LoseRequest]);
+    let run = engine.start(remittance()).await.unwrap().id();
+    let earlier = preview(anna, BatchOperation::Retry).await;
+    assert_eq!(earlier.items, [(run, Some(1))]);
+    assert_eq!(
+        outage.perform(OperatorAction::Restart { run, input: "{}".to_owned(), key: None, seen_restarts: None }).await,
+        ""
+    );
+    assert_eq!(skipped(&preview(anna, BatchOperation::Retry).await, "it was restarted"), 1);
+    assert_eq!((carry_out(anna, &earlier).await.refused, outage.state(run).await), (1, State::Review));
 }

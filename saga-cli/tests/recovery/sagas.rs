@@ -60,6 +60,17 @@ pub async fn text(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("text", cx.key(), 1).await
 }
 
+#[step(irreversible, idempotent(key), unknown = review, timeout = "2s")]
+pub async fn remit(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
+    cx.env().act("remit", cx.key(), 1).await
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn remittance(cx: &mut Saga) -> Result<(), Failed> {
+    remit(cx).await?;
+    Ok(())
+}
+
 #[saga(version = 1, owner = "finance")]
 pub async fn payout(cx: &mut Saga, iban: String, cents: u64) -> Result<(), Failed> {
     transfer(cx, &iban, cents).await?;

@@ -34,14 +34,33 @@ impl Operator {
                     return Ok(Some("its proposal was made after the preview".to_owned()));
                 }
                 *proposed_at = proposal.at;
-                self.mark_refusal(row, proposal.action).await
+                self.decision_refusal(row, proposal.action, true).await
             }
-            OperatorAction::Decide { run, review, decision, .. } if is_mark(decision.action()) => {
+            OperatorAction::Decide { run, review, decision, .. } if may_send(decision.action()) => {
                 let Some(row) = self.client.review(*run, *review).await? else { return Ok(None) };
-                self.mark_refusal(&row, decision.action()).await
+                self.decision_refusal(&row, decision.action(), is_mark(decision.action())).await
             }
             _ => Ok(None),
         }
+    }
+
+    /// Released batches decide runs that have notes, so their previews only warn of those.
+    async fn decision_refusal(
+        &self,
+        row: &ListedReview,
+        action: Action,
+        refuses_notes: bool,
+    ) -> Result<Option<String>, ClientError> {
+        let handling = self.client.handling(row.review.run).await?;
+        if handling.is_replaced && may_send(action) {
+            return Ok(Some(
+                "it was restarted, so continuing it could do its work twice: decide it individually".to_owned(),
+            ));
+        }
+        if handling.has_note && refuses_notes {
+            return Ok(Some("it or a parent has a note: read it, and decide the run individually".to_owned()));
+        }
+        self.mark_refusal(row, action).await
     }
 
     /// A review's page warns of an early mark, or asks for a value. A batch can do neither, so it leaves the review open.
@@ -72,4 +91,9 @@ impl Operator {
 
 fn is_mark(action: Action) -> bool {
     matches!(action, Action::MarkApplied | Action::MarkNotApplied | Action::MarkUndone)
+}
+
+/// Returns whether the run can send further steps after this decision.
+fn may_send(action: Action) -> bool {
+    is_mark(action) || matches!(action, Action::Retry | Action::Verify)
 }

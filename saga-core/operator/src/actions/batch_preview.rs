@@ -64,6 +64,8 @@ pub struct BatchPreview {
     pub refused: usize,
     /// The number of included runs for which the batch only makes a proposal.
     pub proposals: usize,
+    /// The included runs that have a note, which may say that a person has done their work.
+    pub annotated: Vec<RunId>,
     /// The amounts of the affected calls, including those in children, summed by currency.
     pub totals: Vec<Amount>,
     /// The number of runs that are missing from `totals`, because their journals cannot be read.
@@ -127,6 +129,7 @@ struct Builder<'a> {
     skipped: Groups,
     refused: usize,
     proposals: usize,
+    annotated: Vec<RunId>,
     totals: Totals,
 }
 
@@ -154,6 +157,7 @@ impl Operator {
             skipped: Groups::default(),
             refused: 0,
             proposals: 0,
+            annotated: Vec::new(),
             totals: Totals::default(),
         };
         match selection {
@@ -184,12 +188,12 @@ impl Operator {
                 builder.add_runs(follow_up.runs).await?;
             }
         }
-        let Builder { mut items, included, skipped, refused, proposals, totals, reviews, .. } = builder;
+        let Builder { mut items, included, skipped, refused, proposals, annotated, totals, reviews, .. } = builder;
         // The oldest review goes first.
         items.sort_by_key(|(run, _)| Some(reviews.get(run)?.first()?.review.sort_key()));
         let (included, skipped) = (included.largest_first(), skipped.largest_first());
         let (unreadable, totals) = (totals.unreadable.len(), totals.by_currency());
-        Ok(BatchPreview { operation, items, included, skipped, refused, proposals, totals, unreadable })
+        Ok(BatchPreview { operation, items, included, skipped, refused, proposals, annotated, totals, unreadable })
     }
 
     async fn open_reviews_by_run(&self) -> Result<BTreeMap<RunId, Vec<ListedReview>>, ClientError> {
@@ -348,7 +352,13 @@ impl Builder<'_> {
         let is_past_pivot = run.is_some_and(|run| run.steps().any(|(_, step)| step.pivot && step.output().is_some()));
         let restarts = *self.operation == BatchOperation::MarkAndRestart && !is_past_pivot;
         let calls = review.call.filter(|_| action != Some(Action::Abandon) && !restarts).map(|call| vec![call]);
-        let description = format!("{subject}, {detail}");
+        let mut description = format!("{subject}, {detail}");
+        if matches!(self.operation, BatchOperation::Retry | BatchOperation::Verify | BatchOperation::Compensate)
+            && self.operator.client.handling(review.run).await?.has_note
+        {
+            self.annotated.push(review.run);
+            description += ", with a note: check that nobody has done this by hand";
+        }
         Ok(Ok(Item { review: Some(review.review), description, affected: vec![(review.run, calls)] }))
     }
 

@@ -1,7 +1,7 @@
 //! What operators have done to a run, and in which batch.
 //!
 //! A person who marks, cancels or annotates a run may have done its work in another way, which no journal shows. Nobody
-//! reads each run of a batch, so a batch must not restart such a run.
+//! reads each run of a batch, so a batch must not repeat that work unnoticed.
 
 use super::legacy::RestartLink;
 use crate::client::if_readable;
@@ -24,6 +24,15 @@ pub(super) struct Interventions {
 pub(super) struct Decided<'a> {
     pub(super) proposed: &'a AuditRecord,
     pub(super) approved: &'a AuditRecord,
+}
+
+/// The signs that a person has taken over an open run, or one of its ancestors.
+#[derive(Default)]
+pub(super) struct Handling {
+    /// Whether it has a note that no individual decision has followed.
+    pub(super) has_note: bool,
+    /// Whether it still goes forward, although another run has replaced it.
+    pub(super) is_replaced: bool,
 }
 
 impl Interventions {
@@ -49,17 +58,7 @@ impl Interventions {
 
     /// Returns the run that this one has replaced.
     fn predecessor(&self) -> Option<RunId> {
-        let mut links =
-            self.records.iter().filter(|record| record.action == "start_again").filter_map(RestartLink::decode);
-        links.find_map(|link| if let RestartLink::From(run) = link { Some(run) } else { None })
-    }
-
-    fn has_note_since_restart(&self) -> bool {
-        self.records
-            .iter()
-            .rev()
-            .take_while(|record| record.action != "start_again")
-            .any(|record| record.action == "note")
+        restart_links(&self.records).find_map(|link| if let RestartLink::From(run) = link { Some(run) } else { None })
     }
 
     /// Lists the actions with which a person may have taken over the work, each with its batch.
@@ -79,12 +78,41 @@ impl Interventions {
     }
 }
 
+fn restart_links(records: &[AuditRecord]) -> impl Iterator<Item = RestartLink> {
+    records.iter().filter(|record| record.action == "start_again").filter_map(RestartLink::decode)
+}
+
+/// Returns whether a note follows the last record that `is_start` accepts.
+fn has_note_since(records: &[AuditRecord], is_start: impl Fn(&AuditRecord) -> bool) -> bool {
+    records.iter().rev().take_while(|record| !is_start(record)).any(|record| record.action == "note")
+}
+
 impl OperatorClient {
     pub(super) async fn interventions(&self, run: RunId) -> Result<Interventions, ClientError> {
         // The reviews come first, so that each settled one has its record.
         let reviews = self.review_rows(ReviewFilter { run: Some(run), settled: true, ..Default::default() }).await?;
+        Ok(Interventions { records: self.records_of(run).await?, reviews })
+    }
+
+    async fn records_of(&self, run: RunId) -> Result<Vec<AuditRecord>, ClientError> {
         let records = self.scan_accepted(AuditFilter { run: Some(run), ..Default::default() }, 0, usize::MAX).await?;
-        Ok(Interventions { records: records.into_iter().map(|record| record.deed).collect(), reviews })
+        Ok(records.into_iter().map(|record| record.deed).collect())
+    }
+
+    pub(super) async fn handling(&self, run: RunId) -> Result<Handling, ClientError> {
+        let (whole, mut next, mut found) = (self.unrestricted(), Some(run), Handling::default());
+        let is_decision = |record: &AuditRecord| {
+            let settles = Action::named(&record.action).is_some_and(|action| action != Action::Escalate);
+            record.batch.is_none() && (settles || record.action == "approve")
+        };
+        while let Some(id) = next {
+            let (records, run) = (whole.records_of(id).await?, if_readable(whole.client.inspect(id).await)?);
+            found.has_note |= has_note_since(&records, is_decision);
+            found.is_replaced |= restart_links(&records).any(|link| matches!(link, RestartLink::To(_)))
+                && run.as_ref().is_none_or(|run| run.cause.is_none());
+            next = run.and_then(|run| Some(run.parent?.run));
+        }
+        Ok(found)
     }
 
     /// Returns the reason why a batch must not restart this run: a person has intervened in it or in a descendant,
@@ -115,7 +143,7 @@ impl OperatorClient {
             // People still know the work by the key of its first run.
             while let Some(earlier) = interventions.predecessor() {
                 interventions = whole.interventions(earlier).await?;
-                if interventions.has_note_since_restart() {
+                if has_note_since(&interventions.records, |record| record.action == "start_again") {
                     return Ok(Some(
                         "a run that it replaces has a new note: read it, and handle this run individually".to_owned(),
                     ));
