@@ -264,6 +264,12 @@ fn print_batch(screen: Screen, row: &BatchRow, outcomes: &[ItemOutcome]) -> Resu
     if restarted > 0 {
         now += &format!("\nrestarted: {}, counted by the state of the new run", run_count(restarted));
     }
+    let awaits_restart = |operation| outcomes.iter().filter(|item| item.awaits_restart(&operation)).count();
+    if let Some(failed @ 1..) = BatchOperation::of(row).map(awaits_restart) {
+        let command = format!("saga batch start restart --batch {}", row.frozen.batch);
+        now +=
+            &format!("\nrefused without a restart: {}. If the work is still due, run `{command}`", run_count(failed));
+    }
     let (row, states) = (BatchSummary::of(row), counts.iter().map(|(state, count)| (state.name(), *count)).collect());
     screen.one(&BatchDetails { summary: &row, states, restarted }, || {
         let stopped = row.stopped_by.as_ref().map_or_else(String::new, |by| format!("; {by} stopped it"));

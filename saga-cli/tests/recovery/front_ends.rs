@@ -55,11 +55,13 @@ async fn the_command_settles_an_incident() {
     saga("otto/operator//", &format!("{} --reason r --yes", advice[0]), 3, &["may not approve"]);
     saga(ADMIN, &format!("{} --reason r --yes", advice[0]), 0, &["1 of 1 accepted"]);
     wait_until!(!company.command(ANNA, "run list").text.contains("payout"));
+    let show = format!("batch show {}", advice[0].rsplit(' ').next().unwrap());
+    saga(ANNA, &show, 0, &["refused without a restart: 1 run.", advice[1]]);
     saga(ANNA, &format!("{} --reason r --yes", advice[1]), 0, &["skipped 2 runs: anna has restarted it already"]);
     saga(ANNA, "run restart payout-2 --reason r --yes", 3, &["already"]);
     wait_until!(company.bank.made("transfer") == 3);
     assert_eq!(saga(ANNA, "run list --all", 0, &[]).matches("refused (restarted)").count(), 3);
-    saga(ANNA, &format!("batch show {} --runs", advice[0].rsplit(' ').next().unwrap()), 0, &["payout-2.restart"]);
+    saga(ANNA, &format!("{show} --runs"), 0, &["payout-2.restart"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
