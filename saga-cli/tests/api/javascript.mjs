@@ -37,7 +37,7 @@ await checkout(5n, { ...plain, status: 422 });
 
 const output = async (options) =>
   (await call('/openapi.json', undefined, options)).components.schemas.TabOutput.properties.value;
-assert.deepEqual(await output(plain), { type: 'integer', format: 'int64', minimum: 0, maximum: 2 ** 64 });
+assert.deepEqual(await output(plain), { type: 'integer', format: 'uint64', minimum: 0, maximum: 2 ** 64 });
 assert.deepEqual((await output()).type, ['integer', 'string']);
 
 const review = `/runs/${process.env.RUN}/reviews/1`;

@@ -61,8 +61,12 @@ impl JsonShape {
             JsonShape::OneOf(variants) => one_of(variants, path, docs),
         };
         if self.is_wide_integer() {
-            let has_128_bits = matches!(self, JsonShape::Formatted(Format::Whole { bits: 65.., .. }));
-            schema["format"] = if has_128_bits { "int128" } else { "int64" }.into();
+            let format = match self {
+                JsonShape::Formatted(Format::Whole { bits: 65.., .. }) => "int128",
+                _ if schema["maximum"].is_i64() => "int64",
+                _ => "uint64",
+            };
+            schema["format"] = format.into();
         }
         described(schema, help(docs, path))
     }
