@@ -72,9 +72,11 @@ impl Operator {
     }
 
     async fn topmost_visible(&self, mut run: RunId) -> Result<RunId, ClientError> {
-        while let Some(parent) = if_readable(self.engine().inspect(run).await)?.and_then(|run| Some(run.parent?.run))
-            && self.client.store.run(parent).await?.is_some()
-        {
+        let Some(loaded) = if_readable(self.engine().inspect(run).await)? else { return Ok(run) };
+        for parent in self.client.ancestors(&loaded).await?.ids() {
+            if self.client.store.run(parent).await?.is_none() {
+                break;
+            }
             run = parent;
         }
         Ok(run)

@@ -3,20 +3,20 @@
 //! A person who marks, cancels or annotates a run may have done its work in another way, which no journal shows. Nobody
 //! reads each run of a batch, so a batch must not repeat that work unnoticed.
 
-use super::legacy::RestartLink;
+use super::legacy::{RESTART, RestartLink};
 use crate::client::if_readable;
 use crate::role::joint_name;
 use crate::{OperatorClient, is_sensitive};
 use saga_engine::ClientError;
 use saga_model::journal::Action;
 use saga_model::run::RunId;
-use saga_store::audit::{AuditFilter, AuditRecord};
+use saga_store::audit::{AuditFilter, AuditRecord, Recorded};
 use saga_store::{ReviewFilter, ReviewRow};
 use uuid::Uuid;
 
 /// The accepted actions on one run, oldest first, and its reviews.
 pub(super) struct Interventions {
-    records: Vec<AuditRecord>,
+    records: Vec<Recorded>,
     reviews: Vec<ReviewRow>,
 }
 
@@ -53,12 +53,11 @@ impl Interventions {
     }
 
     fn latest(&self, review: u32, actions: &[&str]) -> Option<&AuditRecord> {
-        self.records.iter().rfind(|record| record.review == Some(review) && actions.contains(&record.action.as_str()))
+        self.actions().rfind(|record| record.review == Some(review) && actions.contains(&record.action.as_str()))
     }
 
-    /// Returns the run that this one has replaced.
-    fn predecessor(&self) -> Option<RunId> {
-        restart_links(&self.records).find_map(|link| if let RestartLink::From(run) = link { Some(run) } else { None })
+    fn actions(&self) -> impl DoubleEndedIterator<Item = &AuditRecord> {
+        self.records.iter().map(|record| &record.deed)
     }
 
     /// Lists the actions with which a person may have taken over the work, each with its batch.
@@ -69,22 +68,18 @@ impl Interventions {
             let action = Action::named(decision).filter(|action| is_sensitive(*action))?;
             let is_report = |record: &AuditRecord| record.action == "report" && record.actor.id == *by;
             match self.decision(row.review) {
-                None if self.records.iter().any(is_report) => None,
+                None if self.actions().any(is_report) => None,
                 decided => Some((action.name(), decided.and_then(|decided| decided.proposed.batch))),
             }
         });
-        let others = self.records.iter().filter(|record| matches!(record.action.as_str(), "cancel" | "note"));
+        let others = self.actions().filter(|record| matches!(record.action.as_str(), "cancel" | "note"));
         others.map(|record| (record.action.as_str(), record.batch)).chain(decisions)
     }
 }
 
-fn restart_links(records: &[AuditRecord]) -> impl Iterator<Item = RestartLink> {
-    records.iter().filter(|record| record.action == "start_again").filter_map(RestartLink::decode)
-}
-
-/// Returns whether a note follows the last record that `is_start` accepts.
-fn has_note_since(records: &[AuditRecord], is_start: impl Fn(&AuditRecord) -> bool) -> bool {
-    records.iter().rev().take_while(|record| !is_start(record)).any(|record| record.action == "note")
+/// Returns the latest note after the last record that `is_start` accepts.
+fn note_since(records: &[Recorded], is_start: impl Fn(&AuditRecord) -> bool) -> Option<&Recorded> {
+    records.iter().rev().take_while(|record| !is_start(&record.deed)).find(|record| record.deed.action == "note")
 }
 
 impl OperatorClient {
@@ -94,9 +89,8 @@ impl OperatorClient {
         Ok(Interventions { records: self.records_of(run).await?, reviews })
     }
 
-    async fn records_of(&self, run: RunId) -> Result<Vec<AuditRecord>, ClientError> {
-        let records = self.scan_accepted(AuditFilter { run: Some(run), ..Default::default() }, 0, usize::MAX).await?;
-        Ok(records.into_iter().map(|record| record.deed).collect())
+    async fn records_of(&self, run: RunId) -> Result<Vec<Recorded>, ClientError> {
+        self.scan_accepted(AuditFilter { run: Some(run), ..Default::default() }, 0, usize::MAX).await
     }
 
     pub(super) async fn handling(&self, run: RunId) -> Result<Handling, ClientError> {
@@ -107,8 +101,8 @@ impl OperatorClient {
         };
         while let Some(id) = next {
             let (records, run) = (whole.records_of(id).await?, if_readable(whole.client.inspect(id).await)?);
-            found.has_note |= has_note_since(&records, is_decision);
-            found.is_replaced |= restart_links(&records).any(|link| matches!(link, RestartLink::To(_)))
+            found.has_note |= note_since(&records, is_decision).is_some();
+            found.is_replaced |= RestartLink::successors(&records).next().is_some()
                 && run.as_ref().is_none_or(|run| run.cause.is_none());
             next = run.and_then(|run| Some(run.parent?.run));
         }
@@ -128,7 +122,7 @@ impl OperatorClient {
         // A child of another owner counts too, so the reason quotes no person and no text.
         let (whole, mut pending) = (self.unrestricted(), vec![run]);
         while let Some(id) = pending.pop() {
-            let mut interventions = whole.interventions(id).await?;
+            let interventions = whole.interventions(id).await?;
             let takeover = interventions.takeovers().find(|(_, batch)| !batch.is_some_and(&follows));
             if let Some((action, batch)) = takeover {
                 let (action, target) = (action.replace('_', " "), if id == run { "it" } else { "its child" });
@@ -141,9 +135,10 @@ impl OperatorClient {
                 )));
             }
             // People still know the work by the key of its first run.
-            while let Some(earlier) = interventions.predecessor() {
-                interventions = whole.interventions(earlier).await?;
-                if has_note_since(&interventions.records, |record| record.action == "start_again") {
+            let mut records = interventions.records;
+            while let Some((earlier, _)) = RestartLink::predecessor(&records) {
+                records = whole.records_of(earlier).await?;
+                if note_since(&records, |record| record.action == RESTART).is_some() {
                     return Ok(Some(
                         "a run that it replaces has a new note: read it, and handle this run individually".to_owned(),
                     ));

@@ -73,6 +73,9 @@ impl RewindLog {
     }
 }
 
+/// The audit action of both links of a restart.
+pub(super) const RESTART: &str = "start_again";
+
 /// The link between a run and its restart. Each of the two has an audit record that names the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum RestartLink {
@@ -90,8 +93,24 @@ impl RestartLink {
         }
     }
 
-    pub(super) fn decode(record: &AuditRecord) -> Option<RestartLink> {
-        match record.detail.split_once(" run ")? {
+    /// Returns the run that the records' run has replaced, with the record that names it.
+    pub(super) fn predecessor(records: &[Recorded]) -> Option<(RunId, &Recorded)> {
+        records.iter().find_map(|record| match Self::decode(&record.deed)? {
+            Self::From(run) => Some((run, record)),
+            Self::To(_) => None,
+        })
+    }
+
+    /// Lists the new runs that these records name, each with its record.
+    pub(super) fn successors(records: &[Recorded]) -> impl Iterator<Item = (RunId, &Recorded)> {
+        records.iter().filter_map(|record| match Self::decode(&record.deed)? {
+            Self::To(run) => Some((run, record)),
+            Self::From(_) => None,
+        })
+    }
+
+    fn decode(record: &AuditRecord) -> Option<RestartLink> {
+        match record.detail.split_once(" run ").filter(|_| record.action == RESTART)? {
             ("as", run) => run.parse().ok().map(RestartLink::To),
             ("from", run) => run.parse().ok().map(RestartLink::From),
             _ => None,

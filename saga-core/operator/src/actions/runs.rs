@@ -50,14 +50,11 @@ impl Operator {
             }
         }
         // An ancestor's pause reaches this run only in a later commit.
-        let (whole, mut next) = (self.client.unrestricted(), top.parent);
-        while let Some(parent) = next
-            && let Some(parent) = if_readable(whole.client.inspect(parent.run).await)?
-        {
+        let whole = self.client.unrestricted();
+        for parent in whole.ancestors(&top).await?.runs {
             if parent.ended().is_none() && !whole.client.pauses(parent.id).await?.is_empty() {
                 return Ok(true);
             }
-            next = parent.parent;
         }
         self.is_paused(run).await
     }

@@ -2,7 +2,7 @@
 
 use super::action::NewStart;
 use super::attempt::{Attempt, Mode, Step, Stop, refuse};
-use super::legacy::RestartLink;
+use super::legacy::{RESTART, RestartLink};
 use super::plan::ActionOutcome;
 use super::receipts::Accepted;
 use crate::refusal::Checked;
@@ -100,10 +100,9 @@ impl Operator {
 
     /// Lists the runs that operators have started from this one, oldest first.
     pub async fn restarts(&self, run: RunId) -> Result<Vec<Restart>, ClientError> {
-        let links = self.restart_links(run).await?.into_iter();
-        let restart =
-            |(link, by, at)| if let RestartLink::To(run) = link { Some(Restart { run, by, at }) } else { None };
-        Ok(links.filter_map(restart).collect())
+        let records = self.client.accepted_records(run, RESTART).await?;
+        let links = RestartLink::successors(&records);
+        Ok(links.map(|(run, record)| Restart { run, by: record.deed.actor.id.clone(), at: record.at }).collect())
     }
 
     /// Returns the latest restart of each of these runs that has ended and was restarted.
@@ -112,11 +111,10 @@ impl Operator {
         let lookups = if ended.len() > MAX_LOOKUPS { vec![None] } else { ended.iter().copied().map(Some).collect() };
         let mut found = BTreeMap::new();
         for run in lookups {
-            let filter = AuditFilter { run, action: Some("start_again".to_owned()), ..AuditFilter::default() };
-            for record in self.client.scan_accepted(filter, 0, usize::MAX).await? {
-                if let Some(RestartLink::To(new)) = RestartLink::decode(&record.deed) {
-                    found.extend(record.deed.run.filter(|old| ended.contains(old)).map(|old| (old, new)));
-                }
+            let filter = AuditFilter { run, action: Some(RESTART.to_owned()), ..AuditFilter::default() };
+            let records = self.client.scan_accepted(filter, 0, usize::MAX).await?;
+            for (new, record) in RestartLink::successors(&records) {
+                found.extend(record.deed.run.filter(|old| ended.contains(old)).map(|old| (old, new)));
             }
         }
         Ok(found)
@@ -283,8 +281,7 @@ impl Operator {
 
     /// Returns the reason why one of the runs that this one has replaced makes a restart unsafe.
     async fn predecessor_refusal(&self, mut run: RunId) -> Result<Option<String>, ClientError> {
-        let origin = |(link, ..): (RestartLink, _, _)| if let RestartLink::From(run) = link { Some(run) } else { None };
-        while let Some(earlier) = self.restart_links(run).await?.into_iter().find_map(origin) {
+        while let Some((earlier, _)) = RestartLink::predecessor(&self.client.accepted_records(run, RESTART).await?) {
             if self.restarts(earlier).await?.len() > 1 {
                 let reason =
                     "it replaces a run that was started again more than once, so another run may have done its work";
@@ -339,8 +336,9 @@ impl Operator {
     }
 
     async fn key_taken(&self, key: &str, run: RunId) -> Result<Refusal, ClientError> {
-        let origin = self.restart_links(run).await?.into_iter().find(|(link, ..)| matches!(link, RestartLink::From(_)));
-        let by = origin.map_or_else(String::new, |(_, by, _)| format!(" by {by}"));
+        let records = self.client.accepted_records(run, RESTART).await?;
+        let origin = RestartLink::predecessor(&records);
+        let by = origin.map_or_else(String::new, |(_, record)| format!(" by {}", record.deed.actor.id));
         let at = self.client.store.run(run).await?.map_or_else(String::new, |row| format!(" at {}", row.created));
         let message = format!(
             "the key `{key}` belongs to run {run}, which was started{by}{at}: if you are retrying that start, it \
@@ -357,14 +355,6 @@ impl Operator {
     async fn first_entry(&self, run: RunId) -> Result<Option<Entry>, ClientError> {
         let entries = self.client.store.journal(run, 0, 1).await?;
         Ok(entries.first().and_then(|first| codec::decode(first, self.encoding()).ok()))
-    }
-
-    /// Returns the links to this run's restarts and to the run that it restarted, each with its actor and time.
-    async fn restart_links(&self, run: RunId) -> Result<Vec<(RestartLink, String, Timestamp)>, ClientError> {
-        let accepted = self.client.accepted_records(run, "start_again").await?.into_iter();
-        Ok(accepted
-            .filter_map(|entry| Some((RestartLink::decode(&entry.deed)?, entry.deed.actor.id, entry.at)))
-            .collect())
     }
 }
 

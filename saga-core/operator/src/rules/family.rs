@@ -26,6 +26,20 @@ pub(crate) struct Descendants {
     pub(crate) unknown: Vec<CallNumber>,
 }
 
+/// The ancestors of a run, starting with its parent.
+#[derive(Default)]
+pub(crate) struct Ancestors {
+    pub(crate) runs: Vec<Run>,
+    /// The next ancestor, if it was removed from the store or cannot be read.
+    pub(crate) unknown: Option<RunId>,
+}
+
+impl Ancestors {
+    pub(crate) fn ids(&self) -> Vec<RunId> {
+        self.runs.iter().map(|run| run.id).chain(self.unknown).collect()
+    }
+}
+
 impl Member {
     /// Returns what undoing this run would do to each of its own calls.
     pub(crate) fn plan(&self) -> Vec<Planned> {
@@ -76,12 +90,28 @@ impl Descendants {
 
 impl OperatorClient {
     pub(crate) async fn member(&self, run: RunId) -> Result<Member, ClientError> {
-        let definition = self.definition_row(run).await?;
+        self.member_of(self.client.inspect(run).await?).await
+    }
+
+    pub(crate) async fn member_of(&self, run: Run) -> Result<Member, ClientError> {
+        let definition = self.definition_row(run.id).await?;
         Ok(Member {
-            run: self.client.inspect(run).await?,
+            run,
             definition: self.definition(&definition).await?,
             values: self.values(&definition).await?.unwrap_or_default(),
         })
+    }
+
+    /// Loads the ancestors of a run. Like `descendants`, it ignores the access.
+    pub(crate) async fn ancestors(&self, run: &Run) -> Result<Ancestors, ClientError> {
+        let mut found = Ancestors::default();
+        while let Some(parent) = found.runs.last().unwrap_or(run).parent {
+            match if_readable(self.unrestricted().client.inspect(parent.run).await)? {
+                Some(parent) => found.runs.push(parent),
+                None => return Ok(Ancestors { unknown: Some(parent.run), ..found }),
+            }
+        }
+        Ok(found)
     }
 
     /// Loads the children that the `wanted` calls of a run have started, and all their descendants. It ignores the

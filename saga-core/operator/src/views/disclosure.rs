@@ -157,15 +157,16 @@ impl Secrets {
 
     /// Adds the stored ancestors, whose secrets can be in a revealed parameter. Returns `false` if one cannot be read.
     async fn add_ancestors(&mut self, client: &OperatorClient, own: &Member) -> Result<bool, ClientError> {
-        let (mut next, mut theirs) = (own.run.parent, Secrets::default());
-        while let Some(parent) = next
-            && client.store.run(parent.run).await?.is_some()
+        let (ancestors, mut theirs) = (client.ancestors(&own.run).await?, Secrets::default());
+        if let Some(unknown) = ancestors.unknown
+            && client.store.run(unknown).await?.is_some()
         {
-            let parent = client.member(parent.run).await?;
-            if theirs.add(&parent).is_none() {
+            return Ok(false);
+        }
+        for parent in ancestors.runs {
+            if theirs.add(&client.member_of(parent).await?).is_none() {
                 return Ok(false);
             }
-            next = parent.run.parent;
         }
         self.texts.extend(theirs.texts);
         Ok(true)
