@@ -158,8 +158,7 @@ async fn start(
 /// Returns a preview as text and as JSON.
 async fn describe_preview(operator: &Operator, preview: &BatchPreview) -> Result<(String, serde_json::Value), Exit> {
     let sample = Vec::from_iter(preview.items.iter().take(SAMPLE).map(|(run, _)| *run));
-    let mut examples = operator.statuses_by_id(sample.clone()).await?;
-    examples.sort_by_key(|status| sample.iter().position(|run| *run == status.run));
+    let examples = operator.statuses_by_id(sample.clone()).await?;
     let names = operator.run_names(examples.iter().map(|run| run.key.as_str()).collect()).await?;
     let examples =
         Vec::from_iter(examples.iter().map(|run| one_line(&key(&run.tenant, &names.of(&run.tenant, &run.key)), 300)));

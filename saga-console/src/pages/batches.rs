@@ -249,8 +249,7 @@ async fn preview_section(
     };
     let (preview, count) = (&*list.preview, list.preview.items.len());
     let ids = Vec::from_iter(preview.items.iter().take(MAX_SHOWN).map(|(run, _)| *run));
-    let mut shown = context.operator.statuses_by_id(ids.clone()).await?;
-    shown.sort_by_cached_key(|status| ids.iter().position(|run| *run == status.run));
+    let shown = context.operator.statuses_by_id(ids).await?;
     let (first, others) = shown.split_at(shown.len().min(SAMPLE));
     let markup = html! {
         section #preview {

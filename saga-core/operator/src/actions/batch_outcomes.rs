@@ -113,12 +113,15 @@ impl Operator {
         Ok(batch.frozen.items.iter().map(outcome).collect())
     }
 
-    /// Returns the statuses of those of the runs that exist, in any order.
+    /// Returns the statuses of those of the runs that exist, in the given order.
     #[doc(hidden)]
     pub async fn statuses_by_id(&self, runs: Vec<RunId>) -> Result<Vec<Status>, ClientError> {
         let mut statuses = Vec::new();
         for runs in runs.chunks(LONGEST_BATCH as usize) {
-            statuses.extend(self.statuses(self.client.store.runs_by_id(runs.to_vec()).await?).await?);
+            let positions = BTreeMap::from_iter(runs.iter().zip(0_usize..));
+            let mut rows = self.client.store.runs_by_id(runs.to_vec()).await?;
+            rows.sort_by_key(|row| positions.get(&row.run).copied());
+            statuses.extend(self.statuses(rows).await?);
         }
         Ok(statuses)
     }
