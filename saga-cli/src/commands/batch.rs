@@ -16,7 +16,7 @@ use saga_core::operator::{
 use saga_core::store::{BatchRow, Page};
 use saga_core::{RunId, Status, Timestamp};
 use saga_operator::RunNames;
-use saga_operator::text::{batch_caveat, batch_total, run_count, stall_or_error, status_first};
+use saga_operator::text::{NOTE_WARNING, batch_caveat, batch_total, outcome_details, run_count};
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -47,7 +47,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             };
             let preview = operator.preview_batch(selection, operation).await?;
             for run in &preview.annotated {
-                eprintln!("warning: run {run} or a parent has a note: check that nobody has done its work by hand");
+                print_message(&format!("warning: run {run} or a related run has a note: {NOTE_WARNING}"));
             }
             start(&operator, &preview, &names, &reason.text, *pause, screen).await
         }
@@ -189,10 +189,7 @@ async fn describe_preview(operator: &Operator, preview: &BatchPreview) -> Result
 fn outcome_cells(item: &ItemOutcome, names: &RunNames, screen: Screen) -> Vec<String> {
     let key_of =
         |run: Option<&Status>| run.map(|run| key(&run.tenant, &names.of(&run.tenant, &run.key))).unwrap_or_default();
-    let details = match &item.result {
-        ItemResult::Refused(reason) => reason.clone(),
-        _ => item.latest().and_then(stall_or_error).map(|text| status_first(&text)).unwrap_or_default(),
-    };
+    let details = outcome_details(item).unwrap_or_default();
     vec![
         item.run.to_string(),
         key_of(item.status.as_ref()),
@@ -251,6 +248,8 @@ struct BatchDetails<'a> {
     summary: &'a BatchSummary,
     states: BTreeMap<&'static str, usize>,
     restarted: usize,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    annotated: Vec<RunId>,
 }
 
 fn print_batch(screen: Screen, row: &BatchRow, outcomes: &[ItemOutcome]) -> Result<(), Exit> {
@@ -263,6 +262,10 @@ fn print_batch(screen: Screen, row: &BatchRow, outcomes: &[ItemOutcome]) -> Resu
     if restarted > 0 {
         now += &format!("\nrestarted: {}, counted by the state of the new run", run_count(restarted));
     }
+    let annotated = Vec::from_iter(outcomes.iter().filter(|item| item.annotated).map(|item| item.run));
+    for run in &annotated {
+        now += &format!("\nacted on run {run} despite a note: {NOTE_WARNING}");
+    }
     let awaits_restart = |operation| outcomes.iter().filter(|item| item.awaits_restart(&operation)).count();
     if let Some(failed @ 1..) = BatchOperation::of(row).map(awaits_restart) {
         let command = format!("saga batch start restart --batch {}", row.frozen.batch);
@@ -270,7 +273,7 @@ fn print_batch(screen: Screen, row: &BatchRow, outcomes: &[ItemOutcome]) -> Resu
             &format!("\nrefused without a restart: {}. If the work is still due, run `{command}`", run_count(failed));
     }
     let (row, states) = (BatchSummary::of(row), counts.iter().map(|(state, count)| (state.name(), *count)).collect());
-    screen.one(&BatchDetails { summary: &row, states, restarted }, || {
+    screen.one(&BatchDetails { summary: &row, states, restarted, annotated }, || {
         let stopped = row.stopped_by.as_ref().map_or_else(String::new, |by| format!("; {by} stopped it"));
         format!(
             "batch {}: {} of {} accepted, {} refused, {} left{stopped}{now}",

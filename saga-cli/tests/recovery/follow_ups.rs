@@ -2,7 +2,7 @@
 
 use super::*;
 use BatchOperation::{Cancel, MarkAndRestart, MarkNotApplied, MarkUndone, Restart};
-use saga_core::operator::Report;
+use saga_core::operator::{BatchAction, ItemResult, Report};
 use saga_faults::Act;
 
 async fn in_doubt(amounts: &[u64]) -> (Outage, Vec<RunId>) {
@@ -158,4 +158,68 @@ async fn no_batch_continues_a_run_that_was_restarted_while_open() {
     );
     assert_eq!(skipped(&preview(anna, BatchOperation::Retry).await, "it was restarted"), 1);
     assert_eq!((carry_out(anna, &earlier).await.refused, outage.state(run).await), (1, State::Review));
+}
+
+/// Adds a note without advancing the clock, so that only the order of the records tells which came first.
+async fn annotate(operator: &Operator, run: RunId) {
+    operator.perform(&note(run), "paid by hand").await.unwrap().unwrap();
+}
+
+/// Runs a batch, and describes what it did about the notes of each run.
+async fn note_outcomes(operator: &Operator, batch: Uuid, runs: &[RunId]) -> Vec<&'static str> {
+    let row = operator.run_batch(batch, Duration::ZERO, drop).await.unwrap();
+    let outcomes = operator.batch_outcomes(&row).await.unwrap();
+    let items = runs.iter().map(|run| outcomes.iter().find(|item| item.run == *run).unwrap());
+    Vec::from_iter(items.map(|item| match (&item.result, item.annotated) {
+        (ItemResult::Refused(reason), false) if reason.contains("has a new note") => "skipped",
+        (ItemResult::Accepted, true) => "warned",
+        (ItemResult::Accepted, false) => "accepted",
+        other => panic!("{other:?}"),
+    }))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_batch_skips_for_an_unseen_note_and_warns_of_an_earlier_one() {
+    for action in [BatchAction::Retry, BatchAction::Verify, BatchAction::Compensate] {
+        for has_preview in [true, false] {
+            let Outage { bank, engine, anna, bert } = &Outage::new().await;
+            bank.script("pledge", &[Act::LoseRequest; 5]);
+            let mut runs = Vec::new();
+            for _ in 0..5 {
+                runs.push(engine.start(guarantee()).await.unwrap().id());
+            }
+            let_workers_run().await;
+            annotate(bert, runs[1]).await;
+            annotate(bert, runs[2]).await;
+            let seen = named(anna, &runs, (&action).into()).await;
+            assert_eq!(seen.items.len(), 5, "{seen:?}");
+            annotate(bert, runs[2]).await;
+            annotate(bert, runs[3]).await;
+            let (batch, between) = match has_preview {
+                true => (create(anna, &seen).await, "skipped"),
+                false => (anna.create_batch(seen.items, &action, "r").await.unwrap().unwrap(), "warned"),
+            };
+            annotate(bert, runs[4]).await;
+            let expected = ["accepted", "warned", between, between, "skipped"];
+            assert_eq!(note_outcomes(bert, batch, &runs).await, expected, "{action:?}");
+            let_workers_run().await;
+            if action == BatchAction::Retry {
+                assert_eq!(bank.made("pledge"), if has_preview { 2 } else { 4 });
+            }
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_bulk_retry_skips_for_a_new_note_on_a_parent_or_a_child() {
+    let Outage { bank, engine, anna, .. } = &Outage::new().await;
+    bank.script("hold", &[Act::Busy]);
+    let parent = engine.start(rental()).await.unwrap().id();
+    let_workers_run().await;
+    let child = anna.run(parent, false).await.unwrap().steps[0].view.child.unwrap();
+    for (retried, noted) in [(parent, child), (child, parent)] {
+        let seen = named(anna, &[retried], BatchOperation::Retry).await;
+        annotate(anna, noted).await;
+        assert_eq!(note_outcomes(anna, create(anna, &seen).await, &[retried]).await, ["skipped"]);
+    }
 }

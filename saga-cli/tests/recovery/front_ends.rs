@@ -133,3 +133,17 @@ async fn the_console_settles_an_incident_with_one_batch_for_each_cause() {
     assert_eq!(browser.run("return document.querySelector('#runs').innerText.match(/restarted/g).length").await, 9);
     browser.driver.quit().await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_command_and_the_console_warn_of_a_note() {
+    let (company, _engine, runs) = incident(&[], 2).await;
+    let (anna, run) = (company.operator(ANNA), runs[0]);
+    anna.perform(&OperatorAction::Note { run, review: None }, "paid by hand").await.unwrap().unwrap();
+    let started = company.command(ANNA, "batch start retry --state retrying --reason r --yes");
+    assert_eq!((started.status, started.text.matches("despite a note").count()), (0, 1), "{}", started.text);
+    assert_has(&started.text, &format!("warning: run {run} or a related run has a note"));
+    let batch = company.records("batch").await[0].deed.batch.unwrap();
+    assert_has(&company.command(ANNA, &format!("batch show {batch} --runs")).text, "has a note");
+    assert_has(&company.page(ANNA, &format!("GET /batches/{batch}")).await.text, "1 run despite a note");
+    assert_eq!(company.records("note_warning").await[0].deed.run, Some(run));
+}

@@ -17,7 +17,7 @@ use saga_core::operator::{
 use saga_core::store::{BatchRow, MemoryStore, RunFilter, Store, VirtualClock};
 use saga_core::{Engine, RunId, Settings};
 use saga_faults::{FakeRemote, person};
-use sagas::{deposit, exchange, greeting, letter, payout, remittance, rental, two_deposits};
+use sagas::{deposit, exchange, greeting, guarantee, letter, payout, remittance, rental, two_deposits};
 use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
@@ -29,7 +29,7 @@ async fn start_worker(store: Arc<dyn Store>, bank: &FakeRemote) -> Engine<FakeRe
     settings.poll = Duration::from_millis(200);
     let engine =
         Engine::builder(store, bank.clone()).settings(settings).saga::<payout>().saga::<deposit>().saga::<exchange>();
-    let engine = engine.saga::<remittance>();
+    let engine = engine.saga::<remittance>().saga::<guarantee>();
     engine.saga::<two_deposits>().saga::<rental>().saga::<greeting>().saga::<letter>().start().await.unwrap()
 }
 

@@ -125,3 +125,19 @@ pub async fn exchange(cx: &mut Saga) -> Result<(), Failed> {
     transfer(cx, "DE02", 100).await?;
     Ok(())
 }
+
+/// Its review offers `retry`, `verify` and `compensate`.
+#[step(compensable(undo = release), idempotent(key), verifiable(check = find, settle = "1s"), unknown = review, timeout = "2s")]
+pub async fn pledge(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
+    cx.env().act("pledge", cx.key(), 1).await
+}
+
+pub async fn release(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
+    cx.env().act("release", cx.undo_key(), -1).await.map(drop)
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn guarantee(cx: &mut Saga) -> Result<(), Failed> {
+    pledge(cx).await?;
+    Ok(())
+}

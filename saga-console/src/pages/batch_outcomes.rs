@@ -10,7 +10,7 @@ use saga_core::decide::State;
 use saga_core::operator::{BatchOperation, ItemOutcome, ItemResult};
 use saga_core::store::{BatchRow, ListedState};
 use saga_operator::RunNames;
-use saga_operator::text::{run_count, stall_or_error, status_first};
+use saga_operator::text::{NOTE_WARNING, outcome_details, run_count};
 
 /// Summarizes the current states, since an accepted request may not have taken effect yet, and offers the next batch.
 pub(super) fn summary(
@@ -27,12 +27,14 @@ pub(super) fn summary(
     let count = |is_counted: &dyn Fn(&ItemOutcome) -> bool| outcomes.iter().filter(|item| is_counted(item)).count();
     let (restarted, proposed) = (count(&|item| item.restart.is_some()), count(&ItemOutcome::awaits_approval));
     let failed = BatchOperation::of(batch).map_or(0, |operation| count(&|item| item.awaits_restart(&operation)));
+    let annotated = count(&|item| item.annotated);
     let next = |action: &str| context.url(format_args!("/batches/new?batch={}&do={action}", batch.frozen.batch));
     html! {
         @if !states.is_empty() { p {
             "Current states: " (states.join(", ")) "."
             @if restarted > 0 { " Restarted: " (run_count(restarted)) ", counted by the state of the new run." }
         } }
+        @if annotated > 0 { p.notice.warn { "The batch acted on " (run_count(annotated)) " despite a note: " (NOTE_WARNING) "." } }
         @if proposed > 0 { p.notice.warn {
             (run_count(proposed)) " got only a proposal, which a second person must approve. "
             a #approve href=(next("approve")) { "Approve them\u{2026}" }
@@ -44,7 +46,7 @@ pub(super) fn summary(
     }
 }
 
-/// Renders one page of the runs, with links that filter them. Those whose action was refused come first.
+/// Renders one page of the runs, with links that filter them. Those with a note or a refusal come first.
 pub(super) async fn table(context: &RequestContext, batch: &BatchRow, outcomes: &[ItemOutcome]) -> PageResult<Markup> {
     let mut query = Query::new(&context.query).allow(&["after"]);
     let state = query.value("state", "a state such as completed", ListedState::named);
@@ -52,7 +54,7 @@ pub(super) async fn table(context: &RequestContext, batch: &BatchRow, outcomes: 
     let (state, page) = query.finish((state, page.unwrap_or(0)))?;
     let is_shown = |item: &&ItemOutcome| state.is_none() || item.state() == state;
     let mut rows = Vec::from_iter(outcomes.iter().filter(is_shown));
-    rows.sort_by_key(|item| !matches!(item.result, ItemResult::Refused(_)));
+    rows.sort_by_key(|item| (!item.annotated, !matches!(item.result, ItemResult::Refused(_))));
     rows.drain(..page.saturating_mul(PAGE_SIZE as usize).min(rows.len()));
     let page_links = components::paginate(context, &mut rows, |_| String::new());
     let keys = Vec::from_iter(rows.iter().filter_map(|item| Some(item.status.as_ref()?.key.as_str())));
@@ -75,10 +77,7 @@ pub(super) async fn table(context: &RequestContext, batch: &BatchRow, outcomes: 
 }
 
 fn row(context: &RequestContext, item: &ItemOutcome, names: &RunNames) -> Markup {
-    let details = match &item.result {
-        ItemResult::Refused(reason) => Some(reason.clone()),
-        _ => item.latest().and_then(stall_or_error).map(|text| status_first(&text)),
-    };
+    let details = outcome_details(item);
     html! {
         tr data-row {
             @match &item.status {

@@ -228,7 +228,11 @@ async fn preview_section(
     form_error: Option<&FormError>,
 ) -> PageResult<((usize, usize), Markup)> {
     let (name, user_id) = (action.name(), &context.operator.principal().actor.id);
-    let forbidden = context.forbidden(&OperatorAction::StartBatch { operation: action.clone(), items: Vec::new() });
+    let forbidden = context.forbidden(&OperatorAction::StartBatch {
+        operation: action.clone(),
+        items: Vec::new(),
+        seen_note: None,
+    });
     let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name));
     // After a rejected submission, show the same runs again.
     let previous = form_error.and_then(|form_error| submitted_preview(context, &form_error.submitted));

@@ -96,7 +96,9 @@ pub enum OperatorAction {
     /// [`Operator::run_batch`](crate::Operator::run_batch) to execute the batch.
     CreateBatch { action: BatchAction, items: Vec<(RunId, Option<u32>)> },
     /// Like `CreateBatch`, for any operation. See [`Operator::preview_batch`](crate::Operator::preview_batch).
-    StartBatch { operation: BatchOperation, items: Vec<(RunId, Option<u32>)> },
+    /// `seen_note` is the time and the audit number of the latest note before the preview. A later note refuses only
+    /// the runs that it concerns.
+    StartBatch { operation: BatchOperation, items: Vec<(RunId, Option<u32>)>, seen_note: Option<(Timestamp, u64)> },
     /// Stops a batch. Its remaining runs are not changed.
     StopBatch { batch: Uuid },
     /// Removes up to 1000 [removable](saga_store::OperatorStore::removable) runs that ended more than `ended_for` ago,
@@ -275,7 +277,7 @@ impl OperatorAction {
             Self::RetryMessage { message } => named("retry_message", message.to_string()),
             Self::SkipMessage { message } => named("skip_message", message.to_string()),
             Self::CreateBatch { action, items } => named("batch", format!("{} {} runs", action.name(), items.len())),
-            Self::StartBatch { operation, items } => {
+            Self::StartBatch { operation, items, .. } => {
                 named("batch", format!("{} {} runs", operation.name(), items.len()))
             }
             Self::StopBatch { batch } => AuditRecord { batch: Some(*batch), ..named("stop", none) },

@@ -2,6 +2,7 @@
 
 use super::action::OperatorAction;
 use super::attempt::{Attempt, Mode, Stop};
+use super::interventions::Position;
 use super::plan::{ActionOutcome, ActionPlan};
 use super::receipts::IdempotencyKey;
 use crate::refusal::Checked;
@@ -140,11 +141,18 @@ impl Operator {
         mut action: OperatorAction,
         reason: &str,
         batch: Uuid,
+        created: Position,
     ) -> Checked<ActionOutcome> {
         let refusal = match action {
             // The preview has checked which batch decided the run. No batch can decide it after its end.
             OperatorAction::RestartWithStoredInput { run, .. } => self.client.takeover_refusal(run, |_| true).await?,
-            _ => self.prepare_item(&mut action).await?,
+            _ => {
+                let has_note = self.prepare_item(&mut action, None, Some(created)).await?;
+                if has_note == Ok(true) {
+                    self.warn_of_note(batch, action.describe(self.audit_record("", None, reason))).await?;
+                }
+                has_note.err()
+            }
         };
         self.perform_unless(refusal, &action, reason, Some(batch)).await
     }

@@ -2,10 +2,11 @@
 
 use super::action::OperatorAction;
 use super::batch_operation::BatchOperation;
+use super::interventions::Position;
 use crate::Operator;
 use crate::client::if_readable;
 use saga_engine::ClientError;
-use saga_model::journal::{Action, ReviewKind, Violation};
+use saga_model::journal::{Action, ReviewKind, Run, Violation};
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
 use saga_store::ListedReview;
@@ -24,43 +25,58 @@ pub(super) fn item_action(operation: &BatchOperation, run: RunId, review: Option
 }
 
 impl Operator {
-    /// Completes an approval with the time of its proposal. Returns the reason why a batch must not perform the action.
-    pub(super) async fn prepare_item(&self, action: &mut OperatorAction) -> Result<Option<String>, ClientError> {
-        match action {
+    /// Completes an approval with the time of its proposal. Returns whether the run has a note to warn of, or the
+    /// reason why a batch must not perform the action.
+    ///
+    /// `loaded` saves reading the run again. The operator cannot have read the notes after `seen`.
+    pub(super) async fn prepare_item(
+        &self,
+        action: &mut OperatorAction,
+        loaded: Option<&Run>,
+        seen: Option<Position>,
+    ) -> Result<Result<bool, String>, ClientError> {
+        let refuse = |reason: &str| Ok(Err(reason.to_owned()));
+        let (id, row, decision) = match action {
             OperatorAction::Approve { run, review, proposed_at, .. } => {
                 let row = self.client.review(*run, *review).await?;
-                let Some(row @ ListedReview { proposal: Some(proposal), .. }) = &row else { return Ok(None) };
+                let Some(ListedReview { proposal: Some(proposal), .. }) = &row else { return Ok(Ok(false)) };
                 if proposal.at > *proposed_at {
-                    return Ok(Some("its proposal was made after the preview".to_owned()));
+                    return refuse("its proposal was made after the preview");
                 }
                 *proposed_at = proposal.at;
-                self.decision_refusal(row, proposal.action, true).await
+                let decision = proposal.action;
+                (*run, row, decision)
             }
-            OperatorAction::Decide { run, review, decision, .. } if may_send(decision.action()) => {
-                let Some(row) = self.client.review(*run, *review).await? else { return Ok(None) };
-                self.decision_refusal(&row, decision.action(), is_mark(decision.action())).await
+            OperatorAction::Decide { run, review, decision, .. }
+                if is_mark(decision.action()) || warns_of_notes(decision.action()) =>
+            {
+                let Some(row) = self.client.review(*run, *review).await? else { return Ok(Ok(false)) };
+                (*run, Some(row), decision.action())
             }
-            _ => Ok(None),
+            OperatorAction::RetryNow { run } => (*run, None, Action::Retry),
+            _ => return Ok(Ok(false)),
+        };
+        let read =
+            if loaded.is_none() { if_readable(self.client.unrestricted().client.inspect(id).await)? } else { None };
+        // An undo and the end of a backoff also reach the children.
+        let reaches_children = decision == Action::Compensate || row.is_none();
+        let handling = self.client.handling(id, loaded.or(read.as_ref()), |_| reaches_children).await?;
+        if handling.is_replaced && row.is_some() && may_send(decision) {
+            return refuse("it was restarted, so continuing it could do its work twice: decide it individually");
         }
-    }
-
-    /// Released batches decide runs that have notes, so their previews only warn of those.
-    async fn decision_refusal(
-        &self,
-        row: &ListedReview,
-        action: Action,
-        refuses_notes: bool,
-    ) -> Result<Option<String>, ClientError> {
-        let handling = self.client.handling(row.review.run).await?;
-        if handling.is_replaced && may_send(action) {
-            return Ok(Some(
-                "it was restarted, so continuing it could do its work twice: decide it individually".to_owned(),
-            ));
+        if let Some(note) = handling.note {
+            if is_mark(decision) || matches!(action, OperatorAction::Approve { .. }) {
+                return refuse("it or a related run has a note: read it, and decide the run individually");
+            }
+            if seen.is_some_and(|seen| note > seen) {
+                return refuse("it or a related run has a new note: read it, and handle the run individually");
+            }
         }
-        if handling.has_note && refuses_notes {
-            return Ok(Some("it or a parent has a note: read it, and decide the run individually".to_owned()));
-        }
-        self.mark_refusal(row, action).await
+        let refusal = match &row {
+            Some(row) => self.mark_refusal(row, decision).await?,
+            None => None,
+        };
+        Ok(refusal.map_or(Ok(handling.note.is_some()), Err))
     }
 
     /// A review's page warns of an early mark, or asks for a value. A batch can do neither, so it leaves the review open.
@@ -87,6 +103,11 @@ impl Operator {
         let now = self.client.now().await?;
         Ok(review.call.and_then(|call| member.pending_request(call, now)))
     }
+}
+
+/// Returns whether a batch makes this decision despite an earlier note, as released batches do.
+pub(super) fn warns_of_notes(action: Action) -> bool {
+    matches!(action, Action::Retry | Action::Verify | Action::Compensate)
 }
 
 fn is_mark(action: Action) -> bool {

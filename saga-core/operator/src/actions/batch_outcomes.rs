@@ -50,6 +50,8 @@ pub struct ItemOutcome {
     pub status: Option<Status>,
     /// The current status of the run that has replaced it, if it was restarted.
     pub restart: Option<Status>,
+    /// Whether the batch has acted despite a note, which may say that a person has done the run's work.
+    pub annotated: bool,
 }
 
 impl ItemOutcome {
@@ -100,8 +102,12 @@ impl Operator {
         let new_runs = self.statuses_by_id(restarts.values().copied().collect()).await?;
         let [mut statuses, mut new_runs] =
             [statuses, new_runs].map(|all| BTreeMap::from_iter(all.into_iter().map(|status| (status.run, status))));
-        let outcome = |&(run, _): &(RunId, _)| ItemOutcome {
+        let warnings = self.note_warnings(batch).await?;
+        let outcome = |&(run, review): &(RunId, _)| ItemOutcome {
             run,
+            annotated: records.get(&run).is_some_and(|record| {
+                record.refused.is_none() && warnings.get(&(run, review)).is_some_and(|warning| *warning < record.number)
+            }),
             result: records.remove(&run).map_or(ItemResult::Pending, |record| match record.refused {
                 Some(reason) => ItemResult::Refused(reason),
                 None if record.deed.action == "propose" => ItemResult::Proposed,

@@ -5,6 +5,7 @@ use super::batch_items::item_action;
 use super::batch_operation::BatchOperation;
 use super::batch_totals::{Affected, Totals};
 use super::batches::{MAX_RUNS, offers};
+use super::interventions::Position;
 use super::retry_now::QUARANTINED;
 use crate::rules::restart::{origin_refusal, state_refusal};
 use crate::{Operator, Refusal, open_states};
@@ -70,12 +71,17 @@ pub struct BatchPreview {
     pub totals: Vec<Amount>,
     /// The number of runs that are missing from `totals`, because their journals cannot be read.
     pub unreadable: usize,
+    seen_note: Option<Position>,
 }
 
 impl BatchPreview {
     /// Returns the action that stores this batch.
     pub fn action(&self) -> OperatorAction {
-        OperatorAction::StartBatch { operation: self.operation.clone(), items: self.items.clone() }
+        OperatorAction::StartBatch {
+            operation: self.operation.clone(),
+            items: self.items.clone(),
+            seen_note: self.seen_note,
+        }
     }
 
     /// Returns the number of skipped runs.
@@ -88,6 +94,7 @@ struct Item {
     review: Option<u32>,
     description: String,
     affected: Vec<Affected>,
+    has_note: bool,
 }
 
 /// An included run, or the reason to skip it.
@@ -141,7 +148,7 @@ impl Operator {
         selection: BatchSelection,
         operation: BatchOperation,
     ) -> Result<BatchPreview, ClientError> {
-        let now = self.client.now().await?;
+        let (now, seen_note) = (self.client.now().await?, self.latest_note(&operation).await?);
         let mut builder = Builder {
             operator: self,
             operation: &operation,
@@ -193,7 +200,18 @@ impl Operator {
         items.sort_by_key(|(run, _)| Some(reviews.get(run)?.first()?.review.sort_key()));
         let (included, skipped) = (included.largest_first(), skipped.largest_first());
         let (unreadable, totals) = (totals.unreadable.len(), totals.by_currency());
-        Ok(BatchPreview { operation, items, included, skipped, refused, proposals, annotated, totals, unreadable })
+        Ok(BatchPreview {
+            operation,
+            items,
+            included,
+            skipped,
+            refused,
+            proposals,
+            annotated,
+            totals,
+            unreadable,
+            seen_note,
+        })
     }
 
     async fn open_reviews_by_run(&self) -> Result<BTreeMap<RunId, Vec<ListedReview>>, ClientError> {
@@ -257,7 +275,11 @@ impl Builder<'_> {
                 let run = folded.remove(&row.run);
                 let run = run.as_ref();
                 match self.judge(row, run).await? {
-                    Ok(Item { review, description, affected }) => {
+                    Ok(Item { review, mut description, affected, has_note }) => {
+                        if has_note {
+                            self.annotated.push(row.run);
+                            description += ", with a note: check that nobody has done this by hand";
+                        }
                         self.items.push((row.run, review));
                         self.included.add(format!("{}: {description}", row.definition.saga), row.run);
                         if self.has_amounts {
@@ -291,13 +313,18 @@ impl Builder<'_> {
         }
         if !self.operation.decides_reviews() {
             let refusal = match self.operation {
-                BatchOperation::Restart => match self.plan(row.run, None).await? {
+                BatchOperation::Restart => match self.plan(row.run, None, run).await?.err() {
                     None => self.takeover_refusal(row.run, self.follows).await?,
                     refusal => refusal,
                 },
                 _ => None,
             };
-            let item = Item { review: None, description: row.state.to_string(), affected: vec![(row.run, None)] };
+            let item = Item {
+                review: None,
+                description: row.state.to_string(),
+                affected: vec![(row.run, None)],
+                has_note: false,
+            };
             return refusal.map_or(Ok(Ok(item)), skip);
         }
         if *self.operation == BatchOperation::MarkAndRestart
@@ -336,10 +363,13 @@ impl Builder<'_> {
         ListedReview { review, proposal, .. }: ListedReview,
         run: Option<&Run>,
     ) -> Verdict {
-        if let Some(reason) = self.plan(review.run, Some(review.review)).await? {
-            self.refused += 1;
-            return skip(reason);
-        }
+        let has_note = match self.plan(review.run, Some(review.review), run).await? {
+            Ok(has_note) => has_note,
+            Err(reason) => {
+                self.refused += 1;
+                return skip(reason);
+            }
+        };
         let subject = review.step.as_ref().map_or_else(|| "the whole run".to_owned(), |step| format!("`{step}`"));
         let (action, detail) = match (self.operation.offered(), proposal) {
             (None, Some(proposal)) => {
@@ -352,14 +382,8 @@ impl Builder<'_> {
         let is_past_pivot = run.is_some_and(|run| run.steps().any(|(_, step)| step.pivot && step.output().is_some()));
         let restarts = *self.operation == BatchOperation::MarkAndRestart && !is_past_pivot;
         let calls = review.call.filter(|_| action != Some(Action::Abandon) && !restarts).map(|call| vec![call]);
-        let mut description = format!("{subject}, {detail}");
-        if matches!(self.operation, BatchOperation::Retry | BatchOperation::Verify | BatchOperation::Compensate)
-            && self.operator.client.handling(review.run).await?.has_note
-        {
-            self.annotated.push(review.run);
-            description += ", with a note: check that nobody has done this by hand";
-        }
-        Ok(Ok(Item { review: Some(review.review), description, affected: vec![(review.run, calls)] }))
+        let description = format!("{subject}, {detail}");
+        Ok(Ok(Item { review: Some(review.review), description, affected: vec![(review.run, calls)], has_note }))
     }
 
     async fn judge_backoff(&mut self, row: &RunRow, run: Option<&Run>) -> Verdict {
@@ -380,33 +404,44 @@ impl Builder<'_> {
         if backoffs.iter().all(|(member, _)| self.retried.contains(member)) {
             return skip("another run of its family is included, which ends the same backoffs");
         }
+        let has_note =
+            match self.operator.prepare_item(&mut OperatorAction::RetryNow { run: run.id }, Some(run), None).await? {
+                Ok(has_note) => has_note,
+                Err(reason) => return skip(reason),
+            };
         self.retried.extend(backoffs.iter().map(|(member, _)| *member));
         let own = run.backoffs(self.now).find_map(|backoff| run.step(backoff.call));
         let description = own.map_or_else(|| "a child".to_owned(), |step| format!("`{}`", step.step)) + ", in backoff";
         let affected = backoffs.iter().map(|(member, all)| (*member, Some(all.iter().map(|one| one.call).collect())));
-        Ok(Ok(Item { review: None, description, affected: affected.collect() }))
+        Ok(Ok(Item { review: None, description, affected: affected.collect(), has_note }))
     }
 
     async fn takeover_refusal(&self, run: RunId, follows: Option<Uuid>) -> Result<Option<String>, ClientError> {
         self.operator.client.takeover_refusal(run, |batch| Some(batch) == follows).await
     }
 
-    /// Plans the action for one run, and returns the reason for its refusal.
-    async fn plan(&mut self, run: RunId, review: Option<u32>) -> Result<Option<String>, ClientError> {
-        let Some(mut action) = item_action(self.operation, run, review) else { return Ok(None) };
-        if let Some(reason) = self.operator.prepare_item(&mut action).await? {
-            return Ok(Some(reason));
+    /// Plans the action for one run. Returns whether the run has a note, or the reason for a refusal.
+    async fn plan(
+        &mut self,
+        run: RunId,
+        review: Option<u32>,
+        loaded: Option<&Run>,
+    ) -> Result<Result<bool, String>, ClientError> {
+        let Some(mut action) = item_action(self.operation, run, review) else { return Ok(Ok(false)) };
+        let prepared = self.operator.prepare_item(&mut action, loaded, None).await?;
+        if prepared.is_err() {
+            return Ok(prepared);
         }
         let plan = self.operator.plan(action).await?;
         Ok(match plan.refusal {
             // A missing permission refuses the batch as a whole.
             None | Some(Refusal::Forbidden { .. }) => {
                 self.proposals += usize::from(plan.details.proposes);
-                None
+                prepared
             }
-            Some(Refusal::AlreadyDone { by, .. }) if review.is_none() => Some(format!("{by} has restarted it already")),
-            Some(Refusal::AlreadyProposed { by, decision, .. }) => Some(format!("{by} has proposed: {decision}")),
-            Some(refusal) => Some(refusal.to_string()),
+            Some(Refusal::AlreadyDone { by, .. }) if review.is_none() => Err(format!("{by} has restarted it already")),
+            Some(Refusal::AlreadyProposed { by, decision, .. }) => Err(format!("{by} has proposed: {decision}")),
+            Some(refusal) => Err(refusal.to_string()),
         })
     }
 }

@@ -7,6 +7,7 @@ use super::action::OperatorAction;
 use super::attempt::{Attempt, Step, Stop, refuse};
 use super::batch_items::item_action;
 use super::batch_operation::{BatchAction, BatchOperation};
+use super::interventions::Position;
 use super::plan::ActionOutcome;
 use crate::rules::validation::check_owner;
 use crate::{Answer, Operator, Refusal};
@@ -150,6 +151,7 @@ impl Operator {
         action: &BatchOperation,
         items: &[(RunId, Option<u32>)],
         needs_reviews: bool,
+        seen_note: Option<Position>,
     ) -> Step {
         action.decision().iter().try_for_each(check_owner)?;
         let distinct: BTreeSet<RunId> = items.iter().map(|(run, _)| *run).collect();
@@ -166,7 +168,10 @@ impl Operator {
         }
         let (batch, what) = (Uuid::now_v7(), serde_json::to_string(action).unwrap_or_default());
         let record = AuditRecord { batch: Some(batch), ..attempt.proceed()? };
-        let at = self.commit(Change::Freeze(NewBatch { batch, what, items: items.to_vec() }), record).await?;
+        let at = self.commit(Change::Freeze(NewBatch { batch, what, items: items.to_vec() }), record.clone()).await?;
+        if let Some(seen) = seen_note {
+            Box::pin(self.refuse_new_notes(action, items, seen, &record)).await?;
+        }
         Ok(ActionOutcome::BatchCreated { batch, at })
     }
 
@@ -234,14 +239,15 @@ impl Operator {
         let action = self.admit_batch(&row).await?.map_err(|refusal| Refused::Rejected(refusal.to_string()))?;
         let handled = self.unrestricted().handled_runs(batch).await?;
         let (of, mut done) = (row.frozen.items.len(), handled.len());
-        let mut polled = None::<Instant>;
+        let (created, mut polled) = (self.creation_of(&row).await?, None::<Instant>);
         for &(run, review) in row.frozen.items.iter().filter(|(run, _)| !handled.contains_key(run)) {
             if self.is_stopped(batch, &mut polled).await? {
                 break;
             }
             let answer = match item_action(&action, run, review) {
                 Some(item) => {
-                    self.perform_in_batch(item, &row.why, batch).await?.map_or_else(Answer::from, Answer::from)
+                    let result = self.perform_in_batch(item, &row.why, batch, created).await?;
+                    result.map_or_else(Answer::from, Answer::from)
                 }
                 // `store_batch` rejects such an item.
                 None => Answer::Refused { why: "the batch names no review for this run".to_owned() },

@@ -8,8 +8,8 @@ use crate::client::if_readable;
 use crate::role::joint_name;
 use crate::{OperatorClient, is_sensitive};
 use saga_engine::ClientError;
-use saga_model::journal::Action;
-use saga_model::run::RunId;
+use saga_model::journal::{Action, Run};
+use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord, Recorded};
 use saga_store::{ReviewFilter, ReviewRow};
 use uuid::Uuid;
@@ -26,11 +26,18 @@ pub(super) struct Decided<'a> {
     pub(super) approved: &'a AuditRecord,
 }
 
-/// The signs that a person has taken over an open run, or one of its ancestors.
+/// The time and the number of an audit record. Numbers alone do not order the records of several shards.
+pub(super) type Position = (Timestamp, u64);
+
+pub(super) fn position(record: &Recorded) -> Position {
+    (record.at, record.number)
+}
+
+/// The signs that a person has taken over an open run, or one of its relatives.
 #[derive(Default)]
 pub(super) struct Handling {
-    /// Whether it has a note that no individual decision has followed.
-    pub(super) has_note: bool,
+    /// The latest note that no individual decision has followed.
+    pub(super) note: Option<Position>,
     /// Whether it still goes forward, although another run has replaced it.
     pub(super) is_replaced: bool,
 }
@@ -93,18 +100,30 @@ impl OperatorClient {
         self.scan_accepted(AuditFilter { run: Some(run), ..Default::default() }, 0, usize::MAX).await
     }
 
-    pub(super) async fn handling(&self, run: RunId) -> Result<Handling, ClientError> {
-        let (whole, mut next, mut found) = (self.unrestricted(), Some(run), Handling::default());
+    /// `run` is `None` if its journal cannot be read. Reads all ancestors, and the descendants of the `affected` calls.
+    pub(super) async fn handling(
+        &self,
+        id: RunId,
+        run: Option<&Run>,
+        affected: impl Fn(CallNumber) -> bool,
+    ) -> Result<Handling, ClientError> {
+        let (whole, mut found) = (self.unrestricted(), Handling::default());
         let is_decision = |record: &AuditRecord| {
             let settles = Action::named(&record.action).is_some_and(|action| action != Action::Escalate);
             record.batch.is_none() && (settles || record.action == "approve")
         };
-        while let Some(id) = next {
-            let (records, run) = (whole.records_of(id).await?, if_readable(whole.client.inspect(id).await)?);
-            found.has_note |= note_since(&records, is_decision).is_some();
-            found.is_replaced |= RestartLink::successors(&records).next().is_some()
-                && run.as_ref().is_none_or(|run| run.cause.is_none());
-            next = run.and_then(|run| Some(run.parent?.run));
+        // Each relative, and whether its restart would compete with this run.
+        let mut family = vec![(id, run.is_none_or(|run| run.cause.is_none()))];
+        if let Some(run) = run {
+            let (ancestors, descendants) = (self.ancestors(run).await?, self.descendants(run, affected).await?);
+            family.extend(ancestors.runs.iter().map(|run| (run.id, run.cause.is_none())));
+            family.extend(ancestors.unknown.map(|id| (id, true)));
+            family.extend(descendants.members.iter().map(|(_, member)| (member.run.id, false)));
+        }
+        for (id, competes) in family {
+            let records = whole.records_of(id).await?;
+            found.note = found.note.max(note_since(&records, is_decision).map(position));
+            found.is_replaced |= competes && RestartLink::successors(&records).next().is_some();
         }
         Ok(found)
     }

@@ -11,6 +11,7 @@ mod apply;
 mod attempt;
 mod batch_follow_up;
 mod batch_items;
+mod batch_notes;
 mod batch_operation;
 mod batch_outcomes;
 mod batch_preview;
@@ -121,11 +122,11 @@ impl Operator {
                 A::RetryMessage { message } => whole.settle_message(attempt, *message, MessageAction::Retry).await,
                 A::SkipMessage { message } => whole.settle_message(attempt, *message, MessageAction::Skip).await,
                 A::CreateBatch { action, items } => {
-                    whole.store_batch(attempt, &action.into(), items, action.offered().is_some()).await
+                    whole.store_batch(attempt, &action.into(), items, action.offered().is_some(), None).await
                 }
-                A::StartBatch { operation, items } => {
+                A::StartBatch { operation, items, seen_note } => {
                     let needs_reviews = operation.decides_reviews() && *operation != BatchOperation::Retry;
-                    whole.store_batch(attempt, operation, items, needs_reviews).await
+                    whole.store_batch(attempt, operation, items, needs_reviews, *seen_note).await
                 }
                 A::StopBatch { batch } => whole.mark_batch_stopped(attempt, *batch).await,
                 A::Purge { ended_for } => whole.purge_runs(attempt, *ended_for).await,

@@ -1,6 +1,8 @@
 //! The wording of batch previews.
 
-use crate::{BatchOperation, BatchPreview};
+use super::errors::status_first;
+use super::wording::stall_or_error;
+use crate::{BatchOperation, BatchPreview, ItemOutcome, ItemResult};
 
 /// Formats a number of runs, such as `1 run` or `40 runs`.
 pub fn run_count(count: usize) -> String {
@@ -18,6 +20,19 @@ pub fn batch_total(preview: &BatchPreview) -> Option<String> {
     let mut parts = Vec::from_iter(preview.totals.iter().map(ToString::to_string));
     parts.extend((preview.unreadable > 0).then(|| format!("an unknown amount in {}", run_count(preview.unreadable))));
     (!parts.is_empty()).then(|| format!("{label}: {}", parts.join(", ")))
+}
+
+/// The warning about a run on which a batch acts despite a note.
+pub const NOTE_WARNING: &str = "check that nobody has done this work by hand";
+
+/// Describes the refusal of a batch's action, or else the run's note and its current problem.
+pub fn outcome_details(item: &ItemOutcome) -> Option<String> {
+    if let ItemResult::Refused(reason) = &item.result {
+        return Some(reason.clone());
+    }
+    let note = item.annotated.then(|| format!("it or a related run has a note: {NOTE_WARNING}"));
+    let problem = item.latest().and_then(stall_or_error).map(|text| status_first(&text));
+    note.into_iter().chain(problem).reduce(|note, problem| format!("{note}; {problem}"))
 }
 
 /// Returns what a person must know before confirming a batch.

@@ -1,0 +1,106 @@
+//! The notes that the operator of a batch cannot have seen, and the warnings about the others.
+//!
+//! A stored batch does not know its preview. Its creation therefore refuses the runs with a note since the preview, and
+//! each item is later checked for a note since the creation.
+
+use super::batch_items::{item_action, warns_of_notes};
+use super::batch_operation::BatchOperation;
+use super::interventions::{Position, position};
+use crate::client::if_readable;
+use crate::{Operator, Refusal};
+use saga_engine::ClientError;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditFilter, AuditRecord, Recorded};
+use saga_store::{BatchRow, Change};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+/// The audit action that precedes a batch's action on a run with a note.
+const NOTE_WARNING: &str = "note_warning";
+
+const PAGE_SIZE: usize = 100;
+
+type Item = (RunId, Option<u32>);
+
+fn newest(action: &str) -> AuditFilter {
+    AuditFilter { action: Some(action.to_owned()), newest_first: true, ..AuditFilter::default() }
+}
+
+impl Operator {
+    /// Returns the position of the store's latest note, if the operation tells earlier notes from later ones.
+    pub(super) async fn latest_note(&self, operation: &BatchOperation) -> Result<Option<Position>, ClientError> {
+        if !operation.offered().is_some_and(warns_of_notes) {
+            return Ok(None);
+        }
+        let notes = self.client.unrestricted().scan_accepted(newest("note"), 0, 1).await?;
+        Ok(Some(notes.first().map_or((Timestamp(0), 0), position)))
+    }
+
+    /// Returns the position of the record that has created a batch. Each of its shards has one.
+    pub(super) async fn creation_of(&self, batch: &BatchRow) -> Result<Position, ClientError> {
+        let filter = AuditFilter { batch: Some(batch.frozen.batch), ..newest("batch") };
+        let records = self.client.unrestricted().scan_accepted(filter, 0, usize::MAX).await?;
+        Ok(records.iter().map(position).min().unwrap_or((batch.at, 0)))
+    }
+
+    /// Refuses the items of a new batch that have a note after `seen`. `creation` is the batch's audit record.
+    pub(super) async fn refuse_new_notes(
+        &self,
+        operation: &BatchOperation,
+        items: &[Item],
+        seen: Position,
+        creation: &AuditRecord,
+    ) -> Result<(), ClientError> {
+        let candidates = self.families_noted_since(seen).await?;
+        for &(run, review) in items {
+            if candidates.contains(&run)
+                && let Some(mut action) = item_action(operation, run, review)
+                && let Err(reason) = self.prepare_item(&mut action, None, Some(seen)).await?
+            {
+                let mut record = action.describe(self.audit_record("", None, &creation.why));
+                record.batch = creation.batch;
+                self.record_refusal(record, Refusal::InvalidState(reason)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the runs with a note after `seen`, and their relatives. There are far fewer new notes than items.
+    async fn families_noted_since(&self, seen: Position) -> Result<BTreeSet<RunId>, ClientError> {
+        let (whole, mut found, mut cursor) = (self.client.unrestricted(), BTreeSet::new(), Some(0));
+        let is_new = |note: &&Recorded| position(note) > seen;
+        while let Some(before) = cursor {
+            let notes = whole.scan_accepted(newest("note"), before, PAGE_SIZE).await?;
+            found.extend(notes.iter().filter(is_new).filter_map(|note| note.deed.run));
+            cursor = notes.last().filter(is_new).map(|note| note.number);
+        }
+        for id in found.clone() {
+            let Some(run) = if_readable(whole.client.inspect(id).await)? else { continue };
+            found.extend(whole.ancestors(&run).await?.ids());
+            found.extend(whole.descendants(&run, |_| true).await?.members.iter().map(|(_, member)| member.run.id));
+        }
+        Ok(found)
+    }
+
+    /// Call it before the item's action, so that a crash cannot lose the warning. The warning is not a record of the
+    /// batch, which has only one for each run.
+    pub(super) async fn warn_of_note(&self, batch: Uuid, item: AuditRecord) -> Result<(), ClientError> {
+        let detail = format!("for batch {batch}: check that nobody has done this work by hand");
+        let record = AuditRecord { action: NOTE_WARNING.to_owned(), detail, batch: None, ..item };
+        let run = record.run.map(tracing::field::display);
+        self.write(Change::Record, record).await??;
+        tracing::warn!(target: "saga_core::operator", %batch, run, "a batch acts on a run with a note: check that nobody has done its work by hand");
+        Ok(())
+    }
+
+    /// Returns the number of the first warning about each item, in any batch. It is empty if this batch never warns.
+    pub(super) async fn note_warnings(&self, batch: &BatchRow) -> Result<BTreeMap<Item, u64>, ClientError> {
+        if !BatchOperation::of(batch).and_then(|operation| operation.offered()).is_some_and(warns_of_notes) {
+            return Ok(BTreeMap::new());
+        }
+        let records = self.client.unrestricted().scan_accepted(newest(NOTE_WARNING), 0, usize::MAX).await?;
+        let mut first = BTreeMap::new();
+        first.extend(records.iter().filter_map(|record| Some(((record.deed.run?, record.deed.review), record.number))));
+        Ok(first)
+    }
+}
