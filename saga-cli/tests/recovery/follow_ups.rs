@@ -223,3 +223,18 @@ async fn a_bulk_retry_skips_for_a_new_note_on_a_parent_or_a_child() {
         assert_eq!(note_outcomes(anna, create(anna, &seen).await, &[retried]).await, ["skipped"]);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_individual_approval_prevents_a_bulk_restart() {
+    let (outage, runs) = in_doubt(&[200_000; 2]).await;
+    let Outage { anna, bert, .. } = &outage;
+    let marks = carry_out(bert, &preview(bert, MarkAndRestart).await).await;
+    let page = anna.run(runs[0], false).await.unwrap();
+    let proposed_at = page.deeds.iter().find(|record| record.deed.action == "propose").unwrap().at;
+    let approval = OperatorAction::Approve { run: runs[0], review: 1, proposed_at, seen: None, output: None };
+    assert_eq!(outage.perform(approval).await, "");
+    carry_out(anna, &follow(anna, &marks, approve(anna).await).await).await;
+    let seen = follow(anna, &marks, Restart).await;
+    assert_eq!((skipped(&seen, "handle it individually"), seen.items), (1, vec![(runs[1], None)]));
+    assert_eq!(outage.perform(restart(runs[0])).await, "");
+}

@@ -76,7 +76,8 @@ impl Interventions {
             let is_report = |record: &AuditRecord| record.action == "report" && record.actor.id == *by;
             match self.decision(row.review) {
                 None if self.actions().any(is_report) => None,
-                decided => Some((action.name(), decided.and_then(|decided| decided.proposed.batch))),
+                // Whoever approves one proposal has looked at that run, and may have a reason of their own.
+                decided => Some((action.name(), decided.and_then(|made| made.approved.batch.and(made.proposed.batch)))),
             }
         });
         let others = self.actions().filter(|record| matches!(record.action.as_str(), "cancel" | "note"));
