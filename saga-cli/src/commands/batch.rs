@@ -56,12 +56,16 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                 Some(last) => operator.batches_after(*last, *limit).await?,
                 None => operator.batches(Page::first(*limit)).await?,
             };
-            let rows: Vec<BatchSummary> = batches.iter().map(BatchSummary::of).collect();
+            let mut rows = Vec::new();
+            for batch in &batches {
+                rows.push(BatchSummary::of(batch, operator.missing_restarts(batch).await?));
+            }
             let names = ["BATCH", "AT", "BY", "ACTION", "ACCEPTED", "REFUSED", "LEFT", "REASON"];
             screen.list(&rows, &names, "no batches", |row| {
                 let [done, refused, left] = [row.done, row.refused, row.left].map(|number| number.to_string());
                 let stopped = row.stopped_by.as_ref().map_or_else(String::new, |by| format!(", stopped by {by}"));
-                let action = format!("{}{stopped}", row.action);
+                let missing = row.not_restarted.map_or_else(String::new, |count| format!(", {count} not restarted"));
+                let action = format!("{}{stopped}{missing}", row.action);
                 vec![
                     row.batch.to_string(),
                     row.at.clone(),
@@ -95,7 +99,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                 let refused = operator.authorize_operation(&row).err().map(|refusal| refusal.to_string());
                 return dry_run(screen, refused, &intent, json!({ "left": left }), "");
             }
-            let action = BatchSummary::of(&row).action;
+            let action = BatchSummary::of(&row, 0).action;
             screen.confirm(&format!("This will resume the batch for {} runs: {action}.", row.left()))?;
             run_batch(&operator, *batch, *pause, screen).await
         }
@@ -216,10 +220,12 @@ struct BatchSummary {
     refused: u64,
     left: u64,
     stopped_by: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    not_restarted: Option<usize>,
 }
 
 impl BatchSummary {
-    fn of(row: &BatchRow) -> BatchSummary {
+    fn of(row: &BatchRow, missing_restarts: usize) -> BatchSummary {
         let what = row.frozen.what.trim_matches('"').to_owned();
         let action = match BatchOperation::of(row) {
             Some(BatchOperation::Escalate { owner }) => format!("escalate to {owner}"),
@@ -237,6 +243,7 @@ impl BatchSummary {
             done: row.done,
             refused: row.refused,
             left: row.untouched(),
+            not_restarted: Some(missing_restarts).filter(|count| *count > 0),
             stopped_by: row.stopped.as_ref().map(|(by, _)| by.clone()),
         }
     }
@@ -272,7 +279,8 @@ fn print_batch(screen: Screen, row: &BatchRow, outcomes: &[ItemOutcome]) -> Resu
         now +=
             &format!("\nrefused without a restart: {}. If the work is still due, run `{command}`", run_count(failed));
     }
-    let (row, states) = (BatchSummary::of(row), counts.iter().map(|(state, count)| (state.name(), *count)).collect());
+    let row = BatchSummary::of(row, ItemOutcome::missing_restarts(row, outcomes));
+    let states = counts.iter().map(|(state, count)| (state.name(), *count)).collect();
     screen.one(&BatchDetails { summary: &row, states, restarted, annotated }, || {
         let stopped = row.stopped_by.as_ref().map_or_else(String::new, |by| format!("; {by} stopped it"));
         format!(

@@ -147,3 +147,20 @@ async fn the_command_and_the_console_warn_of_a_note() {
     assert_has(&company.page(ANNA, &format!("GET /batches/{batch}")).await.text, "1 run despite a note");
     assert_eq!(company.records("note_warning").await[0].deed.run, Some(run));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_lists_show_the_missing_restart_of_a_killed_batch() {
+    let (company, _engine, runs) = incident(&[100], 0).await;
+    let anna = company.operator(ANNA);
+    let seen = anna.preview_batch(BatchSelection::Runs(runs.clone()), BatchOperation::MarkAndRestart).await.unwrap();
+    let (batch, marked) = (create(&anna, &seen).await, tokio::sync::Notify::new());
+    tokio::select! {
+        _ = anna.run_batch(batch, Duration::from_secs(600), |_| marked.notify_one()) => panic!("the batch has ended"),
+        () = marked.notified() => {}
+    }
+    wait_until!(company.store.ended(runs.clone()).await.unwrap().len() == 1);
+    let lists = async || [company.command(ANNA, "batch list"), company.page(ANNA, "GET /batches").await];
+    assert_eq!(lists().await.map(|list| list.text.contains("1 not restarted")), [true; 2]);
+    company.command(ANNA, &format!("batch start restart --batch {batch} --reason r --yes"));
+    assert_eq!(lists().await.map(|list| list.text.contains("not restarted")), [false; 2]);
+}

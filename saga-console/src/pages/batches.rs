@@ -13,7 +13,8 @@ use crate::query::{InvalidFilter, Query, pagination_only};
 use crate::{display, layout};
 use maud::{Markup, html};
 use saga_core::operator::{
-    ActionOutcome, BatchAction, BatchOperation, BatchPreview, BatchSelection, OperatorAction, Refusal, RunGroup,
+    ActionOutcome, BatchAction, BatchOperation, BatchPreview, BatchSelection, ItemOutcome, OperatorAction, Refusal,
+    RunGroup,
 };
 use saga_core::store::BatchRow;
 use saga_core::{RunId, Timestamp};
@@ -38,6 +39,10 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     let mut batches = pagination.fetch(by_cursor, |page| operator.batches(page)).await?;
     let page_links = components::paginate(&context, &mut batches, |batch| batch.frozen.batch.to_string());
     let now = context.operator.client().now().await?;
+    let mut badges = Vec::new();
+    for batch in &batches {
+        badges.push(status_badge(&context, batch, operator.missing_restarts(batch).await?));
+    }
     let content = html! {
         div.title {
             h1 { "Batches" }
@@ -50,7 +55,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
                     thead { tr {
                         th { "Started" } th { "Action" } th { "By" } th { "Reason" } th { "Accepted" } th { "Refused" } th { "Remaining" } th { "State" }
                     } }
-                    tbody { @for batch in &batches {
+                    tbody { @for (batch, badge) in batches.iter().zip(badges) {
                         tr data-row {
                             td.age data-label="Started" { (display::age(batch.at, now)) }
                             td.what { a href=(context.url(format_args!("/batches/{}", batch.frozen.batch))) { (title(batch)) } }
@@ -59,7 +64,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
                             td.number data-label="Accepted" { (batch.done) }
                             td.number data-label="Refused" { (batch.refused) }
                             td.number data-label="Remaining" { (batch.left()) }
-                            td { (status_badge(&context, batch)) }
+                            td { (badge) }
                         }
                     } }
                 }
@@ -80,10 +85,11 @@ fn is_running_here(context: &RequestContext, batch: &BatchRow) -> bool {
 }
 
 /// Renders the status badge. The tooltips keep the wording of 0.1.0, which programs may match on.
-fn status_badge(context: &RequestContext, batch: &BatchRow) -> Markup {
+fn status_badge(context: &RequestContext, batch: &BatchRow, missing_restarts: usize) -> Markup {
     html! {
         @if batch.stopped.is_some() { span.state.cancelled { "stopped" } }
         @else if is_running_here(context, batch) { span.state.running { "in progress" } }
+        @else if batch.left() == 0 && missing_restarts > 0 { span.state.review { (missing_restarts) " not restarted" } }
         @else if batch.left() == 0 { span.state.completed title="all worked off" { "finished" } }
         @else { span.state.review title="left lying" { "interrupted" } }
     }
@@ -396,7 +402,7 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
     let (is_running, outcomes) = (is_running_here(context, &row), context.operator.batch_outcomes(&row).await?);
     let content = html! {
         p.crumbs { a href=(context.url("/batches")) { "Batches" } }
-        div.title { h1 { (title(&row)) } div #status data-live { (status_badge(context, &row)) } }
+        div.title { h1 { (title(&row)) } div #status data-live { (status_badge(context, &row, ItemOutcome::missing_restarts(&row, &outcomes))) } }
         (components::form_error(form_error.as_ref()))
         section #progress data-live data-soon[is_running && all <= MAX_POLLED_FAST] {
             (batch_outcomes::summary(context, &row, &outcomes, is_running))

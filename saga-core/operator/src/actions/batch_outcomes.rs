@@ -72,6 +72,17 @@ impl ItemOutcome {
         ListedState::selectable().map(count).filter(|(_, count)| *count > 0).collect()
     }
 
+    /// Like [`Operator::missing_restarts`], for outcomes that were read already.
+    #[doc(hidden)]
+    pub fn missing_restarts(batch: &BatchRow, outcomes: &[ItemOutcome]) -> usize {
+        let Some(operation @ BatchOperation::MarkAndRestart) = BatchOperation::of(batch) else { return 0 };
+        let may_fail = |item: &ItemOutcome| {
+            matches!(item.result, ItemResult::Accepted | ItemResult::Proposed)
+                && item.status.as_ref().is_some_and(|run| !run.state.is_terminal())
+        };
+        outcomes.iter().filter(|item| item.awaits_restart(&operation) || may_fail(item)).count()
+    }
+
     /// Returns whether the batch has made a proposal, and the run still waits for a decision.
     #[doc(hidden)]
     pub fn awaits_approval(&self) -> bool {
@@ -117,6 +128,16 @@ impl Operator {
             restart: restarts.get(&run).and_then(|new| new_runs.remove(new)),
         };
         Ok(batch.frozen.items.iter().map(outcome).collect())
+    }
+
+    /// Counts the runs that a `MarkAndRestart` batch has handled, and that need a restart or may still need one.
+    /// The batch's own counts cover only the marks.
+    #[doc(hidden)]
+    pub async fn missing_restarts(&self, batch: &BatchRow) -> Result<usize, ClientError> {
+        if BatchOperation::of(batch) != Some(BatchOperation::MarkAndRestart) {
+            return Ok(0);
+        }
+        Ok(ItemOutcome::missing_restarts(batch, &self.batch_outcomes(batch).await?))
     }
 
     /// Returns the statuses of those of the runs that exist, in the given order.
