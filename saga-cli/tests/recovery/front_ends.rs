@@ -164,3 +164,13 @@ async fn the_lists_show_the_missing_restart_of_a_killed_batch() {
     company.command(ANNA, &format!("batch start restart --batch {batch} --reason r --yes"));
     assert_eq!(lists().await.map(|list| list.text.contains("not restarted")), [false; 2]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_overview_offers_to_approve_what_is_proposed() {
+    let (company, _engine, runs) = incident(&[300_000; 2], 0).await;
+    for (run, expected) in runs.iter().zip([[true, true], [false, true]]) {
+        company.command(ANNA, &format!("batch start mark-not-applied --run {run} --reason r --yes"));
+        let page = company.page(ADMIN, "GET /").await.text;
+        assert_eq!(["do=mark-not-applied", "do=approve"].map(|link| page.contains(link)), expected, "{page}");
+    }
+}

@@ -54,7 +54,10 @@ pub(crate) fn table(context: &RequestContext, causes: &[FailureCause], tenant: O
                     td.action { a.button href=(context.url("/breakers")) { "See the breaker" } }
                 } @else if can_act {
                     @let (action, label) = suggestion(cause);
-                    td.action { a.button href=(url("/batches/new", &runs.with("do", action))) { (label) "\u{2026}" } }
+                    td.action {
+                        @if cause.proposals < cause.runs { a.button href=(url("/batches/new", &runs.with("do", action))) { (label) "\u{2026}" } " " }
+                        @if cause.proposals > 0 { a.button href=(url("/batches/new", &runs.with("do", Some("approve")))) { "Approve\u{2026}" } }
+                    }
                 }
             } } }
         }

@@ -15,7 +15,7 @@ use saga_model::exchange::cut;
 use saga_model::journal::{Action, Amount, Run};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{BatchRow, ListedReview, Page, ReviewFilter, ReviewQuery, RunPages, RunQuery, RunRow};
+use saga_store::{BatchRow, ListedReview, RunPages, RunQuery, RunRow};
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -212,17 +212,6 @@ impl Operator {
             unreadable,
             seen_note,
         })
-    }
-
-    async fn open_reviews_by_run(&self) -> Result<BTreeMap<RunId, Vec<ListedReview>>, ClientError> {
-        let (mut query, mut found) = (ReviewQuery::from(ReviewFilter::default()), BTreeMap::<_, Vec<_>>::new());
-        while let rows = self.client.store.query_reviews(query.clone(), Page::first(LONGEST_BATCH)).await?
-            && let Some(last) = rows.last()
-        {
-            query.after = Some(last.review.sort_key());
-            rows.into_iter().for_each(|row| found.entry(row.review.run).or_default().push(row));
-        }
-        Ok(found)
     }
 }
 

@@ -4,7 +4,7 @@ use crate::Operator;
 use saga_engine::ClientError;
 use saga_model::decide::State;
 use saga_model::decide::breakers::MAINTENANCE;
-use saga_model::journal::{Action, Amount, FailingCall, Phase, Reason};
+use saga_model::journal::{Action, Amount, FailingCall, Phase, Reason, ReviewKind};
 use saga_model::run::Timestamp;
 use saga_store::{ListedState, RunFailures, RunFilter, RunQuery};
 use serde::Serialize;
@@ -42,6 +42,9 @@ pub struct FailureCause {
     pub amounts: Vec<Amount>,
     /// The decisions that at least one of the reviews offers.
     pub actions: Vec<Action>,
+    /// The number of runs whose review has a proposal that awaits approval.
+    #[serde(skip)]
+    pub proposals: u64,
     /// The circuit breaker at which any of the calls waits. A retry does not pass it.
     #[serde(skip)]
     pub breaker: Option<String>,
@@ -80,6 +83,7 @@ impl FailureCause {
             message: call.message.clone(),
             amounts: Vec::new(),
             actions: Vec::new(),
+            proposals: 0,
             breaker: None,
         }
     }
@@ -134,6 +138,7 @@ impl Operator {
         let query = RunQuery::from(RunFilter { saga, tenant, ..RunFilter::default() });
         let mut scan = self.client.failures.scan(query.in_states([ListedState::Retrying, State::Review.into()]));
         let (mut causes, mut retrying) = (BTreeMap::new(), Vec::new());
+        let mut reviews = None;
         while let Some((row, run)) = scan.next(&*self.client.store).await? {
             retrying.extend((row.state != State::Review).then_some(row.created));
             let (saga, mut groups) = (&row.definition.saga, BTreeMap::<_, Vec<_>>::new());
@@ -141,8 +146,18 @@ impl Operator {
                 let key = (saga.clone(), call.step.clone(), call.code.clone(), call.review.map(Reason::name));
                 groups.entry(key).or_default().push(call);
             }
+            if row.state == State::Review && reviews.is_none() {
+                reviews = Some(self.open_reviews_by_run().await?);
+            }
+            let open = reviews.as_ref().and_then(|reviews| reviews.get(&row.run));
+            let is_proposed = open
+                .into_iter()
+                .flatten()
+                .any(|listed| listed.proposal.is_some() && !ReviewKind::of(listed.review.review).is_non_blocking());
             for (key, calls) in groups {
-                causes.entry(key).or_insert_with(|| FailureCause::new(saga, calls[0])).add(&run, &calls);
+                let cause = causes.entry(key).or_insert_with(|| FailureCause::new(saga, calls[0]));
+                cause.add(&run, &calls);
+                cause.proposals += u64::from(is_proposed);
             }
         }
         let mut causes = Vec::from_iter(causes.into_values());

@@ -8,6 +8,7 @@ use saga_store::{
     BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, ReviewQuery, RunFilter, RunQuery, RunRow,
     UndeliveredRow, after, find_reviews, rules,
 };
+use std::collections::BTreeMap;
 use uuid::Uuid;
 
 /// The position of a message in the list of undelivered messages. It stays valid after the message has left the list.
@@ -73,6 +74,17 @@ impl Operator {
             status
         };
         Ok(rows.into_iter().zip(retried).map(status).collect())
+    }
+
+    pub(crate) async fn open_reviews_by_run(&self) -> Result<BTreeMap<RunId, Vec<ListedReview>>, ClientError> {
+        let (mut query, mut found) = (ReviewQuery::from(ReviewFilter::default()), BTreeMap::<_, Vec<_>>::new());
+        while let rows = self.client.store.query_reviews(query.clone(), Page::first(LONGEST_BATCH)).await?
+            && let Some(last) = rows.last()
+        {
+            query.after = Some(last.review.sort_key());
+            rows.into_iter().for_each(|row| found.entry(row.review.run).or_default().push(row));
+        }
+        Ok(found)
     }
 
     /// Lists reviews, oldest first. Use [`Operator::reviews_after`] for the next page, because offsets shift as reviews
