@@ -170,5 +170,5 @@ async fn a_bar_of_the_chart_links_to_its_runs() {
         let list = get(&shop.app, "eve viewer", &link.replace("&amp;", "&")).await.text;
         assert!(list.contains("lost-reply") && !list.contains(">sound<"), "{link}");
     }
-    assert!(get(&shop.app, "eve viewer", "/failures?saga=reminder").await.text.contains("0 of 1 runs failed"));
+    assert!(get(&shop.app, "eve viewer", "/failures?saga=reminder").await.text.contains("0 of 1 run failed"));
 }

@@ -10,6 +10,7 @@ use indicatif::ProgressBar;
 use saga_core::operator::{Export, Operator, OperatorAction};
 use saga_core::store::RunFilter;
 use saga_core::{RunId, Timestamp};
+use saga_operator::text::run_count;
 use saga_operator::{KeepReason, ended_before};
 use serde::Serialize;
 use serde_json::json;
@@ -50,8 +51,8 @@ fn is_zero(count: &u64) -> bool {
 pub(super) async fn perform(operator: &Operator, args: &Archive, screen: Screen) -> Result<(), Exit> {
     let before = operator.client().now().await?.minus(args.ended_for);
     let count = operator.total(ended_runs(args, before)).await?;
-    let description =
-        format!("archive up to {count} runs that ended before {before} to {}, and remove them", args.to.display());
+    let rest = format!(" that ended before {before} to {}, and remove them", args.to.display());
+    let description = super::Intent::counting("archive up to", count, "run", &rest);
     let mut text = "Their keys can then start new runs. Runs with blobs or an open review are kept".to_owned();
     text.push_str(", as are runs that an open run needs.");
     if let Some(every) = args.every {
@@ -106,7 +107,7 @@ async fn pass(operator: &Operator, args: &Archive, before: Timestamp, screen: Sc
                 Ok(removed) => totals.archived += removed.len() as u64,
                 Err(answer) => return print_answer(screen, &answer),
             }
-            progress.set_message(format!("{} runs archived", totals.archived));
+            progress.set_message(format!("{} archived", run_count(totals.archived)));
             tokio::time::sleep(args.pause).await;
         }
         totals.files.push(file);
@@ -116,14 +117,15 @@ async fn pass(operator: &Operator, args: &Archive, before: Timestamp, screen: Sc
         let mut text =
             format!("runs archived: {}; files in {}: {}", totals.archived, args.to.display(), totals.files.len());
         let codec = "may have blobs in payloads that this command cannot decode: see `--also-encoded`";
+        let have = |count| if count == 1 { "has" } else { "have" };
         for (count, description) in [
-            (totals.kept_for_blobs, "have blobs"),
-            (totals.kept_for_reviews, "have an open review"),
-            (totals.kept_for_codec, codec),
-            (totals.kept_for_open_runs, "an open run needs"),
+            (totals.kept_for_blobs, format!("{} blobs", have(totals.kept_for_blobs))),
+            (totals.kept_for_reviews, format!("{} an open review", have(totals.kept_for_reviews))),
+            (totals.kept_for_codec, codec.to_owned()),
+            (totals.kept_for_open_runs, "an open run needs".to_owned()),
         ] {
             if count > 0 {
-                text.push_str(&format!("; kept {count} runs that {description}"));
+                text.push_str(&format!("; kept {} that {description}", run_count(count)));
             }
         }
         text

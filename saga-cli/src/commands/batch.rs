@@ -95,12 +95,13 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             let row = find_batch(&operator, *batch).await?;
             if screen.dry_run {
                 let left = row.left();
-                let intent = Intent::new(format!("resume the batch for {left} runs"), format!("work off {left} runs"));
+                let intent =
+                    Intent::new(format!("resume the batch for {}", run_count(left)), format!("work off {left} runs"));
                 let refused = operator.authorize_operation(&row).err().map(|refusal| refusal.to_string());
                 return dry_run(screen, refused, &intent, json!({ "left": left }), "");
             }
             let action = BatchSummary::of(&row, 0).action;
-            screen.confirm(&format!("This will resume the batch for {} runs: {action}.", row.left()))?;
+            screen.confirm(&format!("This will resume the batch for {}: {action}.", run_count(row.left())))?;
             run_batch(&operator, *batch, *pause, screen).await
         }
         BatchCommand::Stop { batch, reason } => {
@@ -134,7 +135,7 @@ async fn start(
         }
     }
     let (text, details) = describe_preview(operator, preview).await?;
-    let request = Request::new(operator, preview.action(), reason, format!("{name} {count} runs")).await?;
+    let request = Request::new(operator, preview.action(), reason, Intent::counting(name, count, "run", "")).await?;
     if count == 0 {
         let which = if names.is_empty() { "no run matches these filters and" } else { "no chosen run" };
         let empty = format!("{which} allows {name}");
@@ -315,7 +316,9 @@ async fn run_batch(operator: &Operator, batch: Uuid, pause: Duration, screen: Sc
     if proposed > 0 {
         let then = if restarts { format!(", then {}", next("restart")) } else { String::new() };
         return Err(Exit::Partial(format!(
-            "{proposed} runs await a second person's approval: {}{then}",
+            "{} {} a second person's approval: {}{then}",
+            run_count(proposed),
+            if proposed == 1 { "awaits" } else { "await" },
             next("approve")
         )));
     }
@@ -327,9 +330,11 @@ async fn run_batch(operator: &Operator, batch: Uuid, pause: Duration, screen: Sc
         return Err(Exit::Partial(format!("marked, but not restarted: {}. See {}", run_count(left), next("restart"))));
     }
     let message = format!(
-        "{} runs were refused and {} are left: see `saga audit list --batch {batch}`",
-        row.refused,
-        row.untouched()
+        "{} {} refused and {} {} left: see `saga audit list --batch {batch}`",
+        run_count(row.refused),
+        if row.refused == 1 { "was" } else { "were" },
+        row.untouched(),
+        if row.untouched() == 1 { "is" } else { "are" }
     );
     match (row.done, row.refused + row.untouched()) {
         (_, 0) => Ok(()),

@@ -7,7 +7,7 @@ use crate::screen::{Format, Screen};
 use saga_core::Timestamp;
 use saga_core::journal::{Phase, Reason};
 use saga_core::operator::{FailureCause, Operator};
-use saga_operator::text::{age, status_first};
+use saga_operator::text::{age, run_count, status_first};
 
 pub(super) async fn list(operator: &Operator, args: &CauseArgs, screen: Screen) -> Result<(), Exit> {
     let causes = operator.causes(args.saga.clone(), args.tenant.clone()).await?;
@@ -36,9 +36,9 @@ pub(super) async fn list(operator: &Operator, args: &CauseArgs, screen: Screen) 
 pub(super) fn describe(cause: &FailureCause, now: Timestamp) -> String {
     let FailureCause { saga, runs, .. } = cause;
     let (step, error) = (cause.step.as_deref().unwrap_or_default(), cause.code.as_ref().unwrap_or(&cause.message));
-    let plural = if *runs == 1 { "" } else { "s" };
     format!(
-        "{step} in {runs} run{plural} of {saga}, for {}: {}",
+        "{step} in {} of {saga}, for {}: {}",
+        run_count(runs),
         age(now, cause.since),
         one_line(&status_first(error), 120)
     )

@@ -11,6 +11,7 @@ use crate::screen::Screen;
 use saga_core::operator::{OperatorAction, open_states};
 use saga_core::store::audit::AuditRecord;
 use saga_core::store::{Change, ExportedRun, OperatorStore, RunFilter};
+use saga_operator::text::counted;
 use saga_sqlite::{SqliteOptions, SqliteStore};
 use serde::Serialize;
 use serde_json::json;
@@ -38,7 +39,7 @@ pub(super) async fn export_open_runs(arguments: &Arguments, args: &Journal, scre
     if screen.dry_run {
         let count = operator.total(filter.clone()).await?;
         let action = OperatorAction::Export { filter: Box::new(filter) };
-        let intent = format!("export {count} open runs, with no value masked");
+        let intent = super::Intent::counting("export", count, "open run", ", with no value masked");
         let request = Request::new(&operator, action, reason, intent).await?;
         return request.run_with(screen, json!({ "count": count })).await;
     }
@@ -57,7 +58,10 @@ pub(super) async fn export_open_runs(arguments: &Arguments, args: &Journal, scre
         }
         count += runs.len();
     }
-    eprintln!("exported {count} open runs. Nothing is masked, so protect the output as you protect the store");
+    eprintln!(
+        "exported {}. Nothing is masked, so protect the output as you protect the store",
+        counted(count, "open run")
+    );
     Ok(())
 }
 
@@ -85,8 +89,8 @@ pub(super) async fn import(arguments: &Arguments, args: &Import, screen: Screen)
         for file in &files {
             archive_files::read(file)?.try_for_each(|run| run.map(|_| count += 1))?;
         }
-        let intent = format!("read {count} runs into {into}, except those that it has");
-        return dry_run(screen, refused, &intent.into(), json!({ "count": count }), "");
+        let intent = super::Intent::counting("read", count, "run", &format!(" into {into}, except those that it has"));
+        return dry_run(screen, refused, &intent, json!({ "count": count }), "");
     }
     let audit_record = |detail| AuditRecord { detail, ..principal.audit_record("import", None, "") };
     if let Some(refusal) = refused {

@@ -32,6 +32,7 @@ use saga_core::Timestamp;
 use saga_core::operator::{Answer, open_states};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{RunFilter, RunQuery};
+use saga_operator::text::counted;
 use serde::Serialize;
 use std::fmt::Display;
 
@@ -67,6 +68,11 @@ struct Intent {
 }
 
 impl Intent {
+    /// Describes an action on a number of things. The JSON always has the plural, which scripts may match on.
+    fn counting(verb: &str, count: impl Display, noun: &str, rest: &str) -> Intent {
+        Intent::new(format!("{verb} {}{rest}", counted(&count, noun)), format!("{verb} {count} {noun}s{rest}"))
+    }
+
     fn new(text: impl Into<String>, json: impl Into<String>) -> Intent {
         Intent { text: text.into(), json: json.into() }
     }

@@ -12,6 +12,7 @@ use crate::screen::{Format, Screen};
 use data::OpenedReviews;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use saga_core::operator::{Operator, OperatorAction};
+use saga_operator::text::counted;
 use saga_reconcile::{Error, Progress, Reconciliation, Stage, Statement};
 
 pub(super) async fn perform(arguments: &Arguments, command: &Reconcile, screen: Screen) -> Result<(), Exit> {
@@ -89,7 +90,10 @@ async fn open_reviews(
     }
     // A request that will be refused needs no confirmation. It is still submitted, so that the attempt is audited.
     if count > 0 && refused.is_none() {
-        screen.confirm(&format!("This will open reviews for {count} findings, except those that already have one."))?;
+        screen.confirm(&format!(
+            "This will open reviews for {}, except those that already have one.",
+            counted(count, "finding")
+        ))?;
     }
     let names: Vec<_> =
         command.files.iter().map(|file| file.file_name().unwrap_or_default().to_string_lossy()).collect();

@@ -1,5 +1,6 @@
 //! `saga schedule`: lists, shows and changes schedules.
 
+use super::Intent;
 use super::print_next_page_hint;
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, ScheduleArgs, ScheduleCommand};
@@ -35,14 +36,22 @@ pub(super) async fn perform(arguments: &Arguments, command: &ScheduleCommand, sc
     let mut request = Request::new(&operator, change, &reason.text, String::new()).await?;
     let times = request.plan.details.schedule_times;
     let (intent, confirm) = match action {
-        ScheduleAction::Pause => (format!("pause the schedule {name}"), Confirm::No),
-        ScheduleAction::Resume => (format!("resume the schedule {name}"), Confirm::No),
-        ScheduleAction::RunNow => (format!("start one run of the schedule {name}"), Confirm::No),
-        ScheduleAction::Delete => (format!("delete the schedule {name} and its backlog"), Confirm::Yes),
-        _ if request.refusal().is_some() => (format!("backfill the schedule {name}"), Confirm::Yes),
-        _ => (format!("backfill {times} occurrences of the schedule {name}, except those with a run"), Confirm::Yes),
+        ScheduleAction::Pause => (format!("pause the schedule {name}").into(), Confirm::No),
+        ScheduleAction::Resume => (format!("resume the schedule {name}").into(), Confirm::No),
+        ScheduleAction::RunNow => (format!("start one run of the schedule {name}").into(), Confirm::No),
+        ScheduleAction::Delete => (format!("delete the schedule {name} and its backlog").into(), Confirm::Yes),
+        _ if request.refusal().is_some() => (format!("backfill the schedule {name}").into(), Confirm::Yes),
+        _ => (
+            Intent::counting(
+                "backfill",
+                times,
+                "occurrence",
+                &format!(" of the schedule {name}, except those with a run"),
+            ),
+            Confirm::Yes,
+        ),
     };
-    (request.intent, request.confirm) = (intent.into(), confirm);
+    (request.intent, request.confirm) = (intent, confirm);
     if action == ScheduleAction::Delete {
         text::DELETE_SCHEDULE.clone_into(&mut request.notes);
     }

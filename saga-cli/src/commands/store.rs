@@ -12,7 +12,7 @@ use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Change, Page, RunQuery};
 use saga_mysql::MySqlStore;
 use saga_operator::ended_before;
-use saga_operator::text::age;
+use saga_operator::text::{age, run_count};
 use saga_postgres::PgStore;
 use serde::Serialize;
 use serde_json::json;
@@ -208,12 +208,18 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
         if report.retrying > 0 {
             fact("retrying", format!("{} of the open runs", report.retrying));
         }
-        fact("due", format!("{} runs wait for a worker", report.due));
+        fact(
+            "due",
+            format!("{} {} for a worker", run_count(report.due), if report.due == 1 { "waits" } else { "wait" }),
+        );
         fact("longest wait", format!("{:.3} s until a worker claimed a due run", report.longest_claim_wait_seconds));
-        fact("taken over", format!("{} runs, from workers that lost their lease", report.runs_taken_over));
+        fact("taken over", format!("{}, from workers that lost their lease", run_count(report.runs_taken_over)));
         fact("open reviews", format!("{}{age}", report.open_reviews));
         fact("workers", report.workers.len().to_string());
-        fact("without worker", format!("{} runs: no worker has registered their saga", report.runs_without_worker));
+        fact(
+            "without worker",
+            format!("{}: no worker has registered their saga", run_count(report.runs_without_worker)),
+        );
         for cause in &report.failing {
             text.push_str(&format!("failing: {}\n", super::causes::describe(cause, now)));
         }
@@ -256,7 +262,8 @@ async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: S
         None => operator.client().now().await?.minus(ended_for),
     };
     let count = operator.total(ended_before(before)).await?;
-    request.intent = format!("remove {count} runs that ended before {before}, and their keys with them").into();
+    request.intent =
+        Intent::counting("remove", count, "run", &format!(" that ended before {before}, and their keys with them"));
     request.confirm = Confirm::Typed(count.to_string());
     if !request.confirm_or_dry_run(screen, json!({ "count": count }))? {
         return Ok(());
@@ -267,7 +274,7 @@ async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: S
             if let ActionOutcome::Removed { runs, .. } = request.apply(screen).await? { runs } else { Vec::new() };
         removed += runs_removed.len() as u64;
         if runs_removed.is_empty() || removed >= count {
-            return screen.one(&json!({ "removed": removed }), || format!("removed {removed} runs"));
+            return screen.one(&json!({ "removed": removed }), || format!("removed {}", run_count(removed)));
         }
     }
 }

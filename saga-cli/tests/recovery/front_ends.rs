@@ -174,3 +174,11 @@ async fn the_overview_offers_to_approve_what_is_proposed() {
         assert_eq!(["do=mark-not-applied", "do=approve"].map(|link| page.contains(link)), expected, "{page}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_run_is_singular_in_text_and_unchanged_in_json() {
+    let (company, _engine, _) = incident(&[], 1).await;
+    let line = "batch start cancel --reason r --dry-run";
+    assert_has(&company.command(ANNA, line).text, "This would cancel 1 run.");
+    assert_has(&company.command(ANNA, &format!("{line} --output json")).text, "cancel 1 runs");
+}

@@ -419,7 +419,7 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
                 div.buttons {
                     form method="post" action=(to("stop")) { (components::form_key()) button type="submit" { "Stop the batch" } }
                     @if !is_running {
-                        form method="post" action=(to("resume")) { (components::form_key()) button.danger type="submit" { "Resume with the remaining " (left) " runs" } }
+                        form method="post" action=(to("resume")) { (components::form_key()) button.danger type="submit" { "Resume with the remaining " (run_count(left)) } }
                     }
                 }
                 @if !is_running { p.hint { "The batch is unfinished. This server does not work on it. If no other server does, resume it: no run is handled twice." } }

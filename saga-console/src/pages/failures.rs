@@ -19,6 +19,7 @@ use maud::{Markup, html};
 use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::store::{ListedState, RunQuery};
+use saga_operator::text::run_count;
 use std::time::Duration;
 
 const TITLE: &str = "Failures over time";
@@ -66,7 +67,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
     let zone = query.get("zone").and_then(calendar::zone).unwrap_or(TimeZone::UTC);
     let bars = bars(&context, &run_query, &zone, daily, now).await?;
     let (failed, started): (u64, u64) = (bars.iter().map(Bar::sum).sum(), bars.iter().map(|bar| bar.started).sum());
-    let summary = format!("{failed} of {started} runs failed or need a person.");
+    let summary = format!("{failed} of {} failed or need a person.", run_count(started));
     let by = |by: &str| context.url(format_args!("/failures{}", query.with("by", Some(by)).query_string()));
     let bar_label = |bar: &Bar| bar.from.strftime(if daily { "%Y-%m-%d" } else { "%Y-%m-%d %H:%M" }).to_string();
     let tenant = run_query.filter.tenant;

@@ -8,6 +8,7 @@ use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::store::{RunFilter, RunQuery};
 use saga_core::time::minutes;
+use saga_operator::text::run_count;
 
 const PERIODS: u32 = 12;
 const PERIOD_MINUTES: u32 = 5;
@@ -65,7 +66,7 @@ impl Throughput {
         };
         let columns = Vec::from_iter(self.0.iter().zip((1..=PERIODS).rev()).map(column));
         let summary =
-            format!("{} runs started in the last hour, and {} have completed.", self.started(), self.completed());
+            format!("{} started in the last hour, and {} completed.", run_count(self.started()), self.completed());
         html! {
             @if self.started() == 0 { p.empty { "No run has started in the last hour." } }
             @else { div.drawing {

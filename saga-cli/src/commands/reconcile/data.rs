@@ -3,6 +3,7 @@
 use crate::exit::Exit;
 use crate::screen::{Format, Screen, json as to_json, write_csv};
 use saga_core::operator::Effect;
+use saga_operator::text::counted;
 use saga_reconcile::{Error, Finding, Matched, Money, Place, Reconciliation, Reviews, Summary};
 use serde::Serialize;
 use std::io::{BufWriter, Write};
@@ -19,7 +20,10 @@ impl OpenedReviews {
     pub(super) fn message(&self) -> String {
         match self {
             OpenedReviews::DryRun { count, .. } => {
-                format!("This would open reviews for {count} findings, except those that already have one.")
+                format!(
+                    "This would open reviews for {}, except those that already have one.",
+                    counted(count, "finding")
+                )
             }
             OpenedReviews::Done(Reviews { opened, already, noted, .. }) => {
                 let notes =

@@ -4,6 +4,7 @@ use crate::arguments::Reconcile;
 use crate::escape::one_line;
 use crate::exit::Exit;
 use crate::screen::Screen;
+use saga_operator::text::counted;
 use saga_reconcile::{Decimal, Finding, Layout, Money, Place, Reconciliation, Summary};
 
 pub(super) fn print(screen: Screen, reconciliation: &Reconciliation, command: &Reconcile) -> Result<(), Exit> {
@@ -126,7 +127,10 @@ fn totals(screen: Screen, summary: &Summary) -> Result<(), Exit> {
     let by_amounts = !totals.is_empty() && summary.without_amount == 0;
     if !totals.is_empty() && !by_amounts {
         let count = summary.without_amount;
-        screen.print(&format!("{count} effects have no amount in their journals: only their keys were compared."))?;
+        screen.print(&format!(
+            "The journals have no amount for {}: only the keys were compared.",
+            counted(count, "effect")
+        ))?;
     }
     match (summary.agrees(), by_amounts) {
         (true, true) => screen.print("The statement agrees with the journals to the cent."),

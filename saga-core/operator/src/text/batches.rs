@@ -5,8 +5,14 @@ use super::wording::stall_or_error;
 use crate::{BatchOperation, BatchPreview, ItemOutcome, ItemResult};
 
 /// Formats a number of runs, such as `1 run` or `40 runs`.
-pub fn run_count(count: usize) -> String {
-    format!("{count} run{}", if count == 1 { "" } else { "s" })
+pub fn run_count(count: impl std::fmt::Display) -> String {
+    counted(count, "run")
+}
+
+/// Formats a number with a noun that has a regular plural, such as `1 file` or `2 files`.
+pub fn counted(count: impl std::fmt::Display, noun: &str) -> String {
+    let count = count.to_string();
+    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
 }
 
 /// Describes the total amounts of a preview, if it has any.
