@@ -1,16 +1,18 @@
 //! The role for services.
 
-use super::stores::on_all_stores;
+use super::stores::{Service, on_all_stores};
 use super::{assert_problem, ok, outcome, start, worker};
 use crate::access::table::{API, CONSOLE};
 use crate::company::sagas::Proceed;
 use crate::company::{ADMIN, Company, identify, request, send};
 use saga_core::operator::{Operator, OperatorClient};
+use saga_core::shards::ShardTable;
 use saga_core::store::audit::{ActorKind, AuditFilter};
 use saga_core::store::{OperatorStore, StoreFuture};
 use saga_core::{PlainFailure, RunId, Saga, StepError, child, saga, signal};
 use saga_faults::intercept::{InterceptedStore, Interceptor};
 use saga_faults::wait_for;
+use saga_sqlite::SqliteStore;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -127,6 +129,20 @@ impl Interceptor for LatePause {
     }
 }
 
+/// Returns whether the pause came before the cancel, and the status of the cancel.
+async fn race(service: &Service, cancelled: RunId, paused: RunId, requests: i32, has_key: bool) -> (bool, u16) {
+    let (store, admin) = (service.store.clone(), service.operator(ADMIN));
+    let hook = Arc::new(LatePause { store, admin, cancelled, paused, remaining: requests.into() });
+    let store = InterceptedStore::for_operators(service.store.clone(), hook.clone());
+    let api = saga_api::Api::new(OperatorClient::new(Arc::new(store)), identify).router();
+    let mut cancel = request(CLIENT, &format!(r#"POST /v1/runs/{cancelled}/cancel {{"reason":"r"}}"#));
+    if has_key {
+        cancel.headers_mut().insert("idempotency-key", cancelled.to_string().parse().unwrap());
+    }
+    let status = send(&api, cancel).await.status;
+    (hook.remaining.load(Ordering::Relaxed) < 0, status)
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pause_at_any_point_during_a_cancel_refuses_the_client() {
     on_all_stores(async |service| {
@@ -138,31 +154,46 @@ async fn a_pause_at_any_point_during_a_cancel_refuses_the_client() {
             families.push((parent, wait_for!(steps().await.first().and_then(|step| step.view.child), seconds = 20)));
         }
         worker.stop(std::time::Duration::from_secs(5)).await;
-        // Returns whether the pause came before the cancel, and the status of the cancel.
-        let race = async |cancelled: RunId, paused, requests: i32, has_key| {
-            let (store, admin) = (service.store.clone(), service.operator(ADMIN));
-            let hook = Arc::new(LatePause { store, admin, cancelled, paused, remaining: requests.into() });
-            let store = InterceptedStore::for_operators(service.store.clone(), hook.clone());
-            let api = saga_api::Api::new(OperatorClient::new(Arc::new(store)), identify).router();
-            let mut cancel = request(CLIENT, &format!(r#"POST /v1/runs/{cancelled}/cancel {{"reason":"r"}}"#));
-            if has_key {
-                cancel.headers_mut().insert("idempotency-key", cancelled.to_string().parse().unwrap());
-            }
-            let status = send(&api, cancel).await.status;
-            (hook.remaining.load(Ordering::Relaxed) < 0, status)
-        };
         let mut requests = 0;
         for ((run, inner), has_key) in [(families[0], false), (families[1], true)] {
             requests = 0;
-            while let (true, status) = race(run, inner, requests, has_key).await {
+            while let (true, status) = race(&service, run, inner, requests, has_key).await {
                 assert_eq!(status, 403, "paused after {requests} requests");
                 assert!(service.operator(ADMIN).resume_run(inner, "").await.unwrap().is_accepted());
                 requests += 1;
             }
             assert!(service.row(run).await.cancel_requested);
         }
-        assert_eq!(race(families[2].0, families[3].0, requests - 1, true).await, (true, 200), "an unrelated pause");
-        assert_eq!(race(families[3].1, families[3].1, i32::MAX, false).await, (false, 403), "a paused parent");
+        assert_eq!(
+            race(&service, families[2].0, families[3].0, requests - 1, true).await,
+            (true, 200),
+            "an unrelated pause"
+        );
+        assert_eq!(
+            race(&service, families[3].1, families[3].1, i32::MAX, false).await,
+            (false, 403),
+            "a paused parent"
+        );
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pause_during_a_cancel_refuses_the_client_on_a_later_shard() {
+    let table = json!({ "shards": [
+        { "name": "one", "address": "one" },
+        { "name": "two", "address": "two", "tenants": ["acme"] },
+    ] });
+    let (table, folder) = (ShardTable::from_json(&table.to_string()).unwrap(), tempfile::tempdir().unwrap());
+    let shards = table.open(async |name| SqliteStore::open(folder.path().join(name))).await.unwrap();
+    let worker = Service::new(shards.of("acme").clone()).worker().saga::<parcel>().start().await.unwrap();
+    let run = worker.start(parcel()).tenant("acme").await.unwrap().id();
+    worker.stop(std::time::Duration::from_secs(5)).await;
+    let (service, mut requests) = (Service::new(shards.view()), 0);
+    while let (true, status) = race(&service, run, run, requests, false).await {
+        assert_eq!(status, 403, "paused after {requests} requests");
+        assert!(service.operator(ADMIN).resume_run(run, "").await.unwrap().is_accepted());
+        requests += 1;
+    }
+    assert!(requests > 0 && service.row(run).await.cancel_requested);
 }
