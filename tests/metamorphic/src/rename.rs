@@ -13,6 +13,9 @@ use syn::{Ident, ImplItem, Item};
 /// Names that have a meaning for rustc or `thiserror`, or with which a case imitates a well-known crate.
 const KEPT: &[&str] = &["main", "source", "Uuid", "new_v4"];
 
+/// The arguments of `reveal(..)` that are not parameters. A parameter with the same name is an error.
+const REVEAL_KEYWORDS: &[&str] = &["result", "answers", "published_state"];
+
 /// The first segments of paths that lead to declared names.
 const OWN_ROOTS: &[&str] = &["crate", "self", "super", "Self", "prelude"];
 
@@ -74,6 +77,7 @@ impl Renaming {
     pub(crate) fn with_program(&self, source: &str, style: Style, seed: &str) -> Renaming {
         let mut renaming = self.clone();
         syn::parse_file(source).iter().for_each(|file| renaming.visit_file(file));
+        renaming.declared.retain(|(name, _)| !is_reveal_keyword(source, name));
         renaming.choose_names(source, style, seed, 0)
     }
 
@@ -159,6 +163,12 @@ impl Renaming {
     }
 }
 
+/// Returns whether the program uses this name as a keyword of `reveal(..)`.
+fn is_reveal_keyword(source: &str, name: &str) -> bool {
+    let lists = source.split("reveal(").skip(1).filter_map(|rest| rest.split(')').next());
+    REVEAL_KEYWORDS.contains(&name) && lists.flat_map(|list| list.split(',')).any(|argument| argument.trim() == name)
+}
+
 fn ends_with(trees: &[TokenTree], punctuation: &str) -> bool {
     let mut trees = trees.iter().rev();
     punctuation.chars().rev().all(|mark| matches!(trees.next(), Some(TokenTree::Punct(it)) if it.as_char() == mark))
@@ -241,6 +251,14 @@ mod tests {
             "enum Qx { Qx_1 { qx: u8 } } impl Qx { fn qx_1(qx_2: Qx, _qx: u8) { qx_2.qx_1(Qx::Qx_1, qx_2.qx, \"{qx_2:?}\"); } }"
         );
         assert_eq!(neutral("fn pay() {}", "#[saga(keeps(pay))] fn a() {}"), "#[saga(keeps(qx_1))] fn qx() {}");
+    }
+
+    #[test]
+    fn keywords_of_reveal_are_kept_only_where_the_program_uses_them() {
+        assert_eq!(
+            neutral("", "#[saga(reveal(a, answers))] fn main(a: u8, answers: u8, result: u8) {}"),
+            "#[saga(reveal(qx, answers))] fn main(qx: u8, answers: u8, qx_1: u8) {}"
+        );
     }
 
     #[test]
