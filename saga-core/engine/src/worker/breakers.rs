@@ -112,7 +112,8 @@ async fn head(
     }
     for prefix in Lane::ALL.map(|lane| BreakerWaiter::prefix(breaker, lane)) {
         let (wanted, first, mut limit) = (head.len() + count as usize, format!("{prefix}{cursor}"), count);
-        let mut ranges = vec![(prefix.clone(), Some(&first)), (first.clone(), None)];
+        let mut ranges = Vec::from_iter((!cursor.is_empty()).then(|| (prefix.clone(), Some(&first))));
+        ranges.push((first.clone(), None));
         while let Some((start, end)) = ranges.pop().filter(|_| head.len() < wanted) {
             let mut page = BreakerWaiter::read(registers, &prefix, &start, limit).await?;
             page.retain(|waiter| end.is_none_or(|end| waiter.name() < *end));
