@@ -31,12 +31,18 @@ pub struct StoredState<T> {
 /// A compare-and-set on one [`OperatorState`].
 #[derive(Debug, Clone)]
 pub struct StateChange {
+    /// `None` if the change is only a condition.
+    pub(crate) swap: Option<Swap>,
+    /// An action of which the audit log must have no record after this number.
+    pub(crate) unless_recorded: Option<(&'static str, u64)>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Swap {
     pub(crate) name: String,
     pub(crate) expected: Option<String>,
     pub(crate) value: Option<String>,
-    pub(crate) is_on_every_shard: bool,
-    /// An action of which the audit log must have no record after this number.
-    pub(crate) unless_recorded: Option<(&'static str, u64)>,
+    is_on_every_shard: bool,
 }
 
 pub(crate) fn register_name<T: OperatorState>(id: &str) -> String {
@@ -64,61 +70,44 @@ impl StateChange {
     /// # Errors
     /// Fails if the ID is too long or has control characters, or if the value cannot be serialized.
     pub fn create<T: OperatorState>(id: &str, value: &T) -> Result<StateChange, Refused> {
-        let name = register_name::<T>(id);
-        limits::name("the name of an operator state", &name)?;
-        Ok(StateChange {
-            name,
-            expected: None,
-            value: Some(serialize(value)?),
-            is_on_every_shard: T::IS_ON_EVERY_SHARD,
-            unless_recorded: None,
-        })
+        limits::name("the name of an operator state", &register_name::<T>(id))?;
+        Ok(StateChange::swap::<T>(id, None, Some(serialize(value)?)))
     }
 
     /// Replaces a state that has not changed since it was read.
     pub fn replace<T: OperatorState>(stored: &StoredState<T>, value: &T) -> Result<StateChange, Refused> {
-        Ok(StateChange { value: Some(serialize(value)?), ..StateChange::delete(stored) })
+        Ok(StateChange::swap::<T>(&stored.id, Some(stored.text.clone()), Some(serialize(value)?)))
     }
 
     /// Deletes a state that has not changed since it was read.
     pub fn delete<T: OperatorState>(stored: &StoredState<T>) -> StateChange {
-        StateChange {
-            name: register_name::<T>(&stored.id),
-            expected: Some(stored.text.clone()),
-            value: None,
-            is_on_every_shard: T::IS_ON_EVERY_SHARD,
-            unless_recorded: None,
-        }
+        StateChange::swap::<T>(&stored.id, Some(stored.text.clone()), None)
+    }
+
+    fn swap<T: OperatorState>(id: &str, expected: Option<String>, value: Option<String>) -> StateChange {
+        let swap = Swap { name: register_name::<T>(id), expected, value, is_on_every_shard: T::IS_ON_EVERY_SHARD };
+        StateChange { swap: Some(swap), unless_recorded: None }
     }
 
     /// Adds a condition to a post: the audit log has no record of `action` after the record `after`.
     #[doc(hidden)]
     pub fn unless_recorded(change: Option<StateChange>, action: &'static str, after: u64) -> StateChange {
-        let unless_recorded = Some((action, after));
-        match change {
-            Some(change) => StateChange { unless_recorded, ..change },
-            None => StateChange {
-                name: String::new(),
-                expected: None,
-                value: None,
-                is_on_every_shard: false,
-                unless_recorded,
-            },
-        }
+        StateChange { swap: change.and_then(|change| change.swap), unless_recorded: Some((action, after)) }
     }
 
     /// Returns whether the change applies to a copy on each shard.
     #[doc(hidden)]
     pub fn is_on_every_shard(&self) -> bool {
-        self.is_on_every_shard
+        self.swap.as_ref().is_some_and(|swap| swap.is_on_every_shard)
     }
 
     /// Returns the change that gives a shard's copy the result of this one, unless the shard already has that result.
     #[doc(hidden)]
     pub async fn for_shard(&self, shard: &dyn Store) -> Result<Option<StateChange>, StoreError> {
+        let Some(swap) = &self.swap else { return Ok(None) };
         let unsupported = || StoreError::NotAStore("a shard has no registers".to_owned());
-        let expected = registers::read(shard.registers().ok_or_else(unsupported)?, &self.name).await?;
-        Ok((expected != self.value).then(|| StateChange { expected, ..self.clone() }))
+        let expected = registers::read(shard.registers().ok_or_else(unsupported)?, &swap.name).await?;
+        Ok((expected != swap.value).then(|| StateChange { swap: Some(Swap { expected, ..swap.clone() }), ..*self }))
     }
 }
 

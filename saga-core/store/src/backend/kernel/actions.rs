@@ -4,6 +4,7 @@ use super::operations::{load_set, store_set};
 use super::{Reader, load, retention};
 use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
 use crate::backend::{Assignment, Load, Mutation, Query, Transaction};
+use crate::operator_state::Swap;
 use crate::working::Touched;
 use crate::{
     BatchRow, Change, Changed, ListedReview, MessageAction, Page, PausedRow, Proposal, Refused, ReviewChange,
@@ -75,8 +76,9 @@ struct Context<'t, T> {
 
 impl<T: Transaction> Context<'_, T> {
     async fn perform_with_state(&mut self, action: &Action, state: Option<&StateChange>) -> Attempt<T, Changed> {
-        let state = state.filter(|state| state.expected.is_some() || state.value.is_some());
-        let Some(StateChange { name, expected, value, .. }) = state else { return self.perform(action).await };
+        let Some(Swap { name, expected, value, .. }) = state.and_then(|state| state.swap.as_ref()) else {
+            return self.perform(action).await;
+        };
         let swap = |expected: &Option<String>, value: &Option<String>| Mutation::SwapRegister {
             name: name.clone(),
             expected: expected.clone(),
