@@ -2,6 +2,7 @@
 
 use crate::config::Config;
 use crate::order::order;
+use crate::shipping::CARRIER;
 use crate::state::{App, Services};
 use crate::{api, db, monitoring, webhook};
 use anyhow::Context;
@@ -17,9 +18,11 @@ use typed_sagas::{Breaker, EngineBuilder, Settings, StepPolicy};
 use typed_sagas::{console::ConsoleServer, operator::OperatorClient, postgres::PgOptions};
 
 // ANCHOR: register
+const PAYMENTS: Breaker = Breaker::named("payments");
+
 /// Registers the order saga, and the sagas that it starts.
 pub fn register(builder: EngineBuilder<Services>) -> EngineBuilder<Services> {
-    let with_breaker = |policy: StepPolicy| policy.breaker(Breaker::named("payments"));
+    let with_breaker = |policy: StepPolicy| policy.breaker(PAYMENTS);
     builder
         .saga_with_children::<order>()
         .default_retry(Retry::PATIENT)
@@ -48,8 +51,8 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
     let mut engine = register(Engine::builder(Arc::new(store.clone()), services))
         .step_policy::<payments::authorize>(|policy| policy.timeout(config.authorize_timeout))
         .settings(settings);
-    for name in ["payments", "carrier"] {
-        engine = engine.breaker(Breaker::named(name).failure_threshold(config.breaker_threshold.get()));
+    for breaker in [PAYMENTS, CARRIER] {
+        engine = engine.breaker(breaker.failure_threshold(config.breaker_threshold.get()));
     }
     if let Some(pager) = config.pager {
         engine = engine.notify_by_cause(pager, config.console_url.as_deref());

@@ -38,7 +38,7 @@ pub async fn shipment(cx: &mut Saga, order_id: String, item: String) -> Result<L
 // ANCHOR_END: shipment
 
 // ANCHOR: breaker
-const CARRIER: Breaker = Breaker::named("carrier");
+pub(crate) const CARRIER: Breaker = Breaker::named("carrier");
 
 /// Buys a label for the parcel.
 #[step(compensable(undo = cancel_label), provisional, idempotent(key), breaker = CARRIER)]
