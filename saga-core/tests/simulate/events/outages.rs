@@ -3,6 +3,7 @@
 use super::*;
 use saga_core::journal::Reason;
 use saga_core::simulate::explore;
+use saga_core::time::hours;
 use saga_core::{Breaker, Limit, continue_as_new, join};
 
 const BANK: Breaker = Breaker::named("bank").failure_threshold(2);
@@ -80,6 +81,44 @@ fn long_outage_reaches_a_person_in_a_later_turn_and_in_its_child() {
     };
     let (summary, seen) = observe(simulation.everything().faults(0), move |end| end.children.iter().find_map(overdue));
     assert_eq!(seen, [(1, false), (1, true), (2, false), (2, true)].into(), "{summary}");
+}
+
+/// A simulated pause of the saga outlasts this breaker's `max_wait`.
+const COURIER: Breaker = Breaker::named("courier").failure_threshold(1).max_wait(hours(1));
+
+#[step(compensable(undo = undo_nothing), idempotent, breaker = COURIER)]
+pub async fn call_courier(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(1)
+}
+
+#[saga(version = 1, owner = "logistics")]
+pub async fn pickup(cx: &mut Saga) -> Result<(), PlainFailure> {
+    call_courier(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "logistics")]
+pub async fn pickups(cx: &mut Saga, is_due: bool) -> Result<(), PlainFailure> {
+    if !is_due {
+        signal::<Packed>(cx).forever().await;
+        return continue_as_new(cx, pickups(true)).await;
+    }
+    child(cx, pickup()).await?;
+    Ok(())
+}
+
+#[test]
+fn review_follows_a_probe_after_a_pause_in_the_child_of_a_later_turn() {
+    let simulation = explore(|| pickups(false)).environment(World::clone).child::<pickup>().signal(Packed);
+    let has_probed = |end: &End| {
+        let review = end.run.reviews.first().filter(|review| review.last.code.as_deref() == Some("breaker_open"))?;
+        let step = end.run.step(review.call?)?;
+        // The first failure opens the breaker.
+        (review.reason == Reason::ForwardExhausted).then_some(step.forward.started > 1)
+    };
+    let simulation = simulation.everything().events(2).faults(0);
+    let (summary, seen) = observe(simulation, move |end| end.children.iter().find_map(has_probed));
+    assert_eq!(seen, [true].into(), "{summary}");
 }
 
 #[test]
