@@ -44,7 +44,6 @@ pub use client::status::Status;
 pub use client::step_view::StepView;
 pub use client::untyped_handle::CancelResult;
 pub use driver::CreateResult;
-pub use driver::execution::key_of;
 pub use engine::adoption::{Adopted, Adopter, Adoption, UntypedAdoption};
 pub use engine::build_error::BuildError;
 pub use engine::builder::EngineBuilder;

@@ -1,7 +1,6 @@
 //! A snapshot of all runs of an execution, and their relationships.
 
 use super::choice::event::{Event, Kind};
-use saga_engine::key_of;
 use saga_model::journal::{CallState, Phase, Run, RunPhase, StepState, ValueKind, WaitKind};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::RunRow;
@@ -110,8 +109,7 @@ impl Runs {
 }
 
 pub(crate) fn effect_key(run: &Run, call: CallNumber) -> String {
-    let key = |step: &StepState| step.key.clone().unwrap_or_else(|| key_of(run.id, call, &step.step, Phase::Forward));
-    run.step(call).map(key).unwrap_or_default()
+    run.key(call, Phase::Forward)
 }
 
 pub(crate) fn detached_by(run: &Run, call: CallNumber) -> Option<(&str, RunId)> {

@@ -7,10 +7,10 @@ use saga_engine::authoring::test_hooks::{self, TestAttempt};
 use saga_engine::authoring::{
     AttemptCx, Call, CheckResult, Done, FindsEnvironment, Provides, Step, StepCx, StepOutput, UndoCx,
 };
-use saga_engine::key_of;
 use saga_model::contract::DEFAULT_TIMEOUT;
 use saga_model::exchange::{Exchange, Reread, Saga};
 use saga_model::journal::Phase;
+use saga_model::key::KeyTarget;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
 use std::fmt;
@@ -155,8 +155,8 @@ impl<P: Send + Sync + 'static> TestCx<P> {
             run: self.run.id,
             tenant: self.tenant.clone(),
             call,
-            effect_key: key_of(self.run.id, call, step, Phase::Forward),
-            undo_key: key_of(self.run.id, call, step, Phase::Undo),
+            effect_key: KeyTarget::effect(self.run.id, call).long_key(step),
+            undo_key: KeyTarget::undo(self.run.id, call).long_key(step),
             attempt: self.attempt,
             time_left: self.time_left.unwrap_or(timeout),
             cancellation: self.run.cancellation.clone(),

@@ -49,7 +49,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a check and an undo receive a key that differs from the effect's",
         file: "saga-core/engine/src/driver/perform.rs",
         right: "            effect_key: sent,",
-        wrong: "            effect_key: if MUTANT { key_of(self.id(), call, name, Phase::Undo).into() } else { sent },",
+        wrong: "            effect_key: if MUTANT { self.run.key(call, Phase::Undo).into() } else { sent },",
     },
     Mutant {
         name: "stale_append_accepted",

@@ -9,8 +9,6 @@ use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
 use saga_model::exchange::{BLOB_STORE_FAILED, FailureReport};
 use saga_model::journal::Phase;
-use saga_model::key::KeyTarget;
-use saga_model::run::{CallNumber, RunId};
 use saga_store::blobs::BlobAccess;
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -75,10 +73,4 @@ fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
     let class = if report.class == Class::Unknown { Class::Unknown } else { Class::Transient };
     let attributed = FailureReport::internal(class, BLOB_STORE_FAILED, error.to_string());
     *outcome = Outcome::Failed(FailureReport { reference: report.reference.clone(), ..attributed }, None);
-}
-
-/// Returns the idempotency key of a call. It depends only on the run, the call and the step. An undo has its own key.
-pub fn key_of(run: RunId, call: CallNumber, step: &str, phase: Phase) -> String {
-    // A check must use the same key as the effect.
-    KeyTarget { is_undo: phase == Phase::Undo, ..KeyTarget::effect(run, call) }.long_key(step)
 }

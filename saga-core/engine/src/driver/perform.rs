@@ -3,7 +3,7 @@
 //! An attempt is sent only when its start is durable and the lease is still valid.
 
 use super::attempts::{AttemptInfo, InFlight, StoreFailures};
-use super::execution::{key_of, perform};
+use super::execution::perform;
 use super::{RunDriver, Stop};
 use crate::authoring::step::{AttemptEnd, AttemptResult, Commit, unrecordable};
 use crate::authoring::step_table::AttemptFuture;
@@ -102,11 +102,8 @@ impl RunDriver {
             return Err(Stop::Broken(Reason::DefinitionMissing, cause));
         };
         let name = step.contract().name;
-        let sent: Arc<str> = match &state.key {
-            Some(key) => key.as_str().into(),
-            None => key_of(self.id(), call, name, Phase::Forward).into(),
-        };
-        let own = if phase == Phase::Undo { key_of(self.id(), call, name, phase).into() } else { sent.clone() };
+        let sent: Arc<str> = self.run.key(call, Phase::Forward).into();
+        let own = if phase == Phase::Undo { self.run.key(call, phase).into() } else { sent.clone() };
         let input = self.attempt_input(state);
         let cancelled: Arc<CancelFlag> = Arc::default();
         let contract = step.contract();

@@ -13,6 +13,17 @@ impl Run {
         self.step(call)?.key.as_ref().map_or(Some(first), |key| first.parse_own(key))
     }
 
+    /// Returns the long key of a phase of a step, or an empty string for any other call. A check has the key of its step.
+    #[doc(hidden)]
+    pub fn key(&self, call: CallNumber, phase: Phase) -> String {
+        let Some(step) = self.step(call) else { return String::new() };
+        match (&step.key, phase) {
+            (_, Phase::Undo) => KeyTarget::undo(self.id, call).long_key(&step.step),
+            (Some(key), _) => key.clone(),
+            (None, _) => KeyTarget::effect(self.id, call).long_key(&step.step),
+        }
+    }
+
     /// Returns the step's next key, if it may have one. No attempt may be in doubt, because
     /// the service cannot deduplicate across keys.
     pub(crate) fn renewed_key(&self, call: CallNumber) -> Option<String> {

@@ -1,7 +1,7 @@
 //! The effects of a step according to the journals, for reconciliation with a remote service's records.
 
 use crate::Operator;
-use saga_engine::{ClientError, key_of, storage::codec};
+use saga_engine::{ClientError, storage::codec};
 use saga_model::journal::{Amount, Phase, Run, StepState, StepStatus};
 use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::payload::Payload;
@@ -86,7 +86,7 @@ impl Effect {
     /// Returns the key of the effect's undo in this form, whether or not the undo was sent.
     pub fn undo_key_in(&self, form: KeyForm) -> String {
         let target = KeyTarget::undo(self.run, self.call);
-        target.key_in(&key_of(self.run, self.call, &self.step, Phase::Undo), form)
+        target.key_in(&target.long_key(&self.step), form)
     }
 }
 
@@ -99,7 +99,7 @@ fn effect(row: &RunRow, run: &Run, call: CallNumber, step: &StepState) -> Effect
         _ => EffectState::InDoubt,
     };
     Effect {
-        key: step.key.clone().unwrap_or_else(|| key_of(run.id, call, &step.step, Phase::Forward)),
+        key: run.key(call, Phase::Forward),
         run: run.id,
         run_key: row.key.clone(),
         tenant: row.tenant.clone(),

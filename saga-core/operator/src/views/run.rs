@@ -6,7 +6,7 @@ use super::reviews::ReviewView;
 use crate::Operator;
 use saga_engine::client::step_view::{self, MASK, StepView};
 use saga_engine::storage::encoding::Encoding;
-use saga_engine::{ClientError, Status, key_of, storage::codec};
+use saga_engine::{ClientError, Status, storage::codec};
 use saga_model::definition::{Fingerprint, Promise, StoredDefinition};
 use saga_model::journal::{End, Entry, Phase, Run};
 use saga_model::key::{KeyForm, KeyTarget};
@@ -195,10 +195,9 @@ fn steps(run: &Run, entries: &[StoredEntry], encoding: &Encoding, filter: Payloa
     let page = |mut step: StepView| {
         step.inputs = step.inputs.into_iter().map(|(name, text)| (name, filter.text(text))).collect();
         step.output = step.output.map(|output| filter.text(output));
-        let adopted_key = run.step(step.call).and_then(|known| known.key.clone());
         StepPage {
             promise: filter.definition.and_then(|known| known.step(&step.step)).cloned(),
-            key: adopted_key.unwrap_or_else(|| key_of(run.id, step.call, &step.step, Phase::Forward)),
+            key: run.key(step.call, Phase::Forward),
             tries: tries.remove(&step.call).unwrap_or_default(),
             view: step,
         }

@@ -6,7 +6,6 @@ use crate::runs::{RunSnapshot, Runs, detached_by, effect_key};
 use crate::world::World;
 use saga_engine::authoring::AttemptCx;
 use saga_engine::authoring::step_table::UNRECORDABLE;
-use saga_engine::key_of;
 use saga_model::contract::{Idempotency, Reversibility, StepContract};
 use saga_model::decide::State;
 use saga_model::definition::Definition;
@@ -94,8 +93,7 @@ fn attempt_violation(
 
 /// Returns the keys of a run's steps and undos, as the world records them.
 fn keys_of(world: &World, run: &Run) -> impl Iterator<Item = String> {
-    let keys =
-        run.steps().flat_map(|(call, step)| [effect_key(run, call), key_of(run.id, call, &step.step, Phase::Undo)]);
+    let keys = run.steps().flat_map(|(call, _)| [effect_key(run, call), run.key(call, Phase::Undo)]);
     keys.map(|key| world.sent_as(&key))
 }
 
@@ -227,7 +225,7 @@ fn check_detached(end: &End, others: &[End]) -> Option<String> {
 fn check_effects(context: &Context, end: &End, definition: &Definition) -> Option<String> {
     for (call, step) in end.run.steps().filter(|(_, step)| step.child.is_none()) {
         let Some(contract) = definition.step(&step.step) else { continue };
-        let undone = end.world.count(&end.world.sent_as(&key_of(end.run.id, call, &step.step, Phase::Undo)));
+        let undone = end.world.count(&end.world.sent_as(&end.run.key(call, Phase::Undo)));
         if undone > 1 {
             return Some(format!(
                 "the undo of {} ({call}) took effect {undone} times: an undo is retried after a lost reply, so let the \

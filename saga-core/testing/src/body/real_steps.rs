@@ -3,7 +3,6 @@
 use crate::attempt::{Request, TestRun};
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::test_hooks::TestAttempt;
-use saga_engine::key_of;
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
 use std::sync::Arc;
@@ -33,8 +32,8 @@ impl RealSteps {
             run: run.id,
             tenant: Arc::default(),
             call,
-            effect_key: key_of(run.id, call, name, Phase::Forward),
-            undo_key: key_of(run.id, call, name, Phase::Undo),
+            effect_key: run.key(call, Phase::Forward),
+            undo_key: run.key(call, Phase::Undo),
             attempt,
             time_left: step.contract().timeout,
             cancellation: self.test.cancellation.clone(),
