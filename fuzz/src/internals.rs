@@ -79,7 +79,9 @@ impl Body {
     pub(crate) const UNKNOWN: Body = Body(BodyState::Unknown);
 
     pub(crate) fn asks(requests: impl Iterator<Item = (CallNumber, BodyRequest)>) -> Body {
-        Body(BodyState::Pending(requests.map(|(call, BodyRequest(kind))| Request { call, kind }).collect()))
+        Body(BodyState::Pending(
+            requests.map(|(call, BodyRequest(kind))| Request { call, kind, position: None }).collect(),
+        ))
     }
 
     pub(crate) fn returned(result: Result<Payload, (Payload, String)>) -> Body {

@@ -16,6 +16,7 @@
 //! | [`payload`], [`journaled`], [`canonical`], [`value_tree`] | serialized values, and their comparison |
 //! | [`shape`] | JSON schemas inferred from types, to validate what operators enter |
 //! | [`run`], [`key`] | run IDs, call numbers, timestamps and idempotency keys |
+//! | [`identity`] | the identities that stay the same if work is repeated after a restore |
 //! | [`period`] | the dates and times that people type |
 //! | [`participant`] | the deduplication outcomes for services that sagas call |
 //! | [`sorted`], [`sparse`] | a compact set and map, for the calls that are open at once |
@@ -28,6 +29,7 @@ pub mod decide;
 pub mod definition;
 pub mod escape;
 pub mod exchange;
+pub mod identity;
 pub mod journal;
 pub mod journaled;
 pub mod key;

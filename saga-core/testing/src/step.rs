@@ -156,7 +156,7 @@ impl<P: Send + Sync + 'static> TestCx<P> {
             tenant: self.tenant.clone(),
             call,
             effect_key: KeyTarget::effect(self.run.id, call).long_key(step),
-            undo_key: KeyTarget::undo(self.run.id, call).long_key(step),
+            undo_key: KeyTarget::undo(self.run.id, call, None).long_key(step),
             attempt: self.attempt,
             time_left: self.time_left.unwrap_or(timeout),
             cancellation: self.run.cancellation.clone(),

@@ -6,6 +6,7 @@
 use crate::booking::Key;
 use crate::source::Row;
 use saga_core::KeyForm;
+use saga_model::key::CallId;
 use std::ops::RangeInclusive;
 
 /// The shape of a run ID, where `x` is a hexadecimal digit.
@@ -61,11 +62,11 @@ fn take_ignoring_whitespace(text: &str, length: usize, fits: impl Fn(usize, u8) 
         .then(|| (bytes().map(|(_, byte)| char::from(byte).to_ascii_lowercase()).collect(), &text[end + 1..]))
 }
 
-/// Parses the call number, the step name and the suffix that follow the run ID in a long key.
+/// Parses the call, the step name and the suffix that follow the run ID in a long key.
 fn parse_long<'a>(run: &str, text: &'a str, step: &str) -> Option<(Key, &'a str)> {
     let (call, rest) = text.trim_start().strip_prefix(':')?.split_once(':')?;
     let call: String = call.chars().take(16).filter(|character| !character.is_whitespace()).collect();
-    let call = call.parse::<u32>().ok()?;
+    let call = CallId::parse(&call)?;
     let (name, rest) = match strip_word(rest, step).filter(|_| !step.is_empty()) {
         Some(rest) => (step.to_owned(), rest),
         None => {
@@ -135,7 +136,12 @@ pub(crate) fn fragments(text: &str) -> impl Iterator<Item = String> {
         let rest = &text.as_bytes()[at..];
         let mut length = rest.iter().zip(RUN).take_while(|(byte, shape)| fits(**byte, **shape)).count();
         if length == RUN.len() && rest.get(length) == Some(&b':') {
-            length += 1 + rest[length + 1..].iter().take_while(|byte| byte.is_ascii_digit()).count();
+            length += match &rest[length + 1..] {
+                [b'p' | b'P', position @ ..] => {
+                    2 + position.iter().take_while(|byte| byte.is_ascii_alphanumeric()).count()
+                }
+                number => 1 + number.iter().take_while(|byte| byte.is_ascii_digit()).count(),
+            };
         }
         (length >= MIN_FRAGMENT_LENGTH).then(|| text[at..at + length].to_ascii_lowercase())
     })
@@ -173,6 +179,16 @@ mod tests {
         assert_eq!(keys(&format!("{KEY}_fee"))[0].text(), format!("{KEY}_fee"));
         assert_eq!(keys(&format!("{KEY} {}", KEY.replace(":12", ":13"))).len(), 2);
         assert_eq!(keys("0199aaaa-0000-7000-8000-00000000000f is the run"), []);
+    }
+
+    #[test]
+    fn a_key_with_a_position_is_found_whole_or_truncated() {
+        let effect = KEY.replace(":12:", ":p0j0v5abu:");
+        assert_eq!(Vec::from_iter(fragments(&effect[..43].to_uppercase())), [&effect[..43]]);
+        assert_eq!(
+            keys(&format!("{effect}:undo").replace("0j0", "0j 0").to_uppercase()),
+            [Key::Long { effect, undo: true }]
+        );
     }
 
     #[test]

@@ -51,7 +51,7 @@ impl Interceptor for EarlierRules {
     fn commit<'a>(&'a self, store: &'a dyn Store, mut writes: Vec<Write>) -> CommitFuture<'a> {
         if let [Write::Create(new)] = &mut writes[..] {
             let started = &mut new.entries[0].body;
-            *started = String::from_utf8_lossy(started).replace(r#""rules":2"#, r#""rules":1"#).into_bytes();
+            *started = String::from_utf8_lossy(started).replace(r#""rules":3"#, r#""rules":1"#).into_bytes();
         }
         store.commit(writes)
     }

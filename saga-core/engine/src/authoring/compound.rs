@@ -61,7 +61,7 @@ impl Compound {
     /// Starts collecting the calls that are made through `saga`.
     pub fn begin(saga: &mut Saga) -> Compound {
         let scope = saga.exchange.enter_scope();
-        Compound { saga: saga.branch(), scope }
+        Compound { saga: Saga { exchange: saga.exchange.clone() }, scope }
     }
 
     /// Returns `result` unchanged, and marks the collected calls as failed if it is an error.

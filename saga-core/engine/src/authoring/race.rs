@@ -94,12 +94,12 @@ pub struct Race<'a, T, E> {
 impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
     /// Creates a race without branches.
     pub fn new(saga: &mut Saga) -> Self {
-        Race { saga: saga.branch(), branches: All::at_most(usize::MAX), scopes: Vec::new() }
+        Race { saga: Saga { exchange: saga.exchange.clone() }, branches: All::at_most(usize::MAX), scopes: Vec::new() }
     }
 
     /// Returns the handle for the next branch to be added.
     pub fn handle(&mut self) -> Saga {
-        let (exchange, scope) = self.saga.exchange.scoped();
+        let (exchange, scope) = self.saga.branch().exchange.scoped();
         self.scopes.push(scope);
         Saga { exchange }
     }

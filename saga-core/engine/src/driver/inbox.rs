@@ -144,7 +144,7 @@ mod tests {
             payload.read::<u32>().map(|_| None)
         });
         let kind = RequestKind::Signal { name: "go", matching: None, limit: None, reads };
-        let body = BodyState::Pending([Request { call: CallNumber(0), kind }].into_iter().collect());
+        let body = BodyState::Pending([Request { call: CallNumber(0), kind, position: None }].into_iter().collect());
         let mut inbox = Inbox::default();
         for (number, json) in (1..).zip(["1", "null", "3", "4", "null", "6"]) {
             let command = Command::Signal { name: "go".to_owned(), payload: Payload::from_bytes(json.as_bytes()) };

@@ -125,7 +125,7 @@ mod tests {
             run.apply(&serde_json::from_str(&entry).unwrap(), Timestamp(0)).unwrap();
         }
         let nodes = const { &[node(&SEAT), node(&SOFA), node(&PERK), node(&NOTE), node(&RIDE)] };
-        let request = Request { call: CallNumber(run.calls.len().try_into().unwrap()), kind };
+        let request = Request { call: CallNumber(run.calls.len().try_into().unwrap()), kind, position: None };
         let decision = next(&Situation {
             types: Default::default(),
             run: &run,

@@ -19,6 +19,7 @@ pub mod directive;
 pub mod effect_reports;
 mod failures;
 mod forward;
+mod identities;
 mod inbox;
 mod journal_limit;
 mod key_expiry;

@@ -207,7 +207,7 @@ mod tests {
     }
 
     fn request(call: u32) -> Request {
-        Request { call: CallNumber(call), kind: RequestKind::Now }
+        Request { call: CallNumber(call), kind: RequestKind::Now, position: None }
     }
 
     proptest! {

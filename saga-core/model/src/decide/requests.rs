@@ -2,7 +2,7 @@
 
 use super::changed_types::visible_path;
 use super::journal_limit::check_call;
-use super::{Next, PendingRequests, Situation, declarations};
+use super::{Next, PendingRequests, Situation, declarations, identities};
 use crate::contract::Class;
 use crate::definition::Definition;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind, WrittenInputs};
@@ -91,7 +91,7 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
                 pivot: contract.is_irreversible(),
                 transactional: contract.is_transactional(),
                 child,
-                key: None,
+                key: if child.is_none() { identities::step_key(at.run, request, name) } else { None },
                 // A child call records no worker, because it has no attempts: writing this entry starts the child run.
                 worker: if child.is_none() && !is_queued { at.worker_if_changed() } else { None },
             }];

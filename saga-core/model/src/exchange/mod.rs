@@ -8,6 +8,7 @@ mod failure;
 mod fan_outs;
 mod inputs;
 mod part_stubs;
+mod positions;
 mod reread;
 
 pub use failure::{
@@ -20,9 +21,11 @@ pub use part_stubs::PartStubs;
 pub use reread::{Evidence, Reread, ValueReader};
 
 use crate::definition::PartVersions;
+use crate::identity::Position;
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::sparse::SparseMap;
+use positions::{Branch, Positions};
 use std::fmt;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -44,6 +47,8 @@ pub struct Request {
     pub call: CallNumber,
     /// The requested operation.
     pub kind: RequestKind,
+    /// The position of a call that needs an identity, if its number depends on the order of replies.
+    pub position: Option<Position>,
 }
 
 /// The operation that a body requests.
@@ -216,6 +221,7 @@ struct State {
     failed: Vec<CallNumber>,
     part_stubs: Option<Box<PartStubs>>,
     fan_outs: FanOuts,
+    positions: Positions,
 }
 
 impl State {
@@ -231,7 +237,8 @@ impl Saga {
     /// Returns the context for one of several concurrent branches. Used by generated code.
     #[doc(hidden)]
     pub fn branch(&mut self) -> Saga {
-        Saga { exchange: self.exchange.clone() }
+        let branch = self.exchange.with_state(|state| state.positions.fork(self.exchange.branch.as_deref()));
+        Saga { exchange: Exchange { branch: Some(Arc::new(branch)), ..self.exchange.clone() } }
     }
 
     /// Returns the context for the body of a part that has its own `version`. Used by generated code.
@@ -246,6 +253,8 @@ impl Saga {
 pub struct Exchange {
     run: RunId,
     state: Arc<Mutex<State>>,
+    /// The innermost branch.
+    branch: Option<Arc<Branch>>,
     /// The innermost scope that collects calls.
     scope: Option<Arc<Scope>>,
     /// The name of the innermost part that has its own `version`. The second reference keeps the exchange small.
@@ -275,7 +284,7 @@ impl Scope {
 impl Exchange {
     /// Creates the exchange of a body that has made no call yet.
     pub fn new(run: RunId) -> Self {
-        Exchange { run, state: Arc::default(), scope: None, part: None }
+        Exchange { run, state: Arc::default(), branch: None, scope: None, part: None }
     }
 
     /// Returns a clone for one branch of a race, and the scope that collects the branch's calls.
@@ -335,7 +344,13 @@ impl Exchange {
             if state.requests.is_empty() {
                 state.requests.reserve_exact(1);
             }
-            state.requests.push(Request { call, kind });
+            if matches!(kind, RequestKind::Withdraw { .. }) {
+                state.positions.note_varying_count();
+            }
+            let needs_identity =
+                matches!(kind, RequestKind::Step { .. } | RequestKind::Detach { .. } | RequestKind::Uuid);
+            let position = if needs_identity { state.positions.next(self.branch.as_deref()) } else { None };
+            state.requests.push(Request { call, kind, position });
             state.waiting.insert(call, waker.clone());
             for scope in std::iter::successors(self.scope.as_deref(), |scope| scope.outer.as_deref()) {
                 scope.calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
@@ -344,9 +359,15 @@ impl Exchange {
         })
     }
 
-    /// Records that the next calls belong to a fan-out with this many items.
-    pub fn note_fan_out(&self, items: usize) {
-        self.with_state(|state| state.fan_outs.add(CallNumber(state.next), items as u64));
+    /// Records that the next calls belong to a fan-out with this many items, of which `limit` run at a time.
+    pub fn note_fan_out(&self, items: usize, limit: usize) {
+        self.with_state(|state| {
+            state.fan_outs.add(CallNumber(state.next), items as u64);
+            // No further branch starts after a failure.
+            if items > limit {
+                state.positions.note_varying_count();
+            }
+        });
     }
 
     /// Returns the fan-outs that the body has reached.
@@ -403,6 +424,9 @@ impl Exchange {
     pub fn answer(&self, call: CallNumber, answer: Answer) {
         let waiting = self.with_state(|state| {
             state.answers.insert(call, answer);
+            if state.waiting.len() > 1 {
+                state.positions.note_concurrent_answer(state.next);
+            }
             state.waiting.remove(call)
         });
         waiting.into_iter().for_each(Waker::wake);

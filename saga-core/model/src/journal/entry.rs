@@ -64,8 +64,9 @@ pub enum Entry {
         /// If the call is a child saga: the run that starts in the same commit.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         child: Option<RunId>,
-        /// The original idempotency key, if another system sent the step and `Engine::adopt` imported it.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        /// The idempotency key, unless the call number determines it. Either `Engine::adopt` imported the step, or its
+        /// key has its position in a branch. The latter since journal format 13.
+        #[serde(default, skip_serializing_if = "Option::is_none", with = "super::stored_key")]
         key: Option<String>,
         /// The worker, if it differs from that of the previous attempt.
         #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -6,10 +6,11 @@ use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
 use super::error::Broken;
 use super::long_failures::KEY_FORGOTTEN;
 use super::review::Review;
+use super::rules_version::RulesVersion;
 use super::shared_inputs::LargePayloads;
 use super::state::{
-    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, Index, RetryCause, RulesVersion, Run, RunPhase,
-    StepState, StepStatus, Takeover, ValueKind, ValueState,
+    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, Index, RetryCause, Run, RunPhase, StepState,
+    StepStatus, Takeover, ValueKind, ValueState,
 };
 use crate::contract::Class;
 use crate::exchange::FailureReport;
@@ -85,6 +86,7 @@ impl Run {
             self.worker = Some(worker.to_owned());
         }
         self.count_entry(entry);
+        self.index_identity(entry);
         self.track_delays(entry, at);
         self.note_large_payload(sequence, entry);
         self.length = sequence;

@@ -18,7 +18,7 @@ impl Run {
     pub fn key(&self, call: CallNumber, phase: Phase) -> String {
         let Some(step) = self.step(call) else { return String::new() };
         match (&step.key, phase) {
-            (_, Phase::Undo) => KeyTarget::undo(self.id, call).long_key(&step.step),
+            (_, Phase::Undo) => KeyTarget::undo(self.id, call, step.key.as_deref()).long_key(&step.step),
             (Some(key), _) => key.clone(),
             (None, _) => KeyTarget::effect(self.id, call).long_key(&step.step),
         }
@@ -28,8 +28,8 @@ impl Run {
     /// the service cannot deduplicate across keys.
     pub(crate) fn renewed_key(&self, call: CallNumber) -> Option<String> {
         let step = self.step(call).filter(|step| step.status == StepStatus::Open && !step.may_have_an_effect())?;
-        let current = self.key_target(call).unwrap_or(KeyTarget::effect(self.id, call));
-        Some(KeyTarget { renewals: current.renewals.checked_add(1)?, ..current }.long_key(&step.step))
+        let renewals = self.key_target(call).map_or(0, |current| current.renewals).checked_add(1)?;
+        Some(KeyTarget { renewals, ..KeyTarget::effect(self.id, call) }.long_key(&step.step))
     }
 
     /// Returns the forms in which earlier attempts have used the key of this phase. A check has the key of its step.

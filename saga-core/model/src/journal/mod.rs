@@ -18,6 +18,7 @@ mod entry_fields;
 mod error;
 mod failing;
 mod fold;
+mod identities;
 mod index;
 mod inherited;
 mod keys;
@@ -30,10 +31,12 @@ mod pauses;
 mod payloads;
 mod review;
 mod rewind;
+mod rules_version;
 mod shared_inputs;
 mod starts;
 mod state;
 mod state_and_answers;
+mod stored_key;
 mod takeovers;
 mod trace;
 mod unanswered;
@@ -54,10 +57,11 @@ pub(crate) use fold::lost;
 pub use label::LabelValue;
 pub use length::JOURNAL_LIMIT_CODE;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
+pub use rules_version::RulesVersion;
 pub use shared_inputs::LargePayloads;
 pub use state::{
-    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, OnceClaim, RetryCause, RulesVersion, Run, RunPhase,
-    StepState, StepStatus, ValueKind, ValueState, WaitState,
+    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, OnceClaim, RetryCause, Run, RunPhase, StepState,
+    StepStatus, ValueKind, ValueState, WaitState,
 };
 pub use trace::TraceContext;
 pub use violation::Violation;

@@ -5,6 +5,7 @@ use super::breaker_wait::Delayed;
 use super::entry_fields::{By, Cause, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::review::Review;
+use super::rules_version::RulesVersion;
 use super::shared_inputs::LargePayloads;
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
@@ -13,15 +14,9 @@ use crate::key::UsedForms;
 use crate::payload::Payload;
 use crate::run::{CallNumber, Priority, RunId, Timestamp};
 use crate::sorted::Sorted;
-use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
-
-/// The version of the engine's defaults that a run started with. An upgrade does not change the behaviour of open runs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct RulesVersion(u32);
 
 /// The calls of a run, grouped by what a decision needs to know. `index.rs` maintains it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -52,17 +47,6 @@ pub(super) struct Index {
     pub(super) last_taken: u64,
     /// The sum of [`CallState::size`].
     pub(super) size: usize,
-}
-
-impl RulesVersion {
-    /// An idempotency key is trusted forever, unless its step declares `ttl`.
-    pub const ORIGINAL: RulesVersion = RulesVersion(0);
-    /// Without `ttl`, a key is trusted for [`DEFAULT_MEMORY`](crate::contract::DEFAULT_MEMORY).
-    pub const EXPIRING_KEYS: RulesVersion = RulesVersion(1);
-    /// In a part, `since` with a version above the saga's own is false.
-    pub const SINCE_IN_PARTS: RulesVersion = RulesVersion(2);
-    /// The version of new runs.
-    pub const CURRENT: RulesVersion = RulesVersion::SINCE_IN_PARTS;
 }
 
 /// A run, folded from its journal.
@@ -242,7 +226,7 @@ pub struct StepState {
     pub transactional: bool,
     /// The state of the child, if the call is a child saga.
     pub child: Option<ChildState>,
-    /// The idempotency key, unless it is the default: `Engine::adopt` imported the step, or an operator renewed its key.
+    /// The idempotency key, if it was adopted from another system, has the step's position in a branch, or was renewed.
     pub key: Option<String>,
     /// The time of the intent or, for a step that was queued, of its first attempt.
     pub intended: Timestamp,
@@ -431,6 +415,8 @@ pub(super) struct Rare {
     pub(super) limit_extensions: u64,
     pub(super) priority: Option<Priority>,
     pub(super) large_payloads: LargePayloads,
+    /// The steps whose first keys have a position, by its digest.
+    pub(super) positions: BTreeMap<u64, CallNumber>,
     /// The start time of the latest forward attempt, for the calls that have had more than one.
     pub(super) retries: BTreeMap<CallNumber, Timestamp>,
     /// The phase, the start and the latest report of each series of failures that has not ended in success.

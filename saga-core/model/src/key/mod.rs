@@ -2,6 +2,7 @@
 //!
 //! Other systems store these keys, so **no encoding here may ever change**.
 
+mod call_id;
 mod first_write;
 mod pattern;
 mod short;
@@ -9,11 +10,13 @@ mod short;
 mod tests;
 mod used;
 
+pub use call_id::CallId;
 pub use first_write::{FirstWrite, WriteContent};
 pub use pattern::RunIdPattern;
 pub use used::{Conflict, FormSet, UsedForms};
 
 use crate::run::{CallNumber, RunId};
+use call_id::POSITION_BITS;
 use sha2::{Digest, Sha256};
 use std::fmt::Write as _;
 use uuid::Uuid;
@@ -65,22 +68,24 @@ pub struct KeyTarget {
     /// The run that sends the request.
     pub run: RunId,
     /// The call within that run.
-    pub call: CallNumber,
+    pub call: CallId,
     /// Whether the request is the call's undo.
     pub is_undo: bool,
-    /// How often an operator had replaced the step's key when the request was sent. Always 0 for an undo.
+    /// How often an operator had replaced the step's key when the request was sent. Always 0 for an undo or a
+    /// position.
     pub renewals: u8,
 }
 
 impl KeyTarget {
     /// Returns the target of the call's effect, as opposed to its undo.
     pub fn effect(run: RunId, call: CallNumber) -> KeyTarget {
-        KeyTarget { run, call, is_undo: false, renewals: 0 }
+        KeyTarget { run, call: CallId::Number(call), is_undo: false, renewals: 0 }
     }
 
-    /// Returns the target of the call's undo.
-    pub fn undo(run: RunId, call: CallNumber) -> KeyTarget {
-        KeyTarget { run, call, is_undo: true, renewals: 0 }
+    /// Returns the target of the call's undo. `effect_key` is the long key of its step, if that is not the default.
+    pub fn undo(run: RunId, call: CallNumber, effect_key: Option<&str>) -> KeyTarget {
+        let default = KeyTarget::effect(run, call);
+        KeyTarget { is_undo: true, renewals: 0, ..effect_key.and_then(|key| default.parse_own(key)).unwrap_or(default) }
     }
 
     /// Returns the long key of this request, which belongs to a call of `step`.
@@ -88,7 +93,7 @@ impl KeyTarget {
         let mut key = String::with_capacity(64 + step.len());
         key.push_str(self.run.0.as_hyphenated().encode_lower(&mut Uuid::encode_buffer()));
         // Writing to a `String` cannot fail.
-        let _ = write!(key, ":{}:", self.call.0);
+        let _ = write!(key, ":{}:", self.call);
         key.push_str(step);
         if self.is_undo {
             key.push_str(":undo");
@@ -100,9 +105,10 @@ impl KeyTarget {
 
     /// Parses `key` if it is a long key of this call. Returns `None` for a key from another system.
     pub(crate) fn parse_own(self, key: &str) -> Option<KeyTarget> {
-        let rest = key.strip_prefix(&self.prefix())?;
+        let (call, rest) = key.strip_prefix(&format!("{}:", self.run))?.split_once(':')?;
+        let call = CallId::parse(call).filter(|call| *call == self.call || matches!(call, CallId::Position(_)))?;
         let renewals = rest.rsplit_once(':').and_then(|(_, suffix)| parse_renewals(suffix));
-        Some(KeyTarget { renewals: renewals.unwrap_or(0), ..self })
+        Some(KeyTarget { call, renewals: renewals.unwrap_or(0), ..self })
     }
 
     /// Converts `key`, the long key of this request, to `form`. If `Engine::adopt` imported the effect from another
@@ -119,13 +125,23 @@ impl KeyTarget {
         format!("{}:{}:", self.run, self.call)
     }
 
-    /// Packs the renewals, the call and the undo flag into 41 bits.
+    /// Packs the request into 42 bits: a flag for a position, the position or else the renewals and the number, and the
+    /// undo flag.
     fn index(self) -> u64 {
-        (u64::from(self.renewals) << 33) | (u64::from(self.call.0) << 1) | u64::from(self.is_undo)
+        let call = match self.call {
+            CallId::Number(number) => (u64::from(self.renewals) << 32) | u64::from(number.0),
+            CallId::Position(digest) => (1 << POSITION_BITS) | digest,
+        };
+        (call << 1) | u64::from(self.is_undo)
     }
 
     fn from_index(run: RunId, index: u64) -> Option<KeyTarget> {
-        let (renewals, call) = (u8::try_from(index >> 33).ok()?, CallNumber((index >> 1) as u32));
+        let packed = index >> 1;
+        let (call, renewals) = match packed >> POSITION_BITS {
+            0 => (CallId::Number(CallNumber(packed as u32)), (packed >> 32) as u8),
+            1 => (CallId::position(packed.into()), 0),
+            _ => return None,
+        };
         Some(KeyTarget { run, call, is_undo: index & 1 == 1, renewals })
     }
 }
@@ -154,11 +170,12 @@ impl ParsedKey<'_> {
             };
         };
         let (call, rest) = rest.split_once(':')?;
-        let effect = KeyTarget::effect(run.parse().ok()?, CallNumber(call.parse().ok()?));
+        let effect = KeyTarget { run: run.parse().ok()?, call: CallId::parse(call)?, is_undo: false, renewals: 0 };
         Some(match rest.split_once(':') {
             Some((step, suffix)) if suffix.eq_ignore_ascii_case("undo") => {
                 ParsedKey::Long(KeyTarget { is_undo: true, ..effect }, step)
             }
+            Some(_) if matches!(effect.call, CallId::Position(_)) => return None,
             Some((step, suffix)) => ParsedKey::Long(KeyTarget { renewals: parse_renewals(suffix)?, ..effect }, step),
             None => ParsedKey::Long(effect, rest),
         })

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | 20 | a checksum of the other bits |
 //! | 43 | a prefix of the run ID, by which an index finds the candidates |
-//! | 59 | the renewals, the call and the undo flag, XORed with a hash of the whole run ID |
+//! | 59 | the call's position, or its renewals and number, and the undo flag, XORed with a hash of the whole run ID |
 //!
 //! The keys of one run always differ. Keys of two runs collide only if the runs have the same prefix (their millisecond
 //! of creation, or 42 random bits), and their hashes also agree in all the high bits that the call numbers do not use.
@@ -44,14 +44,10 @@ impl RunIdPattern {
         self.target_in(run).is_some()
     }
 
-    /// Returns the request that the key identifies among these runs. An unrelated run in the range matches with a
-    /// probability of 2⁻¹⁸, and yields a random 32-bit call number. Real call numbers are small, so the lowest wins.
+    /// Returns the request that the key identifies if it belongs to this run. An unrelated run in the range matches with
+    /// a probability of 2⁻¹⁷, and yields a random call.
     #[doc(hidden)]
-    pub fn target_among(&self, runs: impl IntoIterator<Item = RunId>) -> Option<KeyTarget> {
-        runs.into_iter().filter_map(|run| self.target_in(run)).min_by_key(|target| target.call)
-    }
-
-    fn target_in(&self, run: RunId) -> Option<KeyTarget> {
+    pub fn target_in(&self, run: RunId) -> Option<KeyTarget> {
         (prefix(run) == self.prefix).then(|| KeyTarget::from_index(run, self.masked ^ mask(run)))?
     }
 

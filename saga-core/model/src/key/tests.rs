@@ -20,12 +20,13 @@ fn random(seed: u64) -> u128 {
 #[test]
 fn the_encodings_never_change() {
     for (run, call, is_undo, short, uuid) in [
-        (TIME_ORDERED, 1, false, "XX7T00G1MA1ZBS68E699ANPNQBZ6RJG4", "19675345-07eb-4c99-83d6-b6028db38a7c"),
-        (TIME_ORDERED, 1, true, "H50E00R1MA1ZBS68E699ANPNQBZ6RJG4", "81b38345-07eb-4c99-83d6-b6028db38a7d"),
-        (TIME_ORDERED, 1024, false, "VQ501XDGNJSMA1ZB9JCR7NNP0A6V70KY", "b0acb345-07eb-4c99-83d6-b6028db3827e"),
-        (RANDOM, 0, false, "WZC5G04V3QNMTEVX9EPSQQ9B1NXKVJVD", "338cdcd8-ef5a-469d-ae8a-28c8fdeba485"),
+        (TIME_ORDERED, "1", false, "XX7T00G1MA1ZBS68E699ANPNQBZ6RJG4", "19675345-07eb-4c99-83d6-b6028db38a7c"),
+        (TIME_ORDERED, "1", true, "H50E00R1MA1ZBS68E699ANPNQBZ6RJG4", "81b38345-07eb-4c99-83d6-b6028db38a7d"),
+        (TIME_ORDERED, "1024", false, "VQ501XDGNJSMA1ZB9JCR7NNP0A6V70KY", "b0acb345-07eb-4c99-83d6-b6028db3827e"),
+        (TIME_ORDERED, "p0j0v5abu", true, "M8PADV2TJBHMA1ZB9JCR7NNM1C75DP43", "5a92e345-07eb-4c99-83d6-b40b0e56d883"),
+        (RANDOM, "0", false, "WZC5G04V3QNMTEVX9EPSQQ9B1NXKVJVD", "338cdcd8-ef5a-469d-ae8a-28c8fdeba485"),
     ] {
-        let target = KeyTarget { run: run.parse().unwrap(), call: CallNumber(call), is_undo, renewals: 0 };
+        let target = KeyTarget { run: run.parse().unwrap(), call: CallId::parse(call).unwrap(), is_undo, renewals: 0 };
         assert_eq!([key(target, KeyForm::Short), key(target, KeyForm::Uuid)], [short, uuid]);
     }
 }
@@ -45,8 +46,10 @@ proptest! {
         run in run_ids(),
         call in prop_oneof![0..9_u32, 1_020..1_030_u32, any::<u32>(), Just(u32::MAX)],
         (is_undo, renewals) in prop_oneof![(any::<bool>(), Just(0)), (Just(false), any::<u8>())],
+        position in any::<Option<u128>>(),
     ) {
-        let target = KeyTarget { run, call: CallNumber(call), is_undo, renewals };
+        let call = position.filter(|_| renewals == 0).map_or(CallId::Number(CallNumber(call)), CallId::position);
+        let target = KeyTarget { run, call, is_undo, renewals };
         for form in FORMS {
             let key = key(target, form);
             for text in [key.to_lowercase(), key.to_uppercase()] {
@@ -55,7 +58,7 @@ proptest! {
                     ParsedKey::Long(target, _) | ParsedKey::Exact(target) => Some(target),
                     ParsedKey::Partial(pattern) => {
                         assert!(pattern.range().contains(&run));
-                        pattern.target_among([RunId(Uuid::from_u128(run.0.as_u128() ^ 1)), run])
+                        pattern.target_in(run)
                     }
                 };
                 assert_eq!(parsed, Some(target), "{text}");
@@ -72,7 +75,7 @@ proptest! {
 fn runs_from_the_same_millisecond_have_distinct_keys() {
     let (first, mut keys) = (TIME_ORDERED.parse::<Uuid>().unwrap().as_u128(), HashSet::new());
     for run in (first..first + 100).map(|id| RunId(Uuid::from_u128(id))) {
-        for call in [0, 1, 2, 1_023, 1_024, 1_025, 1 << 31, u32::MAX].map(CallNumber) {
+        for call in [0, 1, 2, 1_023, 1_024, 1_025, 1 << 31, u32::MAX].map(CallNumber).map(CallId::Number) {
             for target in [(false, 0), (true, 0), (false, 1)].map(|(is_undo, renewals)| KeyTarget {
                 run,
                 call,
@@ -104,7 +107,8 @@ fn other_ids_are_not_keys() {
         let base32 = if seed < 300 { (0..32).map(digit).collect() } else { uuid.simple().to_string() };
         assert_eq!([KeyForm::of(&uuid.to_string()), KeyForm::of(&base32)], [None; 2], "{uuid} {base32}");
     }
-    for suffix in ["", ":", ":1", ":1:", ":x:pay", ":+1:pay", ":1:pay out", ":1:pay:again", ":1:pay:undo:undo"] {
+    let numbered = ["", ":", ":1", ":1:", ":x:pay", ":+1:pay", ":1:pay out", ":1:pay:again", ":1:pay:undo:undo"];
+    for suffix in numbered.into_iter().chain([":p1:pay", ":p+1234567:pay", ":p01234567:pay:retry1"]) {
         assert_eq!(KeyForm::of(&format!("{TIME_ORDERED}{suffix}")), None, "{suffix}");
     }
     for text in [String::new(), "é".repeat(16), "é".repeat(18), format!("a{}b", "é".repeat(15))] {

@@ -130,7 +130,10 @@ impl Operator {
                 }
                 _ => None,
             };
-            let known = folded.as_ref().zip(target).and_then(|(run, (_, call))| Some((run, call, run.step(call)?)));
+            let known = folded.as_ref().zip(target).and_then(|(run, (_, call))| {
+                let call = run.call_number(call)?;
+                Some((run, call, run.step(call)?))
+            });
             let Some((run, call, state)) = known.filter(|(.., state)| state.step == step && state.child.is_none())
             else {
                 tracing::warn!(target: "saga_core::operator::report", step, key = cut(&key), "a reported effect belongs to no run");

@@ -2,7 +2,7 @@
 
 use crate::Operator;
 use saga_engine::ClientError;
-use saga_model::key::{KeyTarget, ParsedKey};
+use saga_model::key::{KeyTarget, ParsedKey, RunIdPattern};
 
 /// The step or undo that a key identifies. Its run or its call may not exist.
 #[derive(Debug, Clone, Copy)]
@@ -29,11 +29,20 @@ impl Operator {
         let (target, step) = match ParsedKey::of(key) {
             Some(ParsedKey::Long(target, step)) => (Some(target), Some(step)),
             Some(ParsedKey::Exact(target)) => (Some(target), None),
-            Some(ParsedKey::Partial(pattern)) => {
-                (pattern.target_among(self.client.store.runs_matching(pattern).await?), None)
-            }
+            Some(ParsedKey::Partial(pattern)) => (self.find_target(pattern).await?, None),
             None => (None, None),
         };
         Ok(target.map(|target| ResolvedKey { target, step }))
+    }
+
+    /// Finds the request of a key that has only a part of its run's ID. If several runs match, their journals decide.
+    async fn find_target(&self, pattern: RunIdPattern) -> Result<Option<KeyTarget>, ClientError> {
+        let runs = self.client.store.runs_matching(pattern).await?;
+        for target in runs.iter().filter_map(|run| pattern.target_in(*run)) {
+            if runs.len() == 1 || self.engine().inspect(target.run).await?.call_number(target.call).is_some() {
+                return Ok(Some(target));
+            }
+        }
+        Ok(None)
     }
 }

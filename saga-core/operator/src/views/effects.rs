@@ -85,7 +85,7 @@ impl Effect {
 
     /// Returns the key of the effect's undo in this form, whether or not the undo was sent.
     pub fn undo_key_in(&self, form: KeyForm) -> String {
-        let target = KeyTarget::undo(self.run, self.call);
+        let target = KeyTarget::undo(self.run, self.call, Some(&self.key));
         target.key_in(&target.long_key(&self.step), form)
     }
 }
@@ -216,6 +216,7 @@ impl Operator {
         let KeyTarget { run, call, .. } = key.target;
         let Some(row) = self.client.store.run(run).await? else { return Ok(None) };
         let folded = self.engine().inspect(run).await?;
+        let Some(call) = folded.call_number(call) else { return Ok(None) };
         // An adopted effect was sent under another system's key, so only its undo has a key from this run.
         // A key that was replaced after a refusal has no effect.
         let step = folded

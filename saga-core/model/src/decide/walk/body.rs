@@ -67,7 +67,7 @@ impl Body {
             for branch in stage.iter_mut().filter(|branch| branch.pending.is_none()) {
                 branch.pending = branch.remaining.pop_front().map(|kind| {
                     self.next_call += 1;
-                    Request { call: CallNumber(self.next_call - 1), kind }
+                    Request { call: CallNumber(self.next_call - 1), kind, position: None }
                 });
             }
             let mut requests: Vec<Request> = stage.iter().filter_map(|branch| branch.pending.clone()).collect();
