@@ -59,6 +59,7 @@ pub(crate) fn ask(
         under_way,
         previous_lease_end: None,
         fresh,
+        store_id: None,
         worker: "w",
         permits,
         retries: &decide::RetryDefaults::BUILT_IN,

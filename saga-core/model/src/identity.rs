@@ -2,7 +2,9 @@
 //!
 //! A restored run can meet a later release, so **no derivation here may ever change**.
 
+use crate::run::{CallNumber, RunId};
 use sha2::{Digest, Sha256};
+use uuid::{Builder, Uuid};
 
 /// The place of a call among the branches of its body. Unlike its number, it does not depend on the order of replies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -25,6 +27,43 @@ impl Position {
     pub(crate) fn digests(self, name: &str) -> impl Iterator<Item = u128> {
         (0_u64..).map(move |used| digest("call", &[&self.path.to_be_bytes(), name.as_bytes(), &used.to_be_bytes()]))
     }
+}
+
+/// Returns the digest of a call of `name` that has no position.
+pub(crate) fn numbered_call(call: CallNumber, name: &str) -> u128 {
+    digest("numbered call", &[&call.0.to_be_bytes(), name.as_bytes()])
+}
+
+/// Returns the ID of a child or a detached run. `call` is the digest of the call that starts it. IDs sort by `rank`.
+pub(crate) fn started_run(parent: RunId, call: u128, rank: u32) -> RunId {
+    RunId(after(parent, rank, digest("started run", &[parent.0.as_bytes(), &call.to_be_bytes()])))
+}
+
+/// Returns the ID of the turn that follows this one.
+pub(crate) fn next_turn(turn: RunId) -> RunId {
+    RunId(Builder::from_random_bytes(digest("next turn", &[turn.0.as_bytes()]).to_be_bytes()).into_uuid())
+}
+
+/// Returns the ID of the run of an `after_undo` saga.
+pub fn run_after_undo(undone: RunId, saga: &str) -> RunId {
+    RunId(after(undone, 0, digest("run after undo", &[undone.0.as_bytes(), saga.as_bytes()])))
+}
+
+/// Returns a result of `new_uuid`. Programs use these as secrets, so it also depends on the random ID of the store.
+pub(crate) fn new_uuid(store: Uuid, run: RunId, call: u128) -> Uuid {
+    let bits = digest("new uuid", &[store.as_bytes(), run.0.as_bytes(), &call.to_be_bytes()]);
+    Builder::from_random_bytes(bits.to_be_bytes()).into_uuid()
+}
+
+/// Returns an ID that an index keeps near this run's. The offset spreads a family over many prefixes, because the lookup
+/// of a short key reads all IDs with one prefix.
+fn after(run: RunId, offset: u32, digest: u128) -> Uuid {
+    with_prefix((run.0.as_u128() >> 80) as u64 + 1 + u64::from(offset), digest)
+}
+
+/// Returns a UUID of version 8 that starts with 48 bits of `prefix`, where version 7 has its milliseconds.
+fn with_prefix(prefix: u64, digest: u128) -> Uuid {
+    Builder::from_custom_bytes(((u128::from(prefix) << 80) | (digest >> 48)).to_be_bytes()).into_uuid()
 }
 
 /// Returns the first 128 bits of a SHA-256. Each `purpose` gives an independent hash.

@@ -4,6 +4,10 @@
 use super::{Store, StoreError, StoreFuture, limits};
 use saga_model::run::RunId;
 use serde::de::DeserializeOwned;
+use uuid::Uuid;
+
+/// The register with the ID of the store. Its name is part of the stored format.
+const STORE_ID: &str = "blob-store-id";
 
 /// A store that keeps registers: see [`Store::registers`].
 pub trait RegisterStore: Send + Sync {
@@ -28,6 +32,17 @@ pub async fn read_json<T: DeserializeOwned + Default>(
     let text = read(registers, name).await?;
     let value = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
     Ok((text, value))
+}
+
+/// Returns the ID of the store. The first caller chooses it.
+pub async fn store_id(registers: &dyn RegisterStore) -> Result<Uuid, StoreError> {
+    let unreadable = || StoreError::Unavailable(format!("expected a UUID in the register `{STORE_ID}`"));
+    let mut found = read(registers, STORE_ID).await?;
+    if found.is_none() {
+        registers.swap_register(STORE_ID, None, Some(Uuid::new_v4().to_string())).await?;
+        found = read(registers, STORE_ID).await?;
+    }
+    found.and_then(|id| id.parse().ok()).ok_or_else(unreadable)
 }
 
 /// Returns whether the name of any register starts with `prefix`.

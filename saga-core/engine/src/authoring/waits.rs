@@ -288,7 +288,8 @@ pub fn now(saga: &mut Saga) -> Wait<'_, Timestamp> {
     ask(saga, RequestKind::Now, value)
 }
 
-/// Returns a random UUID. It is journaled, so a replay gets the same value.
+/// Returns a version 4 UUID that cannot be guessed without access to the store or its blobs. A replay gets the same
+/// value, and so does a run that repeats the call after a restore.
 pub fn new_uuid(saga: &mut Saga) -> Wait<'_, Uuid> {
     ask(saga, RequestKind::Uuid, value)
 }

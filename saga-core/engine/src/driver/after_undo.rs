@@ -4,8 +4,8 @@ use super::{RunDriver, Stop};
 use crate::authoring::{InputReader, UndoReason};
 use crate::runtime::shared::Shared;
 use saga_model::exchange::catch_panic;
+use saga_model::identity::run_after_undo;
 use saga_model::journal::{Cause, End, Entry, Reason};
-use saga_model::run::RunId;
 
 impl RunDriver {
     /// Inserts the follow-up start if `entries` ends the run as undone.
@@ -21,7 +21,8 @@ impl RunDriver {
             let next = catch_panic(|| start(&inputs, UndoReason::of(cause), error)).ok_or("its call panicked")??;
             let mut inputs = next.inputs?;
             shared.encoding.encode("its input", &mut inputs)?;
-            Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run: RunId(shared.random.uuid()), inputs })
+            let run = shared.random.run_id(run_after_undo(self.run.id, next.saga));
+            Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run, inputs })
         };
         let cause = |error| format!("all effects are undone, but the `after_undo` saga cannot start: {error}");
         entries.insert(0, entry().map_err(|error| Stop::Broken(Reason::JournalBroken, cause(error)))?);

@@ -406,6 +406,7 @@ impl RunDriver {
         // A simulation that skips limits has no queues.
         let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
         let endless_holder = self.key.endless_holder.take();
+        let fresh = shared.random.uuid();
         let situation = Situation {
             permits: Permits {
                 limited,
@@ -432,7 +433,9 @@ impl RunDriver {
             now: shared.clock.now(),
             under_way: self.attempts.busy(),
             previous_lease_end: self.previous_lease_end,
-            fresh: shared.random.uuid(),
+            fresh,
+            // It is loaded if a saga calls `new_uuid`. The IDs of runs do not depend on it.
+            store_id: (!shared.random.is_simulated()).then(|| shared.store_id.get().copied().unwrap_or(fresh)),
             worker: &shared.worker.0,
             retries: &shared.registry.retries,
         };
@@ -446,9 +449,6 @@ impl RunDriver {
     /// Applies an entry to the run and buffers it. If it cannot be journaled, marks the body stuck and returns `false`.
     fn write(&mut self, shared: &Shared, mut entry: Entry) -> Result<bool, Stop> {
         let broken = |cause: String| Stop::Broken(Reason::JournalBroken, cause);
-        if let Entry::StepIntended { child: Some(run), .. } | Entry::Detached { run, .. } = &mut entry {
-            *run = shared.random.run_id(*run);
-        }
         if let Some(problem) = self.journaling_error(shared, &mut entry) {
             self.body.set_stuck(|| self.registered.body(&self.run), problem);
             return Ok(false);

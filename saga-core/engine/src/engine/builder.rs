@@ -323,6 +323,7 @@ impl EngineBuilder<()> {
             store: self.store,
             registry: self.registry,
             worker,
+            store_id: Default::default(),
             clock: StoreClock::new(now),
             leases: Arc::default(),
             stopping: SetOnce::new(),
@@ -345,6 +346,9 @@ impl EngineBuilder<()> {
             vitals: Default::default(),
             settings: self.settings,
         });
+        if shared.registry.find(RegisteredSaga::calls_new_uuid).is_some() {
+            shared.load_store_id().await?;
+        }
         let client = Client {
             store: shared.store.clone(),
             writer: shared.writer.clone(),

@@ -32,9 +32,9 @@ impl Random {
         matches!(self, Random::Deterministic(_))
     }
 
-    /// Returns the ID for a run that another run starts. IDs from one commit sort in the order of the calls.
-    pub(crate) fn run_id(&self, drawn: RunId) -> RunId {
-        if self.is_simulated() { drawn } else { RunId::fresh() }
+    /// Returns `derived`, or a sequential ID in a simulation, whose runs must sort in the same order each time.
+    pub(crate) fn run_id(&self, derived: RunId) -> RunId {
+        if self.is_simulated() { RunId(self.uuid()) } else { derived }
     }
 
     pub(crate) fn uuid(&self) -> Uuid {

@@ -14,8 +14,8 @@ use saga_model::contract::{Breaker, Keep, KeyMemory, RaisedTimeout, SettleWindow
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{
-    Definition, LimitNotes, On, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes, StoredDefinition,
-    SuspectedNamesake, Values,
+    Definition, LimitNotes, NodeKind, On, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes,
+    StoredDefinition, SuspectedNamesake, Values,
 };
 use saga_model::exchange::DecodeError;
 use saga_model::journal::{Entry, RulesVersion, Run};
@@ -149,6 +149,10 @@ impl RegisteredSaga {
     /// Returns the steps that have a circuit breaker.
     pub(crate) fn breakers(&self) -> impl Iterator<Item = (&'static str, Breaker)> {
         self.steps.extras.iter().filter_map(|(step, extras)| Some((*step, extras.breaker?)))
+    }
+
+    pub(crate) fn calls_new_uuid(&self) -> bool {
+        self.definition.nodes.iter().any(|node| node.kind == NodeKind::NEW_UUID)
     }
 
     pub(crate) fn needs_registers(&self) -> bool {

@@ -24,12 +24,13 @@ use saga_model::definition::Definition;
 use saga_model::exchange::cut;
 use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
-use saga_store::{DefinitionRow, PausedRow, QuarantineRequest, Store, WorkerId};
+use saga_store::{Capability, DefinitionRow, PausedRow, QuarantineRequest, Store, StoreError, WorkerId, registers};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::sync::{Notify, SetOnce};
+use tokio::sync::{Notify, OnceCell, SetOnce};
 use tokio::time::Instant;
+use uuid::Uuid;
 
 /// How long a quarantined run waits before it is tried again, in case it was repaired. A crash loop waits an hour.
 const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
@@ -37,6 +38,8 @@ const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
 /// The services of one worker. Each guards its own state; the state of a run is in its driver.
 pub(crate) struct Shared {
     pub(crate) store: Arc<dyn Store>,
+    /// See [`Shared::load_store_id`].
+    pub(crate) store_id: OnceCell<Uuid>,
     pub(crate) writer: Writer,
     pub(crate) registry: Registry,
     pub(crate) worker: WorkerId,
@@ -94,6 +97,16 @@ impl PausedSagas {
 }
 
 impl Shared {
+    /// Returns the ID of the store, and creates it if it is missing. Returns `None` in a simulation, and for a custom
+    /// store without registers.
+    pub(crate) async fn load_store_id(&self) -> Result<Option<Uuid>, StoreError> {
+        let Some(store) = self.store.registers().filter(|_| !self.random.is_simulated()) else { return Ok(None) };
+        if !self.store_id.initialized() && !self.store.supports(Capability::Registers).await? {
+            return Ok(None);
+        }
+        Ok(Some(*self.store_id.get_or_try_init(|| registers::store_id(store)).await?))
+    }
+
     pub(crate) fn is_stopping(&self) -> bool {
         self.grace().is_some()
     }

@@ -138,6 +138,7 @@ mod tests {
             now: Timestamp(0),
             under_way: &[],
             previous_lease_end: None,
+            store_id: None,
             fresh: uuid::Uuid::nil(),
             worker: "w",
             // The undo of a `perk` cannot start.

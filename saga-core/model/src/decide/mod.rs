@@ -114,8 +114,11 @@ pub struct Situation<'a> {
     /// The end of the previous worker's lease, if this worker took the run over before that time.
     #[doc(hidden)]
     pub previous_lease_end: Option<Timestamp>,
-    /// An unused ID, for `new_uuid` or a new run.
+    /// An unused ID, for `new_uuid` or a new run in a test or a simulation.
     pub fresh: Uuid,
+    /// The ID of the store. With it, new IDs are derived from their cause instead of being `fresh`.
+    #[doc(hidden)]
+    pub store_id: Option<Uuid>,
     /// The name of the worker that will perform the attempts.
     pub worker: &'a str,
     /// The permits that the run has for limited steps, and whether it holds its `exclusive` key.

@@ -8,7 +8,7 @@ use crate::definition::Definition;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind, WrittenInputs};
 use crate::journal::{By, CallState, Entry, Reason, Run, StepState, StepStatus, ValueKind, WaitKind, WaitName};
 use crate::payload::Payload;
-use crate::run::{CallNumber, RunId};
+use crate::run::CallNumber;
 
 /// Returns the next answer from the journal. Answers follow the order in which the calls got their results, so that a
 /// replay issues its requests in the original order.
@@ -78,7 +78,7 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
                      irreversible step, and expects to be able to undo this child"
                 ));
             }
-            let child = at.definition.child(name).map(|_| RunId(at.fresh));
+            let child = at.definition.child(name).map(|_| identities::started_run(at, request, name));
             let is_queued = at.permits.missing_for(request).is_some()
                 || at.permits.once.contains(name)
                 || at.permits.open_breaker(name).is_some();
@@ -113,7 +113,7 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
             Limit::After(length) => Entry::WaitStarted { call, wait: WaitKind::Sleep { length } },
         }]),
         RequestKind::Detach { saga, inputs } => {
-            let (saga, run, inputs) = ((*saga).to_owned(), RunId(at.fresh), inputs.clone());
+            let (saga, run, inputs) = ((*saga).to_owned(), identities::started_run(at, request, saga), inputs.clone());
             Next::Write(vec![Entry::Detached { call: Some(call), saga, run, inputs }])
         }
         RequestKind::Withdraw { calls } => Next::Write(vec![Entry::BranchesLost { call, lost: calls.clone() }]),
@@ -124,10 +124,10 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
         RequestKind::Withdrawn => record_value(call, ValueKind::NeverBegan, &()),
         RequestKind::Undo { undone } => record_value(call, ValueKind::Undo(*undone), &()),
         RequestKind::Again { inputs } => {
-            Next::Write(vec![Entry::BeganAgain { next: RunId(at.fresh), inputs: inputs.clone() }])
+            Next::Write(vec![Entry::BeganAgain { next: identities::next_turn(at), inputs: inputs.clone() }])
         }
         RequestKind::Now => record_value(call, ValueKind::Now, &at.now),
-        RequestKind::Uuid => record_value(call, ValueKind::Uuid, &at.fresh),
+        RequestKind::Uuid => record_value(call, ValueKind::Uuid, &identities::new_uuid(at, request)),
     }
 }
 

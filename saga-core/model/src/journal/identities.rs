@@ -1,9 +1,10 @@
 //! The identities that a run has given to its calls.
 
 use super::entry::Entry;
-use super::state::Run;
+use super::state::{CallState, Run, ValueKind};
 use crate::key::CallId;
 use crate::run::CallNumber;
+use uuid::Uuid;
 
 impl Run {
     /// Returns the number of the call that a key names, if the journal has that call.
@@ -15,12 +16,30 @@ impl Run {
         }
     }
 
+    /// Returns whether this is the ID of a child or a detached run, or a result of `new_uuid`.
+    pub(crate) fn has_issued(&self, id: Uuid) -> bool {
+        self.rare.as_ref().is_some_and(|rare| rare.issued.contains(&id))
+    }
+
     /// Indexes the identity in an entry that was just folded.
     pub(super) fn index_identity(&mut self, entry: &Entry) {
-        if let Entry::StepIntended { call, key: Some(_), .. } = entry
-            && let Some(CallId::Position(digest)) = self.key_target(*call).map(|target| target.call)
-        {
-            self.rare().positions.insert(digest, *call);
+        match entry {
+            Entry::StepIntended { child: Some(run), .. } | Entry::Detached { run, .. } => {
+                self.rare().issued.insert(run.0);
+            }
+            Entry::StepIntended { call, key: Some(_), .. }
+                if let Some(CallId::Position(digest)) = self.key_target(*call).map(|target| target.call) =>
+            {
+                self.rare().positions.insert(digest, *call);
+            }
+            Entry::ValueDrawn { .. }
+                if let Some(CallState::Value(drawn)) = self.calls.last()
+                    && drawn.kind() == ValueKind::Uuid
+                    && let Ok(id) = drawn.value.read() =>
+            {
+                self.rare().issued.insert(id);
+            }
+            _ => {}
         }
     }
 }

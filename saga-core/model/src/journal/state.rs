@@ -417,6 +417,8 @@ pub(super) struct Rare {
     pub(super) large_payloads: LargePayloads,
     /// The steps whose first keys have a position, by its digest.
     pub(super) positions: BTreeMap<u64, CallNumber>,
+    /// See [`Run::has_issued`].
+    pub(super) issued: BTreeSet<uuid::Uuid>,
     /// The start time of the latest forward attempt, for the calls that have had more than one.
     pub(super) retries: BTreeMap<CallNumber, Timestamp>,
     /// The phase, the start and the latest report of each series of failures that has not ended in success.

@@ -46,7 +46,7 @@ impl<'a> Cleaner<'a> {
         if let Some(records) = self.runs.registers().map(Records) {
             self.records = records.all().await?;
             if !owners.is_empty() {
-                store = Some(records.store_id().await?);
+                store = Some(crate::registers::store_id(records.0).await?);
             }
         }
         let all = owners.iter().chain(self.records.keys()).copied().collect();

@@ -13,8 +13,6 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-const STORE_ID: &str = "blob-store-id";
-
 /// The prefix of a record's register name. The run ID follows it.
 const RECORD_PREFIX: &str = "blobs-of ";
 
@@ -56,17 +54,6 @@ pub(super) struct Record {
 pub(super) struct Records<'a>(pub(super) &'a dyn RegisterStore);
 
 impl Records<'_> {
-    /// Returns the ID of the store. The first caller chooses it.
-    pub(super) async fn store_id(self) -> Result<Uuid, StoreError> {
-        let unreadable = || StoreError::Unavailable(format!("expected a UUID in the register `{STORE_ID}`"));
-        let mut found = registers::read(self.0, STORE_ID).await?;
-        if found.is_none() {
-            self.0.swap_register(STORE_ID, None, Some(Uuid::new_v4().to_string())).await?;
-            found = registers::read(self.0, STORE_ID).await?;
-        }
-        found.and_then(|id| id.parse().ok()).ok_or_else(unreadable)
-    }
-
     pub(super) async fn all(self) -> Result<BTreeMap<RunId, Record>, StoreError> {
         let (mut all, mut from) = (BTreeMap::new(), None);
         loop {
@@ -97,7 +84,8 @@ pub(super) async fn mark(
 ) -> Result<(), StoreError> {
     let mut marker = Marker::default();
     if let Some(records) = records.filter(|_| !in_transaction) {
-        let recorded = async { records.swap(run, None, Some(Record::default())).await.and(records.store_id().await) };
+        let recorded =
+            async { records.swap(run, None, Some(Record::default())).await.and(registers::store_id(records.0).await) };
         match recorded.await {
             Ok(store) => marker.store = Some(store),
             // A client's database role may not be allowed to write registers.

@@ -187,6 +187,7 @@ impl Walk {
             now: self.now,
             under_way: &calls,
             previous_lease_end: None,
+            store_id: None,
             fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),
             worker: "w",
             permits: Permits::default(),
