@@ -2,7 +2,7 @@
 //!
 //! A restored run can meet a later release, so **no derivation here may ever change**.
 
-use crate::run::{CallNumber, RunId};
+use crate::run::{CallNumber, RunId, Timestamp};
 use sha2::{Digest, Sha256};
 use uuid::{Builder, Uuid};
 
@@ -47,6 +47,19 @@ pub(crate) fn next_turn(turn: RunId) -> RunId {
 /// Returns the ID of the run of an `after_undo` saga.
 pub fn run_after_undo(undone: RunId, saga: &str) -> RunId {
     RunId(after(undone, 0, digest("run after undo", &[undone.0.as_bytes(), saga.as_bytes()])))
+}
+
+/// Returns the ID of a schedule's run. `names` are those of the schedule, its tenant and its saga.
+///
+/// `backfilled` is the time of the backfill that asked for the run, if any. A backfill can repeat a purged run, and must
+/// not inherit its `once` claims, blobs or detached runs.
+pub fn scheduled_run(store: Uuid, names: [&str; 3], time: Timestamp, backfilled: Option<Timestamp>) -> RunId {
+    let [schedule, tenant, saga] = names.map(str::as_bytes);
+    let backfilled = Vec::from_iter(backfilled.iter().flat_map(|at| at.0.to_be_bytes()));
+    let digest =
+        digest("scheduled run", &[store.as_bytes(), schedule, tenant, saga, &time.0.to_be_bytes(), &backfilled]);
+    // Many schedules share a time, so their prefixes are spread over a second.
+    RunId(with_prefix(time.0.unsigned_abs() / 1_000 + digest as u64 % 1_000, digest))
 }
 
 /// Returns a result of `new_uuid`. Programs use these as secrets, so it also depends on the random ID of the store.

@@ -130,7 +130,7 @@ pub struct UntypedStart {
     pub(crate) row: DefinitionRow,
     pub(crate) identity: Identity,
     is_in_binary: bool,
-    is_simulated: bool,
+    pub(crate) is_simulated: bool,
     /// Set by [`UntypedStart::on`] if the client's engine does not have the saga.
     pub(crate) check: Option<StartCheck>,
     owner: &'static str,

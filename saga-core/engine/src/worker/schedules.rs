@@ -4,12 +4,14 @@ use crate::client::error::ClientError;
 use crate::client::schedules::stored::{LoadedSchedule, replace, running_versions};
 use crate::runtime::shared::Shared;
 use crate::storage::new_run::{RunNames, prepare_run};
+use saga_model::identity::scheduled_run;
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::ScheduledTime;
 use saga_model::schedule::plan::{Declaration, Plan, key};
 use saga_store::{NewRun, ScheduleRow, ScheduleStore, ScheduleWrite, limits};
 use std::sync::Arc;
 use std::time::Duration;
+use uuid::Uuid;
 
 /// The most schedules in one read, and the most runs in one commit.
 const BATCH: u32 = 100;
@@ -28,7 +30,7 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
             () = shared.stop_requested() => return,
             () = shared.paused_time.sleep(pause) => {}
         }
-        is_new = is_new && resume_stuck(&shared).await.is_err();
+        is_new = is_new && resume_stuck(&shared).await.and(create_store_id(&shared).await).is_err();
         let longest = shared.paused_time.adjust(shared.settings.poll * POLLS, shared.clock.now());
         let result = start_due(&shared, longest).await;
         if let Err(error) = &result
@@ -40,6 +42,16 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
         // Check again soon after starting a run: the next occurrence in a backlog may be waiting for that run to end.
         pause = result.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
     }
+}
+
+/// Creates the store's ID for schedules that were declared without it, so that backups have it before their next runs.
+async fn create_store_id(shared: &Shared) -> Result<(), ClientError> {
+    if let Some(table) = shared.store.schedules().filter(|_| !shared.random.is_simulated())
+        && !table.due_schedules(None, Timestamp::LATEST, 1).await?.is_empty()
+    {
+        shared.load_store_id().await?;
+    }
+    Ok(())
 }
 
 /// Retries stuck schedules immediately, because this new worker may have the version that the others lacked.
@@ -103,7 +115,7 @@ async fn advance(
         }
         loaded => loaded?,
     };
-    let starts = take_runs(shared, name, &mut loaded, now);
+    let starts = take_runs(shared, shared.load_store_id().await?, name, &mut loaded, now);
     if let Some(why) = &loaded.plan.problem {
         // Defer to other workers only for a limited time. Otherwise two workers that both cannot start the run would
         // wait for each other.
@@ -133,13 +145,21 @@ async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<boo
 }
 
 /// Returns the runs to start now. An occurrence whose run cannot be prepared stays in the backlog.
-fn take_runs(shared: &Shared, name: &str, loaded: &mut LoadedSchedule, now: Timestamp) -> Vec<NewRun> {
+fn take_runs(
+    shared: &Shared,
+    store: Option<Uuid>,
+    name: &str,
+    loaded: &mut LoadedSchedule,
+    now: Timestamp,
+) -> Vec<NewRun> {
     let mut starts = Vec::new();
     loaded.plan.problem = None;
     while starts.len() < BATCH as usize {
         let mut plan = loaded.plan.clone();
-        let Some(time) = plan.take(loaded.open.is_some()) else { break };
-        match new_run(shared, name, &plan.declared, time, now) {
+        let Some((time, backfilled)) = plan.take(loaded.open.is_some()) else { break };
+        let names = [name, &plan.declared.tenant, &plan.declared.saga];
+        let run = store.map_or_else(RunId::fresh, |store| scheduled_run(store, names, time.instant(), backfilled));
+        match new_run(shared, run, name, &plan.declared, time, now) {
             Ok(new) => {
                 plan.last_run = Some((new.tenant.clone(), new.key.clone()));
                 (loaded.plan, loaded.open) = (plan, Some(new.run));
@@ -156,6 +176,7 @@ fn take_runs(shared: &Shared, name: &str, loaded: &mut LoadedSchedule, now: Time
 
 fn new_run(
     shared: &Shared,
+    run: RunId,
     name: &str,
     declared: &Declaration,
     time: ScheduledTime,
@@ -166,7 +187,7 @@ fn new_run(
     inputs = time.put_into(&inputs);
     shared.encoding.encode("the input", &mut inputs).map_err(|error| error.to_string())?;
     let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
-    let names = RunNames { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
+    let names = RunNames { run, tenant: declared.tenant.clone(), key: key(name, time.instant()) };
     Ok(prepare_run(saga.definition, saga.row.clone(), names, &inputs, None, &shared.encoding, now)?
         .with_priority(saga.priority, &shared.encoding)?
         .with_labels(saga.labels, &shared.encoding)?

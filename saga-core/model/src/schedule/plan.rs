@@ -136,6 +136,9 @@ struct Period {
     cron: Cron,
     first: ScheduledTime,
     last: ScheduledTime,
+    /// The time of the backfill that has queued these times.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    backfilled: Option<Timestamp>,
 }
 
 impl Period {
@@ -247,11 +250,11 @@ impl Plan {
         if let Some((first, last)) = calendar.between(after, late) {
             let missed = match self.declared.missed {
                 Missed::RunAll => {
-                    self.queue(first, last);
+                    self.queue(first, last, None);
                     None
                 }
                 Missed::RunLast if on_time.is_none() => {
-                    self.queue(last, last);
+                    self.queue(last, last, None);
                     calendar.between(after, last.instant().minus(MICROSECOND))
                 }
                 Missed::RunLast | Missed::RunNone => Some((first, last)),
@@ -262,7 +265,7 @@ impl Plan {
             Some(times) if is_busy && self.declared.overlap == Overlap::Skip => {
                 self.skip(times, "the previous run had not ended")
             }
-            Some((first, last)) => self.queue(first, last),
+            Some((first, last)) => self.queue(first, last, None),
             None => {}
         }
         Ok(())
@@ -273,27 +276,30 @@ impl Plan {
             Some(if first == last { format!("{first}: {reason}") } else { format!("{first} to {last}: {reason}") });
     }
 
-    fn queue(&mut self, first: ScheduledTime, last: ScheduledTime) {
+    fn queue(&mut self, first: ScheduledTime, last: ScheduledTime, backfilled: Option<Timestamp>) {
         let cron = &self.declared.cron;
         match self.backlog.back_mut() {
-            Some(before) if before.cron == *cron && cron.times_after(before.last.instant()).next() == Some(first) => {
+            Some(before)
+                if (&before.cron, before.backfilled) == (cron, backfilled)
+                    && cron.times_after(before.last.instant()).next() == Some(first) =>
+            {
                 before.last = last
             }
-            _ => self.backlog.push_back(Period { cron: cron.clone(), first, last }),
+            _ => self.backlog.push_back(Period { cron: cron.clone(), first, last, backfilled }),
         }
     }
 
-    /// Removes and returns the next time of the backlog, if its run may start now.
-    pub fn take(&mut self, is_busy: bool) -> Option<ScheduledTime> {
+    /// Removes and returns the next time of the backlog, if its run may start now, with the time of its backfill.
+    pub fn take(&mut self, is_busy: bool) -> Option<(ScheduledTime, Option<Timestamp>)> {
         if !self.has_work() || is_busy && self.declared.overlap != Overlap::SideBySide {
             return None;
         }
-        self.requested.pop_front().or_else(|| {
+        self.requested.pop_front().map(|time| (time, None)).or_else(|| {
             let period = self.backlog.pop_front()?;
             if let Some(first) = period.times().nth(1) {
                 self.backlog.push_front(Period { first, ..period.clone() });
             }
-            Some(period.first)
+            Some((period.first, period.backfilled))
         })
     }
 
@@ -320,7 +326,7 @@ impl Plan {
                 let (from, cron) = (from.max(self.declared.from), self.declared.cron.clone());
                 let times = calendar?.between(from.minus(MICROSECOND), to.min(now).min(self.declared.until));
                 let (first, last) = times.ok_or("the schedule has no past occurrence in this period")?;
-                let period = Period { cron, first, last };
+                let period = Period { cron, first, last, backfilled: Some(now) };
                 if period.times().nth(LONGEST_BACKFILL).is_some() {
                     return Err(format!(
                         "the period has more than {LONGEST_BACKFILL} occurrences: backfill it in parts"
@@ -330,7 +336,7 @@ impl Plan {
                 let is_new = |time: &ScheduledTime| !self.backlog.iter().any(|queued| queued.contains(*time));
                 let times: Vec<ScheduledTime> = period.times().filter(is_new).collect();
                 self.added = times.len();
-                times.into_iter().for_each(|time| self.queue(time, time));
+                times.into_iter().for_each(|time| self.queue(time, time, Some(now)));
             }
         }
         Ok(Some(self))

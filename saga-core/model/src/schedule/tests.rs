@@ -21,7 +21,7 @@ fn hourly(missed: Missed, overlap: Overlap) -> Plan {
 /// Returns the minutes that get runs when a worker polls at `now`.
 fn started(plan: &mut Plan, now: i64, is_busy: bool) -> Vec<i64> {
     plan.advance(minute(now), is_busy).unwrap();
-    std::iter::from_fn(|| plan.take(is_busy)).map(|time| time.instant().0 / minute(1).0).collect()
+    std::iter::from_fn(|| plan.take(is_busy)).map(|(time, _)| time.instant().0 / minute(1).0).collect()
 }
 
 fn act(mut plan: Plan, action: ScheduleAction, now: i64) -> Result<Plan, String> {

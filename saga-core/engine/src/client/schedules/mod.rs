@@ -37,7 +37,7 @@ impl Client {
 
     #[doc(hidden)]
     pub fn untyped_schedule(&self, name: String, cron: Cron, start: UntypedStart) -> NewSchedule {
-        let mut check = None;
+        let (mut check, is_simulated) = (None, start.is_simulated);
         let declared = || {
             if name.len() > MAX_NAME_LEN || limits::name("", &name).is_err() {
                 return Err(Refused::BadText { what: "the name of a schedule", limit: MAX_NAME_LEN }.into());
@@ -58,6 +58,7 @@ impl Client {
             check,
             schedule: Schedule { client: self.clone(), name },
             is_rollback: false,
+            is_simulated,
         }
     }
 
@@ -115,6 +116,7 @@ pub struct NewSchedule {
     declared: Result<Declaration, ClientError>,
     check: Option<StartCheck>,
     is_rollback: bool,
+    is_simulated: bool,
 }
 
 impl NewSchedule {
@@ -173,6 +175,13 @@ impl NewSchedule {
         }
         if let Some(check) = &self.check {
             check.run(|row| store.described(row)).await?;
+        }
+        // The IDs of the runs depend on the store's, so any backup with the schedule needs it. A client's database role
+        // may not be allowed to write registers.
+        if let Some(registers) = store.registers().filter(|_| !self.is_simulated)
+            && let Err(error) = saga_store::registers::store_id(registers).await
+        {
+            warn!(schedule = name, %error, "could not read or create the ID of the store; a worker does that later");
         }
         loop {
             let (before, now) = (find(store, name).await?, store.now().await?);
