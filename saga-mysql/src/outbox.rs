@@ -32,7 +32,7 @@ impl MySqlTransaction {
             let reason = format!("the message's key has {} bytes; the limit is {LONGEST_KEY}", key.len());
             return Err(undeliverable(Undeliverable::new(reason)));
         }
-        let (id, pipeline) = (Uuid::now_v7(), &mut self.pipeline());
+        let (id, pipeline) = (self.message_ids.generate(topic, key), &mut self.pipeline());
         let write = async {
             let (key, topic, written) = (key.to_owned(), topic.to_owned(), now(pipeline, injected).await?);
             messages::add(pipeline, &Message { id, key, number: 0, topic, body, attempt: 0, written }, run);

@@ -9,6 +9,7 @@ use crate::connection::{Fault, Lane, Pipeline, sql, work};
 use crate::shared_transaction::SharedTx;
 use crate::store::MySqlStore;
 use saga_core::RunId;
+use saga_core::outbox::MessageIds;
 use saga_core::store::backend::{Backend, execute_write};
 use saga_core::store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Write, Written};
 use sqlx::mysql::MySqlTransactionManager;
@@ -42,6 +43,7 @@ pub struct MySqlTransaction {
     pub(crate) store: MySqlStore,
     /// The run whose step uses the transaction.
     pub(crate) run: Option<RunId>,
+    pub(crate) message_ids: MessageIds,
     xid: Uuid,
     /// Whether the transaction has ended, and the connection has its former settings again.
     is_reusable: bool,
@@ -92,7 +94,14 @@ impl MySqlTransaction {
     async fn begin(store: MySqlStore, within: Duration) -> Result<MySqlTransaction, Fault> {
         let (limits, xid) = (store.sessions().limits, Uuid::new_v4());
         let connection = store.pool().acquire().await?;
-        let mut transaction = MySqlTransaction { connection, store, run: None, xid, is_reusable: false };
+        let mut transaction = MySqlTransaction {
+            connection,
+            store,
+            run: None,
+            message_ids: MessageIds::default(),
+            xid,
+            is_reusable: false,
+        };
         // A transaction that is idle for longer belongs to a lost worker, and must release its locks.
         let idle = within.saturating_add(COMMIT_ALLOWANCE).as_secs().min(LONGEST_WAIT);
         let begin = format!(
@@ -156,6 +165,10 @@ impl TransactionalStore<MySqlTransaction> for MySqlStore {
 
     fn set_run(&self, transaction: &mut MySqlTransaction, run: RunId) {
         transaction.run = Some(run);
+    }
+
+    fn set_message_ids(&self, transaction: &mut MySqlTransaction, ids: MessageIds) {
+        transaction.message_ids = ids;
     }
 
     fn roll_back(&self, transaction: MySqlTransaction) -> StoreFuture<'_, ()> {

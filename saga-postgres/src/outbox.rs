@@ -60,11 +60,10 @@ const GIVE_UP: &str = "
     INSERT INTO {schema}.saga_dead_letters (id, key, number, topic, body, attempts, written, at, error, holds_key, run)
     SELECT id, key, number, topic, body, attempts, written, clock_timestamp(), $3, $4, run FROM gone";
 
-/// IDs are ordered by time, so their index finds the oldest messages.
+/// Reads at most the recent messages and `$2` overdue ones, however long the backlog is.
 const COUNT_STUCK: &str = "
     SELECT (SELECT count(*) FROM (SELECT FROM {schema}.saga_dead_letters LIMIT $2) dead), count(*)
-    FROM (SELECT written FROM {schema}.saga_outbox ORDER BY id LIMIT $2) oldest
-    WHERE written < clock_timestamp() - $1::interval";
+    FROM (SELECT FROM {schema}.saga_outbox WHERE written < (SELECT clock_timestamp() - $1::interval) LIMIT $2) overdue";
 
 impl PgTransaction {
     /// Writes a message to the outbox in this transaction, and returns its ID.
@@ -79,7 +78,7 @@ impl PgTransaction {
     /// Also returns an error, without writing, if the target could never accept the message.
     /// [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) extracts the reason from it.
     pub async fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> Result<Uuid, sqlx::Error> {
-        let (id, body) = (Uuid::now_v7(), body.into());
+        let (id, body) = (self.message_ids.generate(topic, key), body.into());
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| sqlx::Error::Encode(Box::new(undeliverable)))?;
         let insert = self.statements.query(WRITE).bind(id).bind(escape(key)).bind(escape(topic)).bind(body);

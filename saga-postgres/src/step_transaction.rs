@@ -8,7 +8,7 @@ use crate::statements::Statements;
 use crate::write_ahead;
 use saga_model::run::RunId;
 use saga_store::backend::{Operation, Outcome, execute};
-use saga_store::outbox::Targets;
+use saga_store::outbox::{MessageIds, Targets};
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Write, Written};
 use sqlx::postgres::PgTransactionManager;
 use sqlx::{AssertSqlSafe, PgConnection, SqlSafeStr};
@@ -46,6 +46,7 @@ pub struct PgTransaction {
     pub(crate) targets: Targets,
     /// The run whose step uses the transaction.
     pub(crate) run: Option<RunId>,
+    pub(crate) message_ids: MessageIds,
     /// Whether a write to the outbox lost a conflict, which is not the step's fault.
     pub(crate) has_outbox_conflict: bool,
 }
@@ -90,6 +91,7 @@ impl TransactionalStore<PgTransaction> for PgStore {
                 statements: self.backend().statements(),
                 targets: self.targets.clone(),
                 run: None,
+                message_ids: MessageIds::default(),
                 has_outbox_conflict: false,
             };
             let begun =
@@ -104,6 +106,10 @@ impl TransactionalStore<PgTransaction> for PgStore {
 
     fn set_run(&self, transaction: &mut PgTransaction, run: RunId) {
         transaction.run = Some(run);
+    }
+
+    fn set_message_ids(&self, transaction: &mut PgTransaction, ids: MessageIds) {
+        transaction.message_ids = ids;
     }
 
     fn roll_back(&self, mut transaction: PgTransaction) -> StoreFuture<'_, ()> {

@@ -22,7 +22,7 @@ impl SqliteTransaction {
     /// written, and [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) extracts the reason from the
     /// error.
     pub fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> rusqlite::Result<Uuid> {
-        let (id, body) = (Uuid::now_v7(), body.into());
+        let (id, body) = (self.message_ids.generate(topic, key), body.into());
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| rusqlite::Error::ToSqlConversionFailure(Box::new(undeliverable)))?;
         self.prepare_cached(&format!(

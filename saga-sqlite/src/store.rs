@@ -13,6 +13,7 @@ use crate::{file_system, schema};
 use saga_model::run::RunId;
 use saga_store::backend::Kernel;
 use saga_store::backend::backlog::Backlog;
+use saga_store::outbox::MessageIds;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
 use std::fmt;
 use std::path::Path;
@@ -125,6 +126,10 @@ impl TransactionalStore<SqliteTransaction> for SqliteStore {
 
     fn set_run(&self, transaction: &mut SqliteTransaction, run: RunId) {
         transaction.run = Some(run);
+    }
+
+    fn set_message_ids(&self, transaction: &mut SqliteTransaction, ids: MessageIds) {
+        transaction.message_ids = ids;
     }
 
     fn finish(&self, transaction: SqliteTransaction, append: Append) -> StoreFuture<'_, Result<Written, Refused>> {

@@ -9,7 +9,7 @@ use rusqlite::hooks::{AuthAction, AuthContext, Authorization, TransactionOperati
 use saga_model::run::RunId;
 use saga_model::run::Timestamp;
 use saga_store::backend::Outcome;
-use saga_store::outbox::Targets;
+use saga_store::outbox::{MessageIds, Targets};
 use saga_store::{Append, Clock, Refused, StoreError, Write, Written};
 use std::fmt;
 use std::ops::Deref;
@@ -78,6 +78,7 @@ pub struct SqliteTransaction {
     pub(crate) targets: Targets,
     /// The run whose step uses the transaction.
     pub(crate) run: Option<RunId>,
+    pub(crate) message_ids: MessageIds,
     /// Declared after `connection`, so that the lock is released only after the connection has closed.
     _lock: OwnedMutexGuard<()>,
 }
@@ -100,7 +101,7 @@ impl SqliteTransaction {
     pub(crate) async fn begin(steps: StepConnections, clock: Arc<dyn Clock>) -> Result<SqliteTransaction, StoreError> {
         let (lock, targets) = (steps.lock.clone().lock_owned().await, steps.targets.clone());
         let connection = tokio::task::spawn_blocking(move || steps.open()).await.map_err(|_| runtime_shut_down())??;
-        Ok(SqliteTransaction { connection, clock, targets, run: None, _lock: lock })
+        Ok(SqliteTransaction { connection, clock, targets, run: None, message_ids: MessageIds::default(), _lock: lock })
     }
 
     /// Prevents the holder from committing.

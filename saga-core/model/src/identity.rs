@@ -68,6 +68,12 @@ pub(crate) fn new_uuid(store: Uuid, run: RunId, call: u128) -> Uuid {
     Builder::from_random_bytes(bits.to_be_bytes()).into_uuid()
 }
 
+/// Returns the ID of an outbox message. `request` is the long key of the step or undo that publishes it, and `earlier`
+/// counts its earlier messages with this topic and key.
+pub fn message(run: RunId, request: &str, topic: &str, key: &str, earlier: u64) -> Uuid {
+    after(run, 0, digest("message", &[request.as_bytes(), topic.as_bytes(), key.as_bytes(), &earlier.to_be_bytes()]))
+}
+
 /// Returns an ID that an index keeps near this run's. The offset spreads a family over many prefixes, because the lookup
 /// of a short key reads all IDs with one prefix.
 fn after(run: RunId, offset: u32, digest: u128) -> Uuid {

@@ -123,6 +123,11 @@ pub trait TransactionalStore<T>: Store + Clone {
         let _ = (transaction, run);
     }
 
+    /// Gives the transaction of a step the IDs for its outbox messages. A store without an outbox keeps the default.
+    fn set_message_ids(&self, transaction: &mut T, ids: outbox::MessageIds) {
+        let _ = (transaction, ids);
+    }
+
     /// Rolls back the transaction of a step that failed.
     ///
     /// # Errors

@@ -163,15 +163,15 @@ pub(super) async fn delete_dead_letter(pipeline: &mut Pipeline<'_>, id: Uuid) ->
     release_keys(pipeline, gone).await
 }
 
-/// Counts the dead letters, and the messages written before `before`. IDs are ordered by time, so the primary key finds
-/// the oldest messages.
+/// Counts the dead letters, and the messages written before `before`. Reads at most the later messages and
+/// `limit` overdue ones, however long the backlog is.
 pub(crate) async fn count_stuck(
     pipeline: &mut Pipeline<'_>,
     before: Timestamp,
     limit: u32,
 ) -> Result<Option<StuckMessages>, Fault> {
     let dead = sql!("SELECT COUNT(*) FROM (SELECT 1 FROM saga_dead_letters LIMIT ?) dead", limit);
-    let oldest = sql!("SELECT written FROM saga_outbox ORDER BY id LIMIT ?", limit);
-    let counts = sql!("SELECT (?), COUNT(*) FROM (?) oldest WHERE written < ?", dead, oldest, before);
+    let overdue = sql!("SELECT 1 FROM saga_outbox WHERE written < ? LIMIT ?", before, limit);
+    let counts = sql!("SELECT (?), COUNT(*) FROM (?) overdue", dead, overdue);
     Ok(pipeline.select(counts).await?.pop().map(|(dead, overdue)| StuckMessages::new(dead, overdue)))
 }

@@ -8,6 +8,7 @@ use super::{Attempt, DecodeError, Failure, FailureReport, Input, Step, StepCx, S
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
 use saga_model::payload::Payload;
+use saga_store::outbox::MessageIds;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
 use std::ops::{Deref, DerefMut};
 use std::pin::Pin;
@@ -75,6 +76,10 @@ where
             |_| Err(StoreError::Unavailable("no transaction could be started within the step's timeout".to_owned()));
         let mut transaction = begun.unwrap_or_else(timed_out).map_err(NoTransaction::Store)?;
         cx.env().set_run(&mut transaction, cx.run());
+        // A unit test, which has no engine's store, may commit one call several times.
+        if cx.store().is::<E>() {
+            cx.env().set_message_ids(&mut transaction, MessageIds::of_request(cx.run(), cx.view().key.into()));
+        }
         let (store, rollback_store) = (cx.env().clone(), cx.env().clone());
         let finish: Finish<T> =
             Box::new(move |transaction, append| Box::pin(async move { store.finish(transaction, append).await }));

@@ -3,10 +3,12 @@
 //! Messages with the same key are delivered in commit order.
 
 mod gauges;
+mod ids;
 mod relay;
 mod reserved;
 mod target;
 
+pub use ids::MessageIds;
 pub use relay::{Relay, RelaySettings};
 pub use reserved::ReservedRow;
 pub use target::{Targets, Undeliverable};
