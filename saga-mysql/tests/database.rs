@@ -38,6 +38,19 @@ impl Database {
         Store::open(&self.server.url()).await.unwrap()
     }
 
+    /// Restores a backup of the current state elsewhere. The store works until the second value is dropped.
+    pub(crate) async fn copy(&self) -> (Store, impl Sized + use<>) {
+        let list = "SELECT CAST(table_name AS CHAR), CAST(GROUP_CONCAT('`', column_name, '`') AS CHAR)
+            FROM information_schema.columns
+            WHERE table_schema = 'shop' AND COALESCE(generation_expression, '') = '' GROUP BY table_name";
+        self.change("CREATE DATABASE restored").await;
+        for (table, columns) in sqlx::query_as::<_, (String, String)>(list).fetch_all(&self.pool).await.unwrap() {
+            self.change(&format!("CREATE TABLE restored.{table} LIKE {table}")).await;
+            self.change(&format!("INSERT INTO restored.{table} ({columns}) SELECT {columns} FROM {table}")).await;
+        }
+        (Store::open(&MySqlServer::url_at(self.server.port(), "restored")).await.unwrap(), ())
+    }
+
     pub(crate) async fn count(&self, from: &str) -> i64 {
         let query = format!("SELECT count(*) FROM {from}");
         sqlx::query_scalar(AssertSqlSafe(query)).fetch_one(&self.pool).await.unwrap()

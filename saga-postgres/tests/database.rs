@@ -39,6 +39,13 @@ impl Database {
         Store::open(&self.server.url()).await.unwrap()
     }
 
+    /// Restores a backup of the current state elsewhere. The store works until the second value is dropped.
+    pub(crate) async fn copy(&self) -> (Store, impl Sized + use<>) {
+        let standby = self.server.standby().unwrap();
+        standby.promote().unwrap();
+        (Store::open(&standby.url()).await.unwrap(), standby)
+    }
+
     pub(crate) async fn count(&self, from: &str) -> i64 {
         let query = format!("SELECT count(*) FROM {}", from.replace("saga_", "saga.saga_"));
         sqlx::query_scalar(AssertSqlSafe(query)).fetch_one(&self.pool).await.unwrap()

@@ -14,6 +14,7 @@ mod notices;
 mod opening;
 mod processes;
 mod replaced_file;
+mod restored_keys;
 mod schema_doc;
 mod takeover;
 mod transactional;

@@ -94,3 +94,27 @@ fn digest(purpose: &str, parts: &[&[u8]]) -> u128 {
     }
     hasher.finalize().iter().take(16).fold(0, |number, byte| (number << 8) | u128::from(*byte))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_derivations_never_change() {
+        let (run, store) = ("01a283f5-e4c8-7192-9556-d5bafe6c4a04".parse().unwrap(), Uuid::from_u128(7));
+        let numbered = numbered_call(CallNumber(3), "pay");
+        let positional = Position::default().nth(2).digests("pay").next().unwrap();
+        let scheduled = scheduled_run(store, ["daily", "acme", "pay"], Timestamp(1_798_761_600_000_000), None);
+        for (id, expected) in [
+            (started_run(run, numbered, 3).0, "01a283f5-e4cc-8ea8-b996-b0e1fed96fe5"),
+            (started_run(run, positional, 2).0, "01a283f5-e4cb-8016-8438-feb0e68806ac"),
+            (next_turn(run).0, "cc3ce3c8-9100-40f8-a5e2-d9cf8beb1787"),
+            (run_after_undo(run, "pay").0, "01a283f5-e4c9-8bba-be5a-2e508ca57ad6"),
+            (scheduled.0, "01a2ce8b-d74e-86ca-a811-627f3568bdea"),
+            (new_uuid(store, run, numbered), "fc43ac0a-e6a3-4f56-9ef9-4e226618457c"),
+            (message(run, "request", "topic", "key", 1), "01a283f5-e4c9-81b8-9134-c25a91fe5bd0"),
+        ] {
+            assert_eq!(id.to_string(), expected);
+        }
+    }
+}
