@@ -2,13 +2,15 @@
 
 use crate::database::{Database, Store};
 use crate::databases::restores::{Provider, await_all_runs, book, booking, payroll, tour};
+use saga_core::journal::Decision;
 use saga_core::operator::{Operator, OperatorClient, Report, Reported, Role};
 use saga_core::schedule::ScheduledTime;
+use saga_core::store::Page;
 use saga_core::store::audit::ActorKind;
 use saga_core::time::{days, millis};
 use saga_core::{
-    CallNumber, Client, Engine, KeyForm, PlainFailure, RunsOn, Saga, Start, all, child, cron, first, join, new_uuid,
-    saga, sleep, undo_on_error,
+    CallNumber, Client, Engine, KeyForm, PlainFailure, RunsOn, Saga, Start, StepCx, all, child, cron, first, join,
+    new_uuid, saga, sleep, step, undo_on_error,
 };
 use saga_faults::{person, wait_for, wait_until};
 use std::collections::BTreeMap;
@@ -40,10 +42,10 @@ async fn twice<S: RunsOn<Provider>>(start: Start<S>, before: [&'static str; 2], 
     [finish::<S>(&db.store, provider(before)).await, finish::<S>(&restored, provider(after)).await]
 }
 
-fn admin(db: &Database, kind: ActorKind) -> Operator {
+fn admin(store: &Store, kind: ActorKind) -> Operator {
     let mut principal = person("ada", Role::Admin);
     principal.actor.kind = kind;
-    OperatorClient::new(Arc::new(db.store.clone())).operator(principal)
+    OperatorClient::new(Arc::new(store.clone())).operator(principal)
 }
 
 #[saga(version = 1, owner = "travel")]
@@ -139,7 +141,8 @@ async fn only_calls_whose_numbers_can_vary_have_positions_and_only_in_new_runs()
 async fn lookups_searches_and_reports_resolve_every_key() {
     for form in [KeyForm::Long, KeyForm::Short, KeyForm::Uuid] {
         let db = started(tour()).await;
-        let (keys, bank) = (finish::<tour>(&db.store, Provider::new(form, None)).await, admin(&db, ActorKind::Key));
+        let (keys, bank) =
+            (finish::<tour>(&db.store, Provider::new(form, None)).await, admin(&db.store, ActorKind::Key));
         for item in ["flight", "fare", "deposit", "seat"] {
             let (key, undo) = (&keys[item], &keys[&format!("void {item}")]);
             let effect = bank.effect(&key.to_uppercase()).await.unwrap().unwrap();
@@ -150,7 +153,7 @@ async fn lookups_searches_and_reports_resolve_every_key() {
         let db = started(nested()).await;
         let keys = finish::<nested>(&db.store, Provider::new(form, None)).await;
         let report = Report::applied::<book>(&keys["meal 1.1"], &());
-        assert_eq!(admin(&db, ActorKind::Key).report(report).await.unwrap(), Reported::Agrees);
+        assert_eq!(admin(&db.store, ActorKind::Key).report(report).await.unwrap(), Reported::Agrees);
     }
 }
 
@@ -172,7 +175,7 @@ async fn offer(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[tokio::test(flavor = "multi_thread")]
 async fn rewind_gets_new_keys_at_the_same_positions() {
     let (db, provider) = (Database::open().await, Provider::new(KeyForm::Long, None));
-    let (engine, ada) = (worker::<offer>(&db.store, &provider).await, admin(&db, ActorKind::Person));
+    let (engine, ada) = (worker::<offer>(&db.store, &provider).await, admin(&db.store, ActorKind::Person));
     let run = engine.start(offer()).await.unwrap().id();
     let after_pass = async |pass| {
         wait_until!(db.count("saga_journal WHERE kind = 'wait_started'").await == pass);
@@ -189,7 +192,7 @@ async fn rewind_gets_new_keys_at_the_same_positions() {
 #[tokio::test(flavor = "multi_thread")]
 async fn backfill_of_a_purged_time_gets_new_keys() {
     let (db, provider) = (Database::open().await, Provider::new(KeyForm::Long, None));
-    let (engine, ada) = (worker::<payroll>(&db.store, &provider).await, admin(&db, ActorKind::Person));
+    let (engine, ada) = (worker::<payroll>(&db.store, &provider).await, admin(&db.store, ActorKind::Person));
     let schedule = engine.schedule("payroll", cron!("0 0 1 1 *", "UTC"), payroll(ScheduledTime::EACH));
     let (schedule, mut earlier) = (schedule.await.unwrap(), Keys::new());
     for _ in 0..2 {
@@ -197,4 +200,63 @@ async fn backfill_of_a_purged_time_gets_new_keys() {
         wait_for!(ada.purge(millis(1), "retention").await.unwrap().unwrap().pop());
         assert_ne!(std::mem::replace(&mut earlier, provider.keys()), provider.keys());
     }
+}
+
+#[step(irreversible, retriable, idempotent(key))]
+async fn pay(cx: &StepCx<Provider>) -> Result<(), PlainFailure> {
+    cx.env().receive(&format!("payment {}", cx.attempt()), cx.key_in(KeyForm::Short));
+    if cx.attempt() == 1 { Err(PlainFailure::refused("no funds")) } else { Ok(()) }
+}
+
+#[step(irreversible, idempotent)]
+async fn depart(_cx: &StepCx<Provider>) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[saga(version = 1, owner = "travel")]
+async fn paid_race(cx: &mut Saga) -> Result<(), PlainFailure> {
+    first!(
+        cx,
+        {
+            book(cx, "taxi").await?;
+            Ok(())
+        },
+        {
+            for stop in 0..9_u32 {
+                book(cx, &format!("stop {stop}")).await?;
+            }
+            sleep(cx, days(1)).await;
+            Ok(())
+        }
+    )
+    .await?;
+    depart(cx).await?;
+    pay(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn renewed_key_does_not_depend_on_the_call_number() {
+    let db = started(paid_race()).await;
+    let (restored, _guard) = db.copy().await;
+    let renew = async |store: &Store, order| {
+        let provider = Provider::new(KeyForm::Long, order);
+        let engine = worker::<paid_race>(store, &provider).await;
+        let review = wait_for!(engine.reviews(Page::first(1)).await.unwrap().pop());
+        let ada = admin(store, ActorKind::Person);
+        assert!(
+            ada.decide(review.run, review.review, Decision::MarkNotApplied, "funded", None)
+                .await
+                .unwrap()
+                .is_accepted()
+        );
+        await_all_runs(&engine).await;
+        [1, 2].map(|attempt| provider.keys()[&format!("payment {attempt}")].clone())
+    };
+    let keys = renew(&db.store, Some(["taxi", "stop 8"])).await;
+    assert_eq!(renew(&restored, None).await, keys);
+    let bank = admin(&restored, ActorKind::Key);
+    assert_eq!(bank.report(Report::applied::<pay>(&keys[1], &())).await.unwrap(), Reported::Agrees);
+    let replaced = bank.report(Report::applied::<pay>(&keys[0], &())).await.unwrap();
+    assert!(matches!(replaced, Reported::Contradicts { .. }), "{replaced:?}");
 }

@@ -28,6 +28,10 @@ impl Provider {
         Provider { form, order, keys: Arc::default() }
     }
 
+    pub(crate) fn receive(&self, item: &str, key: String) {
+        self.keys.lock().unwrap().insert(item.to_owned(), key);
+    }
+
     /// Returns the latest key of each item. No two items may share one.
     pub(crate) fn keys(&self) -> BTreeMap<String, String> {
         let keys = self.keys.lock().unwrap().clone();
@@ -39,7 +43,7 @@ impl Provider {
 #[step(compensable(undo = void), idempotent(key))]
 pub(crate) async fn book(cx: &StepCx<Provider>, item: &str) -> Result<(), PlainFailure> {
     let provider = cx.env();
-    provider.keys.lock().unwrap().insert(item.to_owned(), cx.key_in(provider.form));
+    provider.receive(item, cx.key_in(provider.form));
     if let Some([_, awaited]) = provider.order.filter(|[slow, _]| *slow == item) {
         wait_until!(provider.keys().contains_key(awaited));
     }
@@ -47,7 +51,7 @@ pub(crate) async fn book(cx: &StepCx<Provider>, item: &str) -> Result<(), PlainF
 }
 
 async fn void(cx: &UndoCx<Provider>, item: &str, _output: StepOutput<'_, ()>) -> Result<(), PlainFailure> {
-    cx.env().keys.lock().unwrap().insert(format!("void {item}"), cx.undo_key_in(cx.env().form));
+    cx.env().receive(&format!("void {item}"), cx.undo_key_in(cx.env().form));
     Ok(())
 }
 

@@ -29,6 +29,11 @@ impl Position {
     }
 }
 
+/// Returns the digests that can replace that of a position if its key is renewed. A short key has no room for a counter.
+pub(crate) fn renewals(position: u64) -> impl Iterator<Item = u128> {
+    (0_u64..).map(move |used| digest("renewal", &[&position.to_be_bytes(), &used.to_be_bytes()]))
+}
+
 /// Returns the digest of a call of `name` that has no position.
 pub(crate) fn numbered_call(call: CallNumber, name: &str) -> u128 {
     digest("numbered call", &[&call.0.to_be_bytes(), name.as_bytes()])
@@ -108,6 +113,7 @@ mod tests {
         for (id, expected) in [
             (started_run(run, numbered, 3).0, "01a283f5-e4cc-8ea8-b996-b0e1fed96fe5"),
             (started_run(run, positional, 2).0, "01a283f5-e4cb-8016-8438-feb0e68806ac"),
+            (Uuid::from_u128(renewals(5).next().unwrap()), "c4c31d55-eb2b-9b58-ee23-4231c3f2f1fb"),
             (next_turn(run).0, "cc3ce3c8-9100-40f8-a5e2-d9cf8beb1787"),
             (run_after_undo(run, "pay").0, "01a283f5-e4c9-8bba-be5a-2e508ca57ad6"),
             (scheduled.0, "01a2ce8b-d74e-86ca-a811-627f3568bdea"),

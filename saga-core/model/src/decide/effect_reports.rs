@@ -14,7 +14,7 @@ use crate::run::{CallNumber, Timestamp};
 impl EffectReport {
     /// Returns whether the step has got a new key since the reported request.
     pub fn is_for_replaced_key(&self, run: &Run) -> bool {
-        run.key_target(self.call).is_some_and(|key| key.renewals != self.renewals.map_or(0, u8::from))
+        run.key_target(self.call).is_some_and(|key| run.renewals(key) != self.renewals.map_or(0, u8::from))
     }
 
     /// Returns whether the reported event happened after `instant`, or `None` if the order is unknown.

@@ -4,14 +4,14 @@ use super::Situation;
 use crate::exchange::Request;
 use crate::identity;
 use crate::journal::{RulesVersion, Run};
-use crate::key::{CallId, KeyTarget};
+use crate::key::KeyTarget;
 use crate::run::RunId;
 use uuid::Uuid;
 
 /// Returns the key of a step, unless its call number determines it.
 pub(super) fn step_key(run: &Run, request: &Request, step: &str) -> Option<String> {
     let position = request.position.filter(|_| run.rules >= RulesVersion::POSITIONAL_KEYS)?;
-    let call = position.digests(step).map(CallId::position).find(|call| run.call_number(*call).is_none())?;
+    let call = run.unused_position(position.digests(step))?;
     Some(KeyTarget { call, ..KeyTarget::effect(run.id, request.call) }.long_key(step))
 }
 

@@ -2,7 +2,7 @@
 
 use super::entry::Entry;
 use super::state::{CallState, Run, ValueKind};
-use crate::key::CallId;
+use crate::key::{CallId, KeyTarget};
 use crate::run::CallNumber;
 use uuid::Uuid;
 
@@ -12,8 +12,20 @@ impl Run {
     pub fn call_number(&self, call: CallId) -> Option<CallNumber> {
         match call {
             CallId::Number(number) => ((number.0 as usize) < self.calls.len()).then_some(number),
-            CallId::Position(digest) => self.rare.as_ref()?.positions.get(&digest).copied(),
+            CallId::Position(digest) => self.rare.as_ref()?.positions.get(&digest).map(|(call, _)| *call),
         }
+    }
+
+    /// Returns how often the step's key had been renewed when this request was sent.
+    #[doc(hidden)]
+    pub fn renewals(&self, request: KeyTarget) -> u8 {
+        let CallId::Position(digest) = request.call else { return request.renewals };
+        self.rare.as_ref().and_then(|rare| rare.positions.get(&digest)).map_or(0, |(_, renewals)| *renewals)
+    }
+
+    /// Returns the first of these digests that no key of the run has.
+    pub(crate) fn unused_position(&self, digests: impl Iterator<Item = u128>) -> Option<CallId> {
+        digests.map(CallId::position).find(|call| self.call_number(*call).is_none())
     }
 
     /// Returns whether this is the ID of a child or a detached run, or a result of `new_uuid`.
@@ -30,7 +42,7 @@ impl Run {
             Entry::StepIntended { call, key: Some(_), .. }
                 if let Some(CallId::Position(digest)) = self.key_target(*call).map(|target| target.call) =>
             {
-                self.rare().positions.insert(digest, *call);
+                self.rare().positions.insert(digest, (*call, 0));
             }
             Entry::ValueDrawn { .. }
                 if let Some(CallState::Value(drawn)) = self.calls.last()

@@ -2,7 +2,8 @@
 
 use super::entry_fields::{By, Phase};
 use super::state::{Run, StepState, StepStatus};
-use crate::key::{FormSet, KeyForm, KeyTarget, UsedForms};
+use crate::identity;
+use crate::key::{CallId, FormSet, KeyForm, KeyTarget, UsedForms};
 use crate::run::CallNumber;
 
 impl Run {
@@ -28,8 +29,15 @@ impl Run {
     /// the service cannot deduplicate across keys.
     pub(crate) fn renewed_key(&self, call: CallNumber) -> Option<String> {
         let step = self.step(call).filter(|step| step.status == StepStatus::Open && !step.may_have_an_effect())?;
-        let renewals = self.key_target(call).map_or(0, |current| current.renewals).checked_add(1)?;
-        Some(KeyTarget { renewals, ..KeyTarget::effect(self.id, call) }.long_key(&step.step))
+        let current = self.key_target(call).unwrap_or(KeyTarget::effect(self.id, call));
+        let renewals = self.renewals(current).checked_add(1)?;
+        let next = match current.call {
+            CallId::Number(_) => KeyTarget { renewals, ..current },
+            CallId::Position(digest) => {
+                KeyTarget { call: self.unused_position(identity::renewals(digest))?, ..current }
+            }
+        };
+        Some(next.long_key(&step.step))
     }
 
     /// Returns the forms in which earlier attempts have used the key of this phase. A check has the key of its step.
@@ -75,7 +83,11 @@ impl Run {
 
     pub(super) fn renew_key(&mut self, call: CallNumber) -> Result<(), &'static str> {
         let key = self.renewed_key(call).ok_or("only a step without an effect can get a new key")?;
+        let renewals = self.key_target(call).map_or(0, |replaced| self.renewals(replaced)) + 1;
         self.step_mut(call)?.key = Some(key);
+        if let Some(CallId::Position(digest)) = self.key_target(call).map(|target| target.call) {
+            self.rare().positions.insert(digest, (call, renewals));
+        }
         if let Some((_, used)) = self.key_forms.iter_mut().find(|(known, _)| *known == (call, false)) {
             *used = used.answered();
         }

@@ -415,8 +415,8 @@ pub(super) struct Rare {
     pub(super) limit_extensions: u64,
     pub(super) priority: Option<Priority>,
     pub(super) large_payloads: LargePayloads,
-    /// The steps whose first keys have a position, by its digest.
-    pub(super) positions: BTreeMap<u64, CallNumber>,
+    /// The call and the number of renewals of each key with a position, by its digest.
+    pub(super) positions: BTreeMap<u64, (CallNumber, u8)>,
     /// See [`Run::has_issued`].
     pub(super) issued: BTreeSet<uuid::Uuid>,
     /// The start time of the latest forward attempt, for the calls that have had more than one.

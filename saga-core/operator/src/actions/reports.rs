@@ -156,7 +156,7 @@ impl Operator {
                 at: at.as_ref().map(|at| *at.start()),
                 at_latest: at.as_ref().map(|at| *at.end()),
                 evidence: cut(&evidence),
-                renewals: resolved.and_then(|key| key.target.renewals.try_into().ok()),
+                renewals: resolved.and_then(|key| run.renewals(key.target).try_into().ok()),
                 by: self.id(),
             };
             // Idempotency only matters for a step with several attempts.
