@@ -120,20 +120,57 @@ async fn step_after_a_failed_fan_out_keeps_its_key_however_many_branches_started
     assert_eq!(lost["train"], repeated["train"]);
 }
 
+#[step(read_only, idempotent)]
+async fn is_ready(cx: &StepCx<Provider>) -> Result<bool, PlainFailure> {
+    let is_ready = cx.env().keys().contains_key("job");
+    cx.env().receive("job", "finished".to_owned());
+    Ok(is_ready)
+}
+
+#[saga(version = 1, owner = "travel")]
+async fn polling(cx: &mut Saga) -> Result<(), PlainFailure> {
+    join!(
+        cx,
+        {
+            book(cx, "room").await?;
+            Ok(())
+        },
+        {
+            while !*is_ready(cx).await? {
+                sleep(cx, millis(1)).await;
+            }
+            book(cx, "visa").await?;
+            Ok(())
+        }
+    )
+    .await?;
+    book(cx, "flight").await?;
+    child(cx, booking("seat".to_owned())).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn branch_that_polls_less_often_shifts_no_key() {
+    let (db, provider) = (started(polling()).await, Provider::new(KeyForm::Long, None));
+    let (restored, _guard) = db.copy().await;
+    let lost = finish::<polling>(&db.store, provider.clone()).await;
+    assert_eq!((lost.len(), lost), (5, finish::<polling>(&restored, provider).await));
+}
+
 fn positional(keys: &Keys) -> Vec<&str> {
     keys.iter().filter(|(_, key)| key.contains(":p")).map(|(item, _)| item.as_str()).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_calls_whose_numbers_can_vary_have_positions_and_only_in_new_runs() {
-    for (rules, expected) in [(3, &["deposit", "fare", "void deposit", "void fare"][..]), (2, &[])] {
+    for (rules, expected) in [(3, &["deposit", "fare", "guide!", "void deposit", "void fare"][..]), (2, &[])] {
         let db = started(tour()).await;
         let body = format!(r#"CAST(replace(CAST(body AS TEXT), '"rules":3', '"rules":{rules}') AS BLOB)"#);
         db.change(&format!("UPDATE saga_journal SET body = {body}")).await;
         assert_eq!(positional(&finish::<tour>(&db.store, Provider::new(KeyForm::Long, None)).await), expected);
         // Earlier workers expect a string, and so refuse these entries.
         let refused = db.count(r#"saga_journal WHERE CAST(body AS TEXT) LIKE '%"key":{"positional":%'"#).await;
-        assert_eq!(refused as usize, expected.len() / 2);
+        assert_eq!(refused as usize, expected.iter().filter(|item| !item.starts_with("void")).count());
     }
 }
 

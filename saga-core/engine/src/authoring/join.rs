@@ -216,9 +216,9 @@ impl<'a, T, E> All<'a, T, E> {
         self.branches.push(Branch::new(future));
     }
 
-    /// Tells the driver the number of branches, and their limit. Used by generated code.
+    /// Tells the driver the number of branches, for the journal limit. Used by generated code.
     pub fn announce(&self, saga: &Saga) {
-        saga.exchange.note_fan_out(self.branches.len(), self.limit);
+        saga.exchange.note_fan_out(self.branches.len());
     }
 
     /// Polls the woken branches in source order, and then starts further ones. Returns the number of the first branch

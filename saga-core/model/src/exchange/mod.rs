@@ -25,7 +25,7 @@ use crate::identity::Position;
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::sparse::SparseMap;
-use positions::{Branch, Positions};
+use positions::Positions;
 use std::fmt;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -221,7 +221,8 @@ struct State {
     failed: Vec<CallNumber>,
     part_stubs: Option<Box<PartStubs>>,
     fan_outs: FanOuts,
-    positions: Positions,
+    /// `None` until the first branch.
+    positions: Option<Box<Positions>>,
 }
 
 impl State {
@@ -237,8 +238,9 @@ impl Saga {
     /// Returns the context for one of several concurrent branches. Used by generated code.
     #[doc(hidden)]
     pub fn branch(&mut self) -> Saga {
-        let branch = self.exchange.with_state(|state| state.positions.fork(self.exchange.branch.as_deref()));
-        Saga { exchange: Exchange { branch: Some(Arc::new(branch)), ..self.exchange.clone() } }
+        let branch =
+            self.exchange.with_state(|state| state.positions.get_or_insert_default().fork(self.exchange.branch));
+        Saga { exchange: Exchange { branch, ..self.exchange.clone() } }
     }
 
     /// Returns the context for the body of a part that has its own `version`. Used by generated code.
@@ -254,7 +256,7 @@ pub struct Exchange {
     run: RunId,
     state: Arc<Mutex<State>>,
     /// The innermost branch.
-    branch: Option<Arc<Branch>>,
+    branch: Position,
     /// The innermost scope that collects calls.
     scope: Option<Arc<Scope>>,
     /// The name of the innermost part that has its own `version`. The second reference keeps the exchange small.
@@ -284,7 +286,7 @@ impl Scope {
 impl Exchange {
     /// Creates the exchange of a body that has made no call yet.
     pub fn new(run: RunId) -> Self {
-        Exchange { run, state: Arc::default(), branch: None, scope: None, part: None }
+        Exchange { run, state: Arc::default(), branch: Position::default(), scope: None, part: None }
     }
 
     /// Returns a clone for one branch of a race, and the scope that collects the branch's calls.
@@ -344,12 +346,12 @@ impl Exchange {
             if state.requests.is_empty() {
                 state.requests.reserve_exact(1);
             }
-            if matches!(kind, RequestKind::Withdraw { .. }) {
-                state.positions.note_varying_count();
-            }
-            let needs_identity =
-                matches!(kind, RequestKind::Step { .. } | RequestKind::Detach { .. } | RequestKind::Uuid);
-            let position = if needs_identity { state.positions.next(self.branch.as_deref()) } else { None };
+            let position = state.positions.as_mut().and_then(|positions| match kind {
+                RequestKind::Step { name, .. } => positions.next(self.branch, name),
+                RequestKind::Detach { saga, .. } => positions.detach(self.branch, saga),
+                RequestKind::Uuid => positions.next(self.branch, "new_uuid"),
+                _ => None,
+            });
             state.requests.push(Request { call, kind, position });
             state.waiting.insert(call, waker.clone());
             for scope in std::iter::successors(self.scope.as_deref(), |scope| scope.outer.as_deref()) {
@@ -359,15 +361,9 @@ impl Exchange {
         })
     }
 
-    /// Records that the next calls belong to a fan-out with this many items, of which `limit` run at a time.
-    pub fn note_fan_out(&self, items: usize, limit: usize) {
-        self.with_state(|state| {
-            state.fan_outs.add(CallNumber(state.next), items as u64);
-            // No further branch starts after a failure.
-            if items > limit {
-                state.positions.note_varying_count();
-            }
-        });
+    /// Records that the next calls belong to a fan-out with this many items.
+    pub fn note_fan_out(&self, items: usize) {
+        self.with_state(|state| state.fan_outs.add(CallNumber(state.next), items as u64));
     }
 
     /// Returns the fan-outs that the body has reached.
@@ -425,7 +421,7 @@ impl Exchange {
         let waiting = self.with_state(|state| {
             state.answers.insert(call, answer);
             if state.waiting.len() > 1 {
-                state.positions.note_concurrent_answer(state.next);
+                state.positions.get_or_insert_default().note_concurrent_answer(state.next);
             }
             state.waiting.remove(call)
         });

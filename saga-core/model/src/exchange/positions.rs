@@ -1,25 +1,17 @@
-//! Gives a [`Position`] to each call whose number depends on the order of replies.
+//! Gives a [`Position`] to each call whose number can depend on the order of replies.
 
 use crate::identity::Position;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::collections::BTreeMap;
 
-/// A branch of a body.
-#[derive(Debug)]
-pub(super) struct Branch {
-    position: Position,
-    /// The number of its calls and nested branches so far.
-    length: AtomicU32,
-}
-
-/// What a body's progress means for the numbers of its next calls.
+/// Counts the branches and calls within each branch. The body itself is the branch at the default position.
 #[derive(Debug, Default)]
 pub(super) struct Positions {
-    /// The number of calls and branches outside any branch so far.
-    length: u32,
-    /// The first call number that depends on the order of replies.
+    /// The first call number that can depend on the order of replies.
     unordered_from: Option<u32>,
-    /// Whether that order also decides how many calls the branches make, and so affects the calls after them.
-    has_varying_count: bool,
+    /// The number of branches and detached runs. Each ranks after the earlier ones, which may start in the same commit.
+    branches: BTreeMap<Position, u32>,
+    /// Each name has its own count, so that a loop that polls does not shift the other calls.
+    calls: BTreeMap<(Position, &'static str), u32>,
 }
 
 impl Positions {
@@ -28,31 +20,39 @@ impl Positions {
         self.unordered_from.get_or_insert(next_call);
     }
 
-    pub(super) fn note_varying_count(&mut self) {
-        self.has_varying_count = true;
+    /// Returns the position of a new branch.
+    pub(super) fn fork(&mut self, parent: Position) -> Position {
+        parent.nth(increment(self.branches.entry(parent).or_default()))
     }
 
-    pub(super) fn fork(&mut self, parent: Option<&Branch>) -> Branch {
-        let (position, index) = self.advance(parent);
-        Branch { position: position.nth(index), length: AtomicU32::new(0) }
-    }
-
-    /// Returns the position of the next call, or `None` if its number identifies it.
-    pub(super) fn next(&mut self, branch: Option<&Branch>) -> Option<Position> {
-        let (parent, index) = self.advance(branch);
+    /// Returns the position of a branch's next call of `name`, or `None` if its number identifies it.
+    pub(super) fn next(&mut self, branch: Position, name: &'static str) -> Option<Position> {
         let first = self.unordered_from?;
-        let mut position = parent.nth(index);
-        position.rank = position.rank.saturating_add(first);
+        let mut position = branch.nth(increment(self.calls.entry((branch, name)).or_default()));
+        position.rank = position.rank.saturating_add(first).saturating_add(*self.branches.get(&branch).unwrap_or(&0));
         Some(position)
     }
 
-    fn advance(&mut self, branch: Option<&Branch>) -> (Position, u32) {
-        if let Some(branch) = branch {
-            return (branch.position, branch.length.fetch_add(1, Ordering::Relaxed));
-        }
-        // The body continues only after all its branches have ended.
-        self.unordered_from = self.unordered_from.filter(|_| self.has_varying_count);
-        self.length += 1;
-        (Position::default(), self.length - 1)
+    /// Like [`Positions::next`], for the start of a detached run.
+    pub(super) fn detach(&mut self, branch: Position, saga: &'static str) -> Option<Position> {
+        let own = self.fork(branch);
+        self.next(own, saga)
+    }
+}
+
+fn increment(count: &mut u32) -> u32 {
+    std::mem::replace(count, count.wrapping_add(1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_that_a_branch_starts_in_one_commit_rank_in_order() {
+        let (mut positions, body) = (Positions::default(), Position::default());
+        positions.note_concurrent_answer(7);
+        let detached = ["a", "a", "b"].map(|saga| positions.detach(body, saga).unwrap().rank);
+        assert_eq!((detached, positions.next(body, "c").unwrap().rank), ([7, 8, 9], 10));
     }
 }
