@@ -153,7 +153,10 @@ async fn descendants_borrow_an_ancestors_key_one_at_a_time() {
     let unrelated = engines[1].start(entry(1, "x".to_owned(), 0)).await.unwrap();
     assert_eq!([outcome!(family), outcome!(unrelated)], [RunOutcome::Completed(1), RunOutcome::Completed(1)]);
     let log = log(&harness);
-    assert!(["s()a()b()c()d()x()", "s()c()d()a()b()x()"].contains(&log.as_str()), "{log}");
+    // Siblings keep their order, but cousins that start at the same time have none.
+    let without = |[first, second]: [&str; 2]| log.replace(first, "").replace(second, "");
+    assert_eq!([["c()", "d()"], ["a()", "b()"]].map(without), ["s()a()b()x()", "s()c()d()x()"], "{log}");
+    assert_eq!(log.matches("()").count(), 6, "{log}");
     assert_no_register_is_left(&harness).await;
 }
 

@@ -414,7 +414,7 @@ impl<E> StepCx<E> {
     /// Returns the idempotency key of this call. Send it to the remote service, so that a retry takes effect only once.
     ///
     /// The key has the form `run:call:step` and is the same across attempts, restarts and workers. An undo has its own
-    /// key.
+    /// key. In a saga with branches, `call` can be a digest of the call's position instead of its number.
     pub fn key(&self) -> &str {
         self.undo.undo_key()
     }
