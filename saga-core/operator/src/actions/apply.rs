@@ -2,7 +2,7 @@
 
 use super::action::OperatorAction;
 use super::attempt::{Attempt, Mode, Stop};
-use super::interventions::Position;
+use super::interventions::AuditPosition;
 use super::plan::{ActionOutcome, ActionPlan};
 use super::receipts::IdempotencyKey;
 use crate::refusal::Checked;
@@ -141,7 +141,7 @@ impl Operator {
         mut action: OperatorAction,
         reason: &str,
         batch: Uuid,
-        created: Position,
+        created: AuditPosition,
     ) -> Checked<ActionOutcome> {
         let refusal = match action {
             // The preview has checked which batch decided the run. No batch can decide it after its end.

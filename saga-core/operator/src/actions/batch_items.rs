@@ -2,7 +2,7 @@
 
 use super::action::OperatorAction;
 use super::batch_operation::BatchOperation;
-use super::interventions::Position;
+use super::interventions::AuditPosition;
 use crate::Operator;
 use crate::client::if_readable;
 use saga_engine::ClientError;
@@ -33,7 +33,7 @@ impl Operator {
         &self,
         action: &mut OperatorAction,
         loaded: Option<&Run>,
-        seen: Option<Position>,
+        seen: Option<AuditPosition>,
     ) -> Result<Result<bool, String>, ClientError> {
         let refuse = |reason: &str| Ok(Err(reason.to_owned()));
         let (id, row, decision) = match action {

@@ -5,7 +5,7 @@
 
 use super::batch_items::{item_action, warns_of_notes};
 use super::batch_operation::BatchOperation;
-use super::interventions::{Position, position};
+use super::interventions::{AuditPosition, position};
 use crate::client::if_readable;
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
@@ -28,7 +28,7 @@ fn newest(action: &str) -> AuditFilter {
 
 impl Operator {
     /// Returns the position of the store's latest note, if the operation tells earlier notes from later ones.
-    pub(super) async fn latest_note(&self, operation: &BatchOperation) -> Result<Option<Position>, ClientError> {
+    pub(super) async fn latest_note(&self, operation: &BatchOperation) -> Result<Option<AuditPosition>, ClientError> {
         if !operation.offered().is_some_and(warns_of_notes) {
             return Ok(None);
         }
@@ -37,7 +37,7 @@ impl Operator {
     }
 
     /// Returns the position of the record that has created a batch. Each of its shards has one.
-    pub(super) async fn creation_of(&self, batch: &BatchRow) -> Result<Position, ClientError> {
+    pub(super) async fn creation_of(&self, batch: &BatchRow) -> Result<AuditPosition, ClientError> {
         let filter = AuditFilter { batch: Some(batch.frozen.batch), ..newest("batch") };
         let records = self.client.unrestricted().scan_accepted(filter, 0, usize::MAX).await?;
         Ok(records.iter().map(position).min().unwrap_or((batch.at, 0)))
@@ -48,7 +48,7 @@ impl Operator {
         &self,
         operation: &BatchOperation,
         items: &[Item],
-        seen: Position,
+        seen: AuditPosition,
         creation: &AuditRecord,
     ) -> Result<(), ClientError> {
         let candidates = self.families_noted_since(seen).await?;
@@ -65,8 +65,8 @@ impl Operator {
         Ok(())
     }
 
-    /// Returns the runs with a note after `seen`, and their relatives. There are far fewer new notes than items.
-    async fn families_noted_since(&self, seen: Position) -> Result<BTreeSet<RunId>, ClientError> {
+    /// Returns the runs with a note after `seen`, and their families. There are far fewer new notes than items.
+    async fn families_noted_since(&self, seen: AuditPosition) -> Result<BTreeSet<RunId>, ClientError> {
         let (whole, mut found, mut cursor) = (self.client.unrestricted(), BTreeSet::new(), Some(0));
         let is_new = |note: &&Recorded| position(note) > seen;
         while let Some(before) = cursor {

@@ -5,7 +5,7 @@ use super::batch_items::item_action;
 use super::batch_operation::BatchOperation;
 use super::batch_totals::{Affected, Totals};
 use super::batches::{MAX_RUNS, offers};
-use super::interventions::Position;
+use super::interventions::AuditPosition;
 use super::retry_now::QUARANTINED;
 use crate::rules::restart::{origin_refusal, state_refusal};
 use crate::{Operator, Refusal, open_states};
@@ -71,7 +71,7 @@ pub struct BatchPreview {
     pub totals: Vec<Amount>,
     /// The number of runs that are missing from `totals`, because their journals cannot be read.
     pub unreadable: usize,
-    seen_note: Option<Position>,
+    seen_note: Option<AuditPosition>,
 }
 
 impl BatchPreview {

@@ -7,7 +7,7 @@ use super::action::OperatorAction;
 use super::attempt::{Attempt, Step, Stop, refuse};
 use super::batch_items::item_action;
 use super::batch_operation::{BatchAction, BatchOperation};
-use super::interventions::Position;
+use super::interventions::AuditPosition;
 use super::plan::ActionOutcome;
 use crate::rules::validation::check_owner;
 use crate::{Answer, Operator, Refusal};
@@ -151,7 +151,7 @@ impl Operator {
         action: &BatchOperation,
         items: &[(RunId, Option<u32>)],
         needs_reviews: bool,
-        seen_note: Option<Position>,
+        seen_note: Option<AuditPosition>,
     ) -> Step {
         action.decision().iter().try_for_each(check_owner)?;
         let distinct: BTreeSet<RunId> = items.iter().map(|(run, _)| *run).collect();

@@ -27,17 +27,17 @@ pub(super) struct Decided<'a> {
 }
 
 /// The time and the number of an audit record. Numbers alone do not order the records of several shards.
-pub(super) type Position = (Timestamp, u64);
+pub(super) type AuditPosition = (Timestamp, u64);
 
-pub(super) fn position(record: &Recorded) -> Position {
+pub(super) fn position(record: &Recorded) -> AuditPosition {
     (record.at, record.number)
 }
 
-/// The signs that a person has taken over an open run, or one of its relatives.
+/// The signs that a person has taken over an open run, or one of its ancestors or descendants.
 #[derive(Default)]
 pub(super) struct Handling {
     /// The latest note that no individual decision has followed.
-    pub(super) note: Option<Position>,
+    pub(super) note: Option<AuditPosition>,
     /// Whether it still goes forward, although another run has replaced it.
     pub(super) is_replaced: bool,
 }
@@ -113,7 +113,7 @@ impl OperatorClient {
             let settles = Action::named(&record.action).is_some_and(|action| action != Action::Escalate);
             record.batch.is_none() && (settles || record.action == "approve")
         };
-        // Each relative, and whether its restart would compete with this run.
+        // Each run of the family, and whether its restart would compete with this run.
         let mut family = vec![(id, run.is_none_or(|run| run.cause.is_none()))];
         if let Some(run) = run {
             let (ancestors, descendants) = (self.ancestors(run).await?, self.descendants(run, affected).await?);
