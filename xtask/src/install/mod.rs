@@ -57,6 +57,7 @@ pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Resu
     let program = block(&readme, "```rust\n").ok_or("README.md shows no Rust program")?;
     let expected = block(&readme, "```text\n").ok_or("README.md does not show what its program prints")?;
     let sandbox = Sandbox::new(workspace)?;
+    remove_builds(&sandbox.target()).map_err(|error| format!("{}: {error}", sandbox.target().display()))?;
     let packages = packages(workspace, &sandbox)?;
     let mut from_packages = Source {
         name: "packages",
@@ -80,6 +81,20 @@ pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Resu
         sandbox.try_sources(&from_git, &from_packages, program, expected)?;
     }
     std::fs::remove_dir_all(&sandbox.folder).map_err(|error| format!("{}: {error}", sandbox.folder.display()))
+}
+
+/// Removes earlier builds of [`PACKAGES`] from `target`, and keeps those of their dependencies. `cargo install --git`
+/// would reuse them although the commit has changed.
+fn remove_builds(target: &Path) -> std::io::Result<()> {
+    let fingerprints = target.join("debug/.fingerprint");
+    std::fs::create_dir_all(&fingerprints)?;
+    for build in std::fs::read_dir(fingerprints)? {
+        let build = build?;
+        if build.file_name().to_string_lossy().rsplit_once('-').is_some_and(|(name, _)| PACKAGES.contains(&name)) {
+            std::fs::remove_dir_all(build.path())?;
+        }
+    }
+    Ok(())
 }
 
 /// A source from which the library can be installed.
