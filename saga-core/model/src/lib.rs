@@ -17,6 +17,7 @@
 //! | [`shape`] | JSON schemas inferred from types, to validate what operators enter |
 //! | [`run`], [`key`] | run IDs, call numbers, timestamps and idempotency keys |
 //! | [`identity`] | the identities that stay the same if work is repeated after a restore |
+//! | [`recovery`] | the record that a store has lost commits |
 //! | [`period`] | the dates and times that people type |
 //! | [`participant`] | the deduplication outcomes for services that sagas call |
 //! | [`sorted`], [`sparse`] | a compact set and map, for the calls that are open at once |
@@ -39,6 +40,7 @@ pub mod outage;
 pub mod participant;
 pub mod payload;
 pub mod period;
+pub mod recovery;
 pub mod run;
 #[cfg(feature = "schedules")]
 pub mod schedule;

@@ -31,6 +31,7 @@ mod operator_state;
 mod operators;
 pub mod outbox;
 mod pagination;
+pub mod recovery;
 pub mod registers;
 mod rows;
 pub mod rules;

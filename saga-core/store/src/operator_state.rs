@@ -25,7 +25,7 @@ pub struct StoredState<T> {
     /// The deserialized value.
     pub value: T,
     /// The stored text. Serializing the value again might not reproduce it.
-    text: String,
+    pub(crate) text: String,
 }
 
 /// A compare-and-set on one [`OperatorState`].

@@ -1,0 +1,98 @@
+//! The record that a store has lost commits. It is an input of [`decide`](crate::decide).
+
+use crate::exchange::FailureReport;
+use crate::run::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// The period whose commits a store may have lost. Its JSON is a stored format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LostPeriod {
+    /// The store has every commit from before this time.
+    pub since: Timestamp,
+    /// The time at which the loss was recorded.
+    pub until: Timestamp,
+}
+
+impl LostPeriod {
+    /// Returns the part of the period that starts at `time` or later, if there is one.
+    #[doc(hidden)]
+    pub fn starting_at(self, time: Timestamp) -> Option<LostPeriod> {
+        (time <= self.until).then(|| LostPeriod { since: self.since.max(time), ..self })
+    }
+}
+
+/// The latest recovery of a store. Its JSON is a stored format.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Recovery {
+    /// Every run that was open in this period may have done more than its journal shows.
+    pub lost: LostPeriod,
+    /// The operator or worker that started the recovery.
+    pub by: String,
+    /// The operator's reason, or the worker's evidence.
+    pub reason: String,
+    /// When an operator confirmed that the lost signals and cancels were sent again, and the missing runs reconciled.
+    pub finished: Option<Timestamp>,
+}
+
+impl Recovery {
+    /// Returns a recovery that starts `now`. It includes the period of an `earlier` one that is unfinished.
+    #[doc(hidden)]
+    pub fn new(earlier: Option<&Recovery>, since: Timestamp, now: Timestamp, by: &str, reason: &str) -> Recovery {
+        let unfinished = earlier.filter(|earlier| earlier.finished.is_none());
+        let since = unfinished.map_or(since, |earlier| earlier.lost.since.min(since));
+        // Runs tell two recoveries apart by their ends, and the new server's clock may be behind.
+        let until = earlier.map_or(now, |earlier| now.max(Timestamp(earlier.lost.until.0.saturating_add(1))));
+        let lost = LostPeriod { since, until: until.max(since) };
+        Recovery { lost, by: by.to_owned(), reason: crate::exchange::cut(reason), finished: None }
+    }
+}
+
+/// A question about the lost period that the engine cannot answer. Each has its own error code in reviews.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Concern {
+    /// A step may have been sent, and can be neither looked up nor repeated.
+    Step,
+    /// A timeout, the deadline or a cancel would stop a run that may have gone further.
+    Stop,
+    /// The run may have taken another path.
+    Path,
+    /// An effect that the run relies on may have been undone.
+    Undo,
+    /// A check no longer finds an effect that the run relies on.
+    Missing,
+    /// An undo may have been sent, and its key does not make it safe to repeat.
+    UndoKey,
+    /// A lost call may have had the `once` claim.
+    Claim,
+}
+
+impl Concern {
+    /// All concerns.
+    pub const ALL: [Concern; 7] =
+        [Self::Step, Self::Stop, Self::Path, Self::Undo, Self::Missing, Self::UndoKey, Self::Claim];
+
+    /// Returns the error code, which is stored.
+    pub const fn code(self) -> &'static str {
+        match self {
+            Concern::Step => "restored_step",
+            Concern::Stop => "restored_stop",
+            Concern::Path => "restored_path",
+            Concern::Undo => "restored_undo",
+            Concern::Missing => "restored_missing",
+            Concern::UndoKey => "restored_undo_key",
+            Concern::Claim => "restored_once",
+        }
+    }
+
+    /// Returns the concern that a failure reports, if any.
+    pub fn of(report: &FailureReport) -> Option<Concern> {
+        Concern::ALL.into_iter().find(|concern| report.code.as_deref() == Some(concern.code()))
+    }
+
+    pub(crate) fn report(self, lost: LostPeriod, message: &str) -> FailureReport {
+        let message = format!("the store lost commits after {}: {message}", lost.since);
+        FailureReport::internal(crate::contract::Class::Unknown, self.code(), message)
+    }
+}
