@@ -131,6 +131,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Verifiable, "check", Takes::Path, "check = find"),
     row(Place::Verifiable, "settle", Takes::MaybeNoTime, "settle = \"10s\""),
     row(Place::Verifiable, "retry", Takes::Inside(Place::Retry), "retry(max_attempts = 20)"),
+    row(Place::Verifiable, "detects_undo", Takes::Nothing, "detects_undo"),
     row(Place::Idempotent, "key", Takes::Nothing, "key"),
     row(Place::Idempotent, "ttl", Takes::Duration, "ttl = \"24h\""),
     row(Place::Retry, "max_attempts", Takes::Number, "max_attempts = 5"),

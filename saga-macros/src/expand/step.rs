@@ -279,6 +279,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         .map(|path| node(&krate_span(krate, path.span()), &source::import_path(&step.item, path)));
     let functions: Vec<_> = functions.map(|node| quote!(#krate::__private::generated::function_name(#node))).collect();
     let setters = [
+        settings.inside("verifiable").filter(|check| check.has("detects_undo")).map(|_| quote!(.with_undo_detection())),
         (!functions.is_empty()).then(|| quote!(.with_required_functions(const { &[#(#functions),*] }))),
         set_windows,
         set_declared,

@@ -179,6 +179,18 @@ impl StepContract {
         self.inputs.0.declared_retries
     }
 
+    /// Records `detects_undo`. Used by generated code.
+    #[doc(hidden)]
+    pub const fn with_undo_detection(mut self) -> StepContract {
+        self.inputs.0.detects_undo = true;
+        self
+    }
+
+    /// Returns whether the step's check no longer finds an effect that was undone.
+    pub const fn detects_undo(&self) -> bool {
+        self.inputs.0.detects_undo
+    }
+
     /// Returns the time for which a request may be in progress. A shorter configured timeout does not reduce it: the
     /// service is no faster, and an attempt may have been sent under the longer timeout.
     #[doc(hidden)]

@@ -104,6 +104,7 @@ pub(super) struct PrivateFields {
     pub(super) earlier_timeout: Duration,
     pub(super) declared_retries: DeclaredRetries,
     pub(super) is_provisional: bool,
+    pub(super) detects_undo: bool,
     /// The Rust names of the redacted inputs that have another name in the journal.
     redacted_parameters: &'static [&'static str],
     /// The Rust path of a step or child that declares `name`, or `""`.
@@ -154,6 +155,7 @@ impl Names {
             earlier_timeout: Duration::ZERO,
             declared_retries: DeclaredRetries::NONE,
             is_provisional: false,
+            detects_undo: false,
             redacted_parameters: &[],
             function: "",
             alternatives: &[],
