@@ -60,6 +60,7 @@ pub(crate) fn ask(
         previous_lease_end: None,
         fresh,
         store_id: None,
+        recovery: None,
         worker: "w",
         permits,
         retries: &decide::RetryDefaults::BUILT_IN,

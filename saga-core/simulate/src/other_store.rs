@@ -120,6 +120,7 @@ impl Store for Blocking {
         inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
         run(run: RunId) -> Option<RunRow>;
         ended(runs: Vec<RunId>) -> Vec<RunId>;
+        has_removed_runs(since: Timestamp) -> bool;
         recent_open_runs(saga: String, from: Timestamp) -> Vec<RunRow>;
         runs_matching(pattern: saga_store::RunIdPattern) -> Vec<RunId>;
         list(filter: RunFilter, page: Page) -> Vec<RunRow>;

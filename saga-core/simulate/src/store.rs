@@ -404,6 +404,7 @@ impl Store for SimulatedStore {
         paused() -> Vec<PausedRow>;
         journals(runs: Vec<RunId>, limit: u32) -> Vec<Vec<StoredEntry>>;
         ended(runs: Vec<RunId>) -> Vec<RunId>;
+        has_removed_runs(since: Timestamp) -> bool;
         recent_open_runs(saga: String, from: Timestamp) -> Vec<RunRow>;
         runs_matching(pattern: RunIdPattern) -> Vec<RunId>;
         query_runs(query: RunQuery, page: Page) -> Vec<RunRow>;

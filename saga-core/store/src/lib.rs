@@ -257,6 +257,12 @@ pub trait Store: Any + Send + Sync {
         Box::pin(async move { open_runs_of(self, saga, Some(from)).await })
     }
 
+    /// Returns whether a purge or an archive may have removed runs at `since` or later.
+    #[doc(hidden)]
+    fn has_removed_runs(&self, _since: Timestamp) -> StoreFuture<'_, bool> {
+        Box::pin(std::future::ready(Ok(true)))
+    }
+
     /// Returns the last journal entry of each run, with the error message of its summary. A client calls this for the
     /// runs that [`Store::ended`] returned. A store may leave runs out; they are then read one by one.
     #[doc(hidden)]

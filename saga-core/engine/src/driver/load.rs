@@ -206,6 +206,12 @@ impl RunDriver {
     /// that commit succeeded after all and the facts are dropped.
     pub(super) async fn reload(&mut self, shared: &Shared, mut facts: Vec<Entry>) -> Result<(), Stop> {
         let mut stored = codec::load(&*shared.store, &shared.encoding, self.id()).await?;
+        if stored.length < self.journal.stored() {
+            // The journal may no longer have the calls of the attempts in flight, so give the run up.
+            shared.losses.suspect(self.last_commit());
+            shared.losses.verify().await?;
+            return Err(Stop::Gone);
+        }
         stored.keep_key_forms(&self.run);
         self.run = stored;
         self.conversions = ConversionCache::default();

@@ -407,6 +407,7 @@ impl RunDriver {
         let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
         let endless_holder = self.key.endless_holder.take();
         let fresh = shared.random.uuid();
+        let recovery = shared.losses.recovery();
         let situation = Situation {
             permits: Permits {
                 limited,
@@ -436,6 +437,7 @@ impl RunDriver {
             fresh,
             // It is loaded if a saga calls `new_uuid`. The IDs of runs do not depend on it.
             store_id: (!shared.random.is_simulated()).then(|| shared.store_id.get().copied().unwrap_or(fresh)),
+            recovery: recovery.as_deref(),
             worker: &shared.worker.0,
             retries: &shared.registry.retries,
         };

@@ -3,6 +3,7 @@
 use super::journal_buffer::{notifies_owner, starts_run};
 use super::{CreateResult, PendingCreate, RunDriver, Stop};
 use crate::key_forms::WrittenRegister;
+use crate::runtime::losses::Commit;
 use crate::runtime::shared::Shared;
 use crate::storage::writer::Committed;
 use crate::telemetry::metrics::count_store_error;
@@ -55,6 +56,16 @@ impl RunDriver {
                 }
             }
             self.encode_again(shared)?;
+        }
+    }
+
+    /// Returns the latest commit of this run that the driver knows of.
+    pub(crate) fn last_commit(&self) -> Commit {
+        Commit {
+            run: self.id(),
+            length: self.journal.stored(),
+            at: self.run.updated,
+            is_last: self.run.ended().is_some(),
         }
     }
 
@@ -116,7 +127,11 @@ impl RunDriver {
                 }
                 log_committed(&self.run, self.registered.definition, entries);
                 self.journal.superseded.drain(..).for_each(WrittenRegister::remove);
+                let has_entries = !self.journal.is_empty();
                 self.journal.mark_stored(&mut self.run, Some(at));
+                if has_entries {
+                    shared.losses.note_commit(self.last_commit());
+                }
                 Ok(())
             }
             Ok(_) | Err(Refused::WrongLength { .. }) => Err(Stop::Reload(Vec::new())),
@@ -160,6 +175,7 @@ impl RunDriver {
                 self.run.started = at;
                 log_committed(&self.run, self.registered.definition, self.journal.entries());
                 self.journal.mark_stored(&mut self.run, None);
+                shared.losses.note_commit(Commit { at, ..self.last_commit() });
                 metrics::counter!("saga_runs_started_total", "saga" => self.registered.definition.name).increment(1);
                 (Ok(CreateResult::Created), Ok(()))
             }

@@ -16,6 +16,7 @@ use crate::runtime::breakers::LocalBreaker;
 use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limits::Limits;
+use crate::runtime::losses::Losses;
 use crate::runtime::overrides::{Overrides, Rejected, inherit_timeouts};
 use crate::runtime::random::Random;
 use crate::runtime::registry::{RegisteredSaga, Registry, describe};
@@ -312,6 +313,8 @@ impl EngineBuilder<()> {
         }
         let breakers =
             LocalBreaker::load_all(self.plain_store.as_deref().unwrap_or(&*self.store), breakers, now).await?;
+        let plain_store = self.plain_store.clone().unwrap_or_else(|| self.store.clone());
+        let losses = Losses::load(plain_store, worker.clone(), self.random.is_simulated()).await?;
         let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
@@ -339,6 +342,7 @@ impl EngineBuilder<()> {
             renews: AtomicBool::new(true),
             peers: 1.into(),
             paused,
+            losses,
             claims: ClaimStats::new(),
             limits,
             breakers,

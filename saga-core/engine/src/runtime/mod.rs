@@ -13,6 +13,7 @@ pub(crate) mod leases;
 pub(crate) mod limit_queue;
 pub(crate) mod limit_waiters;
 pub(crate) mod limits;
+pub(crate) mod losses;
 pub(crate) mod names;
 pub(crate) mod namesakes;
 pub(crate) mod overrides;

@@ -6,6 +6,7 @@ use super::crash_throttle::CrashThrottle;
 use super::key_scans::KeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
 use super::limits::Limits;
+use super::losses::Losses;
 use super::paused_time::PausedTime;
 use super::random::Random;
 use super::registry::Registry;
@@ -64,6 +65,7 @@ pub(crate) struct Shared {
     /// A recent count of the live workers that have all of this worker's definitions, including itself.
     pub(crate) peers: AtomicUsize,
     pub(crate) paused: PausedSagas,
+    pub(crate) losses: Losses,
     pub(crate) claims: ClaimStats,
     pub(crate) limits: Limits,
     pub(crate) breakers: Breakers,

@@ -28,7 +28,9 @@ pub(crate) fn related_write(
             let names = RunNames { run: child, tenant: run.tenant.clone(), key };
             let prepared = prepare_run(definition, row_of(definition), names, &inputs, parent, encoding, Timestamp(0))?;
             let (labels, priority) = declared(&prepared.new.definition).unwrap_or_default();
-            let prepared = prepared.with_priority(run.priority().or(priority), encoding)?;
+            let prepared = prepared
+                .with_priority(run.priority().or(priority), encoding)?
+                .repeating(run.lost_period(), encoding)?;
             RelatedWrite::Begin(Box::new(prepared.with_metadata(labels, encoding)?.new))
         }
         ChildEffect::SendToChild(child, command) => message(child, InboxKind::Parent, command, encoding)?,

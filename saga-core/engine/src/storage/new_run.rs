@@ -6,8 +6,9 @@ use crate::authoring::Labels;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::RunSummary;
 use saga_model::definition::Definition;
-use saga_model::journal::{Delay, Entry, Parent, Run};
+use saga_model::journal::{Delay, Entry, Parent, RecoveryEvent, Run};
 use saga_model::payload::Payload;
+use saga_model::recovery::LostPeriod;
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, Due, LeaseAction, NewRun};
 
@@ -58,6 +59,12 @@ impl PreparedRun {
 
     pub(crate) fn with_priority(mut self, priority: Option<Priority>, encoding: &Encoding) -> Result<Self, String> {
         priority.into_iter().try_for_each(|priority| self.add(Entry::prioritized(priority), encoding))?;
+        Ok(self)
+    }
+
+    /// Records that the run may already have existed in this period, with the same keys.
+    pub(crate) fn repeating(mut self, lost: Option<LostPeriod>, encoding: &Encoding) -> Result<Self, String> {
+        lost.into_iter().try_for_each(|lost| self.add(Entry::Recovery(RecoveryEvent::Started(lost)), encoding))?;
         Ok(self)
     }
 

@@ -184,6 +184,7 @@ impl Claims<'_> {
         let claimed = with_lease_timeout(shared, shared.store.claim(claim)).await;
         shared.vitals.observe(Request::Claim, &claimed);
         let claimed = claimed.unwrap_or_else(|error| {
+            shared.losses.note_outage();
             warn!(%error, "could not claim runs; the worker tries again");
             Vec::new()
         });

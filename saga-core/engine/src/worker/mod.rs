@@ -16,6 +16,7 @@ mod open_reviews;
 mod open_runs;
 mod owners;
 mod parked;
+mod recovery;
 mod renew;
 mod resume;
 #[cfg(feature = "schedules")]
@@ -33,7 +34,7 @@ use self::parked::ParkedRuns;
 use crate::client::Client;
 use crate::driver::RunDriver;
 use crate::runtime::shared::Shared;
-use saga_store::{StoreError, StoreFuture};
+use saga_store::StoreError;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
@@ -74,6 +75,7 @@ impl Worker {
             for limit in shared.limits.names() {
                 loops.push(spawn(shared, "limits", limits::stored_gauge_loop(shared.clone(), limit)));
             }
+            loops.push(spawn(shared, "recovery", recovery::recovery_loop(shared.clone())));
             loops.push(spawn(shared, "open_reviews", open_reviews::open_reviews_loop(shared.clone(), client.clone())));
             loops.push(spawn(shared, "open_runs", open_runs::open_runs_loop(shared.clone())));
             for saga in shared.registry.with_amounts() {
@@ -108,7 +110,10 @@ pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, key: Stri
 }
 
 /// Limits a lease request to the length of a lease. A later response would be worthless, and may never come.
-async fn with_lease_timeout<T>(shared: &Shared, request: StoreFuture<'_, T>) -> Result<T, StoreError> {
+async fn with_lease_timeout<T>(
+    shared: &Shared,
+    request: impl Future<Output = Result<T, StoreError>>,
+) -> Result<T, StoreError> {
     let lease = shared.settings.lease;
     let timed_out = |_| Err(StoreError::Unavailable(format!("no response within the lease duration, {lease:?}")));
     tokio::time::timeout(lease, request).await.unwrap_or_else(timed_out)

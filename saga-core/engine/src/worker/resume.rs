@@ -1,8 +1,10 @@
 //! Loads claimed runs, and spawns their drivers.
 
-use super::{Worker, drive_run};
+use super::parked::ParkedRuns;
+use super::{Worker, drive_run, with_lease_timeout};
 use crate::driver::RunDriver;
 use crate::runtime::leases::{HeldLease, LeaseGuard};
+use crate::runtime::shared::Shared;
 use crate::runtime::slots::{Holder, Slot, SlotRequest};
 use crate::storage::codec::LoadError;
 use crate::telemetry::metrics::count_store_error;
@@ -57,13 +59,22 @@ impl ClaimedRun {
             Some(slot) => slot.assign(holder),
             None => shared.slots.acquire(holder),
         };
-        let cached = parked.take(row.run).filter(|cached| cached.is_prefix_of(&row));
+        let cached = take_parked(shared, parked, &row);
         ClaimedRun { row, lease, previous_lease, guard, slot, cached, parking, prefix: Vec::new() }
     }
 
     pub(super) fn with_prefix(self, prefix: Vec<StoredEntry>) -> ClaimedRun {
         ClaimedRun { prefix, ..self }
     }
+}
+
+/// Returns the run's cached driver, unless it has entries that the store lacks.
+fn take_parked(shared: &Shared, parked: &ParkedRuns, row: &RunRow) -> Option<Box<RunDriver>> {
+    let cached = parked.take(row.run)?;
+    if cached.last_commit().length > row.length {
+        shared.losses.suspect(cached.last_commit());
+    }
+    cached.is_prefix_of(row).then_some(cached)
 }
 
 /// The maximum number of journals in one batched read. `PREFIX_LEN` limits the entries per journal.
@@ -131,7 +142,7 @@ async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Bo
     if let Some(parking) = parking.filter(|_| cached.is_none())
         && tokio::time::timeout(PARKING_TIME, parking).await.is_ok()
     {
-        cached = parked.take(row.run).filter(|cached| cached.is_prefix_of(&row));
+        cached = take_parked(shared, parked, &row);
     }
     // If other runs took the free slots first, keep the lease and wait for the next one.
     slot.await.into_iter().for_each(|slot| lease.hold_slot(slot));
@@ -146,7 +157,10 @@ async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Bo
         }
         (Some(registered), cached) => {
             let loading = async {
-                let mut driver = match cached {
+                with_lease_timeout(shared, shared.losses.verify_after_pause()).await?;
+                // After a loss, another worker may have written other entries in place of the cached ones.
+                let lost = shared.losses.recovery().map(|recovery| recovery.lost.until);
+                let mut driver = match cached.filter(|cached| Some(cached.last_commit().at) > lost) {
                     Some(cached) => cached.reclaim(shared, &row, lease).await?,
                     None => Box::new(RunDriver::load(shared, registered, &row, lease, prefix).await?),
                 };

@@ -106,6 +106,7 @@ async fn advance(
     before: ScheduleRow,
     now: Timestamp,
 ) -> Result<Advanced, ClientError> {
+    shared.losses.verify_after_pause().await?;
     let name = &before.name.clone();
     let later = |row: ScheduleRow| ScheduleRow { due: Some(now.plus(RETRY)), waits_for: None, ..row };
     let mut loaded = match LoadedSchedule::of(&*shared.store, &before, now).await {
@@ -159,7 +160,7 @@ fn take_runs(
         let Some((time, backfilled)) = plan.take(loaded.open.is_some()) else { break };
         let names = [name, &plan.declared.tenant, &plan.declared.saga];
         let run = store.map_or_else(RunId::fresh, |store| scheduled_run(store, names, time.instant(), backfilled));
-        match new_run(shared, run, name, &plan.declared, time, now) {
+        match new_run(shared, run, name, &plan.declared, time, backfilled.unwrap_or(time.instant()), now) {
             Ok(new) => {
                 plan.last_run = Some((new.tenant.clone(), new.key.clone()));
                 (loaded.plan, loaded.open) = (plan, Some(new.run));
@@ -180,6 +181,7 @@ fn new_run(
     name: &str,
     declared: &Declaration,
     time: ScheduledTime,
+    requested: Timestamp,
     now: Timestamp,
 ) -> Result<NewRun, String> {
     let mut inputs = declared.inputs.clone();
@@ -188,8 +190,10 @@ fn new_run(
     shared.encoding.encode("the input", &mut inputs).map_err(|error| error.to_string())?;
     let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
     let names = RunNames { run, tenant: declared.tenant.clone(), key: key(name, time.instant()) };
+    let lost = shared.losses.recovery().and_then(|recovery| recovery.lost.starting_at(requested));
     Ok(prepare_run(saga.definition, saga.row.clone(), names, &inputs, None, &shared.encoding, now)?
         .with_priority(saga.priority, &shared.encoding)?
         .with_labels(saga.labels, &shared.encoding)?
+        .repeating(lost, &shared.encoding)?
         .new)
 }

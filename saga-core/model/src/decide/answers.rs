@@ -1,5 +1,6 @@
 //! Answers to reviews that ask a person for a signal. An answer counts as a signal that arrived at the same time.
 
+use super::lost_inputs::{counts_as_on_time, is_held_for_signal};
 use super::{Command, Item, Situation};
 use crate::journal::{Decision, Entry, ReviewKind, RunPhase};
 use crate::run::CallNumber;
@@ -16,7 +17,8 @@ pub(super) fn wait_of(item: &Item) -> Option<CallNumber> {
 /// this, so that the answer competes with the signals and timers of the other branches by its arrival time.
 pub(super) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
     let is_advancing = || at.run.paused().is_none() && at.stop_cause().is_none();
-    wait_of(item).is_some_and(|call| at.definition.has_races() && is_advancing() && refusal(at, call, item).is_none())
+    let is_left = || at.definition.has_races() && is_advancing() || is_held_for_signal(at.run);
+    wait_of(item).is_some_and(|call| is_left() && refusal(at, call, item).is_none())
 }
 
 /// Returns the entries that apply a decision to the review of the wait `call`.
@@ -37,8 +39,13 @@ pub(super) fn refusal(at: &Situation<'_>, call: CallNumber, item: &Item) -> Opti
     else {
         return Some("the run is no longer waiting for this answer");
     };
-    if at.arrival_of(item.number).zip(wait.until).is_some_and(|(arrived, until)| arrived >= until) {
+    if at.arrival_of(item.number).zip(wait.until).is_some_and(|(arrived, until)| arrived >= until)
+        && !counts_as_on_time(at, wait, item.number)
+    {
         return Some("the wait had already timed out");
     }
-    at.run.open_review().map(|_| "another review blocks the run: settle that first")
+    at.run
+        .open_review()
+        .filter(|_| !is_held_for_signal(at.run))
+        .map(|_| "another review blocks the run: settle that first")
 }

@@ -16,7 +16,8 @@ pub(super) fn shorten(at: &Situation<'_>) -> Option<Next> {
         return None;
     }
     let applies = run.version != at.definition.version || at.definition.undone_within().is_some();
-    if !applies || run.phase != RunPhase::Forward || run.past_pivot() || run.held.is_some() {
+    if !applies || run.phase != RunPhase::Forward || run.past_pivot() || run.held.is_some() || run.catch_up().is_some()
+    {
         return None;
     }
     let last_undos = run.unsettled_steps().filter_map(|(_, step)| {

@@ -139,6 +139,7 @@ mod tests {
             under_way: &[],
             previous_lease_end: None,
             store_id: None,
+            recovery: None,
             fresh: uuid::Uuid::nil(),
             worker: "w",
             // The undo of a `perk` cannot start.

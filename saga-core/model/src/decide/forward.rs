@@ -12,7 +12,8 @@ use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::unknown_outcome::{exhausted, resolve_doubt};
 use super::{
-    Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, declarations, permits, races, start, unwind, waits,
+    Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, declarations, permits, races, recovery, start,
+    unwind, waits,
 };
 use crate::contract::{Class, OnUnknown, StepContract};
 use crate::exchange::{FailureReport, KEY_MISMATCH, KEY_REUSED};
@@ -187,7 +188,9 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     let is_read_only = contract.is_read_only();
     let is_expired = has_key_expired(at, step, contract);
     let type_risk = risk_of_step(at, call, step, contract);
-    let is_same_request = || type_risk.is_none() && !prefers_check(at, call, step, contract);
+    let is_same_request = || {
+        type_risk.is_none() && !prefers_check(at, call, step, contract) && !recovery::needs_lookup(at, call, contract)
+    };
     let may_be_sent_again = is_read_only
         || contract.may_be_sent_again() && contract.unknown == OnUnknown::Resolve && !is_expired && is_same_request();
     let retry = || start(at, call, Phase::Forward, step);
@@ -212,7 +215,8 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         }
         RetryCause::Repeat if may_be_sent_again => return retry(),
         RetryCause::Repeat => return resolve_doubt(at, call, step, contract),
-        RetryCause::Resend if has_retry_budget(at, step, contract) => return retry_after_backoff(),
+        RetryCause::Resend if at.run.is_only_doubted(call) => return retry(),
+        RetryCause::Resend if has_retry_budget(at, call, step, contract) => return retry_after_backoff(),
         RetryCause::Resend => return exhausted(at, call, step, contract),
         // Some of the step's writes were not sent. No retry would send them, and a check could find the others.
         RetryCause::None
@@ -225,8 +229,8 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     }
     let should_retry = match last_failure(step).class {
         // A transient failure of this attempt does not resolve the doubt about an earlier one.
-        Class::Transient => (may_be_sent_again || step.doubt.is_none()) && has_retry_budget(at, step, contract),
-        Class::Unknown => may_be_sent_again && has_retry_budget(at, step, contract),
+        Class::Transient => (may_be_sent_again || step.doubt.is_none()) && has_retry_budget(at, call, step, contract),
+        Class::Unknown => may_be_sent_again && has_retry_budget(at, call, step, contract),
         Class::Refused => false,
     };
     if should_retry {
@@ -240,10 +244,12 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     }
 }
 
-fn has_retry_budget(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
+fn has_retry_budget(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> bool {
     let in_time = contract.within.is_none_or(|within| {
         let retry_at = step.forward.again.map_or(at.now, |due| due.max(at.now));
-        retry_at < step.intended.plus(within)
+        // The time of a restore does not count.
+        let doubted = at.run.catch_up().and_then(|state| state.doubted.get(&call));
+        retry_at < doubted.map_or(step.intended, |(since, _)| *since).plus(within)
     });
     at.retries.policy(contract, Phase::Forward).allows_another(step.forward.failed) && in_time
 }

@@ -182,6 +182,8 @@ fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &st
         // The mark is about the holder's effect.
         (Decision::MarkUndone, Some(call)) if at.run.reviewed_conflict(call, review.reason).is_some() => None,
         (Decision::MarkUndone, Some(call)) => Some(Entry::Undone { call, by: By::Person }),
+        // The step is now sent for the first time.
+        (Decision::MarkNotApplied, Some(call)) if at.run.is_only_doubted(call) => None,
         (Decision::MarkNotApplied, Some(call)) if at.must_not_fail(call) => {
             let is_keyed = at.definition.step(&at.run.step(call)?.step)?.idempotency == Idempotency::ByKey;
             // A pending report is about to complete the step under its current key.

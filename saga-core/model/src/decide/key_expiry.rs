@@ -47,7 +47,7 @@ pub(super) fn next_expiry(
     sent.filter_map(|sent| expiry(at.run, memory, sent)).filter(|expiry| *expiry > at.now).min()
 }
 
-fn is_forgotten(run: &Run, memory: KeyMemory, sent: Timestamp, now: Timestamp) -> bool {
+pub(super) fn is_forgotten(run: &Run, memory: KeyMemory, sent: Timestamp, now: Timestamp) -> bool {
     expiry(run, memory, sent).is_some_and(|expiry| expiry <= now)
 }
 

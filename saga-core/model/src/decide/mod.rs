@@ -25,6 +25,7 @@ mod journal_limit;
 mod key_expiry;
 mod late_items;
 mod late_requests;
+mod lost_inputs;
 pub mod namesakes;
 pub mod once;
 mod outcome;
@@ -33,6 +34,7 @@ mod pending;
 mod permits;
 mod preview;
 mod races;
+mod recovery;
 mod reports;
 mod requests;
 mod retries;
@@ -77,6 +79,7 @@ use crate::definition::Definition;
 use crate::exchange::{Answer, FailureReport, cut};
 use crate::journal::{Action, Cause, Entry, Phase, Reason, Run, RunPhase, StepState};
 use crate::payload::Payload;
+use crate::recovery::Recovery;
 use crate::run::{CallNumber, Timestamp};
 use uuid::Uuid;
 
@@ -119,6 +122,9 @@ pub struct Situation<'a> {
     /// The ID of the store. With it, new IDs are derived from their cause instead of being `fresh`.
     #[doc(hidden)]
     pub store_id: Option<Uuid>,
+    /// The store's latest recovery from a loss of commits.
+    #[doc(hidden)]
+    pub recovery: Option<&'a Recovery>,
     /// The name of the worker that will perform the attempts.
     pub worker: &'a str,
     /// The permits that the run has for limited steps, and whether it holds its `exclusive` key.
@@ -183,7 +189,7 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     if run.ended().is_some() {
         return Next::Ended;
     }
-    if let Some(next) = takeover::record_loss(at) {
+    if let Some(next) = takeover::record_loss(at).or_else(|| recovery::record(at)) {
         return next;
     }
     // Cancels and decisions are consumed only when no attempt is in flight. No new attempt starts while they wait.
@@ -191,15 +197,15 @@ fn next_with_key(at: &Situation<'_>) -> Next {
         return next;
     }
     if run.open_review().is_some() {
-        return Next::Suspend { until: None };
+        return recovery::resume(at).unwrap_or(Next::Suspend { until: None });
     }
-    if let Some(next) = deadline::shorten(at).or_else(|| pauses::next(at)) {
+    if let Some(next) = deadline::shorten(at).or_else(|| pauses::next(at)).or_else(|| recovery::catch_up(at)) {
         return next;
     }
     match &run.phase {
-        RunPhase::Forward => forward::next(at),
+        RunPhase::Forward => recovery::guard(at, forward::next(at)),
         RunPhase::Unwinding(_) if run.is_attempting() => Next::Suspend { until: None },
-        RunPhase::Unwinding(cause) => unwind::next(at, cause),
+        RunPhase::Unwinding(cause) => recovery::guard(at, unwind::next(at, cause)),
         RunPhase::Ended(_) => Next::Ended,
     }
 }
@@ -211,15 +217,16 @@ fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -
         if let Some(next) = (phase == Phase::Forward).then(|| once::hold_back(at, call, step)).flatten() {
             return next;
         }
-        if let Some(next) = breakers::hold_back(at, call, phase, step) {
-            return next;
-        }
-        if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
-            return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
-        }
-        let attempt = step.attempts(phase).started + 1;
-        Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.worker_if_changed() }])
+        breakers::hold_back(at, call, phase, step).unwrap_or_else(|| start_with_permit(at, call, phase, step))
     })
+}
+
+fn start_with_permit(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Next {
+    if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
+        return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
+    }
+    let attempt = step.attempts(phase).started + 1;
+    Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.worker_if_changed() }])
 }
 
 /// An attempt that is to be performed.

@@ -5,7 +5,7 @@ use super::failures::last_failure;
 use crate::contract::{Class, Retry, StepContract};
 use crate::exchange::{CheckResult, FailureReport, KEY_REUSED};
 use crate::journal::backoffs::NOT_SETTLED;
-use crate::journal::{By, Entry, Look, Phase, Run, StepState};
+use crate::journal::{By, Entry, Look, Phase, RecoveryEvent, Run, StepState};
 use crate::key::{Conflict, UsedForms};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
@@ -109,6 +109,9 @@ pub fn outcome(
     };
     vec![match outcome {
         Outcome::Done(output) => Entry::StepDone { call, output, by: By::Reply },
+        Outcome::Found(CheckResult::Applied(_)) if step.output().is_some() => {
+            Entry::Recovery(RecoveryEvent::Confirmed(call))
+        }
         Outcome::Found(CheckResult::Applied(output)) => Entry::StepDone { call, output, by: By::Check },
         Outcome::Found(CheckResult::NotApplied) => not_found(run, step, contract, call, started, jitter),
         Outcome::Found(CheckResult::Pending) => {

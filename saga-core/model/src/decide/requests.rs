@@ -2,7 +2,7 @@
 
 use super::changed_types::visible_path;
 use super::journal_limit::check_call;
-use super::{Next, PendingRequests, Situation, declarations, identities};
+use super::{Next, PendingRequests, Situation, declarations, identities, lost_inputs};
 use crate::contract::Class;
 use crate::definition::Definition;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind, WrittenInputs};
@@ -81,6 +81,7 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
             let child = at.definition.child(name).map(|_| identities::started_run(at, request, name));
             let is_queued = at.permits.missing_for(request).is_some()
                 || at.permits.once.contains(name)
+                || lost_inputs::starts_in_doubt(at, name)
                 || at.permits.open_breaker(name).is_some();
             let mut entries = vec![Entry::StepIntended {
                 call,

@@ -40,6 +40,9 @@ impl UndoRules {
 
 /// Returns the reason why a run cannot be rewound to the call `to`, if there is one.
 pub fn refusal(run: &Run, to: CallNumber, rules: &UndoRules) -> Option<String> {
+    if run.catch_up().is_some() {
+        return Some("it is recovering from a restore, and may have effects that its journal lacks".to_owned());
+    }
     let after = match run.prevents_rewind(to).map_or_else(|| rules.undo(run, to), Err) {
         Ok(after) => after,
         Err(reason) => return Some(reason.to_owned()),

@@ -58,6 +58,10 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
         let report = if has_key_expired(at, step, contract) { key_expired(report) } else { report.clone() };
         return at.review(Some(call), Reason::UnknownOutcome, report);
     }
+    // A restore alone must not fail a step that may never have been sent.
+    if at.run.goes_forward(call) && at.run.is_only_doubted(call) {
+        return at.review(Some(call), Reason::UnknownOutcome, last_failure(step));
+    }
     // A deploy alone must not fail a step that a retry or a check might have completed.
     if at.run.goes_forward(call)
         && !has_key_expired(at, step, contract)

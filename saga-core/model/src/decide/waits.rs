@@ -4,7 +4,7 @@
 //! however late a worker sees both.
 
 use super::requests::check_open_call;
-use super::{BodyState, Item, Next, Situation, answers};
+use super::{BodyState, Item, Next, Situation, answers, lost_inputs};
 use crate::exchange::RequestKind;
 use crate::journal::{Entry, WaitKind, WaitName, WaitState};
 use crate::payload::Payload;
@@ -30,8 +30,10 @@ pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
 
 /// Looks for the wait's signal among the first `items` inbox items. Returns `None` if none of them can match.
 fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, items: usize) -> Option<Next> {
-    let in_time = |index| match (at.arrived.get(index), wait.until) {
-        (Some(arrived), Some(until)) => *arrived < until,
+    let in_time = |index: usize| match (at.arrived.get(index), wait.until) {
+        (Some(arrived), Some(until)) => {
+            *arrived < until || lost_inputs::counts_as_on_time(at, wait, at.inbox[index].number)
+        }
         _ => true,
     };
     let signals = at.inbox.iter().enumerate().take(items).filter(|(index, _)| in_time(*index));

@@ -103,7 +103,7 @@ impl Definition {
 
     /// Returns whether the node starts the `after_undo` saga. That start belongs to the unwind, so it does not count as
     /// a lasting effect. It is the only detached start without outgoing edges.
-    const fn is_after_undo(&self, node: usize) -> bool {
+    pub(super) const fn is_after_undo(&self, node: usize) -> bool {
         self.nodes[node].kind.is_detached() && self.nodes[node].edges == 0
     }
 

@@ -6,13 +6,13 @@ use super::{Definition, NodeKind, On};
 pub const LONGEST_BODY: usize = 256;
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct NodeSet(u128, u128);
+pub(crate) struct NodeSet(u128, u128);
 
 impl NodeSet {
-    pub(super) const NONE: NodeSet = NodeSet(0, 0);
+    pub(crate) const NONE: NodeSet = NodeSet(0, 0);
     pub(super) const ALL: NodeSet = NodeSet(u128::MAX, u128::MAX);
 
-    pub(super) const fn one(node: usize) -> NodeSet {
+    pub(crate) const fn one(node: usize) -> NodeSet {
         if node < 128 { NodeSet(1 << node, 0) } else { NodeSet(0, 1 << (node - 128)) }
     }
 
@@ -33,15 +33,15 @@ impl NodeSet {
         if node < 128 { NodeSet(self.0 | 1 << node, self.1) } else { NodeSet(self.0, self.1 | 1 << (node - 128)) }
     }
 
-    pub(super) const fn or(self, other: NodeSet) -> NodeSet {
+    pub(crate) const fn or(self, other: NodeSet) -> NodeSet {
         NodeSet(self.0 | other.0, self.1 | other.1)
     }
 
-    pub(super) const fn and(self, other: NodeSet) -> NodeSet {
+    pub(crate) const fn and(self, other: NodeSet) -> NodeSet {
         NodeSet(self.0 & other.0, self.1 & other.1)
     }
 
-    pub(super) const fn without(self, other: NodeSet) -> NodeSet {
+    pub(crate) const fn without(self, other: NodeSet) -> NodeSet {
         NodeSet(self.0 & !other.0, self.1 & !other.1)
     }
 
@@ -53,7 +53,7 @@ impl NodeSet {
         self.0 == other.0 && self.1 == other.1
     }
 
-    pub(super) const fn is_empty(self) -> bool {
+    pub(crate) const fn is_empty(self) -> bool {
         self.0 | self.1 == 0
     }
 
@@ -73,6 +73,10 @@ impl NodeSet {
         self.pop()
     }
 
+    pub(crate) fn iter(mut self) -> impl Iterator<Item = usize> {
+        std::iter::from_fn(move || self.pop())
+    }
+
     /// Removes and returns the lowest node.
     pub(super) const fn pop(&mut self) -> Option<usize> {
         if self.0 != 0 {
@@ -89,9 +93,15 @@ impl NodeSet {
     }
 }
 
+impl FromIterator<usize> for NodeSet {
+    fn from_iter<I: IntoIterator<Item = usize>>(nodes: I) -> NodeSet {
+        nodes.into_iter().fold(NodeSet::NONE, NodeSet::with)
+    }
+}
+
 /// The edges that a search follows.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Follow {
+pub(crate) enum Follow {
     /// All edges that a run can take.
     Possible,
     /// The edges that can be taken if the call completes.
@@ -125,7 +135,7 @@ impl Definition {
         next
     }
 
-    pub(super) const fn successors_of(&self, mut nodes: NodeSet, follow: Follow) -> NodeSet {
+    pub(crate) const fn successors_of(&self, mut nodes: NodeSet, follow: Follow) -> NodeSet {
         let mut next = NodeSet::NONE;
         while let Some(node) = nodes.pop() {
             next = next.or(self.successors(node, follow));
@@ -134,7 +144,7 @@ impl Definition {
     }
 
     /// Returns `from` and all nodes that are reachable from it. Nodes in `stop` are included, but not expanded.
-    pub(super) const fn reach(&self, from: NodeSet, stop: NodeSet, follow: Follow) -> NodeSet {
+    pub(crate) const fn reach(&self, from: NodeSet, stop: NodeSet, follow: Follow) -> NodeSet {
         let (mut reached, mut open) = (from, from.without(stop));
         while let Some(node) = open.pop() {
             let new = self.successors(node, follow).without(reached);
@@ -160,7 +170,7 @@ impl Definition {
     }
 
     /// Returns the nodes that are reachable from `nodes` by at least one edge. `follow` applies only to the first edge.
-    pub(super) const fn after(&self, nodes: NodeSet, follow: Follow) -> NodeSet {
+    pub(crate) const fn after(&self, nodes: NodeSet, follow: Follow) -> NodeSet {
         self.reach(self.successors_of(nodes, follow), NodeSet::NONE, Follow::Possible)
     }
 }

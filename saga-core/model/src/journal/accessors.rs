@@ -69,6 +69,7 @@ impl Entry {
             Entry::ClaimDenied { .. } => "claim_denied",
             Entry::ClaimReleased { .. } => "claim_released",
             Entry::DeadlineSet { .. } => "deadline_set",
+            Entry::Recovery(_) => "recovery",
         }
     }
 
@@ -118,6 +119,7 @@ impl Entry {
             | Entry::WaitElapsed { call }
             | Entry::ValueDrawn { call, .. } => Some(*call),
             Entry::BreakerAwaited(hold) => Some(hold.call),
+            Entry::Recovery(event) => event.call(),
             Entry::BreakerPassed(pass) => pass.calls.first().copied(),
             Entry::ReviewOpened { call, .. } | Entry::Detached { call, .. } => *call,
             _ => None,
@@ -148,6 +150,7 @@ impl Entry {
             Entry::Started { .. }
             | Entry::FailureIdentified { .. }
             | Entry::DeadlineSet { .. }
+            | Entry::Recovery(_)
             | Entry::StepIntended { .. }
             | Entry::StepQueued { .. }
             | Entry::BreakerAwaited(_)

@@ -132,6 +132,7 @@ pub fn entry(entry: &Entry) -> String {
             format!("finds its claim held by call {} of run {}", holder.call, holder.run)
         }
         Entry::ClaimReleased { .. } => "releases its claim".to_owned(),
+        Entry::Recovery(event) => event.describe(),
         Entry::DeadlineSet { until, .. } => format!("newer code sets the deadline to {until}"),
         Entry::BackoffEnded { by, .. } => format!("{by} asks to retry now"),
         Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),

@@ -4,6 +4,7 @@
 
 use super::amount::Amount;
 use super::breaker_wait::{BreakerHold, BreakerPass};
+use super::catch_up::RecoveryEvent;
 use super::entry_fields::{By, Cause, ChildReport, Delay, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::review::{Action, Decision, Discrepancy, Reason};
@@ -585,4 +586,6 @@ pub enum Entry {
         /// The new deadline.
         until: Timestamp,
     },
+    /// The run recovers from a loss of commits. Since journal format 14.
+    Recovery(RecoveryEvent),
 }

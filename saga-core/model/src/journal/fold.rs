@@ -1,6 +1,7 @@
 //! Folds entries into the state of a run. An entry that the engine cannot have written is rejected with a reason.
 
 use super::amount::Amount;
+use super::catch_up::RecoveryEvent;
 use super::entry::Entry;
 use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
 use super::error::Broken;
@@ -67,6 +68,7 @@ impl Run {
         let sequence = self.length + 1;
         let size_of_call = |run: &Run| Some(run.calls.get(entry.call()?.0 as usize)?.size());
         let size_before = size_of_call(self).unwrap_or(0);
+        let counts_before = (self.calls.len(), self.settled_calls().len());
         self.fold(entry, at).map_err(|why| Broken::Foreign { sequence, kind: entry.kind(), why })?;
         self.index.size += size_of_call(self).unwrap_or(0).saturating_sub(size_before);
         self.index.last_taken = self.index.last_taken.max(self.inbox_taken.last().copied().unwrap_or(0));
@@ -88,6 +90,7 @@ impl Run {
         self.count_entry(entry);
         self.index_identity(entry);
         self.track_delays(entry, at);
+        self.track_recovery(entry, at, counts_before);
         self.note_large_payload(sequence, entry);
         self.length = sequence;
         self.updated = at;
@@ -152,6 +155,7 @@ impl Run {
                 | Entry::ClaimTaken { .. }
                 | Entry::ClaimDenied { .. }
                 | Entry::ClaimReleased { .. }
+                | Entry::Recovery(RecoveryEvent::Started(_))
         );
         if !allowed_in_review && self.open_review().is_some() {
             return Err("the run cannot continue while a review is open");
@@ -343,6 +347,7 @@ impl Run {
                 self.answer_claim(call, ClaimStatus::Denied { holder, in_progress, can_unwind })?
             }
             Entry::ClaimReleased { call } => self.release_claim(*call)?,
+            Entry::Recovery(event) => self.recover(*event, at)?,
             Entry::DeadlineSet { until } => self.deadline = Some(*until),
             Entry::StateShown { call, state } => self.show(*call, state)?,
             Entry::RequestAnswered { call, request, .. } => self.answer(*call, *request)?,
@@ -443,11 +448,12 @@ impl Run {
         if phase == Phase::Forward && !self.goes_forward(call) {
             return Err("no forward work may begin during an unwind");
         }
+        let may_confirm = phase == Phase::Check && self.catch_up().is_some();
         let step = self.step_mut(call)?;
         if step.running().is_some() {
             return Err("another attempt of the call is running");
         }
-        if phase != Phase::Undo && step.status != StepStatus::Open {
+        if phase != Phase::Undo && step.status != StepStatus::Open && !(may_confirm && step.output().is_some()) {
             return Err("the step is settled");
         }
         if phase == Phase::Undo {

@@ -8,6 +8,7 @@ mod amount;
 pub(crate) mod backoffs;
 mod breaker_wait;
 mod breakers;
+mod catch_up;
 mod children;
 mod conversions;
 mod decisions;
@@ -29,6 +30,7 @@ pub(crate) mod long_failures;
 mod once;
 mod pauses;
 mod payloads;
+mod recovery;
 mod review;
 mod rewind;
 mod rules_version;
@@ -47,6 +49,8 @@ mod waits;
 pub use amount::Amount;
 pub use backoffs::Backoff;
 pub use breaker_wait::{BreakerHold, BreakerPass, BreakerWait};
+pub(crate) use catch_up::CatchUp;
+pub use catch_up::RecoveryEvent;
 pub use entry::Entry;
 pub use entry_fields::{
     By, Cause, ChildReport, Delay, End, Holder, Look, Parent, PauseCause, Phase, WaitKind, WaitName,

@@ -65,6 +65,7 @@ impl Entry {
             | Entry::PauseEnded { .. }
             | Entry::FailureIdentified { .. }
             | Entry::DeadlineSet { .. }
+            | Entry::Recovery(_)
             | Entry::WentBack { .. }
             | Entry::BackoffEnded { .. }
             | Entry::Dismissed { .. }

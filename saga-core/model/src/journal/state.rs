@@ -2,6 +2,7 @@
 
 use super::amount::Amount;
 use super::breaker_wait::Delayed;
+use super::catch_up::CatchUp;
 use super::entry_fields::{By, Cause, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::review::Review;
@@ -410,6 +411,7 @@ type ReportId = (CallNumber, Option<Timestamp>, String);
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(super) struct Rare {
     pub(super) pauses: Vec<Pause>,
+    pub(super) catch_up: Option<Box<CatchUp>>,
     /// The number of entries that do not count against the journal limit.
     pub(super) retry_entries: u64,
     pub(super) limit_extensions: u64,

@@ -37,6 +37,7 @@ macro_rules! impl_store {
                 run(run: RunId) -> StoreFuture<'_, Option<RunRow>>;
                 runs_by_id(runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunRow>>;
                 ended(runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>>;
+                has_removed_runs(since: Timestamp) -> StoreFuture<'_, bool>;
                 recent_open_runs(saga: String, from: Timestamp) -> StoreFuture<'_, Vec<RunRow>>;
                 last_entries(runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>>;
                 runs_matching(pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>>;

@@ -63,6 +63,14 @@ impl MemoryStore {
         MemoryStore { kernel: Kernel::new(backend) }
     }
 
+    /// Replaces all data with that of a [fork](MemoryStore::fork), as the restore of a backup does.
+    #[doc(hidden)]
+    pub fn reset_to(&self, backup: &MemoryStore) {
+        let tables = backup.kernel.backend().lock().0.clone();
+        *self.kernel.backend().lock().0 = tables;
+        self.kernel.backend().written.notify_waiters();
+    }
+
     /// Returns a future that completes when the store is written to or has due work. Until then, the worker need not
     /// poll or renew: it stays listed as live. The worker must hold no leases.
     ///

@@ -226,6 +226,7 @@ impl<'a> Driver<'a> {
             previous_lease_end: None,
             under_way: &under_way,
             store_id: None,
+            recovery: None,
             fresh: Uuid::from_u128(self.last_id + 1),
             worker: "test",
             permits: Permits::default(),

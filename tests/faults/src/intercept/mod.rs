@@ -142,6 +142,7 @@ impl<O: Send + Sync + 'static> Store for InterceptedStore<O> {
         claim(claim: Claim) -> Vec<Claimed>;
         inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
         ended(runs: Vec<RunId>) -> Vec<RunId>;
+        has_removed_runs(since: Timestamp) -> bool;
         recent_open_runs(saga: String, from: Timestamp) -> Vec<RunRow>;
         last_entries(runs: Vec<RunId>) -> Vec<(RunId, StoredEntry, Option<String>)>;
         runs_matching(pattern: RunIdPattern) -> Vec<RunId>;

@@ -188,6 +188,7 @@ impl Walk {
             under_way: &calls,
             previous_lease_end: None,
             store_id: None,
+            recovery: None,
             fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),
             worker: "w",
             permits: Permits::default(),

@@ -167,6 +167,19 @@ impl<B: Backend> Store for Kernel<B> {
         self.all(Query::RecentOpenRuns { saga, from, few: FEW })
     }
 
+    fn has_removed_runs(&self, since: Timestamp) -> StoreFuture<'_, bool> {
+        Box::pin(async move {
+            for action in ["purge", "archive"] {
+                let filter =
+                    AuditFilter { action: Some(action.to_owned()), newest_first: true, ..AuditFilter::default() };
+                if self.audit(filter, 0, 1).await?.iter().any(|entry| entry.recorded.at >= since) {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
+        })
+    }
+
     fn last_entries(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>> {
         self.all(Query::LastEntries(runs))
     }

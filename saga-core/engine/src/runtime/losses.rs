@@ -1,0 +1,178 @@
+//! Notices that the store has lost commits, and caches its [`Recovery`].
+//!
+//! A store loses its latest commits, and accepts none while it fails over. If this worker has lost any commit, it has
+//! therefore lost the last one before a pause. It looks for that one before it acts on what it has claimed. A busy
+//! worker has no pauses, and so makes no additional reads.
+
+use crate::sync::Mutex;
+use saga_model::recovery::Recovery;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{Capability, Page, RunFilter, Store, StoreError, WorkerId, recovery};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// No failover or restore is faster than this.
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// After this time, a retention job in SQL may explain a missing run. Such a job leaves no audit record.
+const MIN_RETENTION: Duration = Duration::from_secs(3_600);
+
+/// A commit that the store has acknowledged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Commit {
+    pub(crate) run: RunId,
+    pub(crate) length: u64,
+    pub(crate) at: Timestamp,
+    /// Whether it has ended its run, so that a person may have deleted the run since.
+    pub(crate) is_last: bool,
+}
+
+#[derive(Debug)]
+struct State {
+    recovery: Option<Arc<Recovery>>,
+    latest: Option<Commit>,
+    /// The time of the latest commit or verification.
+    seen: Instant,
+    /// The commits to look for.
+    suspects: Vec<Commit>,
+    /// Whether the store has failed since the last verification.
+    had_outage: bool,
+}
+
+/// One worker's knowledge of lost commits.
+pub(crate) struct Losses {
+    /// `None` for a custom store without registers, and in a simulation, which starts recoveries itself.
+    store: Option<Arc<dyn Store>>,
+    worker: WorkerId,
+    /// Spares each decision the lock.
+    has_recovery: AtomicBool,
+    state: Mutex<State>,
+    verifying: tokio::sync::Mutex<()>,
+}
+
+impl Losses {
+    pub(crate) async fn load(
+        store: Arc<dyn Store>,
+        worker: WorkerId,
+        is_simulated: bool,
+    ) -> Result<Losses, StoreError> {
+        let has_registers = store.registers().is_some() && store.supports(Capability::Registers).await?;
+        let recovery = match store.registers().filter(|_| has_registers) {
+            Some(registers) => recovery::read(registers).await?.map(Arc::new),
+            None => None,
+        };
+        Ok(Losses {
+            store: (has_registers && !is_simulated).then_some(store),
+            worker,
+            has_recovery: recovery.is_some().into(),
+            state: Mutex::new(State {
+                recovery,
+                latest: None,
+                seen: Instant::now(),
+                suspects: Vec::new(),
+                had_outage: false,
+            }),
+            verifying: Default::default(),
+        })
+    }
+
+    pub(crate) fn recovery(&self) -> Option<Arc<Recovery>> {
+        self.has_recovery.load(Ordering::Acquire).then(|| self.state.lock().recovery.clone())?
+    }
+
+    pub(crate) fn note_commit(&self, commit: Commit) {
+        let (mut state, now) = (self.state.lock(), Instant::now());
+        let follows_pause = now.duration_since(std::mem::replace(&mut state.seen, now)) >= PAUSE;
+        let previous = state.latest.replace(commit).filter(|_| follows_pause && self.store.is_some());
+        state.suspects.extend(previous);
+    }
+
+    pub(crate) fn note_outage(&self) {
+        self.state.lock().had_outage = true;
+    }
+
+    /// Has the next verification look for this commit.
+    pub(crate) fn suspect(&self, commit: Commit) {
+        self.state.lock().suspects.extend(self.store.is_some().then_some(commit));
+    }
+
+    /// Calls [`Losses::verify`] if the store may have been replaced since the last commit.
+    pub(crate) async fn verify_after_pause(&self) -> Result<(), StoreError> {
+        let is_needed = || {
+            let state = self.state.lock();
+            self.store.is_some() && (!state.suspects.is_empty() || state.seen.elapsed() >= PAUSE)
+        };
+        let requested = Instant::now();
+        if is_needed() {
+            let _turn = self.verifying.lock().await;
+            let is_done = {
+                let state = self.state.lock();
+                state.suspects.is_empty() && state.seen + PAUSE > requested
+            };
+            if !is_done {
+                Box::pin(self.verify()).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the store's recovery, and starts one if a commit is gone.
+    pub(crate) async fn verify(&self) -> Result<(), StoreError> {
+        let Some((store, registers)) = self.store.as_deref().and_then(|store| Some((store, store.registers()?))) else {
+            return Ok(());
+        };
+        let (started, commits, had_outage) = {
+            let state = self.state.lock();
+            (Instant::now(), Vec::from_iter(state.suspects.iter().copied().chain(state.latest)), state.had_outage)
+        };
+        let mut current = recovery::read(registers).await?;
+        for commit in &commits {
+            let covers = |recovery: &&Recovery| commit.at <= recovery.lost.until;
+            if current.as_ref().filter(covers).is_none()
+                && let Some(evidence) = evidence_of_loss(store, commit, had_outage).await?
+            {
+                let (since, now) = (last_survivor(store, commit).await?, store.now().await?.max(commit.at));
+                let start = |earlier: Option<&Recovery>| match earlier.filter(covers) {
+                    Some(started) => started.clone(),
+                    None => Recovery::new(earlier, since, now, &self.worker.0, &evidence),
+                };
+                current = Some(recovery::update(registers, start).await?);
+                error!(%since, evidence, "the store has lost commits, so a recovery has started: see `saga recovery show`");
+            }
+        }
+        let mut state = self.state.lock();
+        state.suspects.retain(|suspect| !commits.contains(suspect));
+        state.seen = state.seen.max(started);
+        state.had_outage &= !had_outage;
+        // A concurrent verification may have read a later value.
+        let order = |recovery: &Recovery| (recovery.lost.until, recovery.finished);
+        if current.as_ref().map(order) > state.recovery.as_deref().map(order) {
+            state.recovery = current.map(Arc::new);
+            self.has_recovery.store(true, Ordering::Release);
+        }
+        Ok(())
+    }
+}
+
+async fn evidence_of_loss(store: &dyn Store, commit: &Commit, had_outage: bool) -> Result<Option<String>, StoreError> {
+    let Commit { run, length, at, is_last } = *commit;
+    let found = match store.run(run).await {
+        Ok(Some(row)) if row.length < length => row.length,
+        Ok(None) if (had_outage || !is_last) && store.now().await? < at.plus(MIN_RETENTION) => 0,
+        Err(error @ StoreError::Unavailable(_)) => return Err(error),
+        // An unreadable row must not keep the worker from other runs.
+        _ => return Ok(None),
+    };
+    let is_removed = found == 0 && store.has_removed_runs(at).await?;
+    Ok((!is_removed).then(|| format!("run {run} had {length} journal entries at {at}, and now has {found}")))
+}
+
+/// Returns a time before the first lost commit: that of an earlier commit which the store still has.
+async fn last_survivor(store: &dyn Store, lost: &Commit) -> Result<Timestamp, StoreError> {
+    let filter = RunFilter { created_before: Some(lost.at), ..RunFilter::default() };
+    let rows = store.list(filter, Page::first(100)).await?.into_iter().chain(store.run(lost.run).await?);
+    let times = rows.flat_map(|row| [row.created, row.updated]).filter(|time| *time < lost.at);
+    Ok(times.max().unwrap_or(Timestamp(0)))
+}

@@ -1,0 +1,173 @@
+//! The decisions of a run whose store has lost commits.
+//!
+//! The run may have continued in the lost period: that is its *lost execution*. Until it has caught up with that:
+//!
+//! - each step starts in doubt, so the usual rules repeat it, look it up or open a review;
+//! - it does nothing final before it knows that its effects were not undone ([`undos`]);
+//! - it neither stops nor chooses a path if the lost execution may have effects that it would not repeat ([`paths`]);
+//! - a signal that is sent again counts as on time ([`signals`]).
+
+mod paths;
+mod reviews;
+mod signals;
+mod undos;
+
+pub(super) use signals::resume;
+
+use super::lost_inputs::{self, starts_in_doubt};
+use super::{Blocker, Next, Situation};
+use crate::contract::{Idempotency, StepContract};
+use crate::journal::{CatchUp, Cause, End, Entry, Phase, RecoveryEvent, RunPhase, WaitKind};
+use crate::recovery::Concern;
+use crate::run::CallNumber;
+
+fn write(event: RecoveryEvent) -> Next {
+    Next::Write(vec![Entry::Recovery(event)])
+}
+
+/// Records that the run may have lost progress, or that it cannot have made any. This precedes all other decisions.
+pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
+    let run = at.run;
+    // A held child has nothing left to do, and its parent answers for its effects.
+    if let Some(recovery) = at.recovery.filter(|recovery| run.is_unaware_of(recovery.lost) && run.held.is_none()) {
+        return Some(write(RecoveryEvent::Started(recovery.lost)));
+    }
+    let state = run.catch_up().filter(|_| run.open_review().is_none())?;
+    let mut open = run.idle_steps().iter().filter_map(|call| Some((*call, run.step(*call)?)));
+    let undoubted = open.find(|(call, step)| {
+        !state.doubted.contains_key(call)
+            && run.goes_forward(*call)
+            && !step.is_being_neutralised()
+            && run.missing_claim(*call).is_none()
+            && starts_in_doubt(at, &step.step)
+    });
+    if let Some((call, _)) = undoubted {
+        return Some(write(RecoveryEvent::Doubted(call)));
+    }
+    let has_only_waited = lost_inputs::are_complete(at)
+        && run.results_since_loss().is_empty()
+        && state.deadline.is_none_or(|deadline| deadline > state.lost.until)
+        && !lost_inputs::has_resent_cancel(at);
+    has_only_waited.then(|| catch_up_unless(at, state, || None))?
+}
+
+/// Ends the recovery of a run that the lost execution cannot have overtaken.
+pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
+    let state = at.run.catch_up().filter(|_| at.stop_cause().is_none() && !at.has_pending_command())?;
+    // A sleeping run need not ask about a lost cancel yet: the recovery may be finished before it wakes.
+    let delay = at.run.delayed_until.filter(|_| at.run.calls.is_empty());
+    let is_due = at.run.open_waits().filter_map(|(_, wait)| wait.until).chain(delay).any(|until| until <= at.now);
+    let obstacle = || check_skipped(at, state).or_else(|| undos::confirm(at, state));
+    (is_due || lost_inputs::are_complete(at)).then(|| catch_up_unless(at, state, obstacle))?
+}
+
+fn catch_up_unless(at: &Situation<'_>, state: &CatchUp, obstacle: impl FnOnce() -> Option<Next>) -> Option<Next> {
+    if at.run.cancel.is_some() || !signals::outlast_the_loss(at, state) {
+        return None;
+    }
+    match signals::branches_are_idle(at) {
+        Ok(true) if at.run.is_attempting() => Some(Next::Suspend { until: None }),
+        Ok(true) => check_path(at, state).or_else(obstacle).or(Some(write(RecoveryEvent::CaughtUp))),
+        Ok(false) => None,
+        Err(replay) => Some(replay),
+    }
+}
+
+/// Returns whether an idempotent step has to be looked up, instead of repeated.
+pub(super) fn needs_lookup(at: &Situation<'_>, call: CallNumber, contract: &StepContract) -> bool {
+    let Some(state) = at.run.catch_up().filter(|_| at.run.is_only_doubted(call)) else { return false };
+    // Without a key, the request could overwrite a later holder's work, or carry other values.
+    let is_unsafe = || at.permits.is_exclusive || paths::has_other_values(at, state);
+    reveals_an_unwind(contract) || contract.idempotency == Idempotency::Idempotent && is_unsafe()
+}
+
+/// Returns whether finding the step's effect shows that the lost execution did not unwind.
+fn reveals_an_unwind(contract: &StepContract) -> bool {
+    contract.is_irreversible() && contract.verification.is_some()
+}
+
+/// Replaces `next` with a check or a review if it is safe only for a run that has lost nothing.
+pub(super) fn guard(at: &Situation<'_>, next: Next) -> Next {
+    let instead = match (&next, at.run.catch_up()) {
+        (Next::Write(entries), state) => entries
+            .first()
+            .and_then(|entry| state.and_then(|state| guard_entry(at, state, entry)).or_else(|| guard_claim(at, entry))),
+        (_, None) => None,
+        _ if at.run.phase != RunPhase::Forward || at.run.held.is_some() => None,
+        // The checks may need the same permit as the call that waits for them.
+        (Next::Blocked { on: Blocker::Limits(_), .. }, Some(state)) => undos::next_check(at, state),
+        (Next::Suspend { .. }, Some(state)) if at.run.open_waits().next().is_some() => {
+            (!paths::waits_before_an_effect(at)).then(|| check_skipped(at, state)).flatten()
+        }
+        _ => None,
+    };
+    instead.unwrap_or(next)
+}
+
+/// A free claim proves nothing until the runs that are missing altogether have been reconciled. This holds new runs too.
+fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
+    let recovery = at.recovery.filter(|recovery| recovery.finished.is_none())?;
+    let Entry::StepIntended { step, .. } = entry else { return None };
+    let is_dismissed = || at.run.reviews.iter().any(|review| Concern::of(&review.last) == Some(Concern::Claim));
+    (at.permits.once.contains(&step.as_str()) && !is_dismissed())
+        .then(|| reviews::open(at, recovery.lost, Concern::Claim, &[step]))
+}
+
+fn guard_entry(at: &Situation<'_>, state: &CatchUp, entry: &Entry) -> Option<Next> {
+    let (run, confirm) = (at.run, || undos::confirm(at, state));
+    let lasts = |step: &str| at.definition.step(step).filter(|step| !step.is_compensable() && !step.is_read_only());
+    match entry {
+        Entry::AttemptStarted { call, phase: Phase::Undo, .. } => {
+            let step = run.step(*call)?;
+            let path = match step.output() {
+                _ if run.phase != RunPhase::Forward => None,
+                Some(_) => check_skipped(at, state),
+                None => reviews::about_nodes(at, state, Concern::Path, paths::after_success(at, *call, step)),
+            };
+            path.or_else(|| undos::check_key(at, state, *call, step))
+        }
+        _ if run.phase != RunPhase::Forward || run.held.is_some() => None,
+        Entry::AttemptStarted { call, phase: Phase::Forward, .. } => {
+            lasts(&run.step(*call)?.step).and_then(|_| confirm())
+        }
+        Entry::StepIntended { step, .. } => check_path(at, state)
+            .or_else(|| lasts(step).filter(|contract| !reveals_an_unwind(contract)).and_then(|_| confirm())),
+        Entry::Detached { .. } | Entry::BeganAgain { .. } => check_path(at, state).or_else(confirm),
+        Entry::Held { .. } | Entry::Ended { end: End::Completed { .. } } => {
+            check_path(at, state).or_else(|| check_skipped(at, state)).or_else(confirm)
+        }
+        Entry::UnwindStarted { cause: Cause::Refused { .. } } => {
+            check_path(at, state).or_else(|| check_skipped(at, state))
+        }
+        Entry::UnwindStarted { .. } => check_path(at, state).or_else(|| check_stop(at, state)),
+        Entry::WaitElapsed { .. } if run.open_waits().any(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. })) => {
+            if lost_inputs::are_complete(at) {
+                signals::receive(at)
+            } else {
+                check_stop(at, state)
+            }
+        }
+        Entry::BranchesLost { .. } if at.definition.has_branches() => {
+            reviews::about_nodes(at, state, Concern::Path, paths::ahead(at, state))
+        }
+        _ if entry.call().is_some_and(|call| call.0 as usize == run.calls.len()) => check_path(at, state),
+        _ => None,
+    }
+}
+
+fn check_path(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
+    reviews::about_nodes(at, state, Concern::Path, paths::on_other_paths(at, state))
+}
+
+fn check_skipped(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
+    reviews::about_nodes(at, state, Concern::Path, paths::skipped(at, state))
+}
+
+fn check_stop(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
+    if signals::outlast_the_loss(at, state) && !at.definition.has_branches() {
+        return check_skipped(at, state);
+    }
+    let may_continue = at.run.cancel.is_none() && at.run.paused().is_none();
+    let received = may_continue.then(|| signals::receive(at)).flatten();
+    received.or_else(|| reviews::about_nodes(at, state, Concern::Stop, paths::ahead(at, state)))
+}

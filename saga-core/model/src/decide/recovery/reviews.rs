@@ -1,0 +1,67 @@
+//! The reviews of a recovering run.
+
+use crate::decide::{Next, Situation};
+use crate::definition::NodeSet;
+use crate::journal::{CatchUp, Reason, RunPhase};
+use crate::recovery::{Concern, LostPeriod};
+
+/// The most steps that one message names.
+const MAX_NAMES: usize = 8;
+
+/// Asks about these steps, unless there are none or a person has dismissed the concern.
+pub(super) fn about<'a>(
+    at: &Situation<'_>,
+    state: &CatchUp,
+    concern: Concern,
+    steps: impl IntoIterator<Item = &'a str>,
+) -> Option<Next> {
+    let mut names = Vec::new();
+    for name in steps.into_iter().take_while(|_| !state.dismissed.contains(&concern)) {
+        names.extend((!names.contains(&name)).then_some(name));
+    }
+    (!names.is_empty()).then(|| open(at, state.lost, concern, &names))
+}
+
+pub(super) fn about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Concern, nodes: NodeSet) -> Option<Next> {
+    about(at, state, concern, nodes.iter().filter_map(|node| at.definition.effect_at(node)))
+}
+
+/// Opens a review of the whole run, once no attempt is in flight.
+pub(super) fn open(at: &Situation<'_>, lost: LostPeriod, concern: Concern, steps: &[&str]) -> Next {
+    if at.run.is_attempting() {
+        return Next::Suspend { until: None };
+    }
+    let more = if steps.len() > MAX_NAMES { " or others" } else { "" };
+    let steps = format!("`{}`{more}", steps[..steps.len().min(MAX_NAMES)].join("` or `"));
+    let message = match concern {
+        Concern::Stop if at.run.cancel.is_some() => {
+            format!("the run is cancelled, but {steps} may have happened since. If not, retry to undo the run")
+        }
+        Concern::Stop => format!(
+            "a time limit has passed, but {steps} may have happened in time. Send any lost signal again, and the run \
+             continues. If there was none, retry to apply the limit"
+        ),
+        Concern::Path | Concern::Step => format!(
+            "the run may have taken another path, on which {steps} happened. Compare it with the services' records, \
+             and retry if they have no effect that its journal lacks"
+        ),
+        Concern::Undo => format!(
+            "the run may have been undone since, and no check can rule that out. Look up {steps}: retry if the run's \
+             effects stand, and compensate if not"
+        ),
+        Concern::Missing => format!(
+            "the check of {steps} no longer finds its effect, so the run was probably undone. Compensate, or retry to \
+             continue without that effect"
+        ),
+        Concern::UndoKey => format!(
+            "the undo of {steps} may have been sent since, so the service could apply it twice or ignore it. Look up \
+             the effect before you retry"
+        ),
+        Concern::Claim => format!(
+            "another run may have sent {steps} with the same `once` key since. Retry if the service has no such effect, \
+             and compensate if it has"
+        ),
+    };
+    let reason = if at.run.phase == RunPhase::Forward { Reason::UnknownOutcome } else { Reason::UndoFailed };
+    at.review(None, reason, concern.report(lost, &message))
+}

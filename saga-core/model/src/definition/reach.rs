@@ -1,0 +1,52 @@
+//! The effects that can follow a node. Recovery uses them to bound what a lost execution may have done.
+
+use super::node_set::{Follow, NodeSet};
+use super::{Definition, NodeKind, markers};
+
+impl Definition {
+    /// Returns whether the body can undo a step and still continue.
+    pub(crate) fn undoes_in_body(&self) -> bool {
+        self.has_races() || self.nodes.iter().any(|node| node.kind.undoes().is_some())
+    }
+
+    /// Returns the name of the `after_undo` saga.
+    pub(crate) fn after_undo(&self) -> Option<&'static str> {
+        self.successors(0, Follow::Possible)
+            .iter()
+            .find(|node| self.is_after_undo(*node))
+            .map(|node| self.name_at(node))
+    }
+
+    /// Returns the name of the node's effect, if it has one.
+    pub(crate) fn effect_at(&self, node: usize) -> Option<&'static str> {
+        let kind = &self.nodes[node].kind;
+        let contract = kind.contract().filter(|contract| !contract.is_read_only() && !self.is_after_undo(node));
+        contract.map(|contract| contract.name).or(kind.is_mark(markers::AGAIN).then_some("continue_as_new"))
+    }
+
+    /// Returns all nodes with an effect.
+    pub(crate) fn effects(&self) -> NodeSet {
+        (0..self.nodes.len()).filter(|node| self.effect_at(*node).is_some()).collect()
+    }
+
+    /// Returns the nodes with an effect among `first` and after them.
+    pub(crate) fn effects_from(&self, first: NodeSet) -> NodeSet {
+        self.reach(first, NodeSet::NONE, Follow::Possible).and(self.effects())
+    }
+
+    /// Returns the effects that follow the choices at `nodes` of which at least `min` alternatives have any.
+    ///
+    /// Only the body's values make such a choice, not the success of a step. A fork is one, because values determine
+    /// its items.
+    pub(crate) fn effects_of_choices(&self, nodes: NodeSet, min: u32) -> NodeSet {
+        let before_effects = self.leading_to(self.effects(), NodeSet::ALL, Follow::Possible);
+        let choice = |(node, outcome)| {
+            let targets = self.successors(node, outcome).and(self.successors(node, Follow::Possible));
+            let targets: NodeSet = targets.iter().filter(|target| !self.is_after_undo(*target)).collect();
+            let is_choice = targets.len() > 1 || self.nodes[node].kind == NodeKind::Fork;
+            (is_choice && targets.and(before_effects).len() >= min).then_some(targets)
+        };
+        let outcomes = nodes.iter().flat_map(|node| [(node, Follow::Done), (node, Follow::Refused)]);
+        self.effects_from(outcomes.filter_map(choice).fold(NodeSet::NONE, NodeSet::or))
+    }
+}

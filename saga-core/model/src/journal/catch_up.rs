@@ -1,0 +1,63 @@
+//! The entries and the state of a run that may have lost progress. `decide::recovery` explains the rules.
+
+use crate::recovery::{Concern, LostPeriod};
+use crate::run::{CallNumber, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A stage in the recovery of one run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RecoveryEvent {
+    /// The run may have done more in this period than its journal shows.
+    Started(LostPeriod),
+    /// This open step may have been sent in the lost period.
+    Doubted(CallNumber),
+    /// A check has found that the effect of this completed step still exists.
+    Confirmed(CallNumber),
+    /// The run has reached a point that it cannot have passed in the lost period.
+    CaughtUp,
+}
+
+impl RecoveryEvent {
+    pub(super) fn call(self) -> Option<CallNumber> {
+        match self {
+            RecoveryEvent::Doubted(call) | RecoveryEvent::Confirmed(call) => Some(call),
+            RecoveryEvent::Started(_) | RecoveryEvent::CaughtUp => None,
+        }
+    }
+
+    pub(super) fn describe(self) -> String {
+        match self {
+            RecoveryEvent::Started(lost) => format!("may have lost progress between {} and {}", lost.since, lost.until),
+            RecoveryEvent::Doubted(_) => "may have been sent in the lost period".to_owned(),
+            RecoveryEvent::Confirmed(_) => "found that it has not been undone".to_owned(),
+            RecoveryEvent::CaughtUp => "has caught up with the lost period".to_owned(),
+        }
+    }
+}
+
+/// The state of a run's latest recovery.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct CatchUp {
+    pub(crate) lost: LostPeriod,
+    pub(super) is_over: bool,
+    /// The earliest time at which the lost execution can have come as far as this one.
+    pub(crate) reached: Timestamp,
+    /// The number of calls, and of their results, that both executions share.
+    pub(crate) shared_calls: usize,
+    pub(super) shared_results: usize,
+    /// The number of results that the body had when it made its latest call.
+    pub(super) used_results: usize,
+    /// The deadline without the extensions for catching up.
+    pub(crate) deadline: Option<Timestamp>,
+    /// Whether an irreversible step shows that the lost execution did not unwind.
+    pub(crate) has_pivot: bool,
+    /// The time at which each step was doubted, and the number of its attempts by then.
+    pub(crate) doubted: BTreeMap<CallNumber, (Timestamp, u32)>,
+    /// The effects that still exist, according to a check or a person.
+    pub(crate) confirmed: BTreeSet<CallNumber>,
+    /// The concerns that a person has dismissed.
+    pub(crate) dismissed: BTreeSet<Concern>,
+}

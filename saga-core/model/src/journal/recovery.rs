@@ -1,0 +1,190 @@
+//! Folds the recovery of a run that may have lost progress.
+
+use super::catch_up::{CatchUp, RecoveryEvent};
+use super::entry::Entry;
+use super::entry_fields::{By, Look, Phase, WaitKind};
+use super::review::Decision;
+use super::state::{Attempts, CallState, RetryCause, Run, StepState, StepStatus, WaitState};
+use crate::recovery::{Concern, LostPeriod};
+use crate::run::{CallNumber, Timestamp};
+use std::time::Duration;
+
+/// The deadline leaves a recovering run this much time after each result. The time of a restore must not stop it.
+const GRACE: Duration = Duration::from_secs(300);
+
+impl Run {
+    /// Returns the state of the latest recovery, which may be over.
+    pub(crate) fn last_catch_up(&self) -> Option<&CatchUp> {
+        self.rare.as_ref()?.catch_up.as_deref()
+    }
+
+    pub(crate) fn catch_up(&self) -> Option<&CatchUp> {
+        self.last_catch_up().filter(|state| !state.is_over)
+    }
+
+    fn catch_up_mut(&mut self) -> Option<&mut CatchUp> {
+        self.rare.as_mut()?.catch_up.as_deref_mut().filter(|state| !state.is_over)
+    }
+
+    /// Returns the period in which the run's next calls may have happened already. The runs that it starts inherit it.
+    #[doc(hidden)]
+    pub fn lost_period(&self) -> Option<LostPeriod> {
+        self.catch_up().map(|state| LostPeriod { since: state.reached, ..state.lost })
+    }
+
+    /// Returns whether the run may have lost progress in this period, and its journal does not say so yet.
+    #[doc(hidden)]
+    pub fn is_unaware_of(&self, lost: LostPeriod) -> bool {
+        self.started <= lost.until && self.last_catch_up().is_none_or(|state| state.lost.until < lost.until)
+    }
+
+    /// Returns whether the step has not been sent since a recovery put it in doubt.
+    pub(crate) fn is_only_doubted(&self, call: CallNumber) -> bool {
+        let doubted = self.catch_up().and_then(|state| state.doubted.get(&call));
+        doubted.zip(self.step(call)).is_some_and(|((_, attempts), step)| step.forward.started == *attempts)
+    }
+
+    /// Returns the calls that have got their results during the recovery.
+    pub(crate) fn results_since_loss(&self) -> &[CallNumber] {
+        self.catch_up().map_or(&[], |state| &self.settled_calls()[state.shared_results..])
+    }
+
+    /// Returns those of them that no call has followed yet.
+    pub(crate) fn unused_results(&self) -> &[CallNumber] {
+        self.catch_up().map_or(&[], |state| &self.settled_calls()[state.used_results..])
+    }
+
+    /// Returns the earliest time at which this wait can have elapsed in the lost execution.
+    pub(crate) fn lost_timeout(&self, call: CallNumber, wait: &WaitState) -> Option<Timestamp> {
+        match (self.catch_up().filter(|state| call.0 as usize >= state.shared_calls), &wait.kind) {
+            (Some(state), WaitKind::Sleep { length } | WaitKind::Signal { within: Some(length), .. }) => {
+                Some(state.reached.plus(*length))
+            }
+            _ => wait.until,
+        }
+    }
+
+    pub(super) fn recover(&mut self, event: RecoveryEvent, at: Timestamp) -> Result<(), &'static str> {
+        const NOT_RECOVERING: &str = "the run is not in recovery";
+        match event {
+            RecoveryEvent::Started(lost) => self.start_catch_up(lost),
+            RecoveryEvent::Doubted(call) => self.doubt(call, self.lost_period().ok_or(NOT_RECOVERING)?, at)?,
+            RecoveryEvent::Confirmed(call) => {
+                let step = self.step(call).filter(|step| step.check.running && step.output().is_some());
+                step.ok_or("no check of a completed step is running")?;
+                self.catch_up_mut().ok_or(NOT_RECOVERING)?.confirmed.insert(call);
+                self.step_mut(call)?.forget_checks();
+            }
+            RecoveryEvent::CaughtUp => {
+                let state = self.catch_up_mut().ok_or(NOT_RECOVERING)?;
+                state.is_over = true;
+                self.deadline = state.deadline;
+            }
+        }
+        Ok(())
+    }
+
+    fn start_catch_up(&mut self, lost: LostPeriod) {
+        let (earlier, results) = (self.catch_up(), self.settled_calls().len());
+        let since = earlier.map_or(lost.since, |earlier| earlier.lost.since.min(lost.since));
+        let state = CatchUp {
+            lost: LostPeriod { since, ..lost },
+            is_over: false,
+            reached: since,
+            shared_calls: earlier.map_or(self.calls.len(), |earlier| earlier.shared_calls),
+            shared_results: earlier.map_or(results, |earlier| earlier.shared_results),
+            used_results: earlier.map_or(results, |earlier| earlier.used_results),
+            deadline: earlier.map_or(self.deadline, |earlier| earlier.deadline),
+            has_pivot: self.steps().any(|(_, step)| step.pivot && step.output().is_some()),
+            doubted: Default::default(),
+            confirmed: Default::default(),
+            dismissed: Default::default(),
+        };
+        self.rare().catch_up = Some(Box::new(state));
+        for call in &mut self.calls {
+            if let CallState::Step(step) = call
+                && step.output().is_some()
+                && !step.check.running
+            {
+                step.forget_checks();
+            }
+        }
+    }
+
+    /// Gives the step an unanswered attempt that was made at some time in the lost period.
+    fn doubt(&mut self, call: CallNumber, lost: LostPeriod, at: Timestamp) -> Result<(), &'static str> {
+        let step = self.step_mut(call)?;
+        if step.status != StepStatus::Open || step.running().is_some() || step.child.is_some() {
+            return Err("only an open step without an attempt can be doubted");
+        }
+        let report = Concern::Step.report(lost, &format!("`{}` may have been sent since", step.step));
+        let started = step.forward.started.max(1);
+        let last = Some(Box::new((report.clone(), None)));
+        step.forward = Attempts { started, last, urge: RetryCause::Repeat, ..Attempts::default() };
+        step.intended = step.intended.min(lost.since);
+        step.start_doubt(lost.until, report);
+        let last_seen = step.doubt.unwrap_or(lost.until);
+        self.note_unanswered(call, Phase::Forward, last_seen, last_seen);
+        self.catch_up_mut().map(|state| state.doubted.insert(call, (at, started)));
+        Ok(())
+    }
+
+    /// Updates the recovery for an entry that was just folded. The run had `calls` calls and `results` results before it.
+    pub(super) fn track_recovery(&mut self, entry: &Entry, at: Timestamp, (calls, results): (usize, usize)) {
+        if self.catch_up().is_none() {
+            return;
+        }
+        let slept_until = match entry {
+            Entry::WaitElapsed { call } if let Some(CallState::Wait(wait)) = self.calls.get(call.0 as usize) => {
+                let is_only_sleep = matches!(wait.kind, WaitKind::Sleep { .. }) && !self.has_branched();
+                self.lost_timeout(*call, wait).filter(|_| is_only_sleep)
+            }
+            _ => None,
+        };
+        let Some(mut state) = self.rare().catch_up.take() else { return };
+        state.reached = slept_until.map_or(state.reached, |until| until.min(state.lost.until).max(state.reached));
+        if self.calls.len() > calls {
+            state.used_results = results;
+        }
+        let progresses =
+            self.settled_calls().len() > results || matches!(entry, Entry::Recovery(RecoveryEvent::Started(_)));
+        let mut extends_deadline = progresses;
+        match entry {
+            Entry::StepDone { call, by, .. } if let Ok(step) = self.step_mut(*call) => {
+                state.has_pivot |= step.pivot && *by != By::Reply;
+                step.forget_checks();
+            }
+            // The run has moved on, so the next stop is another question.
+            Entry::SignalReceived { .. } | Entry::ChildReported { .. } => drop(state.dismissed.remove(&Concern::Stop)),
+            Entry::ReviewSettled { review, decision, .. } => {
+                let settled = self.reviews.iter().find(|known| known.number == *review);
+                let concern = settled.and_then(|review| Concern::of(&review.last));
+                extends_deadline = concern.is_some_and(|concern| concern != Concern::Stop);
+                match concern.filter(|_| *decision == Decision::Retry) {
+                    Some(Concern::Missing) => state.confirmed.extend(self.missing_effects()),
+                    concern => state.dismissed.extend(concern),
+                }
+            }
+            _ => {}
+        }
+        if extends_deadline && state.deadline > Some(state.lost.since) {
+            self.deadline = self.deadline.max(Some(at.plus(GRACE)));
+        }
+        self.rare().catch_up = Some(state);
+    }
+
+    fn missing_effects(&self) -> impl Iterator<Item = CallNumber> {
+        self.unsettled_steps().filter(|(_, step)| step.is_missing()).map(|(call, _)| call)
+    }
+}
+
+impl StepState {
+    /// During a recovery, returns whether a check no longer finds the effect of this completed step.
+    pub(crate) fn is_missing(&self) -> bool {
+        self.output().is_some() && self.check.look == Some(Look::NotApplied)
+    }
+
+    fn forget_checks(&mut self) {
+        self.check = Attempts { started: self.check.started, ..Attempts::default() };
+    }
+}
