@@ -4,7 +4,7 @@
 //! each item is later checked for a note since the creation.
 
 use super::batch_items::{item_action, warns_of_notes};
-use super::batch_operation::BatchOperation;
+use super::batch_operation::{BatchOperation, NOTE_WARNING};
 use super::interventions::{AuditPosition, position};
 use crate::client::if_readable;
 use crate::{Operator, Refusal};
@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// The audit action that precedes a batch's action on a run with a note.
-const NOTE_WARNING: &str = "note_warning";
+const WARNING_ACTION: &str = "note_warning";
 
 const PAGE_SIZE: usize = 100;
 
@@ -85,11 +85,11 @@ impl Operator {
     /// Call it before the item's action, so that a crash cannot lose the warning. The warning is not a record of the
     /// batch, which has only one for each run.
     pub(super) async fn warn_of_note(&self, batch: Uuid, item: AuditRecord) -> Result<(), ClientError> {
-        let detail = format!("for batch {batch}: check that nobody has done this work by hand");
-        let record = AuditRecord { action: NOTE_WARNING.to_owned(), detail, batch: None, ..item };
+        let detail = format!("for batch {batch}: {NOTE_WARNING}");
+        let record = AuditRecord { action: WARNING_ACTION.to_owned(), detail, batch: None, ..item };
         let run = record.run.map(tracing::field::display);
         self.write(Change::Record, record).await??;
-        tracing::warn!(target: "saga_core::operator", %batch, run, "a batch acts on a run with a note: check that nobody has done its work by hand");
+        tracing::warn!(target: "saga_core::operator", %batch, run, "a batch acts on a run with a note: {NOTE_WARNING}");
         Ok(())
     }
 
@@ -98,7 +98,7 @@ impl Operator {
         if !BatchOperation::of(batch).and_then(|operation| operation.offered()).is_some_and(warns_of_notes) {
             return Ok(BTreeMap::new());
         }
-        let records = self.client.unrestricted().scan_accepted(newest(NOTE_WARNING), 0, usize::MAX).await?;
+        let records = self.client.unrestricted().scan_accepted(newest(WARNING_ACTION), 0, usize::MAX).await?;
         let mut first = BTreeMap::new();
         first.extend(records.iter().filter_map(|record| Some(((record.deed.run?, record.deed.review), record.number))));
         Ok(first)

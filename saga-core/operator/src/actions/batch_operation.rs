@@ -8,6 +8,9 @@ use saga_model::run::Timestamp;
 use saga_store::BatchRow;
 use serde::{Deserialize, Serialize};
 
+/// The warning about a run on which a batch acts despite a note.
+pub const NOTE_WARNING: &str = "check that nobody has done this work by hand";
+
 /// What a batch does to each of its runs. Its JSON is stored with the batch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -2,7 +2,7 @@
 
 use super::action::{OperatorAction, decision_name};
 use super::batch_items::item_action;
-use super::batch_operation::BatchOperation;
+use super::batch_operation::{BatchOperation, NOTE_WARNING};
 use super::batch_totals::{Affected, Totals};
 use super::batches::{MAX_RUNS, offers};
 use super::interventions::AuditPosition;
@@ -267,7 +267,7 @@ impl Builder<'_> {
                     Ok(Item { review, mut description, affected, has_note }) => {
                         if has_note {
                             self.annotated.push(row.run);
-                            description += ", with a note: check that nobody has done this by hand";
+                            description += &format!(", with a note: {NOTE_WARNING}");
                         }
                         self.items.push((row.run, review));
                         self.included.add(format!("{}: {description}", row.definition.saga), row.run);

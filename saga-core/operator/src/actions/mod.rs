@@ -44,6 +44,8 @@ mod tests;
 pub(crate) use action::decision_name;
 pub use action::{NewStart, OperatorAction, SeenRewind};
 pub use apply::Conditions;
+#[cfg(feature = "text")]
+pub use batch_operation::NOTE_WARNING;
 pub use batch_operation::{BatchAction, BatchOperation};
 pub use batch_outcomes::{ItemOutcome, ItemResult};
 pub use batch_preview::{BatchPreview, BatchSelection, RunGroup};

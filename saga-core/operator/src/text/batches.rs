@@ -2,6 +2,7 @@
 
 use super::errors::status_first;
 use super::wording::stall_or_error;
+use crate::actions::NOTE_WARNING;
 use crate::{BatchOperation, BatchPreview, ItemOutcome, ItemResult};
 
 /// Formats a number of runs, such as `1 run` or `40 runs`.
@@ -27,9 +28,6 @@ pub fn batch_total(preview: &BatchPreview) -> Option<String> {
     parts.extend((preview.unreadable > 0).then(|| format!("an unknown amount in {}", run_count(preview.unreadable))));
     (!parts.is_empty()).then(|| format!("{label}: {}", parts.join(", ")))
 }
-
-/// The warning about a run on which a batch acts despite a note.
-pub const NOTE_WARNING: &str = "check that nobody has done this work by hand";
 
 /// Describes the refusal of a batch's action, or else the run's note and its current problem.
 pub fn outcome_details(item: &ItemOutcome) -> Option<String> {

@@ -10,7 +10,8 @@ pub(crate) mod tables;
 mod time;
 mod wording;
 
-pub use batches::{NOTE_WARNING, RESTART, batch_caveat, batch_total, counted, outcome_details, run_count};
+pub use crate::actions::NOTE_WARNING;
+pub use batches::{RESTART, batch_caveat, batch_total, counted, outcome_details, run_count};
 pub use csv::csv_row;
 pub use errors::status_first;
 pub use files::{decode_file, decode_utf16};
