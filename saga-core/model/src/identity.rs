@@ -67,6 +67,12 @@ pub fn scheduled_run(store: Uuid, names: [&str; 3], time: Timestamp, backfilled:
     RunId(with_prefix(time.0.unsigned_abs() / 1_000 + digest as u64 % 1_000, digest))
 }
 
+/// Returns the ID of the restart that follows `earlier` others. Concurrent requests derive one ID, so only one succeeds.
+pub fn restart(run: RunId, earlier: usize) -> RunId {
+    let hasher = Sha256::new().chain_update(run.0.as_bytes()).chain_update((earlier as u64).to_be_bytes());
+    RunId(Builder::from_custom_bytes(finish(hasher).to_be_bytes()).into_uuid())
+}
+
 /// Returns a result of `new_uuid`. Programs use these as secrets, so it also depends on the random ID of the store.
 pub(crate) fn new_uuid(store: Uuid, run: RunId, call: u128) -> Uuid {
     let bits = digest("new uuid", &[store.as_bytes(), run.0.as_bytes(), &call.to_be_bytes()]);
@@ -97,6 +103,10 @@ fn digest(purpose: &str, parts: &[&[u8]]) -> u128 {
         hasher.update((part.len() as u64).to_be_bytes());
         hasher.update(part);
     }
+    finish(hasher)
+}
+
+fn finish(hasher: Sha256) -> u128 {
     hasher.finalize().iter().take(16).fold(0, |number, byte| (number << 8) | u128::from(*byte))
 }
 
@@ -116,6 +126,7 @@ mod tests {
             (Uuid::from_u128(renewals(5).next().unwrap()), "c4c31d55-eb2b-9b58-ee23-4231c3f2f1fb"),
             (next_turn(run).0, "cc3ce3c8-9100-40f8-a5e2-d9cf8beb1787"),
             (run_after_undo(run, "pay").0, "01a283f5-e4c9-8bba-be5a-2e508ca57ad6"),
+            (restart(run, 1).0, "b7370ee2-2405-8017-8ecc-c496a4553a49"),
             (scheduled.0, "01a2ce8b-d74e-86ca-a811-627f3568bdea"),
             (new_uuid(store, run, numbered), "fc43ac0a-e6a3-4f56-9ef9-4e226618457c"),
             (message(run, "request", "topic", "key", 1), "01a283f5-e4c9-81b8-9134-c25a91fe5bd0"),

@@ -10,6 +10,7 @@ use crate::{Form, Operator, Refusal};
 use saga_engine::storage::encoding::Encoding;
 use saga_engine::{ClientError, Status, storage::codec, storage::new_run};
 use saga_model::decide::RunSummary;
+use saga_model::identity;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{Priority, RunId, Timestamp};
@@ -17,7 +18,6 @@ use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::backend::backlog::priority_in;
 use saga_store::{Change, DefinitionRow, Due, LeaseAction, NewRun, Refused, RunRow, limits};
 use serde::Serialize;
-use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -211,7 +211,7 @@ impl Operator {
         // Check the key before counting the restarts. Otherwise a restart in between would look like a key conflict.
         let key_check = self.check_key(&row.tenant, key).await?;
         let run = match seen {
-            Some(seen) => restart_id(old, self.count_restarts(old, seen).await??),
+            Some(seen) => identity::restart(old, self.count_restarts(old, seen).await??),
             None => RunId::fresh(),
         };
         let definition = self.client.restart_definition(&row.definition).await?;
@@ -356,12 +356,4 @@ impl Operator {
         let entries = self.client.store.journal(run, 0, 1).await?;
         Ok(entries.first().and_then(|first| codec::decode(first, self.encoding()).ok()))
     }
-}
-
-/// Derives the ID of a run's next restart. Concurrent requests derive the same ID, so only one creates the run.
-fn restart_id(run: RunId, earlier: usize) -> RunId {
-    let digest = Sha256::new().chain_update(run.0.as_bytes()).chain_update((earlier as u64).to_be_bytes()).finalize();
-    let mut bytes = [0; 16];
-    bytes.copy_from_slice(&digest[..16]);
-    RunId(uuid::Builder::from_custom_bytes(bytes).into_uuid())
 }
