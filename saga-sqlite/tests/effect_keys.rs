@@ -3,10 +3,13 @@
 use saga_core::operator::{EffectState, Operator, OperatorClient, Report, Reported, Role};
 use saga_core::shards::ShardTable;
 use saga_core::store::audit::ActorKind;
+use saga_core::store::conformance::requests::new_run;
 use saga_core::store::conformance::{Fresh, MinimalStore, suite};
-use saga_core::store::{MemoryStore, OperatorStore};
+use saga_core::store::{MemoryStore, OperatorStore, Write};
 use saga_core::{Engine, KeyForm, Saga, StepCx, StepError, StepOutput, UndoCx, continue_as_new, saga, step};
 use saga_faults::{Act, FakeRemote, RemoteError, person, wait_for, wait_until};
+use saga_model::key::{KeyTarget, RunIdPattern};
+use saga_model::run::{CallNumber, RunId};
 use saga_sqlite::SqliteOptions;
 use std::sync::Arc;
 
@@ -125,7 +128,7 @@ async fn an_effect_is_found_by_its_key_and_its_undo_key() {
                 assert_eq!(operator.effect(&key).await.unwrap(), None);
             }
             let (mut other_call, mut other_run) = (effect.clone(), effect);
-            (other_call.call.0, other_run.run) = (2_000, saga_core::RunId::fresh());
+            (other_call.call.0, other_run.run) = (2_000, RunId::fresh());
             for unknown in [other_call, other_run] {
                 assert_eq!(operator.undone_effect(&unknown.undo_key_in(form)).await.unwrap(), None);
             }
@@ -192,4 +195,24 @@ async fn a_report_names_its_effect_by_a_key_in_any_form() {
         assert_eq!(report(Report::applied::<pay_out>(upper, &1)).await, Reported::Agrees, "{key}");
         assert_eq!(case.remote.count("pay_out"), 1);
     }
+}
+
+#[tokio::test]
+async fn a_key_that_matches_several_runs_belongs_to_the_one_with_that_call() {
+    let store: Arc<dyn OperatorStore> = Arc::new(MemoryStore::new());
+    let engine = Engine::builder(store.clone(), FakeRemote::default()).saga::<order>().start().await.unwrap();
+    let run = engine.start(order(2)).await.unwrap();
+    let _ = run.outcome().await.unwrap();
+    let target = KeyTarget::effect(run.id(), CallNumber(0));
+    let (pattern, key) = (RunIdPattern::of(target), target.key_in(&target.long_key("book"), KeyForm::Uuid));
+    let range = pattern.range().start().0.as_u128()..=pattern.range().end().0.as_u128();
+    let mut matching = range.map(|id| RunId(uuid::Uuid::from_u128(id))).filter(|id| pattern.matches(*id));
+    for unrelated in [matching.next().unwrap(), matching.next_back().unwrap()] {
+        let mut new = new_run(&unrelated.to_string());
+        (new.run, new.entries[0].body) = (unrelated, store.journal(run.id(), 0, 1).await.unwrap().remove(0).body);
+        store.commit(vec![Write::Create(new)]).await.unwrap();
+    }
+    assert_eq!(store.runs_matching(pattern).await.unwrap().len(), 3);
+    let anna = OperatorClient::new(store).operator(person("anna", Role::Admin));
+    assert_eq!(anna.effect(&key).await.unwrap().unwrap().run, run.id());
 }
