@@ -20,7 +20,7 @@ pub(crate) use console::{Console, Token};
 pub(crate) use limit::{LimitArgs, LimitCommand};
 pub(crate) use outbox::OutboxCommand;
 pub(crate) use reconcile::Reconcile;
-pub(crate) use retention::{Archive, Import, Journal};
+pub(crate) use retention::{Archive, Import, Journal, Keys};
 pub(crate) use run_control::{ControlCommand, InputCommand, Start, ValueArgs};
 pub(crate) use schedule::{ScheduleArgs, ScheduleCommand};
 pub(crate) use selectors::{
@@ -500,7 +500,11 @@ pub(crate) enum StoreCommand {
     },
     /// Copies ended runs to compressed files, then deletes the runs in small batches. Their audit records are kept
     Archive(Archive),
-    /// Deletes ended runs that are no longer needed, with their journals and keys. Their audit records are kept
+    /// Shows or changes the key policy: how long the keys of purged runs are remembered, and whether keys determine run
+    /// IDs
+    Keys(Keys),
+    /// Deletes ended runs that are no longer needed, with their journals. Their audit records are kept. Their keys
+    /// become free, unless `saga store keys` says otherwise
     Purge {
         /// Only runs that ended at least this long ago, for example 90d
         #[arg(long, value_parser = parse_duration)]

@@ -332,6 +332,7 @@ async fn a_confirmed_purge_removes_only_old_runs() {
     assert_eq!(post(&shop.app, "ada admin", "/purge", &old).await.location(), "/health?removed=0");
     let to = post(&shop.app, "ada admin", "/purge", &form).await.location().to_owned();
     assert!(get(&shop.app, "ada admin", &to).await.text.contains("1 run was removed"));
+    assert!(get(&shop.app, "ada admin", &to).await.text.contains("The keys of purged runs can start new runs"));
     assert_eq!(get(&shop.app, "ada admin", &format!("/runs/{}", run.id())).await.status, StatusCode::NOT_FOUND);
 }
 

@@ -24,6 +24,7 @@ pub mod backend;
 pub use crate::legacy::{AsideDecision, Relative};
 #[allow(deprecated, reason = "released names")]
 pub use crate::legacy::{MachineRow, News, Poster, QuestionFilter, QuestionRow, SetAside, Then};
+pub use saga_store::start_keys::KeyPolicy;
 pub use saga_store::{
     Append, BadLabelFilter, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore,
     DefinitionRow, DescriptionRow, Due, ExportedRun, Health, Heard, InboxItem, InboxKind, InboxPost, LabelFilter,

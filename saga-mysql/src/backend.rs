@@ -216,6 +216,10 @@ impl Backend for MySqlBackend {
         boxed(self.renew_leases(worker.clone(), lease))
     }
 
+    fn enforces_key_policy(&self) -> bool {
+        true
+    }
+
     fn updates(&self) -> Option<RunUpdates> {
         Some(self.updates.clone())
     }

@@ -6,6 +6,7 @@
 use crate::connection::{Fault, Pipeline, Sql, sql};
 use crate::statements::STATE_INDEX;
 use saga_core::store::StoreError;
+use saga_core::store::backend::new_store_id;
 use std::collections::HashMap;
 
 /// The SQL of each migration. The first is schema version 1. Running workers select `*` and insert by position, so a
@@ -92,8 +93,13 @@ pub(crate) async fn migrate(pipeline: &mut Pipeline<'_>) -> Result<(), Fault> {
 }
 
 async fn apply(pipeline: &mut Pipeline<'_>) -> Result<(), Fault> {
-    for statement in statements(&script(version(pipeline).await?)) {
+    let found = version(pipeline).await?;
+    for statement in statements(&script(found)) {
         pipeline.execute(Sql::new(&statement, &[])).await?;
+    }
+    if found == 0 {
+        let (name, id) = new_store_id();
+        pipeline.execute(sql!("INSERT IGNORE INTO saga_registers VALUES (?, ?)", name, id)).await?;
     }
     Ok(())
 }

@@ -171,6 +171,12 @@ impl Transaction for SharedTx<'_> {
         }
     }
 
+    async fn key_registers(&mut self, names: &[String]) -> Result<Vec<(String, String)>, Fault> {
+        let names = &names.to_vec();
+        let read = work!(pipeline, [names] Tx::new(pipeline, None).key_registers(&names).await);
+        self.store.sessions().run(Lane::Lookups, read).await
+    }
+
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
         // After an error, a step is rolled back, but a caller may still commit.
         if self.step.is_some() {

@@ -291,6 +291,10 @@ impl Backend for PgBackend {
         Box::pin(self.writer.perform(operations.into_iter().map(Arc::new).collect()))
     }
 
+    fn enforces_key_policy(&self) -> bool {
+        true
+    }
+
     fn updates(&self) -> Option<RunUpdates> {
         self.notifier.as_ref().filter(|_| !self.servers.is_pool_only).map(Notifier::updates)
     }

@@ -1,5 +1,5 @@
 //! Starts, signals and cancels runs in the caller's transaction, through the SQL functions in
-//! `migrations/006/transactions.sql` and `migrations/008/deduplication.sql`.
+//! `migrations/006/transactions.sql`, `migrations/008/deduplication.sql` and `migrations/015_start_keys.sql`.
 
 use crate::PgStore;
 use crate::decode::{decodable, decode};
@@ -14,6 +14,7 @@ use saga_engine::ClientError;
 use saga_engine::client::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::start_keys::KeyRegisters;
 use saga_store::working::ItemKind;
 use saga_store::{DefinitionRow, Due, InboxItem, InboxPost, LeaseAction, NewRun, Refused, StoreError, StoredEntry};
 use sqlx::{Connection, PgConnection, Postgres, Row, Transaction};
@@ -27,7 +28,7 @@ const PENDING_ENTRIES: &str =
     "SELECT kinds[1:2], bodies[1:2] FROM {schema}.saga_pending_runs WHERE xact = pg_current_xact_id() AND run = $1";
 
 const ADD_RUN: &str =
-    "SELECT {schema}.saga_add_run(ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, NULL))";
+    "SELECT {schema}.saga_stage_run(ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, NULL))";
 
 const ADD_ITEM: &str = "SELECT {schema}.saga_add_item($1, $2, $3, $4, $5, $6, $7, $8, $9)";
 
@@ -119,6 +120,10 @@ impl OpenTransaction for CallerTransaction<'_> {
     }
 
     async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {
+        Ok(self.find_or_create(new).await?.0)
+    }
+
+    async fn find_or_create(&mut self, new: NewRun) -> Result<(KnownRun, bool), ClientError> {
         let (due_at, due_after) = match new.then {
             LeaseAction::Release(Due::At(at)) => (Some(Timestamptz(at)), Duration::ZERO),
             LeaseAction::Release(Due::After(delay)) => (None, delay),
@@ -143,8 +148,20 @@ impl OpenTransaction for CallerTransaction<'_> {
             .bind(due_at)
             .bind(interval(due_after))
             .bind(self.now);
-        query.execute(&mut *self.connection).await.map_err(store_error)?;
-        Ok(self.find(&new.tenant, &new.key).await?.ok_or(Refused::NoSuchRun(new.run))?)
+        let answer: String =
+            query.try_map(|row| decode(&row, 0)).fetch_one(&mut *self.connection).await.map_err(store_error)?;
+        if let Some(run) = self.find(&new.tenant, &new.key).await? {
+            return Ok((run, answer == "created"));
+        }
+        // The run was purged, possibly between the two statements.
+        let names = KeyRegisters::names([(&*new.tenant, &*new.key)]);
+        let registers = crate::registers::of_keys(self.connection, &self.statements, &names).await;
+        KeyRegisters::from(registers.map_err(Fault::into_store_error)?).check_key(
+            &new.tenant,
+            &new.key,
+            Timestamp(0),
+        )?;
+        Err(Refused::NoSuchRun(new.run).into())
     }
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {

@@ -3,7 +3,7 @@
 use crate::fault::Fault;
 use crate::statements::Statements;
 use crate::write_back::write_back;
-use crate::{load, mutation, query, workers};
+use crate::{load, mutation, query, registers, workers};
 use saga_model::run::Timestamp;
 use saga_store::backend::{Load, Mutation, Query, Rows, Transaction, TypedLoad};
 use saga_store::working::Changes;
@@ -58,6 +58,10 @@ impl Transaction for Tx<'_> {
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
         // Boxed: the future is large, and commits rarely need it.
         Box::pin(query::query(self.connection, self.statements, query, self.clock)).await
+    }
+
+    async fn key_registers(&mut self, names: &[String]) -> Result<Vec<(String, String)>, Fault> {
+        Box::pin(registers::of_keys(self.connection, self.statements, names)).await
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {

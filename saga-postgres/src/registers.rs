@@ -52,6 +52,16 @@ pub(crate) async fn read(
     Ok(found)
 }
 
+/// See [`Transaction::key_registers`](saga_store::backend::Transaction::key_registers).
+pub(crate) async fn of_keys(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    names: &[String],
+) -> Result<Vec<(String, String)>, Fault> {
+    let select = statements.query("SELECT name, value FROM {schema}.saga_key_registers($1)").bind(names);
+    Ok(all(&select.fetch_all(connection).await?)?)
+}
+
 /// Splits swaps into rounds in which each register occurs once. Each round is sorted by name, and holds the index of
 /// each swap.
 pub(crate) fn rounds(swaps: Vec<Swap>) -> Vec<Vec<(usize, Swap)>> {

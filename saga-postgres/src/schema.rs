@@ -50,6 +50,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
     ("latest_revision", include_str!("migrations/012_latest_revision.sql")),
     ("priority", concat!(include_str!("migrations/013/priority.sql"), include_str!("migrations/013/starts.sql"))),
     ("failing_runs", include_str!("migrations/014_failing_runs.sql")),
+    ("start_keys", include_str!("migrations/015_start_keys.sql")),
 ];
 
 const NEWEST: u32 = MIGRATIONS.len() as u32;
@@ -59,6 +60,7 @@ const NEWEST: u32 = MIGRATIONS.len() as u32;
 const LOCKS: &[(u32, &str, &str)] = &[
     (10, "saga_outbox", "ACCESS EXCLUSIVE"),
     (13, "saga_runs", "ACCESS EXCLUSIVE"),
+    (15, "saga_runs", "SHARE ROW EXCLUSIVE"),
     (11, "saga_journal", "ACCESS EXCLUSIVE"),
     (6, "saga_inbox", "ACCESS EXCLUSIVE"),
 ];

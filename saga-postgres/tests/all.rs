@@ -35,6 +35,7 @@ mod replicated;
 mod restore;
 mod server_statistics;
 mod sql_functions;
+mod start_keys;
 mod statement_costs;
 mod step_errors;
 mod transactional;

@@ -146,6 +146,10 @@ impl Backend for SqliteBackend {
         })
     }
 
+    fn enforces_key_policy(&self) -> bool {
+        true
+    }
+
     fn updates(&self) -> Option<RunUpdates> {
         self.updates.channel()
     }
@@ -221,6 +225,10 @@ impl Transaction for Tx<'_> {
 
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
         query::query(self.connection, query, self.now)
+    }
+
+    async fn key_registers(&mut self, names: &[String]) -> Result<Vec<(String, String)>, Fault> {
+        load::registers(self.connection, names)
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {

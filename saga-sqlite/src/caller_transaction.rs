@@ -94,6 +94,10 @@ impl backend::Transaction for CallerTransaction<'_> {
         self.tx.query(query).await
     }
 
+    async fn key_registers(&mut self, names: &[String]) -> Result<Vec<(String, String)>, Fault> {
+        self.tx.key_registers(names).await
+    }
+
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
         atomically(self.connection, Savepoints::On, || run_blocking(self.tx.store(changes)))?
     }

@@ -6,12 +6,15 @@ use crate::{load, mutation, write_back};
 use rusqlite::{CachedStatement, Connection, ToSql, params};
 use saga_model::run::Timestamp;
 use saga_store::backend::Operation;
+use saga_store::start_keys::{KEY_POLICY_REGISTER, KeyRegisters, has_key};
 use saga_store::{Append, NewEntry, NewRun, RegisterChange, Write, Written, rules};
 
 /// The fast path of one batch. It holds its statements, to avoid a cache lookup for each write.
 pub(crate) struct FastPath<'c> {
     connection: &'c Connection,
     prepared: [Option<CachedStatement<'c>>; 5],
+    /// Whether the store has a key policy, once a start has asked.
+    has_policy: Option<bool>,
 }
 
 #[derive(Clone, Copy)]
@@ -25,7 +28,7 @@ enum Sql {
 
 impl<'c> FastPath<'c> {
     pub(crate) fn new(connection: &'c Connection) -> Self {
-        FastPath { connection, prepared: Default::default() }
+        FastPath { connection, prepared: Default::default(), has_policy: None }
     }
 
     /// Returns `None` if nothing was written, and the operation has to go through the kernel.
@@ -37,6 +40,7 @@ impl<'c> FastPath<'c> {
             return Ok(None);
         }
         let written = match write {
+            Write::Create(new) if !self.policy_allows(new, now)? => None,
             Write::Create(new) => create(self, new, now)?,
             Write::Append(append) => append_entries(self, append, now)?,
             Write::Post(_) => None,
@@ -48,6 +52,20 @@ impl<'c> FastPath<'c> {
         };
         self.connection.prepare_cached(sql)?.execute([name, value])?;
         Ok(written)
+    }
+
+    fn policy_allows(&mut self, new: &NewRun, now: Timestamp) -> Result<bool, Fault> {
+        if !has_key(new.run, &new.key) {
+            return Ok(true);
+        }
+        if self.has_policy.is_none() {
+            self.has_policy = Some(!load::registers(self.connection, &[KEY_POLICY_REGISTER.to_owned()])?.is_empty());
+        }
+        if self.has_policy == Some(false) {
+            return Ok(true);
+        }
+        let registers = load::registers(self.connection, &KeyRegisters::names([(&*new.tenant, &*new.key)]))?;
+        Ok(KeyRegisters::from(registers).check_start(new, now).is_ok())
     }
 
     fn execute(&mut self, sql: Sql, values: &[&dyn ToSql]) -> rusqlite::Result<usize> {

@@ -128,3 +128,15 @@ fn run(
     let found = connection.prepare_cached(&sql)?.query_row(values, |row| Ok(decode(row, 0))).optional()?;
     Ok(found.transpose().map_err(|cause| Refused::Rejected(format!("{} cannot be read: {cause}", subject())))?)
 }
+
+/// Returns those of these registers that exist.
+pub(crate) fn registers(connection: &Connection, names: &[String]) -> Result<Vec<(String, String)>, Fault> {
+    let mut select = connection.prepare_cached("SELECT value FROM saga_registers WHERE name = ?1")?;
+    let mut found = Vec::new();
+    for name in names {
+        if let Some(row) = select.query([name])?.next()? {
+            found.push((name.clone(), row.get(0)?));
+        }
+    }
+    Ok(found)
+}

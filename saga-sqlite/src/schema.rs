@@ -6,6 +6,7 @@ use rusqlite::Connection;
 use rusqlite::backup::Backup;
 use saga_model::run::Timestamp;
 use saga_store::StoreError;
+use saga_store::registers::new_store_id;
 use std::sync::{Mutex, PoisonError};
 
 /// The `application_id` in the file's header: "saga" in ASCII.
@@ -108,7 +109,13 @@ pub(crate) fn ensure_newest(connection: &Connection) -> Result<(), StoreError> {
 
 /// Migrates to the newest schema. If several processes try at once, one migrates and the others wait.
 pub(crate) fn migrate(connection: &Connection, timeouts: &LockTimeouts, now: Timestamp) -> Result<(), StoreError> {
-    migrate_with(connection, timeouts, now, MIGRATIONS)
+    let is_new = identify(connection)? == 0;
+    migrate_with(connection, timeouts, now, MIGRATIONS)?;
+    if is_new {
+        let insert = "INSERT INTO saga_registers VALUES (?1, ?2) ON CONFLICT DO NOTHING";
+        retry_while_busy(timeouts, || connection.execute(insert, new_store_id()))?;
+    }
+    Ok(())
 }
 
 /// Creates the newest schema in an empty in-memory database. A simulation opens many such databases, so only the first
@@ -124,7 +131,8 @@ pub(crate) fn create_in_memory(
     let copied = if let Some(template) = &*template {
         copy(template, empty).and_then(|()| empty.execute("UPDATE saga_migrations SET applied = ?1", [now.0]).map(drop))
     } else {
-        migrate(empty, timeouts, now)?;
+        // Without an ID, which the copies would share.
+        migrate_with(empty, timeouts, now, MIGRATIONS)?;
         Connection::open_in_memory().and_then(|mut first| copy(empty, &mut first).map(|()| *template = Some(first)))
     };
     copied.map_err(store_error)

@@ -1,4 +1,4 @@
-//! The tests of backlogs, breakers, counts, restores, transactions and the outbox that every SQL store must pass.
+//! The tests of backlogs, breakers, counts, restores, keys, transactions and the outbox that every SQL store must pass.
 //!
 //! The test binary of each store includes this module. Its module `database` adapts the driver. Tests of one database's
 //! own behaviour stay in that store's crate.
@@ -12,4 +12,5 @@ pub(crate) mod messages;
 pub(crate) mod outbox;
 mod relay;
 pub(crate) mod restores;
+pub(crate) mod start_keys;
 mod steps;

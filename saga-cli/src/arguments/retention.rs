@@ -1,4 +1,4 @@
-//! The arguments of `saga run journal`, `saga run import` and `saga store archive`.
+//! The arguments of `saga run journal`, `saga run import`, `saga store archive` and `saga store keys`.
 
 use super::ReasonArg;
 use super::selectors::version;
@@ -70,6 +70,20 @@ pub(crate) struct Archive {
     /// The pause between batches, which gives workers time to use the store
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "50ms")]
     pub(crate) pause: Duration,
+    #[command(flatten)]
+    pub(crate) reason: ReasonArg,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Keys {
+    /// Refuses a start for this long after the run with its key was purged or archived, for example 400d. 0s turns
+    /// that off
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    pub(crate) remember_for: Option<Duration>,
+    /// Derives a run's ID from its key, so that a start which is repeated after a restore sends the same step keys.
+    /// Such a key can never be used again
+    #[arg(long, value_name = "BOOL")]
+    pub(crate) derive_run_ids: Option<bool>,
     #[command(flatten)]
     pub(crate) reason: ReasonArg,
 }

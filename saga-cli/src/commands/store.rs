@@ -1,18 +1,18 @@
-//! `saga store`: health check, migration, backup, restore and purge.
+//! `saga store`: health check, migration, backup, restore, purge and the key policy.
 
 use super::request::{Confirm, Request};
 use super::{Intent, dry_run, maintenance_refusal};
-use crate::arguments::{Arguments, StoreCommand};
+use crate::arguments::{Arguments, Keys, StoreCommand};
 use crate::connection::{Servers, StoreAddress, client, operator, reader, reject_url};
 use crate::exit::Exit;
 use crate::screen::{Screen, print_message};
 use saga_core::operator::{ActionOutcome, FailureCause, Operator, OperatorAction, Overview};
 use saga_core::store::audit::AuditRecord;
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_core::store::{Change, Page, RunQuery};
+use saga_core::store::{Change, KeyPolicy, Page, RunQuery};
 use saga_mysql::MySqlStore;
 use saga_operator::ended_before;
-use saga_operator::text::{age, run_count};
+use saga_operator::text::{age, key_policy, run_count};
 use saga_postgres::PgStore;
 use serde::Serialize;
 use serde_json::json;
@@ -49,6 +49,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
             reject_url(&args.to, "`--to`")?;
             super::archive::perform(&operator(arguments, true).await?, args, screen).await
         }
+        StoreCommand::Keys(args) => keys(arguments, args, screen).await,
         StoreCommand::Purge { ended_for, reason } => {
             purge(&operator(arguments, false).await?, *ended_for, &reason.text, screen).await
         }
@@ -254,6 +255,26 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     Err(Exit::Partial(format!("the store needs attention: {hint}")))
 }
 
+async fn keys(arguments: &Arguments, args: &Keys, screen: Screen) -> Result<(), Exit> {
+    let differ = |advice: &str| Exit::Usage(format!("the shards have different key policies: {advice}"));
+    if args.remember_for.is_none() && args.derive_run_ids.is_none() {
+        let policy = reader(arguments, false).await?.key_policy().await?.ok_or_else(|| differ("add `--shard NAME`"))?;
+        let json =
+            json!({ "remember_for_seconds": policy.remember_for.as_secs(), "derive_run_ids": policy.derive_run_ids });
+        return screen.one(&json, || key_policy(Some(policy)));
+    }
+    let operator = operator(arguments, false).await?;
+    let old = operator.key_policy().await?;
+    let period = args.remember_for.or(old.map(|old| old.remember_for));
+    let derives = args.derive_run_ids.or(old.map(|old| old.derive_run_ids));
+    let (period, derives) =
+        period.zip(derives).ok_or_else(|| differ("give both `--remember-for` and `--derive-run-ids`"))?;
+    let new = KeyPolicy::default().remember_for(period).derive_run_ids(derives);
+    let notes = format!("Before: {}\nAfter: {}", key_policy(old), key_policy(Some(new)));
+    let (action, intent) = (OperatorAction::SetKeyPolicy(new), "change the key policy".to_owned());
+    Request::new(&operator, action, &args.reason.text, intent).await?.confirmed(Confirm::Yes, notes).run(screen).await
+}
+
 async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: Screen) -> Result<(), Exit> {
     let mut request = Request::new(operator, OperatorAction::Purge { ended_for }, reason, String::new()).await?;
     let before = match request.plan.details.cutoff {
@@ -262,8 +283,14 @@ async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: S
         None => operator.client().now().await?.minus(ended_for),
     };
     let count = operator.total(ended_before(before)).await?;
-    request.intent =
-        Intent::counting("remove", count, "run", &format!(" that ended before {before}, and their keys with them"));
+    let mut keys = ", and their keys with them";
+    // The purge itself needs no privilege to read registers.
+    if let Ok(policy) = operator.key_policy().await
+        && policy != Some(KeyPolicy::default())
+    {
+        (keys, request.notes) = ("", key_policy(policy));
+    }
+    request.intent = Intent::counting("remove", count, "run", &format!(" that ended before {before}{keys}"));
     request.confirm = Confirm::Typed(count.to_string());
     if !request.confirm_or_dry_run(screen, json!({ "count": count }))? {
         return Ok(());

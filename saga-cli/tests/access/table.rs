@@ -202,6 +202,7 @@ pub const COMMANDS: &[&str] = &[
     "store backup copy.db",
     "store restore company.db --yes",
     "store purge --ended-for 0s --reason r --yes",
+    "store keys --remember-for 1d --reason r --yes",
     "store archive --ended-for 0s --to archive --reason r --yes",
     "console --people people.json",
     "api --people people.json",

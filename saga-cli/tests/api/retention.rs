@@ -1,10 +1,12 @@
-//! The ID that a start returned outlasts purges and archives while its endless saga is open.
+//! The ID that a start returned outlasts purges and archives while its endless saga is open, and a key
+//! policy keeps its key taken afterwards.
 
 use super::stores::{Service, on_all_stores};
-use crate::company::ADMIN;
+use crate::company::{ADMIN, request, send};
 use saga_cluster::Cluster;
-use saga_core::store::{Page, RunFilter};
-use saga_core::time::seconds;
+use saga_core::operator::OperatorAction;
+use saga_core::store::{KeyPolicy, Page, RunFilter};
+use saga_core::time::{days, seconds};
 use saga_core::{PlainFailure, Saga, Signal, continue_as_new, saga, signal};
 use saga_faults::{wait_for, wait_until};
 use saga_postgres::PgStore;
@@ -45,6 +47,29 @@ async fn the_first_turn_is_kept_until_its_saga_ends() {
         assert_eq!(service.call(&format!(r#"POST /v1/runs/{first}/cancel {{"reason":"quit"}}"#)).await, last);
         wait_until!(service.row(last).await.state.is_terminal());
         assert_eq!(purge().await, [first, last]);
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_start_with_a_remembered_key_gets_a_conflict() {
+    on_all_stores(async |service| {
+        let engine = service.worker().saga::<membership>().start().await.unwrap();
+        let admin = service.operator(ADMIN);
+        // ANCHOR: policy
+        let policy = KeyPolicy::default().remember_for(days(400)).derive_run_ids(true);
+        let action = OperatorAction::SetKeyPolicy(policy);
+        // ANCHOR_END: policy
+        admin.perform(&action, "queues redeliver").await.unwrap().unwrap();
+        let start = r#"POST /v1/sagas/membership/runs {"input":{},"key":"ida"}"#;
+        let run = service.call(start).await;
+        service.call(&format!(r#"POST /v1/runs/{run}/cancel {{"reason":"quit"}}"#)).await;
+        wait_until!(admin.purge(Duration::ZERO, "monthly").await.unwrap().unwrap() == [run]);
+
+        let response = send(&service.api, request(ADMIN, start)).await;
+        super::assert_problem(&response, 409, "run-key-taken");
+        assert!(response.text.contains("has already run"), "{}", response.text);
+        assert!(engine.start(membership()).key("ida").await.unwrap_err().to_string().contains("has already run"));
     })
     .await;
 }

@@ -16,7 +16,7 @@ use std::sync::Arc;
 /// A store with an API server, but without a worker.
 pub struct Service {
     pub store: Arc<dyn OperatorStore>,
-    api: Router,
+    pub api: Router,
 }
 
 impl Service {

@@ -2,13 +2,13 @@
 
 use super::{Cli, order};
 use saga_cluster::{Bouncer, Cluster, url_of};
-use saga_core::operator::{OperatorClient, Principal, Role};
+use saga_core::operator::{NewStart, OperatorAction, OperatorClient, Principal, Role};
 use saga_core::outbox::{AfterFailure, Outbox};
 use saga_core::shards::{ShardTable, Shards};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{OperatorStore, Page, RunFilter, Store, TransactionalStore};
 use saga_core::{Client, Engine, cron};
-use saga_faults::{Act, FakeRemote, wait_until};
+use saga_faults::{Act, FakeRemote, person, wait_until};
 use saga_postgres::PgStore;
 use saga_programs::skip_without;
 use saga_sqlite::{SqliteStore, SqliteTransaction};
@@ -151,7 +151,23 @@ async fn reviews_batches_pauses_and_purges_reach_every_shard() {
         view.list(RunFilter::default(), Page::first(9)).await.unwrap().iter().all(|run| run.state.is_terminal())
     );
     assert_eq!(two.json("store check")["runs"]["completed"], 6);
+
+    two.json("--shard two store keys --remember-for 30d --reason x --yes");
+    assert!(two.run("store keys").1.contains("add `--shard NAME`"));
+    assert!(two.run("store keys --derive-run-ids true --reason x --yes").1.contains("give both"));
+    two.json("store keys --remember-for 1d --derive-run-ids false --reason x --yes");
+    two.json("store keys --derive-run-ids true --reason x --yes");
+    assert_eq!(two.json("--shard two store keys"), json!({"remember_for_seconds": 86_400, "derive_run_ids": true}));
+    assert!(two.run("store purge --ended-for 0s --reason x --dry-run").1.contains("are remembered for"));
     assert_eq!(two.json("store purge --ended-for 0s --reason x --yes")["removed"], 6);
+    for key in 0..2 {
+        let mut start = NewStart::new("order", r#"{"card":"4111","cents":1}"#);
+        (start.tenant, start.key) = (tenant(key).to_owned(), Some(key.to_string()));
+        let anna = OperatorClient::new(Arc::new(two.stores.view())).operator(person("anna", Role::Admin));
+        let refusal = anna.plan(OperatorAction::Start(start)).await.unwrap().check("x").unwrap_err();
+        assert!(refusal.to_string().contains("has already run"), "{refusal}");
+    }
+    two.json("store keys --remember-for 0s --reason x --yes");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -11,7 +11,7 @@ use maud::{Markup, html};
 use saga_core::journal::QUARANTINE_REVIEW;
 use saga_core::operator::{ActionOutcome, OperatorAction};
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_operator::text::duration;
+use saga_operator::text::{duration, key_policy};
 use std::time::Duration;
 
 /// The maximum number of runs that one purge removes. The operator API sets this limit.
@@ -35,6 +35,8 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
     let failing = operator.failing_runs(None, None).await?;
     let (retrying, mut lasting) = (failing.retrying.len() as u64, failing.causes);
     lasting.retain(|cause| cause.is_lasting(overview.now));
+    let keys =
+        operator.key_policy().await.map_or_else(|error| format!("The key policy is unknown: {error}."), key_policy);
     let (health, now) = (&overview.health, overview.now);
     let missing = definitions.iter().map(|(row, _)| row).filter(|row| {
         row.open > 0 && !overview.workers.iter().any(|worker| worker.definitions.contains(&row.definition))
@@ -130,22 +132,23 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                 } } }
             } }
         }
-        section #purge { (purge_form(context, form_error.as_ref())) }
+        section #purge { (purge_form(context, &keys, form_error.as_ref())) }
     };
     Ok(components::form_page(context, "Health", &content, form_error))
 }
 
 /// Renders the form that removes old runs.
-fn purge_form(context: &RequestContext, form_error: Option<&FormError>) -> Markup {
+fn purge_form(context: &RequestContext, keys: &str, form_error: Option<&FormError>) -> Markup {
     let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name));
     if let Some(reason) = context.forbidden(&OperatorAction::Purge { ended_for: Duration::MAX }) {
         return components::disabled_action("Remove old runs", &reason);
     }
     html! {
         details.offer open[form_error.is_some()] {
-            summary { b { "Remove old runs" } small { "Permanently removes ended runs with their journals and keys. Audit records are kept." } }
+            summary { b { "Remove old runs" } small { "Permanently removes ended runs with their journals. Audit records are kept." } }
             form method="post" action=(context.url("/purge")) {
                 (components::form_key())
+                p { (keys) " To change that, use " code { "saga store keys" } "." }
                 label {
                     span { "Ended more than this many days ago" }
                     input type="number" name="days" min="0" required value=(submitted("days").unwrap_or("90"));

@@ -67,6 +67,29 @@ pub fn scheduled_run(store: Uuid, names: [&str; 3], time: Timestamp, backfilled:
     RunId(with_prefix(time.0.unsigned_abs() / 1_000 + digest as u64 % 1_000, digest))
 }
 
+/// Returns the seed of [`keyed_run`]. Every client learns it, so it must not reveal the ID on which `new_uuid` depends.
+pub fn run_id_seed(store: Uuid) -> Uuid {
+    Uuid::from_u128(digest("run id seed", &[store.as_bytes()]))
+}
+
+/// Returns the ID of a run that starts with a key. PostgreSQL's `saga_keyed_run` must agree.
+///
+/// It has version 5, the one of name-based UUIDs, although its hash is SHA-256. No other run's ID has that version.
+pub fn keyed_run(seed: Uuid, tenant: &str, saga: &str, key: &str) -> RunId {
+    let bits = digest("keyed run", &[seed.as_bytes(), tenant.as_bytes(), saga.as_bytes(), key.as_bytes()]);
+    RunId(Builder::from_sha1_bytes(bits.to_be_bytes()).into_uuid())
+}
+
+/// Returns whether this ID is derived from a start key. After a restore, such a run may repeat one that was lost.
+pub fn is_keyed_run(run: RunId) -> bool {
+    run.0.get_version_num() == 5
+}
+
+/// Returns the digest by which a store remembers a purged run's key. PostgreSQL's `saga_key_register` must agree.
+pub fn start_key(tenant: &str, key: &str) -> u128 {
+    digest("start key", &[tenant.as_bytes(), key.as_bytes()])
+}
+
 /// Returns the ID of the restart that follows `earlier` others. Concurrent requests derive one ID, so only one succeeds.
 pub fn restart(run: RunId, earlier: usize) -> RunId {
     let hasher = Sha256::new().chain_update(run.0.as_bytes()).chain_update((earlier as u64).to_be_bytes());
@@ -127,6 +150,8 @@ mod tests {
             (next_turn(run).0, "cc3ce3c8-9100-40f8-a5e2-d9cf8beb1787"),
             (run_after_undo(run, "pay").0, "01a283f5-e4c9-8bba-be5a-2e508ca57ad6"),
             (restart(run, 1).0, "b7370ee2-2405-8017-8ecc-c496a4553a49"),
+            (keyed_run(run_id_seed(store), "acme", "pay", "k").0, "7e5cb5d4-cee2-545f-9554-efd37e7fffd4"),
+            (Uuid::from_u128(start_key("acme", "k")), "079a0300-4374-4671-aa72-30a0fd0d092e"),
             (scheduled.0, "01a2ce8b-d74e-86ca-a811-627f3568bdea"),
             (new_uuid(store, run, numbered), "fc43ac0a-e6a3-4f56-9ef9-4e226618457c"),
             (message(run, "request", "topic", "key", 1), "01a283f5-e4c9-81b8-9134-c25a91fe5bd0"),

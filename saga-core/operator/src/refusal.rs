@@ -84,7 +84,7 @@ pub enum Refusal {
     #[error("{message}")]
     #[non_exhaustive]
     KeyTaken {
-        /// That run, unless it is outside the principal's access.
+        /// That run, unless it was purged or is outside the principal's access.
         run: Option<RunId>,
         /// A description of the conflict.
         message: String,
@@ -113,6 +113,13 @@ impl From<Refused> for Refusal {
     fn from(refused: Refused) -> Refusal {
         match refused {
             Refused::AlreadyRequested { by, at, .. } => Refusal::AlreadyDone { by, at, what: "a decision".to_owned() },
+            // The owner of a purged run is unknown, so its ID is not shown.
+            Refused::KeyPurged { key, .. } => Refusal::KeyTaken {
+                run: None,
+                message: format!(
+                    "the key `{key}` has already run, and its run has ended and was purged: nothing was started"
+                ),
+            },
             Refused::StateChanged => Refusal::Stale(refused.to_string()),
             refused => Refusal::Store(refused),
         }

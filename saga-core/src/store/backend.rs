@@ -102,5 +102,9 @@ pub use saga_store::backend::{
     execute_write, fast_path_candidates, run_blocking, select_due, unsupported,
 };
 pub use saga_store::backend::{backlog, columns};
+pub use saga_store::registers::new_store_id;
 pub use saga_store::rules::{UNREADABLE_RETRY, unreadable_review, unreadable_row};
+pub use saga_store::start_keys::KEY_POLICY_REGISTER;
+#[doc(hidden)]
+pub use saga_store::start_keys::KeyRegisters;
 pub use saga_store::{MemoryBackend, impl_store};

@@ -31,7 +31,8 @@ async fn compare_and_set(bench: &Bench) -> Lines {
         ("a", Some("2"), None),
     ] {
         let swapped = registers.swap_register(name, expected.map(str::to_owned), value.map(str::to_owned)).await?;
-        let all = registers.registers_from("a", 9).await?;
+        let mut all = registers.registers_from("a", 9).await?;
+        all.retain(|(name, _)| name != saga_store::registers::new_store_id().0);
         lines.push(format!("{swapped} {}", join(all.iter().map(|(name, value)| format!("{name}={value}")), " ")));
     }
     Ok(lines)

@@ -12,6 +12,8 @@ pub enum Capability {
     Schedules,
     /// Looking up a message by its deduplication ID.
     Deduplication,
+    /// Enforcing a key policy, which remembers purged keys and derives run IDs.
+    KeyPolicy,
 }
 
 impl Capability {
@@ -21,6 +23,7 @@ impl Capability {
             Capability::EndlessSagas => "Store::begin_again",
             Capability::Registers => "Store::registers",
             Capability::Schedules => "Store::schedules",
+            Capability::KeyPolicy => "Backend::enforces_key_policy",
             Capability::Deduplication => "Store::deduplication",
         }
     }

@@ -99,6 +99,25 @@ pub enum Refused {
         /// new run, as an adoption does. A store can also return `version`; the client then compares the inputs.
         other: &'static str,
     },
+    /// A run with this key has ended and was purged, and the store's key policy remembers the key. Treat the start as
+    /// a duplicate. The store no longer knows that run's input or outcome.
+    #[error("the key `{key}` has already run, as run {run}, which has ended and was purged: nothing was started")]
+    #[non_exhaustive]
+    KeyPurged {
+        /// The requested key.
+        key: String,
+        /// The purged run, by which an archive or the audit log can be searched.
+        run: RunId,
+        /// The time at which the key becomes free, or `None` if it never does.
+        until: Option<Timestamp>,
+    },
+    /// The ID of a new run does not fit the store's key policy. A client repeats the start with this seed.
+    #[doc(hidden)]
+    #[error("the ID of the new run does not fit the key policy of the store: start it through a `Client`")]
+    WrongRunId {
+        /// The seed from which IDs are derived, or `None` if they are random.
+        seed: Option<uuid::Uuid>,
+    },
     /// A different message was sent under this deduplication ID before.
     #[error("the deduplication ID `{id}` was used for a different message to run {run}: give each message its own ID")]
     DeduplicationIdTaken {

@@ -163,6 +163,7 @@ pub(crate) async fn supports<S: Store + ?Sized>(store: &S, capability: Capabilit
         Capability::Registers => store.registers().is_some(),
         Capability::Schedules => store.schedules().is_some(),
         Capability::Deduplication => store.deduplication().is_some(),
+        Capability::KeyPolicy => false,
         Capability::EndlessSagas => {
             let (append, next) = probe();
             store.begin_again(append, next).await?.err() != Some(endless_sagas_unsupported())

@@ -38,6 +38,7 @@ pub mod rules;
 mod run_pages;
 mod run_query;
 mod schedules;
+pub mod start_keys;
 mod updates;
 pub mod working;
 mod writes;
@@ -445,6 +446,12 @@ pub trait Store: Any + Send + Sync {
     /// [`Store::begin_again`], it calls that method for a run that does not exist.
     fn supports(&self, capability: Capability) -> StoreFuture<'_, bool> {
         Box::pin(legacy::supports(self, capability))
+    }
+
+    /// Returns the registers that decide whether this key may start a run. A view of shards asks the tenant's shard.
+    #[doc(hidden)]
+    fn key_registers<'a>(&'a self, tenant: &'a str, key: &'a str) -> StoreFuture<'a, start_keys::KeyRegisters> {
+        Box::pin(start_keys::KeyRegisters::read(self, Some((tenant, key))))
     }
 
     /// Returns the stores that this one combines, if it is a view of several shards.

@@ -34,12 +34,18 @@ pub async fn read_json<T: DeserializeOwned + Default>(
     Ok((text, value))
 }
 
-/// Returns the ID of the store. The first caller chooses it.
+/// Returns the name and value of the register with a new store's ID. Insert it with the tables, so that every backup
+/// has it.
+pub fn new_store_id() -> (&'static str, String) {
+    (STORE_ID, Uuid::new_v4().to_string())
+}
+
+/// Returns the ID of the store. If the store was created without one, the first caller chooses it.
 pub async fn store_id(registers: &dyn RegisterStore) -> Result<Uuid, StoreError> {
     let unreadable = || StoreError::Unavailable(format!("expected a UUID in the register `{STORE_ID}`"));
     let mut found = read(registers, STORE_ID).await?;
     if found.is_none() {
-        registers.swap_register(STORE_ID, None, Some(Uuid::new_v4().to_string())).await?;
+        registers.swap_register(STORE_ID, None, Some(new_store_id().1)).await?;
         found = read(registers, STORE_ID).await?;
     }
     found.and_then(|id| id.parse().ok()).ok_or_else(unreadable)

@@ -3,7 +3,7 @@
 use super::{changes, load, mutation, query};
 use crate::connection::{Fault, NOW, ON_PRIMARY, Pipeline, all, list, primary_time, sql};
 use saga_core::Timestamp;
-use saga_core::store::backend::{Load, Mutation, Query, Rows, Transaction, TypedLoad};
+use saga_core::store::backend::{KEY_POLICY_REGISTER, Load, Mutation, Query, Rows, Transaction, TypedLoad};
 use saga_core::store::working::Changes;
 
 /// Returns `known`, which may be the reading of an injected clock, or else the server's time.
@@ -21,7 +21,8 @@ pub(crate) struct Tx<'a, 'c> {
     now: Option<Timestamp>,
     /// Whether the transaction has left a run due and unleased.
     pub(crate) made_due: bool,
-    /// Whether to skip the lookup of new runs' keys. The unique index then rejects a key that is taken.
+    /// Whether to skip the lookup of new runs' keys. The unique index then rejects a key that is taken. It cannot
+    /// reject a purged one, so a key policy turns this off.
     pub(crate) expects_new_keys: bool,
 }
 
@@ -49,7 +50,12 @@ impl Transaction for Tx<'_, '_> {
         };
         // The same request reads the time at which the locks were granted.
         let lock = sql!("SELECT * FROM saga_runs FORCE INDEX (PRIMARY) WHERE run IN (?) FOR UPDATE", list(runs));
-        let results = self.pipeline.fetch_each(vec![lock, sql!("SELECT {NOW} {ON_PRIMARY}")]).await?;
+        let is_optimistic = match self.expects_new_keys {
+            true => sql!("NOT EXISTS (SELECT 1 FROM saga_registers WHERE name = ?)", KEY_POLICY_REGISTER),
+            false => sql!("0"),
+        };
+        let results = self.pipeline.fetch_each(vec![lock, sql!("SELECT {NOW}, ? {ON_PRIMARY}", is_optimistic)]).await?;
+        self.expects_new_keys = matches!(all::<(Timestamp, bool)>(&results[1])?[..], [(_, true)]);
         self.now = Some(self.injected.unwrap_or(primary_time(&results[1])?));
         Ok(reply.with(all(&results[0])?))
     }
@@ -57,6 +63,13 @@ impl Transaction for Tx<'_, '_> {
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
         let now = if query.needs_time() { self.now().await? } else { Timestamp(0) };
         query::run(self.pipeline, query, now).await
+    }
+
+    async fn key_registers(&mut self, names: &[String]) -> Result<Vec<(String, String)>, Fault> {
+        if self.expects_new_keys {
+            return Ok(Vec::new());
+        }
+        self.pipeline.select(sql!("SELECT name, value FROM saga_registers WHERE name IN (?)", list(names))).await
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {

@@ -4,6 +4,7 @@ use crate::decode::decode;
 use crate::fault::Fault;
 use crate::rows::bigint;
 use crate::statements::Statements;
+use saga_model::identity::is_keyed_run;
 use saga_model::run::RunId;
 use saga_store::backend::Outcome;
 use saga_store::{Refused, Write, Written};
@@ -18,6 +19,8 @@ pub(crate) struct InDoubtWrites(HashMap<RunId, (u64, u64)>);
 impl InDoubtWrites {
     fn identify(write: &Write) -> Option<(RunId, (u64, u64))> {
         match write {
+            // Other starts have the same ID, so the run would not prove that this write created it.
+            Write::Create(new) if is_keyed_run(new.run) => None,
             Write::Create(new) => Some((new.run, (0, 0))),
             Write::Append(append) => Some((append.run, (append.fence, append.length))),
             Write::Post(_) => None,

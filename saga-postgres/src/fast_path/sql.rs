@@ -59,7 +59,12 @@ const CREATE: &str = "
            entries, worker, least({now} + lease, '9999-12-31T23:59:59.999999Z'), 0,
            (worker IS NOT NULL)::integer, (worker IS NOT NULL)::integer, {now}, {now}, priority
     FROM ({rows}) n {filter}
-    RETURNING run, length AS entries";
+    RETURNING run, length {check} AS entries";
+
+/// Aborts the statement like [`RESULT`] if the key policy forbids a start. A filter would run before the insert, and so
+/// miss a purge for which the insert has to wait.
+const CHECK_KEY: &str = "
+    / ((key = run::text OR {schema}.saga_allowed_id(run, tenant, saga, key, created) = run) IS TRUE)::integer";
 
 /// Skips the new runs whose register is a prefix of an existing one's name.
 const IF_FREE: &str = " WHERE n.run <> ALL(ARRAY(SELECT w.run FROM wanted w, {used_prefix}))";
@@ -168,12 +173,12 @@ impl Parts {
         // `ANY(..)` forces one join plan, even on a small table: an index lookup per append, in order.
         let change = change.replace("{run}", if appends > 1 { "ANY(ARRAY[a.run])" } else { "a.run" });
         let change = change.replace("{after_locks}", if messages { AFTER_LOCKS } else { "" });
-        let create = |filter: &str| CREATE.replace("{filter}", filter);
+        let create = |filter: &str, check| CREATE.replace("{filter}", filter).replace("{check}", check);
         let if_free = format!("{} ON CONFLICT DO NOTHING", if adds { IF_FREE } else { "" });
         let mut written = vec![
             ("changed", with_rows(appends > 0, &change, &columns, appends)),
-            ("created", with_rows(new > 0, &create(&if_free), NEW_RUN, new)),
-            ("begun", with_rows(children, &create(IF_PARENT_CHANGED), &format!("{NEW_RUN} parent"), 2)),
+            ("created", with_rows(new > 0, &create(&if_free, CHECK_KEY), NEW_RUN, new)),
+            ("begun", with_rows(children, &create(IF_PARENT_CHANGED, ""), &format!("{NEW_RUN} parent"), 2)),
         ];
         written.retain(|(_, sql)| !sql.is_empty());
         let done = match &written[..] {

@@ -1,5 +1,5 @@
--- Deletes up to 1,000 runs that ended over 90 days ago and that nothing needs. This frees their keys, so the same start
--- would create a new run. The condition on `created` is redundant, but that column is indexed.
+-- Deletes up to 1,000 runs that ended over 90 days ago and that nothing needs. This frees their keys, unless the key
+-- policy remembers them. The condition on `created` is redundant, but that column is indexed.
 BEGIN ISOLATION LEVEL READ COMMITTED;
 CREATE TEMPORARY TABLE old_runs ON COMMIT DROP AS
 SELECT run FROM saga.saga_runs r

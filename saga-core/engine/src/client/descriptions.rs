@@ -71,7 +71,7 @@ pub(crate) fn check_signal(
 }
 
 /// The comparison of a start with the saga that the workers of other processes execute.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct StartCheck {
     pub(super) cache: Arc<DescriptionCache>,
     pub(super) row: DefinitionRow,

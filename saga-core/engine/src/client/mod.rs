@@ -27,6 +27,7 @@ use crate::runtime::leases::HeldLeases;
 use crate::storage::codec;
 use crate::storage::encoding::{Encoding, PayloadCodec};
 use crate::storage::writer::{Committed, Writer};
+use crate::sync::Mutex;
 use saga_model::decide::Command;
 use saga_model::journal::{Decision, QUARANTINE_REVIEW, Run};
 use saga_model::payload::Payload;
@@ -53,6 +54,8 @@ pub struct Client {
     pub(crate) completions: Arc<CompletionWaiters>,
     pub(crate) leases: Option<Arc<HeldLeases>>,
     pub(crate) descriptions: Arc<DescriptionCache>,
+    /// The seed of run IDs, as the store last reported it. The store refuses a start if this is out of date.
+    pub(crate) id_seed: Arc<Mutex<Option<uuid::Uuid>>>,
     /// The sagas of the engine that this client belongs to, if any, each with its owner.
     pub(crate) local_sagas: Arc<Vec<(DefinitionRow, Identity, &'static str)>>,
     /// Public so that the simulator can replace it. All other code uses [`Client::encoding()`].
@@ -78,6 +81,7 @@ impl Client {
             completions: Arc::default(),
             leases: None,
             descriptions: Arc::default(),
+            id_seed: Arc::default(),
             local_sagas: Arc::default(),
             encoding: Encoding::default(),
         }

@@ -15,9 +15,10 @@ use saga_model::exchange::{DecodeError, EncodeError, ValueReader};
 use saga_model::journal::Delay;
 use saga_model::payload::Payload;
 use saga_model::run::{Priority, RunId, Timestamp};
-use saga_store::{DefinitionRow, Write, Written, limits};
+use saga_store::{DefinitionRow, Refused, Write, Written, limits, start_keys};
 use std::pin::Pin;
 use std::time::Duration;
+use uuid::Uuid;
 
 impl Client {
     /// Starts a run when awaited: `client.start(approval(submission)).key("sub-42").await`.
@@ -63,11 +64,14 @@ impl<S: SagaType> StartRun<S> {
     /// Sets the run's idempotency key. Without a key, every call creates a new run.
     ///
     /// Starting again with the same key and input returns the existing run, even for another version of the saga. With
-    /// a different input or saga, the call fails with [`Refused::KeyTaken`](saga_store::Refused::KeyTaken). To accept
+    /// a different input or saga, the call fails with [`Refused::KeyTaken`]. To accept
     /// a different input, add [`StartRun::or_existing`].
     ///
     /// A cancelled run keeps its key. Starting again then returns the cancelled run, logs a warning and starts nothing:
     /// see [`Handle::was_cancelled`]. If the two calls ask for different start times, the second fails with `KeyTaken`.
+    ///
+    /// Purging or archiving a run frees its key, unless the store's [`KeyPolicy`](start_keys::KeyPolicy) remembers it.
+    /// The call then fails with [`Refused::KeyPurged`].
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.options.key = Some(key.into());
         self
@@ -80,8 +84,8 @@ impl<S: SagaType> StartRun<S> {
     /// [`Handle::was_cancelled`] report what happened.
     ///
     /// The run may have another [version](Handle::version) than `S`. The start still fails if the key belongs to
-    /// another saga, and with [`ClientError::KeyRequired`] if it has no key. A run that was archived or purged no
-    /// longer has its key, so a new run starts.
+    /// another saga, and with [`ClientError::KeyRequired`] if it has no key. It cannot return a purged run: see
+    /// [`StartRun::key`].
     pub fn or_existing(mut self) -> Self {
         self.or_existing = true;
         self
@@ -125,6 +129,7 @@ pub(crate) fn typed<S: SagaType>(started: ClientFuture<'_, UntypedHandle>) -> Cl
 }
 
 /// A type-erased [`Start`].
+#[derive(Clone)]
 pub struct UntypedStart {
     pub(crate) saga: &'static Definition,
     pub(crate) row: DefinitionRow,
@@ -141,6 +146,8 @@ pub struct UntypedStart {
     pub(crate) inputs: Result<Payload, EncodeError>,
     /// Whether the caller accepts an existing run that differs from this start.
     pub(crate) or_existing: bool,
+    /// The seed from which the key derives the ID.
+    seed: Option<Uuid>,
 }
 
 impl UntypedStart {
@@ -160,6 +167,7 @@ impl UntypedStart {
             reader: saga_reader::<S>(),
             inputs: start.inputs(),
             or_existing: false,
+            seed: None,
         }
     }
 
@@ -216,7 +224,7 @@ impl UntypedStart {
         tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
         let mut inputs = self.inputs?;
         encoding.encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
-        let run = RunId::fresh();
+        let run = start_keys::run_id(self.seed, tenant.as_deref().unwrap_or_default(), &self.row.saga, key.as_deref());
         (self.can_begin)(run, &inputs)?;
         let key = key.unwrap_or_else(|| run.to_string());
         let names = RunNames { run, tenant: tenant.unwrap_or_default(), key };
@@ -235,10 +243,32 @@ impl UntypedStart {
     }
 }
 
+/// A copy of a start with a key, in case the store's key policy asks for another ID.
+pub(crate) struct StartCopy(Box<(UntypedStart, StartOptions)>);
+
+impl StartCopy {
+    pub(crate) fn of(start: &UntypedStart, options: &StartOptions) -> Option<StartCopy> {
+        options.key.is_some().then(|| StartCopy(Box::new((start.clone(), options.clone()))))
+    }
+}
+
 impl Client {
     /// Stores a run for any worker to claim.
     #[doc(hidden)]
     pub fn untyped_start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
+        let seed = *self.id_seed.lock();
+        self.enqueue(UntypedStart { seed, ..start }, options)
+    }
+
+    /// Repeats a start whose ID the store has refused, and keeps the store's seed for later starts.
+    pub(crate) fn start_with_seed(self, seed: Option<Uuid>, copy: StartCopy) -> ClientFuture<'static, UntypedHandle> {
+        let (start, options) = *copy.0;
+        *self.id_seed.lock() = seed;
+        self.enqueue(UntypedStart { seed, ..start }, options)
+    }
+
+    fn enqueue(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
+        let (copy, used_seed) = (StartCopy::of(&start, &options), start.seed);
         let (saga, reader, delay, or_existing) = (start.saga, start.reader, options.delay, start.or_existing);
         let prepared = start.prepare_for(&self, options).map(|(PreparedRun { new, run, .. }, check)| {
             (new, check, StartRequest { inputs: run.inputs, reader, delay, or_existing })
@@ -253,6 +283,12 @@ impl Client {
             let client = &handle.client;
             match client.writer.write(Write::Create(new)).await? {
                 Ok(Written::Existing(row)) => client.existing(saga, Ok(row), &request).await,
+                Err(Refused::WrongRunId { seed })
+                    if seed != used_seed
+                        && let Some(copy) = copy =>
+                {
+                    handle.client.start_with_seed(seed, copy).await
+                }
                 Err(refused) => client.existing(saga, Err(refused), &request).await,
                 Ok(_) => {
                     metrics::counter!("saga_runs_started_total", "saga" => saga.name).increment(1);

@@ -360,6 +360,7 @@ impl EngineBuilder<()> {
             completions: shared.completions.clone(),
             leases: Some(shared.leases.clone()),
             descriptions: Arc::default(),
+            id_seed: Arc::default(),
             local_sagas: shared.registry.identities().into(),
             encoding: shared.encoding.clone(),
         };

@@ -8,7 +8,7 @@ use crate::client::handle::Handle;
 use crate::client::inside::request::JoinsTransactions;
 use crate::client::inside::{Answer, Uncommitted};
 use crate::client::repeated_start::StartRequest;
-use crate::client::start::{StartOptions, StartRun, UntypedStart, typed};
+use crate::client::start::{StartCopy, StartOptions, StartRun, UntypedStart, typed};
 use crate::client::untyped_handle::UntypedHandle;
 use crate::driver::{CreateResult, PendingCreate, RunDriver};
 use crate::runtime::registry::RegisteredSaga;
@@ -17,7 +17,7 @@ use crate::storage::new_run::PreparedRun;
 use crate::worker::{Worker, drive_run};
 use saga_model::journal::Delay;
 use saga_model::run::{Priority, Timestamp};
-use saga_store::StoreError;
+use saga_store::{Refused, StoreError};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -139,7 +139,10 @@ impl<'a> UntypedEngine<'a> {
         // If the tenant has a limit, enqueue the run: only the store knows how many runs of the tenant are in flight.
         let tenant = options.tenant.as_deref().unwrap_or_default();
         let is_limited = shared.settings.tenants.of(tenant).is_some();
+        // Duplicates of a start share a derived ID, so none may hold a lease under it before the store has chosen one.
+        let is_derived = options.key.is_some() && client.id_seed.lock().is_some();
         let must_enqueue = is_limited
+            || is_derived
             || options.delay.is_some()
             || shared.is_stopping()
             || !shared.can_renew()
@@ -153,6 +156,7 @@ impl<'a> UntypedEngine<'a> {
         let (Some(slot), Some(registered)) = (slot, registered) else {
             return client.untyped_start(start, options);
         };
+        let copy = StartCopy::of(&start, &options);
         Box::pin(async move {
             // The block keeps the prepared run out of the future's state.
             let (handle, inputs, created) = {
@@ -164,6 +168,9 @@ impl<'a> UntypedEngine<'a> {
             let existing = match created.await? {
                 CreateResult::Created => return Ok(handle),
                 CreateResult::Existing(row) => Ok(row),
+                CreateResult::Refused(Refused::WrongRunId { seed }) if let Some(copy) = copy => {
+                    return handle.client.start_with_seed(seed, copy).await;
+                }
                 CreateResult::Refused(refused) => Err(refused),
             };
             // A delayed start never takes this path.

@@ -50,6 +50,9 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
         if let Err(error) = limit_sweep.run(&shared).await {
             warn!(%error, "could not check the queues of limits");
         }
+        if let Err(error) = saga_store::start_keys::sweep(&*shared.store).await {
+            warn!(%error, "could not remove the expired keys of purged runs");
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 //! | for | header | UUID |
 //! | --- | --- | --- |
 //! | calls below 1024 | 1, a checksum of 20 bits, the call and the undo flag in 11 bits | the run ID |
-//! | other calls, positions, renewed keys, and run IDs that no engine generates | 1, a checksum of 31 bits | the UUID form of the key |
+//! | other calls, positions, renewed keys, and run IDs of a version other than 4, 7 and 8 | 1, a checksum of 31 bits | the UUID form of the key |
 //!
 //! The leading 1 makes the first character `G` or higher, so a decimal or hexadecimal ID is never mistaken for a key.
 

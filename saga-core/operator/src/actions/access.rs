@@ -54,6 +54,7 @@ impl Operator {
             OperatorAction::SetMaintenance { .. } => {
                 require_whole_store(self.access(), "open or close a circuit breaker")
             }
+            OperatorAction::SetKeyPolicy(_) => require_whole_store(self.access(), "change the key policy"),
             OperatorAction::Purge { .. } => require_whole_store(self.access(), "purge runs"),
             _ => Ok(()),
         }
@@ -149,6 +150,7 @@ impl Operator {
             | A::ResumeSaga { .. }
             | A::SetLimit { .. }
             | A::SetMaintenance { .. }
+            | A::SetKeyPolicy(_)
             | A::Purge { .. } => Ok(self.check_store_wide(action)?),
         }
     }

@@ -11,6 +11,7 @@ use saga_model::run::{CallNumber, Priority, RunId, Timestamp};
 #[cfg(feature = "schedules")]
 use saga_model::schedule::ScheduleAction;
 use saga_store::audit::AuditRecord;
+use saga_store::start_keys::KeyPolicy;
 use saga_store::{RunFilter, limits};
 use std::time::Duration;
 use uuid::Uuid;
@@ -107,6 +108,9 @@ pub enum OperatorAction {
     Purge { ended_for: Duration },
     /// Removes the given runs, except those that are not removable. `file` is the archive that holds copies of them.
     Archive { runs: Vec<RunId>, file: String },
+    /// Replaces the key policy, which all later starts, purges and archives follow. Keys that are already remembered
+    /// keep their periods.
+    SetKeyPolicy(KeyPolicy),
     /// Authorizes and audits an export of unmasked runs. [`Operator::export`](crate::Operator::export) reads the runs.
     Export { filter: Box<RunFilter> },
 }
@@ -139,7 +143,7 @@ impl OperatorAction {
             Self::CreateBatch { action, .. } => action.right(),
             Self::StartBatch { operation, .. } => operation.right(),
             Self::RetryNow { .. } | Self::RestartWithStoredInput { .. } => Right::Act,
-            Self::Purge { .. } | Self::Archive { .. } | Self::Export { .. } => Right::Purge,
+            Self::Purge { .. } | Self::Archive { .. } | Self::SetKeyPolicy(_) | Self::Export { .. } => Right::Purge,
         }
     }
 
@@ -171,6 +175,7 @@ impl OperatorAction {
             Self::RestartWithStoredInput { .. } => "restart runs",
             Self::StopBatch { .. } => "stop batches",
             Self::Purge { .. } | Self::Archive { .. } => "archive or purge ended runs",
+            Self::SetKeyPolicy(_) => "change the key policy",
             Self::Export { .. } => "export runs",
         }
         .to_owned()
@@ -283,6 +288,9 @@ impl OperatorAction {
             Self::StopBatch { batch } => AuditRecord { batch: Some(*batch), ..named("stop", none) },
             Self::Purge { ended_for } => named("purge", format!("ended for {ended_for:?}")),
             Self::Archive { file, .. } => named("archive", format!("to {file}")),
+            Self::SetKeyPolicy(KeyPolicy { remember_for, derive_run_ids, .. }) => {
+                named("set_key_policy", format!("remember for {remember_for:?}, derive run IDs: {derive_run_ids}"))
+            }
             Self::Export { filter } => {
                 let states: Vec<&str> = filter.states.iter().map(|state| state.name()).collect();
                 AuditRecord { saga: filter.saga.clone(), ..named("export", states.join(", ")) }

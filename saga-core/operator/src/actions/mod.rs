@@ -21,6 +21,7 @@ mod breakers;
 mod discrepancies;
 mod events;
 mod interventions;
+mod key_policy;
 mod legacy;
 mod limits;
 mod orphans;
@@ -132,6 +133,7 @@ impl Operator {
                 }
                 A::StopBatch { batch } => whole.mark_batch_stopped(attempt, *batch).await,
                 A::Purge { ended_for } => whole.purge_runs(attempt, *ended_for).await,
+                A::SetKeyPolicy(policy) => whole.set_key_policy(attempt, *policy).await,
                 A::Archive { runs, .. } => whole.remove_runs(attempt, runs).await,
                 A::Export { .. } => whole.audit_export(attempt).await,
             }

@@ -16,10 +16,11 @@ use saga_model::payload::Payload;
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::backend::backlog::priority_in;
-use saga_store::{Change, DefinitionRow, Due, LeaseAction, NewRun, Refused, RunRow, limits};
+use saga_store::{Change, DefinitionRow, Due, LeaseAction, NewRun, Refused, RunRow, limits, start_keys};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use uuid::Uuid;
 
 /// The entry with a run's priority is among this many first entries of its journal.
 const PRIORITY_WITHIN: u32 = 8;
@@ -182,14 +183,14 @@ impl Operator {
         let ((definition, input), key) = (self.check_start(start).await??, start.key.as_deref());
         attempt.details.version = Some(definition.version);
         attempt.record.detail = format!("v{}", definition.version);
-        self.check_key(&start.tenant, key).await??;
+        let seed = self.check_key(&start.tenant, key).await??;
         if matches!(attempt.mode, Mode::Plan) {
             // Predicts the failure of an input that is too large.
             self.encoding()
                 .encode("the input", &mut Payload::from_bytes(input.as_bytes()))
                 .map_err(ClientError::from)?;
         }
-        let run = RunId::fresh();
+        let run = start_keys::run_id(seed, &start.tenant, &definition.saga, key);
         let record = AuditRecord { run: Some(run), ..attempt.proceed()? };
         let (owner, deadline) = self.owner_and_deadline(&definition).await?;
         let priority = start.priority.or(self.declared_priority(&definition).await?);
@@ -302,7 +303,7 @@ impl Operator {
     async fn restart_key(&self, old: &RunRow) -> Result<Option<String>, ClientError> {
         let key = format!("{}.restart", old.key);
         let is_valid = old.key != old.run.to_string() && limits::name("a key", &key).is_ok();
-        Ok((is_valid && self.client.store.find(&old.tenant, &key).await?.is_none()).then_some(key))
+        Ok((is_valid && self.check_key(&old.tenant, Some(&key)).await?.is_ok()).then_some(key))
     }
 
     /// Returns the number of a run's restarts, or a refusal if that number exceeds `seen`.
@@ -326,13 +327,20 @@ impl Operator {
         }
     }
 
-    async fn check_key(&self, tenant: &str, key: Option<&str>) -> Checked<()> {
-        if let Some(key) = key.filter(|key| limits::name("a key", key).is_ok())
-            && let Some(row) = self.client.store.find(tenant, key).await?
-        {
+    /// Checks that a key is free. Returns the seed from which a start with it derives its ID, if any.
+    async fn check_key(&self, tenant: &str, key: Option<&str>) -> Checked<Option<Uuid>> {
+        let Some(key) = key.filter(|key| limits::name("a key", key).is_ok()) else { return Ok(Ok(None)) };
+        if let Some(row) = self.client.store.find(tenant, key).await? {
             return self.key_taken(key, row.run).await.map(Err);
         }
-        Ok(Ok(()))
+        let registers = self.client.store.key_registers(tenant, key).await?;
+        // Only a remembered key is worth reading the store's clock.
+        if registers.check_key(tenant, key, Timestamp(0)).is_err()
+            && let Err(refused) = registers.check_key(tenant, key, self.client.now().await?)
+        {
+            return Ok(Err(refused.into()));
+        }
+        Ok(Ok(registers.seed()?))
     }
 
     async fn key_taken(&self, key: &str, run: RunId) -> Result<Refusal, ClientError> {

@@ -4,6 +4,7 @@ mod batches;
 mod csv;
 mod errors;
 mod files;
+mod key_policy;
 #[cfg(feature = "schedules")]
 mod schedules;
 pub(crate) mod tables;
@@ -16,6 +17,7 @@ pub use csv::csv_row;
 pub use errors::status_first;
 pub use files::{decode_file, decode_utf16};
 pub use humantime::parse_duration;
+pub use key_policy::key_policy;
 pub use saga_model::escape::{escape_controls, escape_json};
 #[cfg(feature = "schedules")]
 pub use schedules::{DELETE_SCHEDULE, missed, overlap};

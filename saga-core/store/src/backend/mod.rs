@@ -34,7 +34,8 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-/// A database, as the [`Kernel`] uses it. The optional methods add speed, except for [`Backend::has_one_writer`].
+/// A database, as the [`Kernel`] uses it. The optional methods add speed, except for [`Backend::has_one_writer`]
+/// and [`Backend::enforces_key_policy`].
 ///
 /// Every write must be durable before it is acknowledged. Text and bytes must come back exactly as they were written,
 /// and text is compared and sorted byte by byte.
@@ -109,6 +110,12 @@ pub trait Backend: Send + Sync + 'static {
         false
     }
 
+    /// Returns whether an operator may set a key policy. That requires [`Transaction::key_registers`]. A fast path must
+    /// also leave new runs to [`execute`] if [the policy's register](crate::start_keys::KEY_POLICY_REGISTER) exists.
+    fn enforces_key_policy(&self) -> bool {
+        false
+    }
+
     /// Returns whether an open transaction blocks all other writes, as in SQLite.
     fn has_one_writer(&self) -> bool {
         false
@@ -133,6 +140,13 @@ pub trait Transaction {
 
     /// Reads without taking locks, like [`Backend::query`].
     fn query(&mut self, query: &Query) -> impl Future<Output = Result<Rows, Self::Error>>;
+
+    /// Returns the names and values of those of these registers that exist, without taking locks. They hold the key
+    /// policy and the keys of purged runs: see [`Backend::enforces_key_policy`].
+    fn key_registers(&mut self, names: &[String]) -> impl Future<Output = Result<Vec<(String, String)>, Self::Error>> {
+        let _ = names;
+        std::future::ready(Ok(Vec::new()))
+    }
 
     /// Writes runs, journal entries, inbox items and reviews. A review replaces the one with the same run and number.
     ///

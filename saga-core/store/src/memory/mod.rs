@@ -11,11 +11,12 @@ use crate::backend::{
     Assignment, Backend, Job, JobOutput, Kernel, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, execute,
     run_blocking,
 };
+use crate::start_keys::KEY_POLICY_REGISTER;
 use crate::working::Changes;
 use crate::working::table::RunTable;
 use crate::{
     BatchRow, Claim, Claimed, Clock, DefinitionRow, Lease, Pace, PausedRow, Refused, RunUpdates, ScheduleRow,
-    StoreError, StoreFuture, SystemClock, VirtualClock, WorkerId, WorkerRow, is_time_paused,
+    StoreError, StoreFuture, SystemClock, VirtualClock, WorkerId, WorkerRow, Write, is_time_paused,
 };
 use saga_model::run::{RunId, Timestamp};
 use std::collections::BTreeMap;
@@ -195,6 +196,9 @@ impl Backend for MemoryBackend {
             let mut results = Vec::with_capacity(operations.len());
             for operation in operations {
                 match operation.into_self_contained_write() {
+                    Ok(write @ Write::Create(_)) if tx.tables.registers.contains_key(KEY_POLICY_REGISTER) => {
+                        results.extend(run_blocking(execute(tx, &[Operation::from(write)]))?);
+                    }
                     // The fast path: the table is a working set that is always fully loaded.
                     Ok(write) => results.push(tx.tables.runs.write(write, tx.now).map(Outcome::Written)),
                     Err(operation) => results.extend(run_blocking(execute(tx, &[operation]))?),
@@ -202,6 +206,10 @@ impl Backend for MemoryBackend {
             }
             Ok(results)
         })
+    }
+
+    fn enforces_key_policy(&self) -> bool {
+        true
     }
 
     fn updates(&self) -> Option<RunUpdates> {
@@ -226,6 +234,10 @@ impl Transaction for Tx<'_> {
 
     async fn query(&mut self, query: &Query) -> Result<Rows, StoreError> {
         Ok(self.tables.query(query, self.now))
+    }
+
+    async fn key_registers(&mut self, names: &[String]) -> Result<Vec<(String, String)>, StoreError> {
+        Ok(names.iter().filter_map(|name| Some((name.clone(), self.tables.registers.get(name)?.clone()))).collect())
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), StoreError> {

@@ -14,7 +14,7 @@ use crate::writes::{
     Append, InboxKind, InboxPost, LeaseAction, NewRun, QuarantineDecision, QuarantineRequest, RelatedWrite,
     ReviewChange, Write, Written,
 };
-use crate::{Delivery, DirectClaim, Refused, limits, rules};
+use crate::{Delivery, DirectClaim, Refused, limits, rules, start_keys};
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, RunMap, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -236,6 +236,13 @@ impl WorkingSet {
     /// Returns a run as it was loaded.
     pub(crate) fn get(&self, run: RunId) -> Result<&LoadedRun, Refused> {
         self.loaded.get(&run).map(|loaded| &loaded.run).ok_or(Refused::NoSuchRun(run))
+    }
+
+    /// Returns the run that a write creates, if it was given a key that no run has.
+    pub(crate) fn with_free_key<'w>(&self, write: &'w Write) -> Option<&'w NewRun> {
+        let Write::Create(new) = write else { return None };
+        let is_free = || !self.table.keys.contains_key(&(new.tenant.clone(), new.key.clone()));
+        (start_keys::has_key(new.run, &new.key) && is_free()).then_some(new)
     }
 
     /// Applies one write.

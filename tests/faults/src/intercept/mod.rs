@@ -3,6 +3,7 @@
 mod operations;
 mod operators;
 
+use saga_core::store::backend::KeyRegisters;
 use saga_core::store::backend::{Operation, OperationStore, Outcome};
 use saga_core::store::{
     Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease,
@@ -221,6 +222,10 @@ impl<O: Send + Sync + 'static> Store for InterceptedStore<O> {
 
     fn schedules(&self) -> Option<&dyn ScheduleStore> {
         self.store.schedules()
+    }
+
+    fn key_registers<'a>(&'a self, tenant: &'a str, key: &'a str) -> StoreFuture<'a, KeyRegisters> {
+        self.store.key_registers(tenant, key)
     }
 
     fn takes_over_early(&self) -> bool {

@@ -7,6 +7,7 @@ use saga_model::run::RunId;
 use saga_store::backend::{Query, Transaction, execute_write};
 use saga_store::{
     DefinitionRow, InboxItem, InboxKind, InboxPost, NewRun, Refused, RunRow, StoreError, StoredEntry, Write, Written,
+    start_keys,
 };
 
 impl<T> Request<T> {
@@ -68,15 +69,23 @@ impl<X: Transaction<Error: Into<ClientError>>> OpenTransaction for KernelTransac
     }
 
     async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {
-        let (tenant, key, created) = (new.tenant.clone(), new.key.clone(), (new.run, new.definition.clone()));
-        if let Some(existing) = self.find(&tenant, &key).await? {
-            return Ok(existing);
+        Ok(self.find_or_create(new).await?.0)
+    }
+
+    async fn find_or_create(&mut self, mut new: NewRun) -> Result<(KnownRun, bool), ClientError> {
+        if let Some(existing) = self.find(&new.tenant, &new.key).await? {
+            return Ok((existing, false));
+        }
+        let mut written = self.write(Write::Create(new.clone())).await;
+        if let Err(ClientError::Refused(Refused::WrongRunId { seed })) = written {
+            new.run = start_keys::run_id(seed, &new.tenant, &new.definition.saga, Some(&new.key));
+            written = self.write(Write::Create(new.clone())).await;
         }
         // Another transaction may take the key first. The write then finds that run, or is refused.
-        match self.write(Write::Create(new)).await {
-            Ok(Written::Existing(row)) => Ok((row.run, row.definition)),
-            Ok(_) => Ok(created),
-            Err(ClientError::Refused(refused)) => Ok(self.find(&tenant, &key).await?.ok_or(refused)?),
+        match written {
+            Ok(Written::Existing(row)) => Ok(((row.run, row.definition), false)),
+            Ok(_) => Ok(((new.run, new.definition), true)),
+            Err(ClientError::Refused(refused)) => Ok((self.find(&new.tenant, &new.key).await?.ok_or(refused)?, false)),
             Err(error) => Err(error),
         }
     }

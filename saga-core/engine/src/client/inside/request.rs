@@ -57,6 +57,14 @@ pub trait OpenTransaction {
     /// Creates the run unless its key is taken, and returns the run that has the key.
     fn create(&mut self, new: NewRun) -> impl Future<Output = Result<KnownRun, ClientError>>;
 
+    /// Like [`OpenTransaction::create`], and also returns whether it created the run. Under a key policy, that run can
+    /// have another ID than `new`.
+    #[doc(hidden)]
+    fn find_or_create(&mut self, new: NewRun) -> impl Future<Output = Result<(KnownRun, bool), ClientError>> {
+        let (ours, created) = (new.run, self.create(new));
+        async move { created.await.map(|(run, definition)| ((run, definition), run == ours)) }
+    }
+
     /// Posts a signal or a cancel to the run with this key.
     fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> impl Future<Output = Result<(), ClientError>>;
 
@@ -153,9 +161,9 @@ async fn start(
     encoding: &Encoding,
 ) -> Result<Located, ClientError> {
     limits::new(&new)?;
-    let (ours, saga, key) = (new.run, new.definition.saga.clone(), new.key.clone());
-    let (run, definition) = open.create(new).await?;
-    if run == ours {
+    let (saga, key) = (new.definition.saga.clone(), new.key.clone());
+    let ((run, definition), is_new) = open.find_or_create(new).await?;
+    if is_new {
         return Ok(((run, definition), Origin::Created, Ignored::default()));
     }
     if definition.saga != saga {

@@ -3,6 +3,7 @@
 use super::ShardedStore;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::start_keys::KeyRegisters;
 use saga_store::{
     Claim, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease, Notice, Page, PausedRow,
     QuarantineRequest, Quarantined, Refused, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, ScheduleStore,
@@ -141,6 +142,10 @@ impl Store for ShardedStore {
 
     fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
         Box::pin(self.merged(page, move |store, page| store.query_runs(query.clone(), page), RunRow::sort_key))
+    }
+
+    fn key_registers<'a>(&'a self, tenant: &'a str, key: &'a str) -> StoreFuture<'a, KeyRegisters> {
+        Box::pin(self.read(self.shards.table.index_of(tenant), move |store| store.key_registers(tenant, key)))
     }
 
     fn shards(&self) -> Vec<&dyn Store> {

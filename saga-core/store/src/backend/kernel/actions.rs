@@ -1,7 +1,7 @@
 //! Operator actions. Each one is committed together with its audit record, whether it is accepted or refused.
 
 use super::operations::{load_set, store_set};
-use super::{Reader, load, retention};
+use super::{Reader, key_registers, load, retention};
 use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
 use crate::backend::{Assignment, Load, Mutation, Query, Transaction};
 use crate::operator_state::Swap;
@@ -168,6 +168,11 @@ impl<T: Transaction> Context<'_, T> {
             if !self.tx.rows::<AuditEntry>(Query::Audit { filter, after, limit: 1 }).await?.is_empty() {
                 return Ok(Err(Refused::StateChanged));
             }
+        }
+        // The ID is not checked, because restarts and adoptions have their own.
+        if let Some(new) = set.with_free_key(&write) {
+            let registers = key_registers(self.tx, vec![(&new.tenant, &new.key)]).await?;
+            accept!(registers.check_key(&new.tenant, &new.key, now));
         }
         accept!(set.write(write, now).and_then(rules::begun));
         if let Some((run, review)) = decided {

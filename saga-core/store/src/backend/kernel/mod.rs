@@ -18,6 +18,7 @@ pub use operations::{Operation, OperationStore, Outcome, execute, execute_write,
 use super::{Backend, Load, Query, Transaction};
 use crate::StoreError;
 use crate::limits::LONGEST_BATCH;
+use crate::start_keys::KeyRegisters;
 
 /// A store built on a [`Backend`]. It implements [`Store`](crate::Store), [`OperatorStore`](crate::OperatorStore) and
 /// all their optional parts.
@@ -72,6 +73,14 @@ impl<B: Backend> Reader for &Kernel<B> {
     async fn rows<R: 'static>(&mut self, query: Query) -> Result<Vec<R>, StoreError> {
         self.backend.query(query).await?.into_vec()
     }
+}
+
+/// Reads the key policy, and the registers of these tenants and keys.
+async fn key_registers<T: Transaction>(tx: &mut T, keys: Vec<(&str, &str)>) -> Result<KeyRegisters, T::Error> {
+    if keys.is_empty() {
+        return Ok(KeyRegisters::default());
+    }
+    Ok(tx.key_registers(&KeyRegisters::names(keys)).await?.into())
 }
 
 async fn load<T: Transaction, R: 'static>(tx: &mut T, load: Load) -> Result<Vec<R>, T::Error> {

@@ -1,7 +1,7 @@
 //! Operations on runs: load a working set, apply the rules to it, and store the differences.
 
 use super::register_changes::RegisterChanges;
-use super::{Reader, load};
+use super::{Reader, key_registers, load};
 use crate::backend::{Handover, Load, Mutation, Query, Transaction};
 use crate::working::{Changes, LoadedItem, LoadedRun, ToTell, Touched, WorkingSet};
 use crate::{
@@ -235,7 +235,15 @@ pub async fn execute<T: Transaction>(
     let mut registers = RegisterChanges::load(tx, &changes).await?;
     let (mut results, mut turns) = (Vec::with_capacity(operations.len()), NextTurns::default());
     let mut workers: HashMap<Duration, Vec<WorkerRow>> = HashMap::new();
-    for operation in operations {
+    let start_in = |operation| set.with_free_key(Operation::as_write(operation)?);
+    let starts = Vec::from_iter(operations.iter().map(Borrow::borrow).map(start_in));
+    let keys = Vec::from_iter(starts.iter().flatten().map(|new| (&*new.tenant, &*new.key)));
+    let keys = key_registers(tx, keys).await?;
+    for (operation, start) in operations.iter().zip(starts) {
+        if let Some(Err(refused)) = start.map(|new| keys.check_start(new, now)) {
+            results.push(Err(refused));
+            continue;
+        }
         results.push(match &operation.borrow().0 {
             Kind::Write(write) => set.write(write.clone(), now).map(Outcome::Written),
             Kind::Extended(extended) => write_with_extras(&mut set, &mut registers, &extended.0, &extended.1, now),

@@ -1,12 +1,14 @@
 //! Retention: deletes ended runs by the rule that [`OperatorStore::removable`](crate::OperatorStore::removable) states.
 
-use super::{Reader, load};
+use super::{Reader, key_registers, load};
 use crate::backend::{Load, Mutation, OpenReview, Query, Transaction};
 use crate::limits::LONGEST_BATCH;
-use crate::{RunRow, StoredEntry, rules};
+use crate::start_keys::{KEY_POLICY_REGISTER, PurgedKey, has_key};
+use crate::{Refused, RunRow, StoreError, StoredEntry, rules};
+use saga_model::identity::is_keyed_run;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A run that may be deleted, and the open turn that inherits its deduplication IDs.
 type Removable = (RunId, Option<RunId>);
@@ -47,12 +49,59 @@ pub(super) async fn forecast<R: Reader>(reader: &mut R, runs: &[RunId]) -> Resul
 }
 
 /// Locks the candidates and checks them again, because a review may have opened before they were locked.
+/// Remembers the keys of those that it returns, so the caller must delete them.
 async fn lock<T: Transaction>(tx: &mut T, candidates: &[RunId]) -> Result<Vec<Removable>, T::Error> {
     if candidates.is_empty() {
         return Ok(Vec::new());
     }
     let rows = in_order(load(tx, Load::UnlockedRuns(candidates.to_vec())).await?, candidates);
-    removable(tx, &rows).await
+    let locked = removable(tx, &rows).await?;
+    remember_keys(tx, in_order(rows, &ids(&locked))).await?;
+    Ok(locked)
+}
+
+/// Stores digests of these runs' keys, as the key policy asks.
+///
+/// A key from which an ID was derived stays taken under any policy. A second run with that ID would inherit the first
+/// one's `once` claims, blobs and detached runs, and services would drop its requests as duplicates.
+async fn remember_keys<T: Transaction>(tx: &mut T, mut rows: Vec<RunRow>) -> Result<(), T::Error> {
+    fn key_of(row: &RunRow) -> (&str, &str) {
+        (&row.tenant, rules::original_key(&row.key, row.run))
+    }
+    let damaged = |refused: Refused| StoreError::NotAStore(refused.to_string());
+    // Of an endless saga, the last turn has the key, and the first one has the derived ID.
+    rows.retain(|row| has_key(row.run, &row.key) && (is_keyed_run(row.run) || key_of(row).1 == row.key));
+    let keys = Vec::from_iter(rows.iter().map(key_of));
+    let stored = key_registers(tx, keys).await?;
+    let period = stored.policy().map_err(damaged)?.remember_for;
+    rows.retain(|row| is_keyed_run(row.run) || !period.is_zero());
+    if rows.is_empty() {
+        return Ok(());
+    }
+    let maybe_children = Vec::from_iter(rows.iter().filter(may_be_child).map(|row| row.run));
+    let (parents, until) = (read_parents(tx, &maybe_children).await?, tx.now().await?.plus(period));
+    rows.retain(|row| !parents.contains_key(&row.run));
+    // A permanent digest comes last, and so replaces that of a later turn.
+    rows.sort_by_key(|row| is_keyed_run(row.run));
+    let mut values = BTreeMap::new();
+    for row in &rows {
+        let name = PurgedKey::register(&row.tenant, key_of(row).1);
+        if stored.get::<PurgedKey>(&name).map_err(damaged)?.is_none_or(|old| old.until.is_some()) {
+            let purged = PurgedKey { run: row.run, until: (!is_keyed_run(row.run)).then_some(until) };
+            values.insert(name, serde_json::json!(purged).to_string());
+        }
+    }
+    // Running clients keep deriving IDs if a restore has lost the policy. Without one, no start would see the digests.
+    if !stored.0.contains_key(KEY_POLICY_REGISTER) {
+        values.insert(KEY_POLICY_REGISTER.to_owned(), "{}".to_owned());
+    }
+    let delete = Vec::from_iter(stored.0.into_iter().filter(|(name, _)| values.contains_key(name)));
+    tx.apply(&Mutation::ChangeRegisters { add: Vec::new(), delete }).await?;
+    tx.apply(&Mutation::ChangeRegisters { add: Vec::from_iter(values), delete: Vec::new() }).await.map(drop)
+}
+
+fn may_be_child(row: &&RunRow) -> bool {
+    row.key.split_once(':').is_some_and(|(id, _)| id.parse::<RunId>().is_ok())
 }
 
 async fn delete<T: Transaction>(tx: &mut T, runs: Vec<Removable>) -> Result<Vec<RunId>, T::Error> {
@@ -100,7 +149,6 @@ async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Re
 /// the family. Only a run's first journal entry shows whether it is a child.
 async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashSet<RunId>, R::Error> {
     let mut parents: HashMap<RunId, RunId> = HashMap::new();
-    let may_be_child = |row: &&RunRow| row.key.split_once(':').is_some_and(|(id, _)| id.parse::<RunId>().is_ok());
     let mut upwards: Vec<RunId> = ended.iter().filter(may_be_child).map(|row| row.run).collect();
     while !upwards.is_empty() {
         let found = read_parents(reader, &upwards).await?;

@@ -331,8 +331,8 @@ impl<B: Backend> Store for Kernel<B> {
         Some(self)
     }
 
-    fn supports(&self, _: Capability) -> StoreFuture<'_, bool> {
-        Box::pin(ready(Ok(true)))
+    fn supports(&self, capability: Capability) -> StoreFuture<'_, bool> {
+        Box::pin(ready(Ok(capability != Capability::KeyPolicy || self.backend.enforces_key_policy())))
     }
 
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {

@@ -1,0 +1,195 @@
+//! The key policy of a store: how long it remembers the keys of purged runs, and whether keys determine run IDs.
+//!
+//! The store enforces the policy, so no client needs a setting. A store without the policy's register remembers no key,
+//! so a start there needs only that one lookup. PostgreSQL's `015_start_keys.sql` repeats these rules.
+
+use crate::error::{Refused, StoreError};
+use crate::operator_state::OperatorState;
+use crate::registers::{self, RegisterPage, RegisterStore};
+use crate::writes::NewRun;
+use crate::{Capability, Store};
+use saga_model::identity;
+use saga_model::run::{RunId, Timestamp};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use uuid::Uuid;
+
+/// The register with the store's [`KeyPolicy`]. If it is absent, a backend need not check the key of a start.
+pub const KEY_POLICY_REGISTER: &str = "operator-state key-policy store";
+
+/// The register with the seed of derived IDs. Unlike the policy, it differs between shards.
+const SEED: &str = "run-id-seed";
+
+/// Upper case sorts before all other registers, so a page of those never continues into millions of digests.
+const PURGED_PREFIX: &str = "PURGED-KEY ";
+
+/// The way in which a store treats the keys of starts. By default, a purge frees a key, and run IDs are random.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct KeyPolicy {
+    /// The time after a purge for which a start with the run's key fails with [`Refused::KeyPurged`].
+    pub remember_for: Duration,
+    /// Whether a run's ID follows from the store, the tenant, the saga and the key, so that a start which is repeated
+    /// after a restore sends the same step keys. The key of such a run is remembered permanently.
+    pub derive_run_ids: bool,
+}
+
+impl KeyPolicy {
+    /// Sets the time for which purged keys are remembered, at most 36,500 days.
+    #[must_use]
+    pub fn remember_for(self, remember_for: Duration) -> KeyPolicy {
+        KeyPolicy { remember_for, ..self }
+    }
+
+    /// Sets whether run IDs are derived from keys.
+    #[must_use]
+    pub fn derive_run_ids(self, derive_run_ids: bool) -> KeyPolicy {
+        KeyPolicy { derive_run_ids, ..self }
+    }
+}
+
+/// The value of [`KEY_POLICY_REGISTER`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct StoredKeyPolicy {
+    /// The policy.
+    #[serde(flatten)]
+    pub policy: KeyPolicy,
+    /// The time at which an operator set it.
+    pub at: Option<Timestamp>,
+}
+
+impl StoredKeyPolicy {
+    /// The ID of this operator state.
+    pub const ID: &str = "store";
+}
+
+impl OperatorState for StoredKeyPolicy {
+    const KIND: &'static str = "key-policy";
+    const IS_ON_EVERY_SHARD: bool = true;
+}
+
+/// The value of a remembered key's register.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct PurgedKey {
+    pub(crate) run: RunId,
+    /// `None` if the key stays taken.
+    pub(crate) until: Option<Timestamp>,
+}
+
+impl PurgedKey {
+    pub(crate) fn register(tenant: &str, key: &str) -> String {
+        format!("{PURGED_PREFIX}{:032x}", identity::start_key(tenant, key))
+    }
+
+    fn has_expired(&self, now: Timestamp) -> bool {
+        self.until.is_some_and(|until| until <= now)
+    }
+}
+
+/// Returns whether a run was given a key. Otherwise, its key is its ID.
+pub fn has_key(run: RunId, key: &str) -> bool {
+    key != run.0.as_hyphenated().encode_lower(&mut Uuid::encode_buffer())
+}
+
+/// The registers that decide whether some keys may start runs. Read them after finding that no run has those keys: in
+/// the other order, a purge in between would go unnoticed.
+#[derive(Debug, Default)]
+pub struct KeyRegisters(pub(crate) BTreeMap<String, String>);
+
+impl From<Vec<(String, String)>> for KeyRegisters {
+    fn from(registers: Vec<(String, String)>) -> KeyRegisters {
+        KeyRegisters(registers.into_iter().collect())
+    }
+}
+
+impl KeyRegisters {
+    /// Returns the names to read for these tenants and keys. The policy is the first.
+    pub fn names<'a>(keys: impl IntoIterator<Item = (&'a str, &'a str)>) -> Vec<String> {
+        let purged = keys.into_iter().map(|(tenant, key)| PurgedKey::register(tenant, key));
+        [KEY_POLICY_REGISTER, SEED].map(str::to_owned).into_iter().chain(purged).collect()
+    }
+
+    /// Reads the policy of one shard, and the register of a tenant's key if one is given.
+    pub async fn read<S: Store + ?Sized>(store: &S, key: Option<(&str, &str)>) -> Result<KeyRegisters, StoreError> {
+        let (mut found, is_supported) = (BTreeMap::new(), store.supports(Capability::Registers).await?);
+        let Some(store) = store.registers().filter(|_| is_supported) else { return Ok(KeyRegisters(found)) };
+        for name in KeyRegisters::names(key) {
+            found.extend(registers::read(store, &name).await?.map(|value| (name, value)));
+            if found.is_empty() {
+                break;
+            }
+        }
+        Ok(KeyRegisters(found))
+    }
+
+    pub(crate) fn get<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, Refused> {
+        let value = self.0.get(name).map(|text| serde_json::from_str(text)).transpose();
+        value.map_err(|error| Refused::Rejected(format!("cannot deserialize the register `{name}`: {error}")))
+    }
+
+    /// Returns the store's policy.
+    pub fn policy(&self) -> Result<KeyPolicy, Refused> {
+        Ok(self.get(KEY_POLICY_REGISTER)?.unwrap_or_default())
+    }
+
+    /// Returns the seed of run IDs, if the policy derives them.
+    pub fn seed(&self) -> Result<Option<Uuid>, Refused> {
+        let missing = || Refused::Rejected(format!("expected a UUID in the register `{SEED}`"));
+        let seed = || self.0.get(SEED).and_then(|seed| seed.parse().ok()).ok_or_else(missing);
+        self.policy()?.derive_run_ids.then(seed).transpose()
+    }
+
+    /// Refuses a key that the store remembers.
+    pub fn check_key(&self, tenant: &str, key: &str, now: Timestamp) -> Result<(), Refused> {
+        match self.get::<PurgedKey>(&PurgedKey::register(tenant, key))?.filter(|purged| !purged.has_expired(now)) {
+            Some(PurgedKey { run, until }) => Err(Refused::KeyPurged { key: key.to_owned(), run, until }),
+            None => Ok(()),
+        }
+    }
+
+    /// Checks the key and the ID of a client's start. No stored run may have its key.
+    pub fn check_start(&self, new: &NewRun, now: Timestamp) -> Result<(), Refused> {
+        if !self.0.contains_key(KEY_POLICY_REGISTER) {
+            return Ok(());
+        }
+        self.check_key(&new.tenant, &new.key, now)?;
+        let seed = self.seed()?;
+        let expected = seed.map(|seed| identity::keyed_run(seed, &new.tenant, &new.definition.saga, &new.key));
+        let derived = identity::is_keyed_run(new.run).then_some(new.run);
+        if derived == expected { Ok(()) } else { Err(Refused::WrongRunId { seed }) }
+    }
+}
+
+/// Returns the ID for a start. `seed` comes from [`KeyRegisters::seed`].
+pub fn run_id(seed: Option<Uuid>, tenant: &str, saga: &str, key: Option<&str>) -> RunId {
+    seed.zip(key).map_or_else(RunId::fresh, |(seed, key)| identity::keyed_run(seed, tenant, saga, key))
+}
+
+/// Stores the seed of run IDs. It follows from the store's ID, so it is the same if a restore has lost it.
+pub async fn create_seed(store: &dyn RegisterStore) -> Result<(), StoreError> {
+    let seed = identity::run_id_seed(registers::store_id(store).await?);
+    store.swap_register(SEED, None, Some(seed.to_string())).await.map(drop)
+}
+
+/// Deletes the expired digests of one page. The page starts at a random digest, so workers need not coordinate.
+pub async fn sweep(store: &dyn Store) -> Result<(), StoreError> {
+    let Some(table) = store.registers() else { return Ok(()) };
+    if !store.supports(Capability::KeyPolicy).await? || !registers::any_with_prefix(table, PURGED_PREFIX).await? {
+        return Ok(());
+    }
+    let (from, now) = (format!("{PURGED_PREFIX}{}", Uuid::new_v4().simple()), store.now().await?);
+    let mut page = RegisterPage::read(table, PURGED_PREFIX, Some(&from)).await?;
+    if page.next.is_none() {
+        let first = RegisterPage::read(table, PURGED_PREFIX, None).await?;
+        page.entries.extend(first.entries.into_iter().filter(|(name, _)| *name < from));
+    }
+    for (name, text) in page.entries {
+        if serde_json::from_str::<PurgedKey>(&text).is_ok_and(|purged| purged.has_expired(now)) {
+            table.swap_register(&name, Some(text), None).await?;
+        }
+    }
+    Ok(())
+}
