@@ -90,7 +90,7 @@ impl Run {
         let state = CatchUp {
             lost: LostPeriod { since, ..lost },
             is_over: false,
-            reached: since,
+            reached: self.delayed_until.map_or(since, |start| start.min(lost.until).max(since)),
             shared_calls: earlier.map_or(self.calls.len(), |earlier| earlier.shared_calls),
             shared_results: earlier.map_or(results, |earlier| earlier.shared_results),
             used_results: earlier.map_or(results, |earlier| earlier.used_results),
