@@ -164,6 +164,16 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
+    /// Also resets the store to each earlier commit, while the services keep their effects, and lets the runs recover.
+    ///
+    /// No effect may be doubled, and none may be left behind or missing unless a person is told. The
+    /// [checks](Explore::check) apply where nobody is. These schedules have no other events, and at most one fault.
+    /// [`Explore::walks`] adds random ones with any number of faults.
+    pub fn restores(mut self) -> Self {
+        self.setup.has_restores = true;
+        self
+    }
+
     /// Like [`Explore::everything`], with up to this many events per schedule.
     ///
     /// Responses that a run asks for, such as review decisions, do not count. Abandoning a run and answering late do

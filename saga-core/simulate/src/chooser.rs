@@ -54,6 +54,8 @@ pub(crate) struct Chooser {
     first_new: usize,
     /// Whether the execution starts on the commit path of the shipped stores.
     pub(crate) has_direct_claims: bool,
+    /// Whether the execution restores a backup. It then has no other events.
+    pub(crate) has_restore: bool,
 }
 
 impl Chooser {
@@ -67,6 +69,7 @@ impl Chooser {
             known,
             first_new,
             has_direct_claims: true,
+            has_restore: false,
         }
     }
 
@@ -146,7 +149,11 @@ impl Chooser {
                     let candidate = options[(next_random(state) % options.len().max(1) as u64) as usize];
                     // Few choice points offer events but no faults, so take their events more often.
                     let odds = if options.iter().all(|option| option.cost().faults == 0) { 3 } else { 8 };
-                    if candidate.is_free() || roll.is_multiple_of(odds) { candidate } else { default }
+                    if candidate.is_free() || default.is_restore() || roll.is_multiple_of(odds) {
+                        candidate
+                    } else {
+                        default
+                    }
                 }
             },
         };
@@ -228,14 +235,14 @@ impl Chooser {
         self.inner().pruned_at
     }
 
-    /// Returns how often the message with this index has arrived.
+    /// Returns how often the message with this index has arrived. After a restore, it can be sent again.
     pub(crate) fn arrivals(&self, message: usize) -> usize {
         let delivers = |visited: &&ChoicePoint| match visited.taken {
             Choice::Post(index) | Choice::Receive(index) => index == message,
             Choice::Event(event) => matches!(event.kind, Kind::Answer | Kind::AnswerLate) && event.number() == message,
             _ => false,
         };
-        self.inner().visited.iter().filter(delivers).count()
+        self.inner().visited.iter().rev().take_while(|visited| !visited.taken.is_restore()).filter(delivers).count()
     }
 
     pub(crate) fn count(&self) -> usize {

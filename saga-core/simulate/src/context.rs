@@ -1,19 +1,20 @@
 //! The state that the workers, events and invariants of one execution share.
 
+use super::backups::{Backups, Loss};
 use super::choice::Choice;
 use super::chooser::Chooser;
 use super::pace::Pace;
-use super::record::Record;
+use super::record::{Generation, Record};
 use super::runs::{RunSnapshot, Runs, effect_key};
 use super::sagas::SagaSet;
 use super::world::{KEY, World};
 use crate::record::KeyedLimit;
 use saga_engine::Declarations;
-use saga_engine::Engine;
 use saga_engine::authoring::limit_key;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::storage::codec::{LoadError, decode, encode_command, load_remaining};
 use saga_engine::storage::encoding::Encoding;
+use saga_engine::{Engine, PreparedRun};
 use saga_model::contract::{Breaker, Limit, StepContract};
 use saga_model::decide::Command;
 use saga_model::definition::Definition;
@@ -28,6 +29,8 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 use tokio::sync::Notify;
+
+const FIXED_ID: RunId = RunId(uuid::Uuid::from_u128(0x01a2_83f5_e4c8_7192_9556_d5ba_fe6c_4a04));
 
 /// A signal or request that the test supplies.
 #[derive(Debug, Clone)]
@@ -66,6 +69,8 @@ pub(crate) struct Context {
     pub(crate) operators: OperatorClient,
     pub(crate) record: Mutex<Record>,
     pub(crate) pace: Mutex<Pace>,
+    /// `None` unless the execution restores a backup.
+    pub(crate) backups: Option<Mutex<Backups>>,
     /// Wakes the reads that [`Pace::throttle`] delays.
     pub(crate) changed: Notify,
     /// Weak, because the workers' stores hold the context.
@@ -87,6 +92,34 @@ impl Context {
 
     pub(crate) fn pace(&self) -> MutexGuard<'_, Pace> {
         locked(&self.pace)
+    }
+
+    pub(crate) fn backups(&self) -> Option<MutexGuard<'_, Backups>> {
+        self.backups.as_ref().map(locked)
+    }
+
+    pub(crate) fn take_backup(&self) {
+        self.backups().into_iter().for_each(|mut backups| backups.take(&self.clock));
+    }
+
+    /// Returns what the restore has erased, once it has happened.
+    pub(crate) fn loss(&self) -> Option<Loss> {
+        self.backups()?.loss.clone()
+    }
+
+    pub(crate) fn forget_journals(&self) {
+        locked(&self.folded).clear();
+        *self.pace() = Pace::new(self.now());
+    }
+
+    /// Prepares the explored run. If other IDs are derived from its ID, that is the same in every execution.
+    pub(crate) fn prepare_run(&self, generation: Generation, delay: Option<Duration>) -> Result<PreparedRun, String> {
+        let prepared = self.sagas.prepare_run(generation, self.now(), delay);
+        let mut prepared = prepared.map_err(|error| format!("the saga cannot be started: {error}"))?;
+        if self.backups.is_some() {
+            (prepared.new.run, prepared.run.id) = (FIXED_ID, FIXED_ID);
+        }
+        Ok(prepared)
     }
 
     /// Tells [`Pace`] about a change that is not in any journal, and wakes the delayed reads.
@@ -310,6 +343,8 @@ impl Context {
     pub(crate) async fn post(&self, item: InboxPost) {
         // The store refuses an item that arrives too late, which is normal.
         let _ = self.store.commit(vec![Write::Post(item)]).await;
+        self.backups().into_iter().for_each(|mut backups| backups.messages += 1);
+        self.take_backup();
         self.chooser.wake_driver.notify_one();
     }
 

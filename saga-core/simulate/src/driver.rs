@@ -1,11 +1,12 @@
 //! The driver, which executes one schedule until all runs are idle. Virtual time advances whenever no task is ready.
 
+use super::backups::Backups;
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
 use super::chooser::{Chooser, Strategy};
 use super::context::Context;
 use super::events::adoption::Adoptable;
-use super::events::{self, pauses};
+use super::events::{self, pauses, restores};
 use super::fleet::Fleet;
 use super::invariants;
 use super::invariants::base::{self, End};
@@ -80,13 +81,15 @@ impl Simulation {
         let threads = BlockingThreads::default();
         let drive = async || {
             let clock = VirtualClock::start();
+            let memory = MemoryStore::with_clock(clock.clone());
+            let backups = chooser.has_restore.then(|| Backups::of(memory.clone()));
             let store: Arc<dyn OperatorStore> = match other {
                 Some(other) => {
                     other.open(clock.clone()).map_err(|error| format!("the store cannot be opened: {error}"))?
                 }
-                None => Arc::new(MemoryStore::with_clock(clock.clone())),
+                None => Arc::new(memory),
             };
-            Driver::new(self, store, clock, chooser.clone(), threads.clone()).drive().await
+            Driver::new(self, store, backups, clock, chooser.clone(), threads.clone()).drive().await
         };
         let execute = || {
             let (mut builder, threads) = (tokio::runtime::Builder::new_current_thread(), threads.clone());
@@ -109,8 +112,8 @@ struct Driver<'a> {
     simulation: &'a Simulation,
     context: Arc<Context>,
     fleet: Fleet<'a>,
-    /// The waits for which a response has been chosen.
-    decided: BTreeSet<(RunId, CallNumber)>,
+    /// The waits for which a response has been chosen, each with whether that was after the restore.
+    decided: BTreeSet<(RunId, CallNumber, bool)>,
     /// The value of [`Pace::changes`] when the workers were last idle.
     seen: u64,
 }
@@ -126,6 +129,7 @@ impl<'a> Driver<'a> {
     fn new(
         simulation: &'a Simulation,
         store: Arc<dyn OperatorStore>,
+        backups: Option<Backups>,
         clock: VirtualClock,
         chooser: Chooser,
         threads: BlockingThreads,
@@ -155,7 +159,8 @@ impl<'a> Driver<'a> {
             lease: setup.lease,
             turns: setup.turns,
             encoding,
-            has_events: setup.events.is_some(),
+            has_events: setup.events.is_some() && backups.is_none(),
+            backups: backups.map(Mutex::new),
             has_mocks: !setup.mocks.is_empty(),
             allows_violation_reviews: setup.allows_violation_reviews,
             is_scheduled: !setup.starter.is_program(),
@@ -177,6 +182,9 @@ impl<'a> Driver<'a> {
     /// Runs the schedule to its end. Returns an error if an invariant is violated.
     async fn drive(mut self) -> Result<ScheduleEnd, String> {
         self.prepare().await?;
+        if !matches!(self.simulation.setup.starter, Starter::Worker) {
+            self.context.take_backup();
+        }
         let chooser = self.context.chooser.clone();
         // Prefer a violation that was reported earlier, because it may have caused this one.
         let first_violation = |violation| chooser.violation().unwrap_or(violation);
@@ -191,6 +199,7 @@ impl<'a> Driver<'a> {
             self.fleet.ensure_workers().await?;
             let next = if self.context.has_events { self.next_with_events().await } else { Ok(self.next().await) };
             match next.map_err(first_violation)? {
+                Next::End if self.restore_or_recover().await? => self.fleet.poll_now(),
                 Next::End => return self.check_end().await.map_err(first_violation),
                 Next::Sleep(at_most) if chooser.pruned_at().is_none() => tokio::select! {
                     biased;
@@ -200,6 +209,18 @@ impl<'a> Driver<'a> {
                 _ => {}
             }
         }
+    }
+
+    /// In an execution with a restore, continues when the runs are idle. Returns `false` if nothing is left to do.
+    async fn restore_or_recover(&self) -> Result<bool, String> {
+        let (context, options) = (&*self.context, restores::options(&self.context));
+        if options.is_empty() {
+            return restores::dismiss_a_review(context).await.map_err(|error| error.to_string());
+        }
+        if let Some(Choice::Event(event)) = context.choose(None, "the runs are idle".to_owned(), options).await {
+            events::perform(context, event).await;
+        }
+        Ok(true)
     }
 
     /// Makes the choices that come before the first worker starts, such as adopting the run.
@@ -323,7 +344,10 @@ impl<'a> Driver<'a> {
     /// Whether no run can make progress. Chooses a response to each new wait that it finds.
     async fn all_idle(&mut self, rows: &[RunRow]) -> bool {
         let mut all = true;
-        for row in rows.iter().filter(|row| !row.state.is_terminal() && row.state != State::Review) {
+        // Only after a restore does anybody decide a review.
+        let is_restored = self.context.loss().is_some();
+        let is_active = |row: &&RunRow| row.state != State::Review || is_restored && row.quarantined.is_none();
+        for row in rows.iter().filter(|row| !row.state.is_terminal()).filter(is_active) {
             if row.worker.is_some() {
                 return false;
             }
@@ -347,13 +371,15 @@ impl<'a> Driver<'a> {
     /// Chooses a response to a new wait and returns `None`. If there is no new wait, returns whether the run waits
     /// forever.
     async fn respond_to_wait(&mut self, row: &RunRow) -> Option<bool> {
+        let is_restored = self.context.loss().is_some();
         let undecided = |run: &Run| {
-            let (call, name) = signal_waits(run).find(|(call, _)| !self.decided.contains(&(row.run, *call)))?;
+            let (call, name) =
+                signal_waits(run).find(|(call, _)| !self.decided.contains(&(row.run, *call, is_restored)))?;
             Some((call, name.to_owned()))
         };
         let undecided = self.context.with_run(row.run, undecided).await.ok()?;
         let Some((call, name)) = undecided else { return Some(row.due.is_none()) };
-        self.decided.insert((row.run, call));
+        self.decided.insert((row.run, call, is_restored));
         let messages = self.context.messages_for(|signal| WaitName(&name).is_for(signal));
         let options = messages.into_iter().map(Choice::Receive).chain([Choice::Nothing]).collect();
         let label = format!("the run waits for {name}");
@@ -370,6 +396,17 @@ impl<'a> Driver<'a> {
         let (context, setup) = (&*self.context, &self.simulation.setup);
         let (runs, reviews) = (context.runs().await, context.open_reviews().await);
         let end = base::build_end(context, &runs, &reviews)?;
+        if let Some(loss) = context.loss() {
+            context
+                .chooser
+                .violation()
+                .or_else(|| invariants::restores::check_doubles(context, &runs))
+                .map_or(Ok(()), Err)?;
+            if invariants::restores::is_reported(&runs, &reviews, &loss) {
+                return Ok(ScheduleEnd::Idle(Box::new(end), Vec::new()));
+            }
+            invariants::restores::difference(context, &runs, &loss).map_or(Ok(()), Err)?;
+        }
         let mut violation = invariants::inbox::check(context, &runs)
             .await
             .or_else(|| base::check_end(context, &end, &runs, &reviews))
@@ -382,7 +419,9 @@ impl<'a> Driver<'a> {
         }
         let end = base::without_competitors(context, end);
         #[cfg(feature = "schedules")]
-        if let Starter::Schedule(overlap) = setup.starter {
+        if let Starter::Schedule(overlap) = setup.starter
+            && context.loss().is_none()
+        {
             violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
         }
         context.chooser.violation().or(violation).map_or(Ok(()), Err)?;

@@ -12,12 +12,13 @@ use super::invariants::base::End;
 use super::names::{StepPath, definitions_of};
 use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
+use super::restore_search;
 use super::runs::effect_key;
 use super::sagas::SagaSet;
 use super::search::Search;
 use super::setup::Setup;
 use saga_model::definition::Definition;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashSet, VecDeque};
 use std::num::NonZero;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -29,6 +30,9 @@ const BATCH: usize = 64;
 /// The first word of a schedule whose choice points are numbered with direct claims. The schedules that users have
 /// saved from earlier releases lack it, and are numbered without them.
 const VERSION: &str = "v2";
+
+/// The first word of a schedule with a restore.
+const RESTORED: &str = "restored";
 
 impl Simulation {
     pub(crate) fn new(sagas: SagaSet, setup: Setup) -> Simulation {
@@ -83,11 +87,7 @@ impl Simulation {
                 }
                 search.record(candidate, &execution.visited, execution.pruned_at, end)?;
                 summary.played += 1;
-                let max = self.setup.max_schedules;
-                if summary.played > max {
-                    let violation = format!("more than {max} schedules: raise `.at_most(..)` or lower `.faults(..)`");
-                    return Err(Counterexample::without_schedule(violation));
-                }
+                self.check_count(summary.played)?;
             }
         }
         (summary.ends, summary.states) = search.ends();
@@ -116,6 +116,9 @@ impl Simulation {
             let separate = summary.events.get(Kind::SeparateClaims.event().name()).copied().unwrap_or(0);
             summary.events.insert(Kind::DirectClaims.event().name(), summary.played - separate);
         }
+        if self.setup.has_restores {
+            self.search_restores(&mut summary)?;
+        }
         summary.states += if self.setup.only_walks { 0 } else { new_states.len() };
         let family = definitions_of(self.sagas.definition());
         let all = family.values().copied().flat_map(Definition::steps);
@@ -126,20 +129,69 @@ impl Simulation {
         Ok(summary)
     }
 
+    fn check_count(&self, played: usize) -> Result<(), Box<Counterexample>> {
+        let max = self.setup.max_schedules;
+        if played > max {
+            let violation = format!("more than {max} schedules: raise `.at_most(..)` or lower `.faults(..)`");
+            return Err(Counterexample::without_schedule(violation));
+        }
+        Ok(())
+    }
+
+    fn search_restores(&self, summary: &mut Summary) -> Result<(), Box<Counterexample>> {
+        let mut queue = VecDeque::from_iter((!self.setup.only_walks).then(Schedule::default));
+        let before = summary.played;
+        while let batch = Vec::from_iter(queue.drain(..queue.len().min(BATCH)))
+            && !batch.is_empty()
+        {
+            let executions =
+                in_parallel(batch.len(), |number| self.execute_with_restore(&batch[number], Strategy::HappyPath));
+            for (schedule, execution) in batch.iter().zip(executions) {
+                count_schedule(summary, schedule, &execution).map_err(mark_as_restored)?;
+                queue.extend(restore_search::extensions(schedule, &execution.visited));
+            }
+            self.check_count(summary.played - before)?;
+        }
+        for offset in (0..self.setup.walks).step_by(BATCH) {
+            let strategy = |number| Strategy::Random(self.setup.seed.wrapping_add(offset + number as u64));
+            let count = (self.setup.walks - offset).min(BATCH as u64) as usize;
+            for execution in
+                in_parallel(count, |number| self.execute_with_restore(&Schedule::default(), strategy(number)))
+            {
+                count_schedule(summary, &schedule_of(&execution), &execution).map_err(mark_as_restored)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn execute_with_restore(&self, schedule: &Schedule, strategy: Strategy) -> Execution {
+        let mut chooser = Chooser::new(schedule, strategy, None);
+        chooser.has_restore = true;
+        self.execute_on(None, chooser)
+    }
+
     pub(crate) fn replay(&self, schedule: &str) -> Result<Summary, Box<Counterexample>> {
         let mut summary = Summary::default();
+        let restored = schedule.trim_start().strip_prefix(RESTORED);
         let versioned = schedule.trim_start().strip_prefix(VERSION);
         let has_direct_claims = versioned.is_some() || !self.sagas.can_use_direct_claims();
-        let schedule: Schedule = versioned.unwrap_or(schedule).parse().map_err(Counterexample::without_schedule)?;
-        let mut execution = self.compare_stores(self.repeat(None, &schedule, has_direct_claims), has_direct_claims);
+        let schedule: Schedule =
+            restored.or(versioned).unwrap_or(schedule).parse().map_err(Counterexample::without_schedule)?;
+        let mut execution = match restored {
+            Some(_) => self.execute_with_restore(&schedule, Strategy::HappyPath),
+            None => self.compare_stores(self.repeat(None, &schedule, has_direct_claims), has_direct_claims),
+        };
         if let ScheduleEnd::Idle(_, excused) = &execution.end
             && let Some(name) = excused.first()
         {
             execution.end = ScheduleEnd::Violation(failed_check(name));
         }
         let points = execution.visited.len();
-        count_schedule(&mut summary, &schedule, &execution)
-            .map_err(|found| if has_direct_claims { self.add_version(found) } else { found })?;
+        count_schedule(&mut summary, &schedule, &execution).map_err(|found| match restored {
+            Some(_) => mark_as_restored(found),
+            None if has_direct_claims => self.add_version(found),
+            None => found,
+        })?;
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
         // A choice that is never reached tests nothing. Either the saga has changed, or the choice's index is wrong.
         match schedule.0.iter().find(|(point, _)| *point >= points) {
@@ -217,6 +269,11 @@ impl Simulation {
         }
         Ok(())
     }
+}
+
+fn mark_as_restored(mut found: Box<Counterexample>) -> Box<Counterexample> {
+    found.schedule = format!("{RESTORED} {}", found.schedule).trim_end().to_owned();
+    found
 }
 
 fn count_schedule(

@@ -79,8 +79,7 @@ impl<'a> Fleet<'a> {
         }
         self.has_started = self.has_started || context.store.find("", KEY).await.ok().flatten().is_some();
         if !self.has_started && !is_starting {
-            let prepared = context.sagas.prepare_run(generation, context.now(), None);
-            let prepared = prepared.map_err(|error| format!("the saga cannot be started: {error}"))?;
+            let prepared = context.prepare_run(generation, None)?;
             self.starting = Some(tokio::spawn(async move {
                 // Let a competitor take the `once` claim first, so that faults also hit the run that loses.
                 if context.sagas.has_once() && !context.record().competitors.is_empty() {
@@ -122,6 +121,7 @@ impl<'a> Fleet<'a> {
             (context.sagas.build_worker)(worker, generation, store, &context.world, &injector).settings(settings);
         let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
         let builder = builder.default_retry(self.setup.retries.of(saga_model::journal::Phase::Forward));
+        let builder = builder.deriving_ids(context.backups.is_some());
         let engine =
             builder.simulating_events(context.has_events).with_plain_store(context.store.clone()).start().await;
         let engine = Arc::new(engine.map_err(|error| describe_build_error(&error, generation))?);

@@ -14,6 +14,7 @@
 //! the `chooser` which option to take. `real_step` runs the user's own code, whose requests pass through `network`.
 //! `invariants` compares the journals with the effects in the [`World`].
 
+mod backups;
 mod builder;
 mod choice;
 mod chooser;
@@ -38,6 +39,7 @@ mod reduction;
 mod registration;
 mod report;
 mod resources;
+mod restore_search;
 mod runs;
 mod sagas;
 #[cfg(feature = "schedules")]

@@ -170,6 +170,13 @@ impl RealAttempt<'_> {
                 )
             }
             (Outcome::Found(CheckResult::Applied(_)), Phase::Check)
+                if !existed && world.was_reverted(&key) && self.context.loss().is_some() =>
+            {
+                return contract
+                    .detects_undo()
+                    .then(|| format!("{subject} declares `detects_undo`, but finds an effect that was undone"));
+            }
+            (Outcome::Found(CheckResult::Applied(_)), Phase::Check)
                 if !existed && !world.has_effect(&key) && !contract.is_read_only() =>
             {
                 format!(

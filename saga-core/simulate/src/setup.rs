@@ -38,6 +38,7 @@ pub(crate) struct Setup {
     pub(crate) seed: u64,
     pub(crate) max_schedules: usize,
     pub(crate) only_walks: bool,
+    pub(crate) has_restores: bool,
     pub(crate) allows_violation_reviews: bool,
     pub(crate) other_store: Option<OtherStore>,
     /// The serialized definitions of old and new workers. Cached, because serializing is as slow as an execution.

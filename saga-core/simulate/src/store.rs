@@ -105,6 +105,7 @@ impl SimulatedStore {
             reduction::filter_commit_faults(context, append, &mut options);
             options.extend(events::before_commit(context, append).await);
         }
+        options.extend(events::restores::options(context));
         // The pending entries are recorded nowhere else, so they must be part of the state hash.
         // So must an empty release, or it would look like a loop after the empty commit that precedes it at a limit.
         let is_release = matches!(first, Some(Write::Append(Append { then: LeaseAction::Release(_), .. })));
@@ -141,7 +142,12 @@ impl SimulatedStore {
                     context.store.renew(&worker, context.lease).await?;
                 }
             }
-            Choice::Event(event) => events::perform(context, event).await,
+            Choice::Event(event) => {
+                events::perform(context, event).await;
+                if choice.is_restore() {
+                    return context.chooser.die(self.worker).await;
+                }
+            }
             _ => {}
         }
         let written = commit(writes).await;
@@ -178,6 +184,9 @@ impl SimulatedStore {
             {
                 context.chooser.report_violation(violation);
             }
+        }
+        if writes.iter().any(|write| !matches!(write, Write::Append(append) if append.entries.is_empty())) {
+            context.take_backup();
         }
         context.changed.notify_waiters();
         let written = results.first().cloned().map(|result| result.and_then(Outcome::into_written));

@@ -29,8 +29,7 @@ pub(crate) async fn start_in_a_transaction(context: &Context, delay: Option<Dura
 /// Commits the start and `extra`. The memory store never yields, so no worker runs between the two writes.
 async fn commit(context: &Context, delay: Option<Duration>, extra: Choice) -> Result<(), String> {
     let generation = context.record().rollout.generations()[0];
-    let prepared = context.sagas.prepare_run(generation, context.now(), delay);
-    let new = prepared.map_err(|error| format!("the saga cannot be started: {error}"))?.new;
+    let new = context.prepare_run(generation, delay)?.new;
     let fresh = new.run;
     let run = match context.store.commit(vec![Write::Create(new)]).await.unwrap_or_default().pop() {
         Some(Ok(Written::Existing(row))) => row.run,

@@ -16,6 +16,7 @@ mod keys;
 mod namesakes;
 mod partial_failures;
 mod record_ids;
+mod restores;
 mod starts;
 mod unproven;
 

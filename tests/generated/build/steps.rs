@@ -131,7 +131,9 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
         // A step that is not idempotent needs a settle window. Otherwise a lagging lookup would double its effect, and
         // the simulator would correctly report that.
         let window = when(idempotency == Idempotency::None || random.one_in(2), ", settle = \"10s\"");
-        properties.push(format!("verifiable(check = find_{name}, retry(max_attempts = 2){window})"));
+        // This draws no number, so that the families keep their shapes.
+        let undo = if is_reviewed { "" } else { ", detects_undo" };
+        properties.push(format!("verifiable(check = find_{name}, retry(max_attempts = 2){window}{undo})"));
     }
     let approval = random.pick(&[AMOUNT, AMOUNT_WITH_APPROVAL, "approval = \"two\"", "", "", ""]);
     let others = [

@@ -49,6 +49,8 @@ impl Request<'_> {
         let mut exploration = exploration.everything().only_walks().allow_violation_reviews();
         if let Some(SecondStore { runtime, open }) = self.store.cloned() {
             exploration = exploration.also_on(runtime, move |clock| open(clock));
+        } else {
+            exploration = exploration.restores();
         }
         match self.schedules {
             Schedules::Random { count, seed } => exploration.walks(count, seed).run(),

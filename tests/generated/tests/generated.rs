@@ -73,6 +73,8 @@ fn no_random_schedule_breaks_an_invariant() {
         "release-claim",
         "outage",
         "lost-replies",
+        "restore",
+        "finish-recovery",
     ];
     assert!(expected.iter().all(|event| events.contains(event)), "only these events occurred: {events:?}");
 }

@@ -436,7 +436,7 @@ impl RunDriver {
             previous_lease_end: self.previous_lease_end,
             fresh,
             // It is loaded if a saga calls `new_uuid`. The IDs of runs do not depend on it.
-            store_id: (!shared.random.is_simulated()).then(|| shared.store_id.get().copied().unwrap_or(fresh)),
+            store_id: shared.random.derives_ids().then(|| shared.store_id.get().copied().unwrap_or(fresh)),
             recovery: recovery.as_deref(),
             worker: &shared.worker.0,
             retries: &shared.registry.retries,

@@ -42,7 +42,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
-use tokio::sync::{Notify, SetOnce};
+use tokio::sync::{Notify, OnceCell, SetOnce};
 use tokio::task::JoinHandle;
 
 /// Builds an [`Engine`]: register the sagas, change settings, then call [`EngineBuilder::start`].
@@ -326,7 +326,9 @@ impl EngineBuilder<()> {
             store: self.store,
             registry: self.registry,
             worker,
-            store_id: Default::default(),
+            store_id: OnceCell::new_with(
+                (self.random.is_simulated() && self.random.derives_ids()).then(uuid::Uuid::nil),
+            ),
             clock: StoreClock::new(now),
             leases: Arc::default(),
             stopping: SetOnce::new(),

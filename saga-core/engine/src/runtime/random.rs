@@ -8,14 +8,14 @@ use uuid::Uuid;
 pub(crate) enum Random {
     #[default]
     System,
-    /// Constant jitter and sequential IDs.
-    Deterministic(AtomicU64),
+    /// Constant jitter and sequential IDs. Only a simulation of restores derives IDs, because it fixes its first one.
+    Deterministic { count: AtomicU64, derives_ids: bool },
 }
 
 impl Random {
     /// Creates a deterministic source. Each `worker` generates distinct IDs.
     pub(crate) fn deterministic(worker: u32) -> Random {
-        Random::Deterministic(AtomicU64::new((u64::from(worker) << 32) + 1))
+        Random::Deterministic { count: AtomicU64::new((u64::from(worker) << 32) + 1), derives_ids: false }
     }
 
     /// Returns a number between 0 and 1.
@@ -23,24 +23,29 @@ impl Random {
         match self {
             // Uses the bits of a random UUID, which avoids another dependency.
             Random::System => f64::from(Uuid::new_v4().as_u64_pair().1 as u32) / f64::from(u32::MAX),
-            Random::Deterministic(_) => 0.5,
+            Random::Deterministic { .. } => 0.5,
         }
     }
 
     /// Returns whether this is a simulation. Its virtual time skips ahead, so idle tasks must not poll.
     pub(crate) fn is_simulated(&self) -> bool {
-        matches!(self, Random::Deterministic(_))
+        matches!(self, Random::Deterministic { .. })
     }
 
-    /// Returns `derived`, or a sequential ID in a simulation, whose runs must sort in the same order each time.
+    /// Returns whether new IDs follow from their cause. A simulation's runs must sort in the same order each time.
+    pub(crate) fn derives_ids(&self) -> bool {
+        !matches!(self, Random::Deterministic { derives_ids: false, .. })
+    }
+
+    /// Returns `derived`, or a sequential ID.
     pub(crate) fn run_id(&self, derived: RunId) -> RunId {
-        if self.is_simulated() { RunId(self.uuid()) } else { derived }
+        if self.derives_ids() { derived } else { RunId(self.uuid()) }
     }
 
     pub(crate) fn uuid(&self) -> Uuid {
         match self {
             Random::System => Uuid::new_v4(),
-            Random::Deterministic(count) => Uuid::from_u64_pair(0, count.fetch_add(1, Ordering::Relaxed)),
+            Random::Deterministic { count, .. } => Uuid::from_u64_pair(0, count.fetch_add(1, Ordering::Relaxed)),
         }
     }
 }

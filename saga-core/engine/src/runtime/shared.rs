@@ -102,7 +102,7 @@ impl Shared {
     /// Returns the ID of the store, and creates it if it is missing. Returns `None` in a simulation, and for a custom
     /// store without registers.
     pub(crate) async fn load_store_id(&self) -> Result<Option<Uuid>, StoreError> {
-        let Some(store) = self.store.registers().filter(|_| !self.random.is_simulated()) else { return Ok(None) };
+        let Some(store) = self.store.registers().filter(|_| self.random.derives_ids()) else { return Ok(None) };
         if !self.store_id.initialized() && !self.store.supports(Capability::Registers).await? {
             return Ok(None);
         }

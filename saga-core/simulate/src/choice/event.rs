@@ -12,6 +12,7 @@ use std::str::FromStr;
 pub struct Event {
     pub(crate) kind: Kind,
     /// The index of the run among all runs, in start order. For an outage, the index of the breaker, by name.
+    /// For a restore, the index of the commit.
     pub(crate) run: u16,
     call: u16,
     number: u16,
@@ -63,6 +64,8 @@ pub(crate) enum Kind {
     Keep,
     ReleaseClaim,
     UnreadableFromProgram,
+    Restore,
+    FinishRecovery,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -115,6 +118,8 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::SeparateClaims, "separate-claims", 0, COUNTED),
     (Kind::Keep, "keep", 1, FREE),
     (Kind::ReleaseClaim, "release-claim", 1, FREE),
+    (Kind::Restore, "restore", 1, COUNTED),
+    (Kind::FinishRecovery, "finish-recovery", 0, FREE),
 ];
 
 impl Kind {

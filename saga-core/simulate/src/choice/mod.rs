@@ -136,6 +136,10 @@ impl Choice {
         }
     }
 
+    pub(crate) fn is_restore(self) -> bool {
+        matches!(self, Choice::Event(event) if event.kind == Kind::Restore)
+    }
+
     pub(crate) fn is_free(self) -> bool {
         self.cost().total() == 0
     }

@@ -11,6 +11,7 @@ mod messages;
 pub(super) mod outages;
 pub(super) mod pauses;
 pub(super) mod reports;
+pub(super) mod restores;
 mod retries;
 mod reviews;
 mod rewinds;
@@ -140,6 +141,7 @@ pub(super) async fn perform(context: &Context, event: Event) {
 
 async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), ClientError> {
     match event.kind {
+        Kind::Restore => return restores::perform(context, event).await,
         Kind::Compete => return competitors::start(context).await,
         Kind::Outage | Kind::LongOutage | Kind::LostReplies | Kind::Maintenance => {
             return outages::perform(context, event).await;

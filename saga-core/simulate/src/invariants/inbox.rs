@@ -17,9 +17,11 @@ pub(crate) async fn check(context: &Context, runs: &Runs) -> Option<String> {
                 }));
             }
         }
-        // An operator action or a report can lead to several entries, but a signal cannot.
+        // An operator action or a report can lead to several entries, but a signal only if it settles the review of a
+        // recovery.
         let is_signal = |item| context.record().messages.iter().any(|sent| (sent.run, sent.item) == (run.id, item));
-        let may_share = |item| cancels.contains(&item) || context.has_events && !is_signal(item);
+        let may_share =
+            |item| cancels.contains(&item) || context.loss().is_some() || context.has_events && !is_signal(item);
         let mut taken = run.inbox_taken.clone();
         taken.dedup_by(|item, before| item == before && may_share(*item));
         taken.sort_unstable();

@@ -21,6 +21,7 @@ pub(super) mod liveness;
 pub(super) mod once;
 pub(super) mod pauses;
 mod pivots;
+pub(super) mod restores;
 mod reviews;
 mod rewinds;
 mod takeovers;

@@ -3,6 +3,7 @@
 use super::EngineBuilder;
 use crate::authoring::{Exclusive, KeyOf, Once};
 use crate::runtime::body::Body;
+use crate::runtime::random::Random;
 use crate::runtime::registry::RegisteredSaga;
 use crate::storage::new_run::row_of;
 use saga_model::contract::{Breaker, Keep, Limit};
@@ -75,6 +76,14 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         let registry = self.without_environment().resolved().registry;
         let own = registry.sorted().filter(|saga| saga.row == row_of(saga.definition));
         (own.map(Declarations::of).collect(), registry.retries)
+    }
+
+    /// Sets whether a simulated worker derives IDs as a real one does.
+    pub fn deriving_ids(mut self, is_enabled: bool) -> Self {
+        if let Random::Deterministic { derives_ids, .. } = &mut self.random {
+            *derives_ids = is_enabled;
+        }
+        self
     }
 
     /// Removes all versions of a saga, so that a worker from before a deploy can register an earlier one.

@@ -1,0 +1,98 @@
+//! Resets the store to an earlier commit while the world keeps its effects, and plays the operator of the recovery.
+
+use crate::backups::Loss;
+use crate::choice::Choice;
+use crate::choice::event::{Event, Kind};
+use crate::context::Context;
+use crate::invariants::restores::difference;
+use crate::record::Record;
+use saga_engine::ClientError;
+use saga_model::journal::Decision;
+use saga_model::recovery::{Concern, Recovery};
+use saga_store::recovery;
+
+/// Returns a restore of each backup, unless the execution has had its restore.
+pub(crate) fn options(context: &Context) -> Vec<Choice> {
+    let count = context.backups().filter(|backups| backups.loss.is_none()).map_or(0, |backups| backups.taken.len());
+    (0..count).map(|backup| Choice::Event(Kind::Restore.of(backup))).collect()
+}
+
+/// Kills the workers, restores the backup, and starts a recovery.
+pub(super) async fn perform(context: &Context, event: Event) -> Result<(), ClientError> {
+    let mut calls = Vec::new();
+    for run in context.runs().await.iter() {
+        for (call, step) in run.steps().filter(|(_, step)| step.child.is_none()) {
+            // The effects of transactional steps are in the database.
+            if step.transactional {
+                context.world.lose(&context.world_key(run, call));
+            }
+            calls.push((context.world_key(run, call), step.step.clone()));
+        }
+    }
+    let (since, has_messages) = {
+        let Some(backups) = context.backups() else { return Ok(()) };
+        let backup = &backups.taken[usize::from(event.run)];
+        backups.live.reset_to(&backup.store);
+        (backup.at, backup.messages < backups.messages)
+    };
+    (1..).zip(context.workers()).for_each(|(worker, _)| context.chooser.retire(worker));
+    context.forget_journals();
+    {
+        let mut record = context.record();
+        let (faults, attempt_starts) = (std::mem::take(&mut record.faults), std::mem::take(&mut record.attempt_starts));
+        *record = Record {
+            faults,
+            attempt_starts,
+            has_direct_claims: record.has_direct_claims,
+            jumped_to: record.jumped_to,
+            ..Record::default()
+        };
+    }
+    for run in context.runs().await.iter() {
+        let committed =
+            run.steps().filter(|(_, step)| step.transactional && step.output().is_some() && step.undone.is_none());
+        committed.for_each(|(call, _)| context.world.add(&context.world_key(run, call)));
+    }
+    // The operator finishes the recovery at once only if that is truthful.
+    let finish = Choice::Event(Kind::FinishRecovery.event());
+    let options = [Choice::Go].into_iter().chain((!has_messages).then_some(finish)).collect();
+    let is_finished = context.choose(None, "the store is restored".to_owned(), options).await == Some(finish);
+    context
+        .backups()
+        .into_iter()
+        .for_each(|mut backups| backups.loss = Some(Loss { calls: calls.clone(), is_finished }));
+    let mut started = Recovery::new(None, since, context.now(), "operator", "simulated");
+    started.finished = is_finished.then(|| context.now());
+    if let Some(registers) = context.store.registers() {
+        recovery::update(registers, |_| started.clone()).await?;
+    }
+    Ok(())
+}
+
+/// Follows the advice of a recovery's review, if the services have exactly the effects that the journals show. Returns
+/// whether there was such a review.
+pub(crate) async fn dismiss_a_review(context: &Context) -> Result<bool, ClientError> {
+    let Some(loss) = context.loss() else { return Ok(false) };
+    let runs = context.runs().await;
+    if context.world.has_requests_in_flight() || difference(context, &runs, &loss).is_some() {
+        return Ok(false);
+    }
+    for run in runs.iter() {
+        let Some(review) = run.open_review() else { continue };
+        let decision = match (Concern::of(&review.last), review.call) {
+            (Some(Concern::Step), Some(call)) if !context.has_effect(run, call) => Decision::MarkNotApplied,
+            (Some(_), None) => Decision::Retry,
+            _ => continue,
+        };
+        let reviews = context.open_reviews().await;
+        if let Some(row) = reviews.iter().find(|row| (row.run, row.review) == (run.id, review.number)) {
+            let answer = context.person().decide(run.id, review.number, decision, "simulated", None).await?;
+            if !answer.is_accepted() {
+                context.chooser.report_violation(format!("the advice of a review cannot be followed: {answer:?}"));
+            }
+            super::reviews::approve(context, row, answer).await?;
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}

@@ -1,0 +1,17 @@
+//! Lists the schedules with a restore.
+//!
+//! The backups are part of the state, so no two executions are equal and nothing can be pruned. A schedule therefore has
+//! at most one other deviation from the happy path. With one, the restore comes when the runs are idle.
+
+use super::choice::{Choice, Schedule};
+use super::search::ChoicePoint;
+
+/// Returns the schedules that add one later choice to `schedule`, whose execution has `visited` these points.
+pub(crate) fn extensions(schedule: &Schedule, visited: &[ChoicePoint]) -> Vec<Schedule> {
+    let is_idle = |point: &ChoicePoint| point.options.first().is_some_and(|first| first.is_restore());
+    let has_deviated = visited.iter().any(|point| point.deviates() && !is_idle(point));
+    let points =
+        visited.iter().enumerate().skip(schedule.first_new()).filter(|(_, point)| is_idle(point) || !has_deviated);
+    let extend = |number, choice: &Choice| Schedule([&schedule.0[..], &[(number, *choice)]].concat());
+    points.flat_map(|(number, point)| point.options.iter().skip(1).map(move |choice| extend(number, choice))).collect()
+}

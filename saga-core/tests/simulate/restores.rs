@@ -1,0 +1,200 @@
+//! Sagas whose store is reset to each earlier commit.
+
+use super::{Decision, exploration};
+use saga_core::simulate::{End, Explore, Summary, World, explore};
+use saga_core::time::{days, minutes};
+use saga_core::{
+    CheckResult, PlainFailure, RunsOn, Saga, StepCx, StepOutput, UndoCx, child, continue_as_new, first, join, saga,
+    signal, sleep, start_detached, step,
+};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+
+type Outcome<T = ()> = Result<T, PlainFailure>;
+
+#[step(compensable(undo = void), verifiable(check = find, detects_undo), idempotent(key))]
+pub async fn book(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[step(irreversible, verifiable(check = find, settle = "1s"), not_idempotent)]
+pub async fn wire(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().add(cx.key());
+    Ok(())
+}
+
+#[step(no_undo, not_idempotent)]
+pub async fn mail(cx: &StepCx<World>) -> Outcome {
+    cx.env().add(cx.key());
+    Ok(())
+}
+
+/// Succeeds from its second call on, and so at once after a restore.
+#[step(read_only, idempotent)]
+pub async fn is_ready(cx: &StepCx<World>) -> Outcome<bool> {
+    Ok(cx.env().state::<AtomicBool>().swap(true, Relaxed))
+}
+
+pub async fn void(cx: &UndoCx<World>, _item: &str, _output: StepOutput<'_, ()>) -> Outcome {
+    cx.env().revert(cx.effect_key());
+    Ok(())
+}
+
+pub async fn find(cx: &StepCx<World>, _item: &str) -> Outcome<CheckResult<()>> {
+    Ok(if cx.env().holds(cx.effect_key()) { CheckResult::Applied(()) } else { CheckResult::NotApplied })
+}
+
+#[track_caller]
+fn prove<S: RunsOn<World>>(exploration: Explore<S, World>) -> Summary {
+    let summary = exploration.faults(0).restores().walks(50, 1).prove();
+    assert!(summary.events["restore"] > 100 && summary.events["finish-recovery"] > 1, "{summary}");
+    summary
+}
+
+#[saga(version = 1, owner = "shop", deadline = "1d")]
+pub async fn order(cx: &mut Saga) -> Outcome {
+    book(cx, "charge").await?;
+    wire(cx, "payout").await?;
+    Ok(())
+}
+
+// ANCHOR: restores
+#[test]
+fn an_order_survives_a_restore() {
+    let summary = explore(order).environment(World::clone).faults(1).restores().prove();
+    assert!(summary.events["restore"] > 100);
+}
+// ANCHOR_END: restores
+
+#[test]
+fn steps_with_checks_recover_without_a_person() {
+    for schedule in ["restored", "restored 2=restore-0", "restored 4=restore-1"] {
+        let unattended = explore(order).environment(World::clone).check("no review", |end| end.run.reviews.is_empty());
+        let summary = unattended.replay(schedule).unwrap();
+        assert_eq!(Vec::from_iter(summary.ends.keys()), ["completed, there: book, wire"]);
+    }
+}
+
+#[test]
+fn a_lost_signal_or_timeout_leaves_nothing_behind() {
+    prove(exploration());
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn fallback(cx: &mut Saga) -> Outcome {
+    if book(cx, "train").await.is_err() {
+        mail(cx).await?;
+    }
+    Ok(())
+}
+
+#[test]
+fn a_lost_failure_leaves_nothing_behind() {
+    prove(explore(fallback).environment(World::clone));
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn polling(cx: &mut Saga) -> Outcome {
+    while !*is_ready(cx).await? {
+        sleep(cx, minutes(1)).await;
+    }
+    wire(cx, "payout").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn polling_in_a_race(cx: &mut Saga) -> Outcome {
+    while !*is_ready(cx).await? {
+        let waited: Outcome = first!(
+            cx,
+            {
+                sleep(cx, minutes(1)).await;
+                Ok(())
+            },
+            {
+                let _ = signal::<Decision>(cx).forever().await;
+                Ok(())
+            }
+        )
+        .await;
+        waited?;
+    }
+    child(cx, order()).await?;
+    Ok(())
+}
+
+#[test]
+fn a_loop_that_polls_less_often_sends_nothing_under_other_keys() {
+    let plain = explore(polling).environment(World::clone).replay("restored");
+    let racing = explore(polling_in_a_race).environment(World::clone).child::<order>().replay("restored");
+    for summary in [plain, racing] {
+        assert_eq!(Vec::from_iter(summary.unwrap().ends.keys()), ["review (unknown_outcome), there: nothing"]);
+    }
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn trip(cx: &mut Saga) -> Outcome {
+    join!(
+        cx,
+        {
+            book(cx, "flight").await?;
+            book(cx, "fare").await?;
+            Ok(())
+        },
+        {
+            book(cx, "room").await?;
+            Ok(())
+        }
+    )
+    .await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn membership(cx: &mut Saga, month: u32) -> Outcome {
+    if month == 1 {
+        sleep(cx, days(30)).await;
+        return continue_as_new(cx, membership(month + 1)).await;
+    }
+    child(cx, trip()).await?;
+    start_detached(cx, order()).await;
+    Ok(())
+}
+
+#[test]
+fn the_children_of_a_later_turn_recover_under_the_same_keys() {
+    let family = || explore(|| membership(1)).environment(World::clone).child::<trip>().child::<order>();
+    let has_a_position = |end: &End| end.world.keys().iter().any(|key| key.contains(":p"));
+    let is_unattended = |end: &End| end.children.iter().all(|child| child.run.reviews.is_empty());
+    let checked = family().check("a key has a position", has_a_position).check("no review", is_unattended);
+    let summary = checked.check("five effects", |end| end.world.keys().len() == 5).replay("restored").unwrap();
+    assert!(summary.ends.keys().all(|end| !end.contains("review")), "{summary}");
+    family().restores().only_walks().walks(200, 1).prove();
+}
+
+#[step(compensable(undo = void), verifiable(check = find_any_record, detects_undo), idempotent(key))]
+pub async fn charge(cx: &StepCx<World>, _item: &str) -> Outcome {
+    cx.env().state::<AtomicBool>().fetch_or(cx.env().apply(cx.key()), Relaxed);
+    Ok(())
+}
+
+pub async fn find_any_record(cx: &StepCx<World>, _item: &str) -> Outcome<CheckResult<()>> {
+    Ok(if cx.env().state::<AtomicBool>().load(Relaxed) { CheckResult::Applied(()) } else { CheckResult::NotApplied })
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn careless(cx: &mut Saga) -> Outcome {
+    charge(cx, "card").await?;
+    wire(cx, "payout").await?;
+    Ok(())
+}
+
+#[test]
+fn a_check_that_finds_a_refunded_charge_may_not_declare_that_it_detects_undos() {
+    let exploration = || explore(careless).environment(World::clone).faults(0);
+    exploration().prove();
+    let found = exploration().restores().run().unwrap_err();
+    assert!(found.fault.contains("declares `detects_undo`, but finds an effect that was undone"), "{found}");
+    assert_eq!(exploration().replay(&found.schedule).unwrap_err().fault, found.fault);
+}
