@@ -7,3 +7,4 @@ mod logs;
 mod long_outages;
 mod outages;
 mod paused_time;
+mod recovery;
