@@ -40,11 +40,8 @@ impl Database {
 
     /// Restores a backup of the current state elsewhere. The store works until the second value is dropped.
     pub(crate) async fn copy(&self) -> (Store, impl Sized + use<>) {
-        let list = "SELECT CAST(table_name AS CHAR), CAST(GROUP_CONCAT('`', column_name, '`') AS CHAR)
-            FROM information_schema.columns
-            WHERE table_schema = 'shop' AND COALESCE(generation_expression, '') = '' GROUP BY table_name";
         self.change("CREATE DATABASE restored").await;
-        for (table, columns) in sqlx::query_as::<_, (String, String)>(list).fetch_all(&self.pool).await.unwrap() {
+        for (table, columns) in self.tables().await {
             self.change(&format!("CREATE TABLE restored.{table} LIKE {table}")).await;
             self.change(&format!("INSERT INTO restored.{table} ({columns}) SELECT {columns} FROM {table}")).await;
         }
@@ -54,6 +51,29 @@ impl Database {
     pub(crate) async fn count(&self, from: &str) -> i64 {
         let query = format!("SELECT count(*) FROM {from}");
         sqlx::query_scalar(AssertSqlSafe(query)).fetch_one(&self.pool).await.unwrap()
+    }
+
+    /// Returns each table with its stored columns.
+    async fn tables(&self) -> Vec<(String, String)> {
+        let list = "SELECT CAST(table_name AS CHAR), CAST(GROUP_CONCAT('`', column_name, '`') AS CHAR)
+            FROM information_schema.columns
+            WHERE table_schema = 'shop' AND COALESCE(generation_expression, '') = '' GROUP BY table_name";
+        sqlx::query_as::<_, (String, String)>(list).fetch_all(&self.pool).await.unwrap()
+    }
+
+    /// Returns a store, and a function that makes it lose everything that is committed from now on.
+    pub(crate) async fn lagging(&mut self) -> (Store, impl AsyncFnOnce()) {
+        self.copy().await;
+        let copy_back = |(table, columns)| {
+            format!("DELETE FROM {table}; INSERT INTO {table} ({columns}) SELECT {columns} FROM restored.{table};")
+        };
+        let statements: String = self.tables().await.into_iter().map(copy_back).collect();
+        let restore = async move || {
+            // The transaction can deadlock with a worker's.
+            let restore = || self.pool.execute(AssertSqlSafe(format!("BEGIN; {statements} COMMIT")));
+            saga_faults::wait_until!(restore().await.is_ok());
+        };
+        (self.store.clone(), restore)
     }
 
     pub(crate) async fn change(&self, statement: &str) {

@@ -51,6 +51,15 @@ impl Database {
         sqlx::query_scalar(AssertSqlSafe(query)).fetch_one(&self.pool).await.unwrap()
     }
 
+    /// Returns a store, and a function that makes it lose everything that is committed from now on.
+    pub(crate) async fn lagging(&mut self) -> (Store, impl AsyncFnOnce()) {
+        let standby = self.server.standby().unwrap();
+        standby.promote().unwrap();
+        let first = format!(":{}", self.server.port());
+        let url = self.server.url().replace(&first, &format!("{first},127.0.0.1:{}", standby.port()));
+        (Store::open(&url).await.unwrap(), async move || std::mem::replace(&mut self.server, standby).kill())
+    }
+
     pub(crate) async fn change(&self, statement: &str) {
         self.pool.execute(AssertSqlSafe(statement.replace("saga_", "saga.saga_"))).await.unwrap();
     }

@@ -50,6 +50,13 @@ impl Database {
         self.file.sql().query_row(&format!("SELECT count(*) FROM {from}"), [], |row| row.get(0)).unwrap()
     }
 
+    /// Returns a store, and a function that makes it lose everything that is committed from now on.
+    pub(crate) async fn lagging(&mut self) -> (Store, impl AsyncFnOnce()) {
+        let backup = self.file.path.with_extension("backup");
+        saga_sqlite::backup(&self.file.path, &backup).unwrap();
+        (self.store.clone(), async move || self.file.sql().restore("main", backup, Some(drop)).unwrap())
+    }
+
     pub(crate) async fn change(&self, statement: &str) {
         self.file.sql().execute_batch(statement).unwrap();
     }

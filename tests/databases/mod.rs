@@ -10,6 +10,7 @@ mod counts;
 mod dead_letters;
 pub(crate) mod messages;
 pub(crate) mod outbox;
+mod recovery;
 mod relay;
 pub(crate) mod restores;
 pub(crate) mod start_keys;
