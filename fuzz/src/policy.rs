@@ -262,13 +262,14 @@ fn literal_of(settings: &Settings, name: &str) -> Option<Value> {
 }
 
 fn assert_in_bounds(settings: &Settings, place: Place, name: &str) {
-    let may_be_zero = table::find(place, name).is_some_and(|property| property.takes == Takes::MaybeNoTime);
-    let durations = u128::from(!may_be_zero)..=LONGEST.as_micros();
+    let takes = table::find(place, name).map(|property| property.takes);
+    let durations = u128::from(takes != Some(Takes::MaybeNoTime))..=LONGEST.as_micros();
     match literal_of(settings, name) {
         Some(Value::Micros(micros)) => assert!(durations.contains(&u128::from(micros))),
         Some(Value::Number(number)) => assert!(number > 0),
         Some(Value::Factor(factor)) => assert!((1.0..=1_000.0).contains(&factor)),
-        Some(Value::Text(text)) => assert!(!text.trim().is_empty()),
+        // A later check validates a template, not the parser.
+        Some(Value::Text(text)) => assert!(takes == Some(Takes::Template) || !text.trim().is_empty()),
         Some(Value::Switch(_)) | None => {}
     }
 }
