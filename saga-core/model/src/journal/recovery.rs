@@ -5,7 +5,8 @@ use super::entry::Entry;
 use super::entry_fields::{By, Look, Phase, WaitKind};
 use super::review::Decision;
 use super::state::{Attempts, CallState, RetryCause, Run, StepState, StepStatus, WaitState};
-use crate::recovery::{Concern, LostPeriod};
+use crate::identity::is_keyed_run;
+use crate::recovery::{Concern, LostPeriod, Recovery};
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
@@ -32,10 +33,12 @@ impl Run {
         self.catch_up().map(|state| LostPeriod { since: state.reached, ..state.lost })
     }
 
-    /// Returns whether the run may have lost progress in this period, and its journal does not say so yet.
-    #[doc(hidden)]
-    pub fn is_unaware_of(&self, lost: LostPeriod) -> bool {
-        self.started <= lost.until && self.last_catch_up().is_none_or(|state| state.lost.until < lost.until)
+    /// Returns whether the run may have lost progress, and its journal does not say so yet.
+    pub(crate) fn is_unaware_of(&self, recovery: &Recovery) -> bool {
+        // Nothing tells a new start from the repetition of a lost one, which has the same keys.
+        let may_repeat = || is_keyed_run(self.id) && recovery.finished.is_none_or(|finished| self.started <= finished);
+        (self.started <= recovery.lost.until || may_repeat())
+            && self.last_catch_up().is_none_or(|state| state.lost.until < recovery.lost.until)
     }
 
     /// Returns whether the step has not been sent since a recovery put it in doubt.
@@ -64,6 +67,12 @@ impl Run {
         }
     }
 
+    /// Returns the earliest end of the start delay in the lost execution. A repeated start counts its delay anew.
+    pub(crate) fn lost_start(&self, lost: LostPeriod) -> Option<Timestamp> {
+        let until = self.delayed_until?;
+        Some(if self.started <= lost.until { until } else { lost.since.plus(until.since(self.started)) })
+    }
+
     pub(super) fn recover(&mut self, event: RecoveryEvent, at: Timestamp) -> Result<(), &'static str> {
         const NOT_RECOVERING: &str = "the run is not in recovery";
         match event {
@@ -90,7 +99,7 @@ impl Run {
         let state = CatchUp {
             lost: LostPeriod { since, ..lost },
             is_over: false,
-            reached: self.delayed_until.map_or(since, |start| start.min(lost.until).max(since)),
+            reached: self.lost_start(lost).map_or(since, |start| start.min(lost.until).max(since)),
             shared_calls: earlier.map_or(self.calls.len(), |earlier| earlier.shared_calls),
             shared_results: earlier.map_or(results, |earlier| earlier.shared_results),
             used_results: earlier.map_or(results, |earlier| earlier.used_results),

@@ -2,9 +2,13 @@
 
 mod shop;
 
+use saga_core::cron;
 use saga_core::decide::State;
 use saga_core::journal::Decision;
+use saga_core::operator::OperatorAction;
+use saga_core::store::KeyPolicy;
 use saga_core::time::{days, hours, millis};
+use saga_model::payload::Payload;
 use shop::{Packed, Shop, deposit, order, payment, preorder, settle};
 use tokio::time::sleep;
 
@@ -165,4 +169,33 @@ async fn neither_a_purge_nor_a_complete_copy_starts_a_recovery() {
     shop.client.start(payment(2)).await.unwrap();
     shop.expect(State::Completed, &["pay", "pay"]).await;
     assert_eq!(shop.recovery().await, None);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_repeated_start_with_a_derived_id_does_not_ship_a_refunded_order() {
+    let mut shop = Shop::open().await;
+    let policy = OperatorAction::SetKeyPolicy(KeyPolicy::default().derive_run_ids(true));
+    shop.operator.perform(&policy, "restores").await.unwrap().unwrap();
+    let backup = shop.backup().await;
+    shop.client.start(order()).key("42").await.unwrap();
+    sleep(hours(1)).await;
+    shop.restore(backup).await;
+    shop.start().await;
+    shop.client.start(order()).key("42").await.unwrap().send(Packed).await.unwrap();
+    shop.decide("restored_missing", Decision::Compensate).await;
+    shop.expect(State::Cancelled, &["charge", "refund"]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_scheduled_runs_of_the_lost_period_start_in_doubt() {
+    let mut shop = Shop::open().await;
+    shop.client.schedule("daily", cron!("0 12 * * *", "UTC"), deposit(1)).await.unwrap();
+    let backup = shop.backup().await;
+    sleep(days(1)).await;
+    shop.restore(backup).await;
+    shop.start().await;
+    sleep(hours(1)).await;
+    shop.decide("restored_step", Decision::MarkApplied { output: Payload::of(&()).unwrap() }).await;
+    sleep(hours(22)).await;
+    shop.expect(State::Completed, &["write", "write"]).await;
 }

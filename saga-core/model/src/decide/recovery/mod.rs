@@ -29,7 +29,7 @@ fn write(event: RecoveryEvent) -> Next {
 pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
     let run = at.run;
     // A held child has nothing left to do, and its parent answers for its effects.
-    if let Some(recovery) = at.recovery.filter(|recovery| run.is_unaware_of(recovery.lost) && run.held.is_none()) {
+    if let Some(recovery) = at.recovery.filter(|recovery| run.is_unaware_of(recovery) && run.held.is_none()) {
         return Some(write(RecoveryEvent::Started(recovery.lost)));
     }
     let state = run.catch_up().filter(|_| run.open_review().is_none())?;

@@ -50,7 +50,7 @@ pub(super) fn outlast_the_loss(at: &Situation<'_>, state: &CatchUp) -> bool {
                 }
             }
     };
-    let is_delayed = run.calls.is_empty() && run.delayed_until > Some(state.lost.until);
+    let is_delayed = run.calls.is_empty() && run.lost_start(state.lost) > Some(state.lost.until);
     let only_waits = run.open_steps().next().is_none() && run.open_undos().next().is_none();
     run.phase == RunPhase::Forward
         && (is_delayed || only_waits && run.open_waits().next().is_some() && run.open_waits().all(outlasts))
