@@ -24,6 +24,7 @@ impl RunDriver {
     fn new(run: Run, registered: Arc<RegisteredSaga>, lease: Arc<HeldLease>) -> Self {
         RunDriver {
             journal: JournalBuffer::after(run.length),
+            stored_at: run.updated,
             inherited_calls: run.calls.len(),
             conversions: ConversionCache::default(),
             run,
@@ -214,6 +215,7 @@ impl RunDriver {
         }
         stored.keep_key_forms(&self.run);
         self.run = stored;
+        self.stored_at = self.run.updated;
         self.conversions = ConversionCache::default();
         if self.run.length != self.journal.stored() {
             facts.clear();

@@ -69,6 +69,8 @@ pub(crate) struct RunDriver {
     body: BodyDriver,
     inbox: Inbox,
     journal: JournalBuffer,
+    /// The time of the last stored entry.
+    stored_at: Timestamp,
     attempts: Attempts,
     /// The waits for signals that were open when the run was loaded.
     inherited_waits: Vec<CallNumber>,

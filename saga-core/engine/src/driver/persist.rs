@@ -10,6 +10,7 @@ use crate::telemetry::metrics::count_store_error;
 use crate::telemetry::run_log::log_committed;
 use saga_model::decide::{LateItem, RunSummary, survive_late_item};
 use saga_model::journal::{Entry, Reason};
+use saga_model::run::Timestamp;
 use saga_store::{Append, LeaseAction, Refused, RegisterChange, StoreError, Write, Written};
 use std::time::Duration;
 
@@ -64,9 +65,14 @@ impl RunDriver {
         Commit {
             run: self.id(),
             length: self.journal.stored(),
-            at: self.run.updated,
-            is_last: self.run.ended().is_some(),
+            at: self.stored_at,
+            is_last: self.run.ended().is_some() && self.journal.is_empty(),
         }
+    }
+
+    fn note_commit(&mut self, shared: &Shared, at: Timestamp) {
+        self.stored_at = at;
+        shared.losses.note_commit(self.last_commit());
     }
 
     /// Returns the change that accompanies the next append. No append both takes a claim and ends its run.
@@ -130,12 +136,13 @@ impl RunDriver {
                 let has_entries = !self.journal.is_empty();
                 self.journal.mark_stored(&mut self.run, Some(at));
                 if has_entries {
-                    shared.losses.note_commit(self.last_commit());
+                    self.note_commit(shared, at);
                 }
                 Ok(())
             }
             Ok(_) | Err(Refused::WrongLength { .. }) => Err(Stop::Reload(Vec::new())),
             Err(Refused::StaleFence { .. } | Refused::NoSuchRun(_) | Refused::AlreadyEnded { .. }) => {
+                shared.losses.suspect(self.last_commit());
                 metrics::counter!("saga_leases_lost_total").increment(1);
                 Err(Stop::Gone)
             }
@@ -175,7 +182,7 @@ impl RunDriver {
                 self.run.started = at;
                 log_committed(&self.run, self.registered.definition, self.journal.entries());
                 self.journal.mark_stored(&mut self.run, None);
-                shared.losses.note_commit(Commit { at, ..self.last_commit() });
+                self.note_commit(shared, at);
                 metrics::counter!("saga_runs_started_total", "saga" => self.registered.definition.name).increment(1);
                 (Ok(CreateResult::Created), Ok(()))
             }

@@ -123,10 +123,12 @@ impl Losses {
         let Some((store, registers)) = self.store.as_deref().and_then(|store| Some((store, store.registers()?))) else {
             return Ok(());
         };
-        let (started, commits, had_outage) = {
+        let (started, mut commits, had_outage) = {
             let state = self.state.lock();
             (Instant::now(), Vec::from_iter(state.suspects.iter().copied().chain(state.latest)), state.had_outage)
         };
+        // The earliest lost commit bounds the period.
+        commits.sort_by_key(|commit| commit.at);
         let mut current = recovery::read(registers).await?;
         for commit in &commits {
             let covers = |recovery: &&Recovery| commit.at <= recovery.lost.until;
