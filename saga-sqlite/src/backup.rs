@@ -8,8 +8,10 @@ use crate::fault::{retry_while_busy, store_error};
 use crate::options::{Location, LockTimeouts, absolute_path, with_suffix};
 use crate::schema;
 use rusqlite::backup::{Backup, StepResult};
-use rusqlite::{Connection, OpenFlags};
-use saga_store::{Clock, StoreError, SystemClock};
+use rusqlite::{Connection, OpenFlags, OptionalExtension};
+use saga_model::recovery::Recovery;
+use saga_model::run::Timestamp;
+use saga_store::{Clock, StoreError, SystemClock, recovery};
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -36,6 +38,9 @@ pub fn backup(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<(), StoreE
 /// Replaces the store in `to` with the copy `from`, which [`backup`] made. Stop all workers first. Returns the path
 /// under which the replaced store is kept, if there was one.
 ///
+/// This starts a recovery, because the runs may have done more than the copy shows: see `saga recovery show`. If the
+/// copy's schema is older than 9, which cannot record that, the restored store is migrated. `from` is never changed.
+///
 /// Do not copy a file over a store by hand: its old write-ahead log, `to-wal`, would overwrite the restored data.
 ///
 /// # Errors
@@ -53,6 +58,7 @@ pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<Pa
     // An interrupted restore may have left this file.
     drop(fs::remove_file(&staged));
     copy_database(&source, if exists { &to } else { &from }, &staged)?;
+    start_recovery(&staged, &from).inspect_err(|_| drop(fs::remove_file(&staged)))?;
     // Move the log even if its database is gone: SQLite would apply it to the restored file.
     let kept = (1..).map(|number| match number {
         1 => with_suffix(&to, ".before-restore"),
@@ -68,6 +74,37 @@ pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<Pa
     fs::rename(&staged, &to).map_err(|error| file_error(&to, &error))?;
     sync_parent(&to)?;
     Ok(exists.then_some(kept))
+}
+
+/// Records the lost period before the staged file becomes the store, so that no worker sees one without the other.
+fn start_recovery(staged: &Path, backup: &Path) -> Result<(), StoreError> {
+    let (connection, now) = (Connection::open(staged).map_err(store_error)?, SystemClock.now());
+    let since = newest_commit(&connection).map_err(store_error)?;
+    // Any other schema stays, because the restore may be meant to roll back an upgrade.
+    if !connection.table_exists(None, "saga_registers").map_err(store_error)? {
+        schema::migrate(&connection, &TIMEOUTS, now)?;
+    }
+    let name = recovery::register();
+    let earlier = connection.query_row("SELECT value FROM saga_registers WHERE name = ?1", [&name], |row| row.get(0));
+    let earlier = earlier.optional().map_err(store_error)?.and_then(|text: String| serde_json::from_str(&text).ok());
+    let reason = format!("the backup {} was restored", backup.display());
+    let started = serde_json::json!(Recovery::new(earlier.as_ref(), since, now, "the restore", &reason)).to_string();
+    let write = "INSERT OR REPLACE INTO saga_registers (name, value) VALUES (?1, ?2)";
+    connection.execute(write, [name, started]).map_err(store_error)?;
+    connection.close().map_err(|(_, error)| store_error(error))
+}
+
+fn newest_commit(connection: &Connection) -> rusqlite::Result<Timestamp> {
+    let mut newest = 0;
+    for (table, time) in
+        [("saga_runs", "updated"), ("saga_inbox", "at"), ("saga_audit", "at"), ("saga_migrations", "applied")]
+    {
+        if connection.table_exists(None, table)? {
+            let latest = format!("SELECT coalesce(max({time}), 0) FROM {table}");
+            newest = connection.query_row(&latest, [], |row| row.get::<_, i64>(0))?.max(newest);
+        }
+    }
+    Ok(Timestamp(newest))
 }
 
 fn ensure_store(connection: &Connection, path: &Path) -> Result<(), StoreError> {

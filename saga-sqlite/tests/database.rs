@@ -37,13 +37,12 @@ impl Database {
         Store::open(&self.file.path).unwrap()
     }
 
-    /// Restores a backup of the current state elsewhere. The store works until the second value is dropped.
+    /// Opens a copy of the current state, without a recovery. The store works until the second value is dropped.
     pub(crate) async fn copy(&self) -> (Store, impl Sized + use<>) {
         let folder = tempfile::tempdir().unwrap();
-        let [backup, restored] = ["backup.db", "restored.db"].map(|name| folder.path().join(name));
+        let backup = folder.path().join("backup.db");
         saga_sqlite::backup(&self.file.path, &backup).unwrap();
-        saga_sqlite::restore(&backup, &restored).unwrap();
-        (Store::open(restored).unwrap(), folder)
+        (Store::open(backup).unwrap(), folder)
     }
 
     pub(crate) async fn count(&self, from: &str) -> i64 {
