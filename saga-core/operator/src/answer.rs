@@ -116,6 +116,7 @@ pub enum Reported {
         review: u32,
     },
     /// No run in the store has sent that step under that key. The report is kept in the audit log.
+    /// If the effect is applied and the key's run exists, a review opens too, because the store may have lost commits.
     UnknownKey,
     /// The report was refused, and nothing was done.
     Refused {

@@ -11,12 +11,18 @@ use saga_engine::{ClientError, storage::reviews, telemetry::metrics::count_revie
 use saga_model::contract::Class;
 use saga_model::decide::directive::EffectReport;
 use saga_model::decide::effect_reports::{abandoned_report, contradiction, is_abandoned_in_doubt};
-use saga_model::exchange::FailureReport;
+use saga_model::exchange::{FailureReport, cut};
 use saga_model::journal::{Discrepancy, Reason, ReviewKind, Run};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::audit::AuditRecord;
 use saga_store::{ReviewFilter, ReviewRow, rules};
 use std::collections::BTreeSet;
+
+/// The code of a review about a reported effect whose call is not in its run's journal.
+const UNKNOWN_CALL: &str = "unknown_call";
+
+/// How often such a review is tried while concurrent reports take its number.
+const MAX_TRIES: u32 = 5;
 
 struct Finding {
     call: CallNumber,
@@ -75,6 +81,54 @@ impl Operator {
         Ok(Reported::Contradicts { run: run.id, review })
     }
 
+    /// Opens one review for each key of an effect that its run's journal lacks. This suggests lost commits, but a copy of
+    /// the store or a wrong report explains it too, so no run is held.
+    pub(super) async fn review_unknown_call(
+        &self,
+        run: &Run,
+        step: &str,
+        key: &str,
+        record: AuditRecord,
+    ) -> Result<Reported, ClientError> {
+        let message = format!(
+            "{} reports that `{step}` was applied, but the run's journal lacks that call. If the store was restored or \
+             has failed over, and no recovery is open, run `saga recovery start`",
+            self.id()
+        );
+        let mut message = FailureReport::internal(Class::Unknown, UNKNOWN_CALL, message);
+        message.reference = Some(cut(key));
+        let is_same = |review: &ReviewRow| {
+            review.last.code == message.code
+                && review.last.reference.as_ref().is_some_and(|known| known.eq_ignore_ascii_case(key))
+        };
+        let (owner, mut why) = (self.owner_of_step(run, step).await?, String::new());
+        for _ in 0..MAX_TRIES {
+            let all = self.discrepancies_of(run).await?;
+            if all.iter().any(is_same) {
+                return Ok(Reported::UnknownKey);
+            }
+            let number = ReviewKind::number_for_recurrence(all.iter().map(|review| review.review));
+            let change = reviews::discrepancy(run, None, number, &owner, message.clone());
+            let record = AuditRecord { review: Some(number), ..record.clone() };
+            let Err(refused) = self.client.store.change_review(run.id, change, record).await? else {
+                count_reviews(Reason::Discrepancy, 1);
+                return Ok(Reported::UnknownKey);
+            };
+            why = refused.to_string();
+        }
+        Ok(Reported::Refused { why })
+    }
+
+    async fn discrepancies_of(&self, run: &Run) -> Result<Vec<ReviewRow>, ClientError> {
+        let of_run = ReviewFilter { settled: true, run: Some(run.id), ..ReviewFilter::default() };
+        self.client.review_rows(ReviewFilter { reason: Some(Reason::Discrepancy), ..of_run }).await
+    }
+
+    async fn owner_of_step(&self, run: &Run, step: &str) -> Result<String, ClientError> {
+        let Some(definition) = self.client.definition_of(run.id).await? else { return Ok(rules::OPERATORS.to_owned()) };
+        Ok(definition.step(step).and_then(|promise| promise.owner.as_ref()).unwrap_or(&definition.owner).clone())
+    }
+
     /// Finds or opens the review about a finding. Returns the review's number and, if this call opened the review, the
     /// time of opening. If the latest such review is settled, `has_recurred` decides whether to open another.
     async fn review_finding(
@@ -85,8 +139,7 @@ impl Operator {
         record: AuditRecord,
     ) -> Result<(u32, Result<Timestamp, Refusal>), ClientError> {
         let Finding { call, kind, message, pauses } = finding;
-        let of_run = ReviewFilter { settled: true, run: Some(run.id), ..ReviewFilter::default() };
-        let all = self.client.review_rows(ReviewFilter { reason: Some(Reason::Discrepancy), ..of_run }).await?;
+        let all = self.discrepancies_of(run).await?;
         let earlier: Vec<&ReviewRow> = all.iter().filter(|review| finding.is_subject_of(review)).collect();
         let latest = earlier.iter().max_by_key(|review| review.review);
         let current = latest.filter(|review| review.settled.is_none() || !has_recurred(&earlier));
@@ -114,11 +167,7 @@ impl Operator {
         {
             return Err(error);
         }
-        let definition = self.client.definition_of(run.id).await?;
-        let promise = definition.as_ref().zip(run.step(*call)).and_then(|(known, step)| known.step(&step.step));
-        let owner =
-            promise.and_then(|promise| promise.owner.as_ref()).or(definition.as_ref().map(|known| &known.owner));
-        let owner = owner.map_or(rules::OPERATORS, String::as_str);
+        let owner = &self.owner_of_step(run, run.step(*call).map_or("", |step| &step.step)).await?;
         let message = with_orphans(message, &orphans);
         let change = reviews::discrepancy(run, *call, number, owner, message.clone());
         let record = AuditRecord { review: Some(number), ..record };

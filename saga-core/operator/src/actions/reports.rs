@@ -1,6 +1,7 @@
 //! A remote service's reports about effects, which usually arrive by webhook. Most reports only confirm the journal,
 //! and cause no write.
 
+use crate::refusal::Checked;
 use crate::{Operator, Refusal, Reported, Right};
 use saga_engine::ClientError;
 use saga_engine::authoring::Step;
@@ -136,15 +137,20 @@ impl Operator {
             });
             let Some((run, call, state)) = known.filter(|(.., state)| state.step == step && state.child.is_none())
             else {
+                // A key without a name may be that of the step which the run has at this call.
+                let is_unsent = known.is_none() || resolved.is_some_and(|key| key.step.is_some());
+                if let Some(run) = folded.as_ref().filter(|_| applied.is_some() && is_unsent) {
+                    return match self.check_reporter(run).await? {
+                        Ok(()) => self.unrestricted().review_unknown_call(run, step, &key, record).await,
+                        Err(refusal) => self.refuse_report(record, refusal).await,
+                    };
+                }
                 tracing::warn!(target: "saga_core::operator::report", step, key = cut(&key), "a reported effect belongs to no run");
                 self.record_refusal(record, Refusal::NotFound("no run has sent this step under this key".to_owned()))
                     .await?;
                 return Ok(Reported::UnknownKey);
             };
-            if self.access().owners().is_some()
-                && let Some(row) = self.client.store.run(run.id).await?
-                && let Err(refusal) = self.require_owner("report on a run", &row.owner)
-            {
+            if let Err(refusal) = self.check_reporter(run).await? {
                 return self.refuse_report(record, refusal).await;
             }
             let is_reported = |known: &&Payload| {
@@ -190,6 +196,11 @@ impl Operator {
             }
         }
         Ok(Reported::Refused { why: refused })
+    }
+
+    async fn check_reporter(&self, run: &Run) -> Checked<()> {
+        let row = if self.access().owners().is_some() { self.client.store.run(run.id).await? } else { None };
+        Ok(row.map_or(Ok(()), |row| self.require_owner("report on a run", &row.owner)))
     }
 
     async fn refuse_report(&self, record: AuditRecord, refusal: Refusal) -> Result<Reported, ClientError> {

@@ -9,7 +9,7 @@ use saga_model::key::{KeyTarget, ParsedKey, RunIdPattern};
 pub(crate) struct ResolvedKey<'a> {
     pub(crate) target: KeyTarget,
     /// Only a long key contains the name of its step.
-    step: Option<&'a str>,
+    pub(crate) step: Option<&'a str>,
 }
 
 impl ResolvedKey<'_> {
