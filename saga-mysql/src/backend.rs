@@ -171,6 +171,10 @@ impl Backend for MySqlBackend {
         }
     }
 
+    fn server_identity(&self) -> StoreFuture<'_, Option<String>> {
+        boxed(self.sessions.run(Lane::Lookups, work!(pipeline, [] server::identity(pipeline).await)))
+    }
+
     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
         boxed(self.read(query))
     }

@@ -16,6 +16,13 @@ pub(crate) struct Storage {
     pub(crate) has_atomic_pages: bool,
 }
 
+/// Identifies the server among its replicas. MariaDB has no UUID, and a container's host name changes with each restart.
+/// The text is stored, so it must not change.
+pub(crate) async fn identity(pipeline: &mut Pipeline<'_>) -> Result<Option<String>, Fault> {
+    let identity = sql!("SELECT CONCAT_WS(' ', 'server', @@global.server_id /*!80000 , @@server_uuid */)");
+    Ok(pipeline.select(identity).await?.pop())
+}
+
 /// The variables of the server. Each one exists only in some versions.
 pub(crate) struct Settings(HashMap<String, String>);
 

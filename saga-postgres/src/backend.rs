@@ -11,7 +11,7 @@ use crate::lease_clock::LeaseClock;
 use crate::listen_notify::Notifier;
 use crate::own_task::in_own_task;
 use crate::pooled_connection::Pool;
-use crate::servers::{Servers, warnings};
+use crate::servers::{Servers, identity, warnings};
 use crate::statements::{Statement, Statements};
 use crate::writer::Writer;
 use crate::{grants, mutation, query, registers, workers};
@@ -167,6 +167,11 @@ impl Backend for PgBackend {
             Some(now) => Box::pin(std::future::ready(Ok(now))),
             None => Box::pin(self.pool.perform(work!(connection, [statements] workers::now(connection, &statements)))),
         }
+    }
+
+    fn server_identity(&self) -> StoreFuture<'_, Option<String>> {
+        let statements = self.statements();
+        Box::pin(self.pool.perform(work!(connection, [statements] identity::read(connection, &statements))))
     }
 
     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {

@@ -21,6 +21,7 @@ mod gauge_share;
 pub mod group_commit;
 mod item_kind;
 mod journals;
+pub mod known_server;
 pub mod labels;
 mod legacy;
 mod limit_settings;
@@ -452,6 +453,12 @@ pub trait Store: Any + Send + Sync {
     #[doc(hidden)]
     fn key_registers<'a>(&'a self, tenant: &'a str, key: &'a str) -> StoreFuture<'a, start_keys::KeyRegisters> {
         Box::pin(start_keys::KeyRegisters::read(self, Some((tenant, key))))
+    }
+
+    /// See [`Backend::server_identity`](backend::Backend::server_identity).
+    #[doc(hidden)]
+    fn server_identity(&self) -> StoreFuture<'_, Option<String>> {
+        Box::pin(std::future::ready(Ok(None)))
     }
 
     /// Returns the stores that this one combines, if it is a view of several shards.

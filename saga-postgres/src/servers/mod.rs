@@ -5,6 +5,7 @@
 //! speak the PostgreSQL protocol do not have.
 
 mod choice;
+pub(crate) mod identity;
 mod primary;
 mod report;
 pub(crate) mod warnings;

@@ -66,6 +66,7 @@ macro_rules! impl_store {
                 deduplication() -> Option<&dyn DeduplicationStore>;
                 supports(capability: Capability) -> StoreFuture<'_, bool>;
                 workers() -> StoreFuture<'_, Vec<WorkerRow>>;
+                server_identity() -> StoreFuture<'_, Option<String>>;
                 trouble() -> StoreFuture<'_, Option<String>>;
                 open_runs(due_before: Timestamp) -> StoreFuture<'_, Vec<OpenRuns>>;
                 health() -> StoreFuture<'_, Health>;

@@ -86,6 +86,12 @@ pub trait Backend: Send + Sync + 'static {
         Box::pin(kernel::commit_in_transactions(self, operations))
     }
 
+    /// Describes the database server. The text must stay the same across restarts and releases, and should change with
+    /// a failover or a restore. Operators are told of a change, because it may come with lost commits.
+    fn server_identity(&self) -> StoreFuture<'_, Option<String>> {
+        Box::pin(std::future::ready(Ok(None)))
+    }
+
     /// Returns the channel on which every process's [`Backend::publish`] calls arrive, or one that is
     /// [in-process](RunUpdates::in_process). Without one, clients poll.
     fn updates(&self) -> Option<RunUpdates> {

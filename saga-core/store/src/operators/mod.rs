@@ -71,6 +71,12 @@ pub trait OperatorStore: Store {
     /// Returns the batch with this ID.
     fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>>;
 
+    /// Returns the stores that this one combines, with their names, if it is a view of several shards.
+    #[doc(hidden)]
+    fn named_shards(&self) -> Vec<(String, std::sync::Arc<dyn OperatorStore>)> {
+        Vec::new()
+    }
+
     /// Returns actionable warnings about the store itself, for example that its files grow without bound.
     fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
         Box::pin(std::future::ready(Ok(Vec::new())))

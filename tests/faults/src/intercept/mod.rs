@@ -159,6 +159,7 @@ impl<O: Send + Sync + 'static> Store for InterceptedStore<O> {
         describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
         paused() -> Vec<PausedRow>;
         workers() -> Vec<WorkerRow>;
+        server_identity() -> Option<String>;
         trouble() -> Option<String>;
         open_runs(due_before: Timestamp) -> Vec<OpenRuns>;
         health() -> Health;

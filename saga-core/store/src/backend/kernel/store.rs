@@ -339,6 +339,10 @@ impl<B: Backend> Store for Kernel<B> {
         self.all(Query::Workers { grace: Duration::ZERO })
     }
 
+    fn server_identity(&self) -> StoreFuture<'_, Option<String>> {
+        self.backend.server_identity()
+    }
+
     fn trouble(&self) -> StoreFuture<'_, Option<String>> {
         self.one(Query::Trouble)
     }
