@@ -8,6 +8,7 @@ mod dates;
 mod limit;
 mod outbox;
 mod reconcile;
+mod recovery;
 mod retention;
 mod run_control;
 mod schedule;
@@ -20,6 +21,7 @@ pub(crate) use console::{Console, Token};
 pub(crate) use limit::{LimitArgs, LimitCommand};
 pub(crate) use outbox::OutboxCommand;
 pub(crate) use reconcile::Reconcile;
+pub(crate) use recovery::RecoveryCommand;
 pub(crate) use retention::{Archive, Import, Journal, Keys};
 pub(crate) use run_control::{ControlCommand, InputCommand, Start, ValueArgs};
 pub(crate) use schedule::{ScheduleArgs, ScheduleCommand};
@@ -175,6 +177,9 @@ pub(crate) enum Command {
     Outbox(OutboxCommand),
     /// Compares a statement from a bank or another remote service with the journals
     Reconcile(Box<Reconcile>),
+    /// Recovers from a restore, or from a failover that lost commits
+    #[command(subcommand)]
+    Recovery(RecoveryCommand),
     /// Lists, pauses, runs and backfills schedules
     #[command(subcommand)]
     Schedule(ScheduleCommand),

@@ -78,6 +78,11 @@ pub(crate) fn tenant(tenant: &str) -> Markup {
     html! { @if !tenant.is_empty() { small.tenant title=(tenant) { " for " (tenant) } } }
 }
 
+/// Names the problem of a review. In a recovery, the error code says more than the reason.
+pub(crate) fn problem(review: Reason, code: Option<&str>) -> &'static str {
+    code.and_then(saga_operator::text::concern).map_or(reason(review), |text| text.problem)
+}
+
 /// Returns the label of a review reason.
 pub(crate) fn reason(reason: Reason) -> &'static str {
     match reason {

@@ -23,6 +23,7 @@ mod run_input;
 mod run_list;
 mod schedule;
 mod store;
+mod store_recovery;
 
 use crate::arguments::{Arguments, Command, RunFilterArgs};
 use crate::exit::Exit;
@@ -48,6 +49,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
         Command::Limit(command) => limit::perform(&arguments, command, screen).await,
         Command::Outbox(command) => outbox::perform(&arguments, command, screen).await,
         Command::Reconcile(command) => reconcile::perform(&arguments, command, screen).await,
+        Command::Recovery(command) => store_recovery::perform(&arguments, command, screen).await,
         Command::Schedule(command) => schedule::perform(&arguments, command, screen).await,
         Command::Store(command) => store::perform(&arguments, command, screen).await,
         Command::Console(command) => console::serve(&arguments, command, screen).await,

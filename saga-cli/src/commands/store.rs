@@ -6,7 +6,7 @@ use crate::arguments::{Arguments, Keys, StoreCommand};
 use crate::connection::{Servers, StoreAddress, client, operator, reader, reject_url};
 use crate::exit::Exit;
 use crate::screen::{Screen, print_message};
-use saga_core::operator::{ActionOutcome, FailureCause, Operator, OperatorAction, Overview};
+use saga_core::operator::{ActionOutcome, FailureCause, Operator, OperatorAction, Overview, RecoveryView};
 use saga_core::store::audit::AuditRecord;
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Change, KeyPolicy, Page, RunQuery};
@@ -129,16 +129,16 @@ fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exi
     let store = &sqlite_path(arguments, "restores", postgres_tool, "mysql DATABASE < sagas.sql")?;
     let refused = maintenance_refusal(arguments, "replace a store");
     let intent = Intent::from(format!("replace {store} by the backup {}", file.display()));
-    let warning = "The journals lose everything that happened after the backup: read \"Backup and restore\" in the book before you start workers.";
+    let warning = "The journals lose everything that happened after the backup, so a recovery starts. A backup with a schema older than 9 is migrated for that. Read \"Backup and restore\" in the book before you start workers.";
     if screen.dry_run {
         return dry_run(screen, refused, &intent, (), warning);
     }
     refuse(refused)?;
     screen.confirm(&format!("This will {}. {warning}", intent.text))?;
     let kept = saga_sqlite::restore(file, store)?;
-    screen.one(&Restored { kept: kept.clone() }, || match &kept {
-        Some(kept) => format!("{store} is restored; the store that it replaced is kept as {}", kept.display()),
-        None => format!("{store} is restored"),
+    let replaced = kept.as_ref().map(|kept| format!("; the store that it replaced is kept as {}", kept.display()));
+    screen.one(&Restored { kept }, || {
+        format!("{store} is restored{}\na recovery has started: see `saga recovery show`", replaced.unwrap_or_default())
     })
 }
 
@@ -160,6 +160,11 @@ struct HealthReport {
     paused: Vec<String>,
     dead_letters: usize,
     warnings: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    recoveries: Vec<RecoveryView>,
+    /// These do not fail the check, because a failover that lost nothing is healthy.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    server_changes: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -199,6 +204,8 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
             .collect(),
         dead_letters: dead.count(),
         warnings: operator.warnings().await?,
+        recoveries: operator.recoveries().await?.into_iter().filter(RecoveryView::needs_attention).collect(),
+        server_changes: operator.server_changes().await?,
     };
     screen.one(&report, || {
         let states: Vec<String> = listed.iter().map(|(state, count)| format!("{count} {state}")).collect();
@@ -221,6 +228,12 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
             "without worker",
             format!("{}: no worker has registered their saga", run_count(report.runs_without_worker)),
         );
+        for recovery in &report.recoveries {
+            text.push_str(&format!("recovery: {}\n", super::store_recovery::summary(recovery)));
+        }
+        for change in &report.server_changes {
+            text.push_str(&format!("note: {change}\n"));
+        }
         for cause in &report.failing {
             text.push_str(&format!("failing: {}\n", super::causes::describe(cause, now)));
         }
@@ -238,6 +251,9 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
         }
         text
     })?;
+    if !report.recoveries.is_empty() {
+        return Err(Exit::Partial("the store needs attention: see `saga recovery show`".to_owned()));
+    }
     if report.dead_letters > 0 || !report.warnings.is_empty() {
         return Err(Exit::Partial("the store needs attention: see the last lines of the report".to_owned()));
     }

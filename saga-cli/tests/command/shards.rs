@@ -289,3 +289,18 @@ fn pool_only_works_through_a_transaction_pooler() {
     let (code, _, stderr) = Cli { store: "sagas.db".to_owned() }.run(&["--pool-only", "run", "list"]);
     assert!(code == 2 && stderr.contains("is for PostgreSQL"), "{stderr}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_recovery_concerns_only_the_restored_shard() {
+    let two = TwoShards::new().await;
+    two.start(5).await;
+    let start = "recovery start --since 2020-01-01 --reason restored --yes";
+    let (code, refusal) = two.run(start);
+    assert!(code == 3 && refusal.contains("--shard NAME"), "{refusal}");
+    two.json(&format!("--shard two {start}"));
+    let shown = two.json("recovery show")["recoveries"].take();
+    assert!(shown[0]["shard"] == "two" && shown[0]["open_runs"] == 2 && shown[1].is_null(), "{shown}");
+    let finish = "--shard=two recovery finish --reason TEXT";
+    assert!(two.run("recovery show").1.contains(finish));
+    two.json(&format!("{finish} --yes"));
+}

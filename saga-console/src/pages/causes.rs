@@ -10,7 +10,7 @@ use saga_core::Timestamp;
 use saga_core::journal::{Action, Phase, Reason};
 use saga_core::operator::{FailureCause, Right};
 use saga_core::store::{ReviewFilter, ReviewQuery};
-use saga_operator::text::status_first;
+use saga_operator::text::{concern, status_first};
 
 /// Error codes are the user's text, so there can be as many causes as runs.
 const MAX_ROWS: usize = 50;
@@ -96,7 +96,7 @@ fn filter(cause: &FailureCause) -> Fields {
 
 fn title(cause: &FailureCause) -> String {
     let problem = match (cause.review, cause.phase) {
-        (Some(reason), _) => display::reason(reason),
+        (Some(reason), _) => display::problem(reason, cause.code.as_deref()),
         (None, Some(Phase::Undo)) => "retrying the undo",
         (None, Some(Phase::Check)) => "retrying the check",
         (None, _) => "retrying",
@@ -105,6 +105,9 @@ fn title(cause: &FailureCause) -> String {
 }
 
 fn suggestion(cause: &FailureCause) -> (Option<&'static str>, &'static str) {
+    if let Some(text) = cause.review.and(cause.code.as_deref()).and_then(concern) {
+        return (text.batch, "Decide");
+    }
     match SUGGESTIONS.into_iter().find(|(decision, ..)| cause.actions.contains(decision)) {
         Some((_, action, label)) => (Some(action), label),
         None if cause.review.is_none() => (Some("retry"), "Retry now"),

@@ -1,6 +1,6 @@
 //! The console's home page: what is failing, what waits for a person, and the recent throughput.
 
-use super::{breakers, causes, reviews, throughput};
+use super::{breakers, causes, recovery, reviews, throughput};
 use crate::context::RequestContext;
 use crate::error::PageResult;
 use crate::layout;
@@ -37,6 +37,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
             }
         }
         section #figures data-live {
+            (recovery::notices(&context).await?)
             div.figures {
                 (figure("/reviews", open_reviews, "open reviews", causes.iter().any(|cause| cause.review.is_some()), "waiting for a person"))
                 (figure("/runs?state=retrying", retrying.len().to_string(), "retrying", causes.iter().any(|cause| cause.is_lasting(now)), "runs with a failing step"))

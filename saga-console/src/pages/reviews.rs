@@ -218,7 +218,8 @@ fn cells(context: &RequestContext, review: &ReviewView, name: &str, now: Timesta
 
 /// Returns a review's title: its step and the reason why it was opened.
 pub(crate) fn title(review: &ReviewView) -> String {
-    format!("{}: {}", review.step.as_deref().unwrap_or("the run"), display::reason(review.reason))
+    let problem = display::problem(review.reason, review.last.code.as_deref());
+    format!("{}: {problem}", review.step.as_deref().unwrap_or("the run"))
 }
 
 /// Renders the status badge of a review.

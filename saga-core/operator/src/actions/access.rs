@@ -55,6 +55,9 @@ impl Operator {
                 require_whole_store(self.access(), "open or close a circuit breaker")
             }
             OperatorAction::SetKeyPolicy(_) => require_whole_store(self.access(), "change the key policy"),
+            OperatorAction::StartRecovery { .. }
+            | OperatorAction::FinishRecovery
+            | OperatorAction::DismissServerChange => require_whole_store(self.access(), "manage recoveries"),
             OperatorAction::Purge { .. } => require_whole_store(self.access(), "purge runs"),
             _ => Ok(()),
         }
@@ -151,6 +154,9 @@ impl Operator {
             | A::SetLimit { .. }
             | A::SetMaintenance { .. }
             | A::SetKeyPolicy(_)
+            | A::StartRecovery { .. }
+            | A::FinishRecovery
+            | A::DismissServerChange
             | A::Purge { .. } => Ok(self.check_store_wide(action)?),
         }
     }

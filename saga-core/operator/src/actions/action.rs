@@ -86,6 +86,15 @@ pub enum OperatorAction {
     /// Opens a circuit breaker for a maintenance window of this `duration`, at most 7 days. `None` ends the window, and
     /// makes an open breaker probe at once. Workers apply it within a few seconds, and attempts in flight continue.
     SetMaintenance { breaker: String, duration: Option<Duration> },
+    /// Records that the store may have lost the commits after `since`. Runs that are older than this action then look
+    /// up or review what they may have done. If in doubt, choose an earlier time. With shards, use the restored shard's
+    /// own store.
+    StartRecovery { since: Timestamp },
+    /// Confirms that every lost signal, answer and cancel was sent again, and that the missing runs were reconciled.
+    /// Timeouts and `once` steps then need no review. Runs that have not recovered yet still do so when they are due.
+    FinishRecovery,
+    /// Confirms that the store lost no commits when its server changed.
+    DismissServerChange,
     /// Pauses, resumes, runs, backfills or deletes a schedule.
     #[cfg(feature = "schedules")]
     ChangeSchedule { name: String, change: ScheduleAction },
@@ -144,6 +153,7 @@ impl OperatorAction {
             Self::StartBatch { operation, .. } => operation.right(),
             Self::RetryNow { .. } | Self::RestartWithStoredInput { .. } => Right::Act,
             Self::Purge { .. } | Self::Archive { .. } | Self::SetKeyPolicy(_) | Self::Export { .. } => Right::Purge,
+            Self::StartRecovery { .. } | Self::FinishRecovery | Self::DismissServerChange => Right::Purge,
         }
     }
 
@@ -165,6 +175,7 @@ impl OperatorAction {
             Self::PauseSaga { .. } | Self::ResumeSaga { .. } => "pause and resume sagas",
             Self::SetLimit { .. } => "change limits",
             Self::SetMaintenance { .. } => "open or close circuit breakers",
+            Self::StartRecovery { .. } | Self::FinishRecovery | Self::DismissServerChange => "manage recoveries",
             #[cfg(feature = "schedules")]
             Self::ChangeSchedule { change, .. } => return format!("{} schedules", change.verb()),
             Self::RetryMessage { .. } => "retry messages",
@@ -262,6 +273,9 @@ impl OperatorAction {
             Self::SetMaintenance { breaker, duration: Some(duration) } => {
                 named("open_breaker", format!("{} for {duration:?}", cut(breaker)))
             }
+            Self::StartRecovery { since } => named("start_recovery", format!("since {since}")),
+            Self::FinishRecovery => named("finish_recovery", none),
+            Self::DismissServerChange => named("dismiss_server_change", none),
             Self::SetLimit { limit, key, size } => {
                 let target =
                     cut(limit) + &key.as_ref().map(|key| format!(" for the key {}", cut(key))).unwrap_or_default();

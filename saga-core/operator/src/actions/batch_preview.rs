@@ -8,11 +8,13 @@ use super::batches::{MAX_RUNS, offers};
 use super::interventions::AuditPosition;
 use super::retry_now::QUARANTINED;
 use crate::rules::restart::{origin_refusal, state_refusal};
+use crate::views::meaning_of_retry;
 use crate::{Operator, Refusal, open_states};
 use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::State;
 use saga_model::exchange::cut;
 use saga_model::journal::{Action, Amount, Run};
+use saga_model::recovery::Concern;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{BatchRow, ListedReview, RunPages, RunQuery, RunRow};
@@ -126,6 +128,8 @@ struct Builder<'a> {
     has_amounts: bool,
     skips_cancelled: bool,
     skips_backoffs: bool,
+    /// Whether a filter without an error code selects the runs. It may be meant for an outage, not for a recovery.
+    skips_concerns: bool,
     /// The batch whose marks and cancels do not prevent a restart.
     follows: Option<Uuid>,
     reviews: BTreeMap<RunId, Vec<ListedReview>>,
@@ -156,6 +160,7 @@ impl Operator {
             has_amounts: !self.sagas_with_amounts().await?.is_empty(),
             reviews: if operation.decides_reviews() { self.open_reviews_by_run().await? } else { BTreeMap::new() },
             skips_cancelled: false,
+            skips_concerns: false,
             follows: None,
             skips_backoffs: matches!(selection, BatchSelection::MatchingWithoutBackoffs(_)),
             retried: BTreeSet::new(),
@@ -176,6 +181,7 @@ impl Operator {
                     query.filter.states = vec![State::Refused];
                 }
                 builder.skips_cancelled = !query.filter.states.contains(&State::Cancelled);
+                builder.skips_concerns = operation == BatchOperation::Retry && query.code.is_none();
                 builder.add_matching(*query).await?;
             }
             BatchSelection::Runs(runs) => builder.add_runs(runs.into_iter().collect()).await?,
@@ -352,6 +358,12 @@ impl Builder<'_> {
         ListedReview { review, proposal, .. }: ListedReview,
         run: Option<&Run>,
     ) -> Verdict {
+        let concern = Concern::of(&review.last).filter(|_| review.call.is_none());
+        if let Some(code) = concern.filter(|_| self.skips_concerns).map(Concern::code) {
+            return skip(format!(
+                "a retry would dismiss its review about lost commits: select it by the code `{code}`"
+            ));
+        }
         let has_note = match self.plan(review.run, Some(review.review), run).await? {
             Ok(has_note) => has_note,
             Err(reason) => {
@@ -364,6 +376,13 @@ impl Builder<'_> {
             (None, Some(proposal)) => {
                 let name = decision_name(review.review, proposal.action).replace('_', " ");
                 (Some(proposal.action), format!("{name}, proposed by {}: {}", proposal.by, cut(&proposal.note)))
+            }
+            (action, _) if let Some(concern) = concern => {
+                let meaning = match action {
+                    Some(Action::Retry) => meaning_of_retry(concern),
+                    _ => "It may have effects that its journal lacks, and those stay.",
+                };
+                (action, format!("in review (`{}`). {}", concern.code(), meaning.trim_end_matches('.')))
             }
             (action, _) => (action, format!("in review ({})", review.reason.name().replace('_', " "))),
         };

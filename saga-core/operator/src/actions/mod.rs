@@ -28,6 +28,7 @@ mod orphans;
 mod pauses;
 mod plan;
 mod receipts;
+mod recovery;
 mod reports;
 mod retry_now;
 mod reviews;
@@ -120,6 +121,9 @@ impl Operator {
                 A::ResumeSaga { saga, version } => whole.resume_saga(attempt, saga, *version).await,
                 A::SetLimit { limit, key, size } => whole.set_limit(attempt, limit, key.as_deref(), *size).await,
                 A::SetMaintenance { breaker, duration } => whole.set_maintenance(attempt, breaker, *duration).await,
+                A::StartRecovery { since } => whole.record_loss(attempt, *since).await,
+                A::FinishRecovery => whole.mark_recovery_finished(attempt).await,
+                A::DismissServerChange => whole.accept_server(attempt).await,
                 #[cfg(feature = "schedules")]
                 A::ChangeSchedule { name, change } => whole.update_schedule(attempt, name, *change).await,
                 A::RetryMessage { message } => whole.settle_message(attempt, *message, MessageAction::Retry).await,

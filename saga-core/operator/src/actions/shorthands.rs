@@ -153,6 +153,21 @@ impl Operator {
         self.answer_to(A::StopBatch { batch }, why).await
     }
 
+    /// Performs [`OperatorAction::StartRecovery`].
+    pub async fn start_recovery(&self, since: Timestamp, why: &str) -> Result<Answer, ClientError> {
+        self.answer_to(A::StartRecovery { since }, why).await
+    }
+
+    /// Performs [`OperatorAction::FinishRecovery`].
+    pub async fn finish_recovery(&self, why: &str) -> Result<Answer, ClientError> {
+        self.answer_to(A::FinishRecovery, why).await
+    }
+
+    /// Performs [`OperatorAction::DismissServerChange`].
+    pub async fn dismiss_server_change(&self, why: &str) -> Result<Answer, ClientError> {
+        self.answer_to(A::DismissServerChange, why).await
+    }
+
     /// Performs [`OperatorAction::Start`], and returns the new run. Give the run a key to make a retry safe.
     pub async fn start(&self, start: &NewStart, why: &str) -> Yields<RunId> {
         self.started_by(A::Start(start.clone()), why).await

@@ -5,6 +5,7 @@ mod csv;
 mod errors;
 mod files;
 mod key_policy;
+mod recovery;
 #[cfg(feature = "schedules")]
 mod schedules;
 pub(crate) mod tables;
@@ -18,6 +19,7 @@ pub use errors::status_first;
 pub use files::{decode_file, decode_utf16};
 pub use humantime::parse_duration;
 pub use key_policy::key_policy;
+pub use recovery::{ConcernText, FINISH_RECOVERY, START_RECOVERY, concern, recovery_command, recovery_steps};
 pub use saga_model::escape::{escape_controls, escape_json};
 #[cfg(feature = "schedules")]
 pub use schedules::{DELETE_SCHEDULE, missed, overlap};

@@ -1,11 +1,13 @@
 //! Descriptions of decisions, undo plans and step contracts.
 
+use crate::views::meaning_of_retry;
 use crate::{PlannedEffect, ReviewView};
 use saga_engine::Status;
 use saga_model::contract::{Idempotency, Reversibility};
 use saga_model::decide::{Plan, Planned, State};
 use saga_model::definition::Promise;
 use saga_model::journal::{Action, Amount, QUARANTINE_REVIEW, Reason, ReviewKind, Violation};
+use saga_model::recovery::Concern;
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::UndeliveredRow;
 use saga_store::audit::AuditRecord;
@@ -35,6 +37,14 @@ pub fn decision(review: &ReviewView, action: Action, run: &Status) -> DecisionTe
         Action::MarkUndone if review.reason == Reason::Discrepancy => (
             "Mark as corrected",
             "The discrepancy is corrected or explained. Closes the review without changing the run.",
+        ),
+        Action::Retry if is_about_run && let Some(concern) = Concern::of(&review.last) => (
+            if concern == Concern::Stop { "Checked: stop waiting" } else { "Checked: continue" },
+            meaning_of_retry(concern),
+        ),
+        Action::Compensate if is_about_run && Concern::of(&review.last).is_some() => (
+            "Undo the whole run",
+            "Undoes the effects in the run's journal, and ends it. Effects of the lost period that the journal lacks stay, so undo those by hand.",
         ),
         Action::Retry if is_about_run => ("Try the run again", "A worker continues the run where it stopped."),
         Action::Retry if is_about_undo => ("Try to undo it again", "Retries the undo under the same key."),

@@ -4,7 +4,9 @@ use super::history::{AttemptView, attempts};
 use super::names::call_name;
 use saga_engine::storage::codec;
 use saga_engine::storage::encoding::Encoding;
-use saga_model::journal::{ChildReport, Decision, Entry, PauseCause, Phase, Reason, ReviewKind, Run, WaitKind};
+use saga_model::journal::{
+    ChildReport, Decision, Entry, PauseCause, Phase, Reason, RecoveryEvent, ReviewKind, Run, WaitKind,
+};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::StoredEntry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -251,6 +253,7 @@ impl Rows {
                     "ended",
                 );
             }
+            Entry::Recovery(RecoveryEvent::Started(_)) => self.event(stored, "may have lost progress".to_owned(), ""),
             Entry::CancelTaken { by, .. } => self.event(stored, format!("cancelled by {by}"), ""),
             Entry::WentBack { to, by, .. } => {
                 self.close_waits(at, |call| call >= to);

@@ -11,6 +11,7 @@ use saga_store::{
     OperatorStore, Page, Refused, ReviewChange, ReviewFilter, ReviewQuery, RunFilter, RunQuery, StateChange,
     StoreError, StoreFuture, UndeliveredRow, WorkerRow,
 };
+use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -160,6 +161,10 @@ impl OperatorStore for ShardedStore {
 
     fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
         Box::pin(self.merged_batch(batch))
+    }
+
+    fn named_shards(&self) -> Vec<(String, Arc<dyn OperatorStore>)> {
+        self.shards.iter().map(|(name, store)| (name.to_owned(), store.clone())).collect()
     }
 
     fn warnings(&self) -> StoreFuture<'_, Vec<String>> {

@@ -1,0 +1,30 @@
+//! The arguments of `saga recovery`.
+
+use super::{ReasonArg, dates};
+use clap::Subcommand;
+use saga_core::Timestamp;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum RecoveryCommand {
+    /// Records that the store has lost commits. Run it after a restore, before you start the workers
+    Start {
+        /// A time before the first lost commit, such as the start of the backup: '2026-03-01 14:30' in UTC, or RFC 3339.
+        /// If in doubt, choose an earlier one
+        #[arg(long, value_name = "TIME", value_parser = dates::start)]
+        since: Timestamp,
+        #[command(flatten)]
+        reason: ReasonArg,
+    },
+    /// Shows the lost period, the affected runs, their reviews and the next steps
+    Show,
+    /// Confirms that all lost signals, answers and cancels were sent again, and that the missing runs were reconciled
+    Finish {
+        #[command(flatten)]
+        reason: ReasonArg,
+    },
+    /// Confirms that a change of the store's server, such as a synchronous failover, has lost no commits
+    Dismiss {
+        #[command(flatten)]
+        reason: ReasonArg,
+    },
+}

@@ -1,0 +1,73 @@
+//! Starting and finishing the recovery of a store that has lost commits, and dismissing a change of its server.
+
+use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
+use super::plan::ActionOutcome;
+use crate::{Operator, Refusal};
+use saga_model::recovery::Recovery;
+use saga_model::run::Timestamp;
+use saga_store::known_server::{self, KnownServer};
+use saga_store::{Change, OperatorStateStore, Refused, StateChange, recovery};
+
+fn invalid_state<T>(message: &str) -> Step<T> {
+    refuse(Refusal::InvalidState(message.to_owned()))
+}
+
+impl Operator {
+    /// Shards lose their commits separately, and a recovery of the others would only open needless reviews.
+    fn states_of_one_shard(&self) -> Step<&dyn OperatorStateStore> {
+        if !self.client.store.shards().is_empty() {
+            return invalid_state("each shard has its own recovery: choose one, as with `saga --shard NAME`");
+        }
+        self.client.store.operator_state().map_or_else(|| invalid_state("this store cannot record a recovery"), Ok)
+    }
+
+    async fn write_state(&self, attempt: &Attempt<'_>, change: Result<StateChange, Refused>) -> Step {
+        let (states, change) = (self.states_of_one_shard()?, change.or_else(refuse)?);
+        let written = states.act_with_state(Change::Record, change, attempt.proceed()?).await?;
+        Ok(ActionOutcome::Done { at: completed_at(written).map_err(Stop::by_store)? })
+    }
+
+    pub(super) async fn record_loss(&self, attempt: &mut Attempt<'_>, since: Timestamp) -> Step {
+        let stored = self.states_of_one_shard()?.get::<Recovery>(recovery::ID).await?;
+        let (earlier, now) = (stored.as_ref().map(|stored| &stored.value), self.client.now().await?);
+        attempt.cover(&earlier);
+        if since > now {
+            return refuse(Refusal::InvalidInput(format!(
+                "{since} is in the future: expected a time before the first lost commit. The store's time is {now}"
+            )));
+        }
+        let started = Recovery::new(earlier, since, now, &self.id(), attempt.reason());
+        let change = match &stored {
+            Some(stored) => StateChange::replace(stored, &started),
+            None => StateChange::create(recovery::ID, &started),
+        };
+        let outcome = self.write_state(attempt, change).await?;
+        // The recovery has started in any case. After a failure here, the change of server is reported as well.
+        drop(known_server::accept(&*self.client.store).await);
+        Ok(outcome)
+    }
+
+    pub(super) async fn mark_recovery_finished(&self, attempt: &mut Attempt<'_>) -> Step {
+        let stored = self.states_of_one_shard()?.get::<Recovery>(recovery::ID).await?;
+        let Some(stored) = stored.filter(|stored| stored.value.finished.is_none()) else {
+            return invalid_state("no recovery is open");
+        };
+        let mut recovery = stored.value.clone();
+        attempt.cover(&recovery.lost);
+        attempt.record.detail = format!("from {} to {}", recovery.lost.since, recovery.lost.until);
+        recovery.finished = Some(self.client.now().await?);
+        self.write_state(attempt, StateChange::replace(&stored, &recovery)).await
+    }
+
+    pub(super) async fn accept_server(&self, attempt: &mut Attempt<'_>) -> Step {
+        if let Some(stored) = self.states_of_one_shard()?.get::<KnownServer>(known_server::ID).await?
+            && let mut server = stored.value.clone().refreshed(&*self.client.store).await?
+            && let Some(change) = server.change.take()
+        {
+            attempt.cover(&server.identity);
+            attempt.record.detail = format!("from {} to {}", change.from, server.identity);
+            return self.write_state(attempt, StateChange::replace(&stored, &server)).await;
+        }
+        invalid_state("the store's server has not changed")
+    }
+}

@@ -1,0 +1,68 @@
+//! The wording of a recovery from lost commits.
+
+use crate::RecoveryView;
+use saga_model::recovery::Concern;
+
+/// The consequences of starting a recovery.
+pub const START_RECOVERY: &str = "Each open run then looks up, repeats or reviews what it may have done since. Until you \
+    finish the recovery, timeouts of those runs and all `once` steps open reviews. This cannot be taken back.";
+
+/// The statement that a person makes by finishing a recovery.
+pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and cancel of the lost period was sent again, and \
+    that the runs which the store lacks were reconciled with the services' records.\n\
+    From now on, a missing signal counts as never sent, so a timeout can undo its run without a review. A `once` step is \
+    sent if the store has no claim for it. Open reviews stay open.";
+
+/// The wording of one error code of a recovery.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct ConcernText {
+    /// The problem, as a phrase that follows "the run" or the name of a step.
+    pub problem: &'static str,
+    /// The batch action that usually follows the operator's check.
+    pub batch: Option<&'static str>,
+}
+
+/// Describes an error code, if it is one of a recovery.
+pub fn concern(code: &str) -> Option<ConcernText> {
+    let (problem, batch) = match Concern::ALL.into_iter().find(|concern| concern.code() == code)? {
+        Concern::Step => ("may have been sent in the lost period", None),
+        Concern::Stop => ("may have continued in the lost period", Some("retry")),
+        Concern::Path => ("may have taken another path in the lost period", Some("retry")),
+        Concern::Undo => ("may have been undone in the lost period", Some("retry")),
+        Concern::Missing => ("was probably undone in the lost period", Some("compensate")),
+        Concern::UndoKey => ("may repeat an undo of the lost period", Some("retry")),
+        Concern::Claim => ("may repeat a once-only step of the lost period", Some("retry")),
+    };
+    Some(ConcernText { problem, batch })
+}
+
+/// Returns the command with the flag that selects the recovery's shard.
+pub fn recovery_command(recovery: &RecoveryView) -> String {
+    match &recovery.shard {
+        None => "saga".to_owned(),
+        Some(name) if name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c)) => format!("saga --shard={name}"),
+        Some(name) => format!("saga --shard='{}'", name.replace('\'', r"'\''")),
+    }
+}
+
+/// Returns the operator's remaining tasks, in order.
+pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
+    let mut steps = Vec::new();
+    if recovery.finished.is_none() {
+        let [from, to] = [recovery.since, recovery.until].map(|time| time.to_string());
+        steps = vec![
+            "Have every signal, answer and cancel of the lost period sent again.".to_owned(),
+            format!(
+                "Find the runs that are missing altogether, with each service's statement: `saga reconcile FILE --step \
+                 STEP --from {from:.10} --to {to:.10}`. Before you complete or undo an effect of no run by hand, check \
+                 that no open run or schedule is still going to repeat it."
+            ),
+            format!("Confirm both with `{} recovery finish --reason TEXT`.", recovery_command(recovery)),
+        ];
+    }
+    if !recovery.reviews.is_empty() {
+        steps.push("Compare the runs in review with the services' records, and decide them.".to_owned());
+    }
+    steps
+}

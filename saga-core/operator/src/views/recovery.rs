@@ -1,0 +1,145 @@
+//! The progress of a recovery from lost commits, and the changes of server that may call for one.
+
+use crate::limited_store::LimitedStore;
+use crate::{Operator, open_states};
+use saga_engine::ClientError;
+use saga_model::decide::State;
+use saga_model::recovery::{Concern, Recovery};
+use saga_model::run::Timestamp;
+use saga_store::known_server::{self, KnownServer};
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{
+    Capability, ListedState, OperatorStore, Page, RegisterStore, ReviewQuery, RunFilter, RunQuery, StoreError,
+    find_reviews, recovery,
+};
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The latest recovery of a store or a shard. The counts cover only the principal's runs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct RecoveryView {
+    /// The name of the shard, if there are several. It is hidden from a principal with limited access.
+    pub shard: Option<String>,
+    /// The start of the period whose commits may be lost.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub since: Timestamp,
+    /// The end of that period, and the start of the recovery.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub until: Timestamp,
+    /// The operator or worker that started the recovery.
+    pub by: String,
+    /// Their reason or evidence. It can name any run, so it is hidden from a principal with limited access.
+    pub reason: Option<String>,
+    /// The time at which an operator finished the recovery.
+    #[serde(serialize_with = "saga_model::run::optional_as_text")]
+    pub finished: Option<Timestamp>,
+    /// The number of open runs that started by `until`. Some may have caught up already.
+    pub open_runs: u64,
+    /// How many of them wait for a signal, a time or another run.
+    pub waiting_runs: u64,
+    /// The number of open reviews about lost commits, by error code.
+    pub reviews: BTreeMap<String, u64>,
+}
+
+impl RecoveryView {
+    /// Returns whether the recovery is unfinished, or has open reviews.
+    pub fn needs_attention(&self) -> bool {
+        self.finished.is_none() || !self.reviews.is_empty()
+    }
+
+    /// Returns the exclusive bound on the start times of the affected runs.
+    #[doc(hidden)]
+    pub fn created_before(&self) -> Timestamp {
+        self.until.plus(Duration::from_micros(1))
+    }
+
+    async fn count(&mut self, store: &dyn OperatorStore) -> Result<(), StoreError> {
+        let created_before = Some(self.created_before());
+        let open = RunQuery::from(RunFilter { states: open_states(), created_before, ..RunFilter::default() });
+        let sum = |counts: Vec<(State, u64)>| counts.iter().map(|(_, count)| count).sum();
+        self.open_runs = sum(store.count_runs(open.clone()).await?);
+        self.waiting_runs = sum(store.count_runs(open.in_states([ListedState::from(State::Waiting)])).await?);
+        let mut query = ReviewQuery::default();
+        while let rows = find_reviews(store, query.clone(), Page::first(LONGEST_BATCH)).await?
+            && let Some(last) = rows.last()
+        {
+            query.after = Some(last.review.sort_key());
+            for concern in rows.iter().filter_map(|row| Concern::of(&row.review.last)) {
+                *self.reviews.entry(concern.code().to_owned()).or_default() += 1;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns what a person states by retrying a review of a whole run, and what follows.
+pub(crate) fn meaning_of_retry(concern: Concern) -> &'static str {
+    match concern {
+        Concern::Stop => {
+            "You confirm that no signal was lost, and that the run got no further. Its time limit or cancel then \
+             applies, which may undo the run."
+        }
+        Concern::Path | Concern::Step => {
+            "You confirm that the services have no effect of the run that its journal lacks. The run continues."
+        }
+        Concern::Undo => "You confirm that the run's effects were not undone. The run continues.",
+        Concern::Missing => "The run continues without the effect that its check no longer finds.",
+        Concern::UndoKey => "You confirm that the effect was not undone yet. The run sends the undo.",
+        Concern::Claim => "You confirm that the service has no effect for this `once` key. The run sends the step.",
+    }
+}
+
+impl Operator {
+    /// Returns each shard with its name, or else the only store, without the limits of the principal's access.
+    fn whole_stores(&self) -> Vec<(Option<String>, Arc<dyn OperatorStore>)> {
+        let whole = &self.client.unrestricted().store;
+        let shards = Vec::from_iter(whole.named_shards().into_iter().map(|(name, store)| (Some(name), store)));
+        if shards.is_empty() { vec![(None, whole.clone())] } else { shards }
+    }
+
+    /// Returns the latest recovery of the store, or of each shard that has had one.
+    pub async fn recoveries(&self) -> Result<Vec<RecoveryView>, ClientError> {
+        let mut views = Vec::new();
+        for (shard, mut store) in self.whole_stores() {
+            let Some(registers) = registers_of(&*store).await? else { continue };
+            let Some(Recovery { lost, by, reason, finished, .. }) = recovery::read(registers).await? else { continue };
+            let (since, until, reason, reviews) = (lost.since, lost.until, Some(reason), BTreeMap::new());
+            let mut view =
+                RecoveryView { shard, since, until, by, reason, finished, open_runs: 0, waiting_runs: 0, reviews };
+            if self.access().is_limited() {
+                (view.shard, view.reason) = (None, None);
+                store = Arc::new(LimitedStore { whole: store, access: self.access().clone(), actor: self.id() });
+            }
+            view.count(&*store).await?;
+            views.push(view);
+        }
+        Ok(views)
+    }
+
+    /// Describes each change of server that neither a recovery nor an operator has dealt with. A principal with limited
+    /// access sees none.
+    pub async fn server_changes(&self) -> Result<Vec<String>, ClientError> {
+        let mut changes = Vec::new();
+        for (shard, store) in if self.access().is_limited() { Vec::new() } else { self.whole_stores() } {
+            if let Some(registers) = registers_of(&*store).await?
+                && let Some(known) = known_server::read(registers).await?
+                && let KnownServer { identity, change: Some(change) } = known.refreshed(&*store).await?
+            {
+                let subject = shard.map_or_else(|| "the store".to_owned(), |name| format!("the shard `{name}`"));
+                changes.push(format!(
+                    "The server of {subject} changed before {}, from `{}` to `{identity}`. If that may have lost \
+                     commits, run `saga recovery start`. If not, run `saga recovery dismiss`.",
+                    change.at, change.from
+                ));
+            }
+        }
+        Ok(changes)
+    }
+}
+
+async fn registers_of(store: &dyn OperatorStore) -> Result<Option<&dyn RegisterStore>, StoreError> {
+    Ok(if store.supports(Capability::Registers).await? { store.registers() } else { None })
+}
