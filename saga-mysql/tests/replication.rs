@@ -2,11 +2,12 @@
 
 use crate::common::{LONG, TABLES, claim, column, count, execute, leased, unprivileged, write};
 use saga_cluster::{Cut, MySqlServer, Proxy};
+use saga_core::operator::{OperatorClient, Role};
 use saga_core::outbox::Outbox;
 use saga_core::store::conformance::requests::{append, new_run, signal};
 use saga_core::store::{Append, OperatorStore, RelatedWrite, Store, TransactionalStore, Write, Written};
-use saga_core::{Client, Engine, PlainFailure, RunOutcome, Saga, StepCx, saga, step};
-use saga_faults::wait_until;
+use saga_core::{Client, Engine, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step};
+use saga_faults::{person, wait_until};
 use saga_mysql::MySqlStore;
 use sqlx::Executor;
 use std::sync::Arc;
@@ -185,4 +186,25 @@ async fn a_fallback_to_asynchronous_replication_is_reported() {
     assert!(pair.store.warnings().await.unwrap().concat().contains("has fallen back"));
     pair.reconnect().await;
     wait_until!(pair.store.warnings().await.unwrap().is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_server_is_still_reported_after_a_change_back() {
+    let server = MySqlServer::with(&["server_id=7"]).unwrap();
+    execute(&server.url(), TABLES).await;
+    let store = Arc::new(MySqlStore::open(&unprivileged(&server).await).await.unwrap());
+    let mut settings = Settings::default();
+    settings.renew = Duration::from_millis(200);
+    let engine = Engine::builder(store.clone(), Arc::new(AtomicU32::new(0))).saga::<payout>().settings(settings);
+    let _engine = engine.start().await.unwrap();
+    let admin = OperatorClient::new(store.clone()).operator(person("ada", Role::Admin));
+    let read = || store.registers().unwrap().registers_from("operator-state server", 1);
+    for (id, changes) in [(7, 0), (8, 1), (7, 1)] {
+        execute(&server.url(), &format!("SET GLOBAL server_id = {id}")).await;
+        let recorded = format!(r#""identity":"server {id}"#);
+        wait_until!(read().await.unwrap().iter().any(|(_, value)| value.contains(&recorded)));
+        assert_eq!(admin.server_changes().await.unwrap().len(), changes);
+    }
+    assert!(admin.dismiss_server_change("semisynchronous").await.unwrap().is_accepted());
+    assert!(admin.server_changes().await.unwrap().is_empty());
 }

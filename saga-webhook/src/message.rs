@@ -80,6 +80,18 @@ pub(crate) fn of_incident(incident: &Incident) -> Message<'_, Value> {
             let subject = format!("{saga} {needs} a decision for {count}{step}: {}", reason.name().replace('_', " "));
             (saga.as_str(), reason.name(), subject, "saga review list")
         }
+        IncidentCause::Recovery { lost, .. } => {
+            let (since, until) = (lost.since.to_string(), lost.until.to_string());
+            let state = if ended.is_some() { "is finished, or a later one replaces it" } else { "needs an operator" };
+            let subject = format!("the store lost commits between {since} and {until}, and the recovery {state}");
+            (data["lost_since"], data["lost_until"]) = (since.into(), until.into());
+            ("typed-sagas", "recovery", subject, "saga recovery show")
+        }
+        IncidentCause::ServerChange => {
+            data["server_changed"] = true.into();
+            let subject = "the store's server has changed, so commits may be lost".to_owned();
+            ("typed-sagas", "server_changed", subject, "saga recovery show")
+        }
         _ => ("typed-sagas", "incident", format!("an incident affects {count}"), "saga run list"),
     };
     let (kind, urgency, prefix) = match ended {
@@ -162,6 +174,7 @@ fn describe_discrepancy(code: &str) -> String {
     let text = text.or(match code {
         "once_key_changed" => Some("A deploy has changed a `once` key, so effects may be repeated"),
         "unreadable_signal" => Some("A program has sent an invalid signal, and the run continues without it"),
+        "unknown_call" => Some("The remote service has an effect that the journal lacks, so commits may be lost"),
         "name_reused" => Some("Two sagas have one name, so one may execute the runs of the other"),
         _ => None,
     });

@@ -3,8 +3,11 @@
 use crate::formats::capture;
 use crate::notifying::{SECRET, order};
 use saga_core::journal::Decision;
+use saga_core::operator::{OperatorClient, Role};
 use saga_core::store::{MemoryStore, VirtualClock};
-use saga_core::{Engine, Incident, IncidentNotifier, Notice, Notifier, NotifyError};
+use saga_core::time::hours;
+use saga_core::{Engine, Incident, IncidentNotifier, Notice, Notifier, NotifyError, Timestamp};
+use saga_faults::person;
 use saga_webhook::Format;
 use serde_json::Value;
 use std::sync::Arc;
@@ -74,4 +77,26 @@ async fn standard_receiver_does_not_take_the_end_for_a_duplicate() {
     assert_eq!([&first.1["type"], &last.1["type"]], ["incident.opened", "incident.ended"]);
     let id = |head: &str| head.lines().find(|line| line.starts_with("webhook-id")).unwrap().to_owned();
     assert!(id(&first.0) != id(&last.0) && first.1["data"]["id"] == last.1["data"]["id"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_recovery_without_reviews_gets_one_notice_and_one_at_its_end() {
+    let (store, (sender, mut notices)) =
+        (Arc::new(MemoryStore::with_clock(VirtualClock::start())), unbounded_channel());
+    let worker =
+        || Engine::builder(store.clone(), ()).saga::<order>().notify_by_cause(Pager(sender.clone()), None).start();
+    let _workers = [worker().await.unwrap(), worker().await.unwrap()];
+    let admin = OperatorClient::new(store.clone()).operator(person("ada", Role::Admin));
+    let mut only_notice = async || {
+        tokio::time::sleep(hours(3)).await;
+        assert_eq!(notices.len(), 1);
+        let notice = notices.recv().await.unwrap();
+        let sent = capture(Format::Slack, "/", "", async |webhook| webhook.notify_incident(&notice).await.unwrap());
+        sent.await.1["text"].as_str().unwrap().to_owned()
+    };
+    assert!(admin.start_recovery(Timestamp(0), "restored").await.unwrap().is_accepted());
+    let first = only_notice().await;
+    assert!(first.starts_with("operators: the store lost commits") && first.contains("saga recovery show"), "{first}");
+    assert!(admin.finish_recovery("all sent").await.unwrap().is_accepted());
+    assert!(only_notice().await.starts_with("Resolved for operators"));
 }

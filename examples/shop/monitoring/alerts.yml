@@ -14,6 +14,16 @@ groups:
         expr: sum by (job, reason) (increase(saga_quarantined_total[10m])) > 0
         labels: {severity: ticket}
         annotations: {summary: "A run was quarantined ({{ $labels.reason }})"}
+      - alert: SagaRecoveryOpen
+        expr: max by (job) (saga_recovery_open) > 0
+        keep_firing_for: 2m
+        labels: {severity: page}
+        annotations: {summary: "The store has lost commits: see saga recovery show"}
+      - alert: SagaServerChanged
+        expr: max by (job) (saga_server_changed) > 0
+        keep_firing_for: 2m
+        labels: {severity: ticket}
+        annotations: {summary: "The store's server has changed: see saga recovery show"}
       - alert: SagaBreakerOpen
         expr: max by (job, breaker) (saga_breaker_open) > 0
         for: 5m

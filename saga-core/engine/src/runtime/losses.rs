@@ -142,6 +142,7 @@ impl Losses {
                 };
                 current = Some(recovery::update(registers, start).await?);
                 error!(%since, evidence, "the store has lost commits, so a recovery has started: see `saga recovery show`");
+                saga_store::known_server::accept(store).await?;
             }
         }
         let mut state = self.state.lock();

@@ -27,6 +27,8 @@ const GAUGES: &[(&str, &str)] = &[
     ("saga_amount", "Money that is held, in doubt or left behind in the store, in the smallest unit of its currency."),
     ("saga_limit_waiting", "Attempts that wait at a limit. One worker adds those that queue in the store."),
     ("saga_breaker_open", "1 while failures keep a circuit breaker open, outside a maintenance window."),
+    ("saga_recovery_open", "1 from the time that lost commits are recorded until an operator finishes the recovery."),
+    ("saga_server_changed", "1 after a change of the store's server, until it is dismissed or a recovery starts."),
     ("saga_reviews_open", "Open reviews in the store."),
     ("saga_runs_open", "Open runs in the store."),
     ("saga_runs_overdue", "Runs in the store that have been due for over 30 seconds without being claimed."),

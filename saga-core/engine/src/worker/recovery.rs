@@ -1,19 +1,50 @@
-//! Regularly looks for lost commits, and for a recovery that another process has started or finished.
+//! Regularly looks for lost commits, for another server, and for a recovery that another process has started or finished.
 
 use super::with_lease_timeout;
 use crate::runtime::shared::Shared;
+use saga_store::GaugeShare;
+use saga_store::known_server::{self, KnownServer};
 use std::sync::Arc;
 
 pub(super) async fn recovery_loop(shared: Arc<Shared>) {
+    tokio::select! {
+        biased;
+        () = shared.stop_requested() => {}
+        _ = async { tokio::join!(watch_commits(&shared), watch_server(&shared)) } => {}
+    }
+}
+
+async fn pause(shared: &Shared) {
+    shared.paused_time.sleep(shared.paused_time.adjust(shared.settings.renew, shared.clock.now())).await;
+}
+
+async fn watch_commits(shared: &Shared) {
+    let mut gauge = GaugeShare::of(metrics::gauge!("saga_recovery_open"));
     loop {
-        let pause = shared.paused_time.adjust(shared.settings.renew, shared.clock.now());
-        tokio::select! {
-            biased;
-            () = shared.stop_requested() => return,
-            () = shared.paused_time.sleep(pause) => {}
-        }
-        if let Err(error) = with_lease_timeout(&shared, shared.losses.verify()).await {
+        gauge.set(shared.losses.recovery().is_some_and(|recovery| recovery.finished.is_none()));
+        pause(shared).await;
+        if let Err(error) = with_lease_timeout(shared, shared.losses.verify()).await {
             debug!(%error, "could not look for lost commits; the worker tries again");
+        }
+    }
+}
+
+async fn watch_server(shared: &Shared) {
+    let (mut gauge, mut last) = (GaugeShare::of(metrics::gauge!("saga_server_changed")), None);
+    loop {
+        pause(shared).await;
+        match with_lease_timeout(shared, known_server::record(&*shared.store)).await {
+            // Each further query would add an error to the log of a server that rejects it.
+            Ok(None) if last.is_none() => return,
+            Ok(Some(server)) if last.as_ref() != Some(&server) => {
+                gauge.set(server.change.is_some());
+                if let KnownServer { identity, change: Some(change) } = last.insert(server) {
+                    let (from, to) = (change.from.as_str(), identity.as_str());
+                    warn!(from, to, "the store's server has changed, so commits may be lost: see `saga recovery show`");
+                }
+            }
+            Ok(_) => {}
+            Err(error) => debug!(%error, "could not identify the store's server; the worker tries again"),
         }
     }
 }

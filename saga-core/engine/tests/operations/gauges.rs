@@ -1,10 +1,11 @@
-//! The gauges of open runs rise, and go back to zero.
+//! The gauges of open runs and of a recovery rise, and go back to zero.
 
+use crate::outages::bank::Site;
 use crate::paused_time::{listener, sleeper, start};
 use metrics_util::debugging::{DebugValue, DebuggingRecorder};
 use saga_core::store::MemoryStore;
 use saga_core::time::{days, minutes};
-use saga_core::{Client, Engine};
+use saga_core::{Client, Engine, Timestamp};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -40,4 +41,21 @@ async fn open_overdue_and_unserved_runs_are_counted() {
     let _complete = start(&store).await;
     tokio::time::sleep(days(3)).await;
     assert_eq!(nonzero(), [""; 0]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_recovery_is_exported_until_it_is_finished() {
+    let recorder = DebuggingRecorder::new();
+    let _recording = metrics::set_default_local_recorder(&recorder);
+    let change = async || {
+        tokio::time::sleep(minutes(2)).await;
+        let mut series = recorder.snapshotter().snapshot().into_vec().into_iter();
+        series.find(|(key, ..)| key.key().name() == "saga_recovery_open").unwrap().3
+    };
+    let site = Site::new();
+    let (_engine, admin) = (site.worker().await, site.operator());
+    assert!(admin.start_recovery(Timestamp(0), "restored").await.unwrap().is_accepted());
+    assert_eq!(change().await, DebugValue::Gauge(1.0.into()));
+    assert!(admin.finish_recovery("all sent").await.unwrap().is_accepted());
+    assert_eq!(change().await, DebugValue::Gauge((-1.0).into()));
 }

@@ -19,7 +19,7 @@ use saga_model::outage::Trigger;
 use saga_model::run::RunId;
 use saga_store::breakers::{self, OUTAGE_PREFIX, StoredBreaker};
 use saga_store::registers::{self, RegisterPage};
-use saga_store::{Notice, Page, RegisterStore, StoreError, limits};
+use saga_store::{Notice, Page, RegisterStore, StoreError, known_server, limits, rules};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Adds a review to its incident. Returns `false` if it needs a notice of its own.
@@ -82,6 +82,7 @@ impl Incidents<'_> {
     /// Advances one page of incidents, and returns whether there were any.
     async fn advance_page(&self, cursor: &mut Option<String>) -> Result<bool, StoreError> {
         let open_breakers = self.record_outages().await?;
+        let losses = self.record_losses().await?;
         let page = RegisterPage::read(self.registers, PREFIX, cursor.as_deref()).await?;
         *cursor = page.next;
         let now = self.shared.clock.now();
@@ -104,6 +105,9 @@ impl Incidents<'_> {
                         Some(self.count_waiting(name).await?)
                     }
                     (IncidentCause::Breaker { .. }, _) => None,
+                    (cause @ (IncidentCause::Recovery { .. } | IncidentCause::ServerChange), _) => {
+                        losses.contains(cause).then_some(Extent { runs: 0, witness: None })
+                    }
                     (_, Some(reviews)) => BTreeMap::remove(reviews, &register),
                     (_, reviews) => reviews.insert(self.count_reviews().await?).remove(&register),
                 };
@@ -126,6 +130,19 @@ impl Incidents<'_> {
             modify(self.registers, &new.register(), |state| state.get_or_insert_with(|| new.clone()).confirm()).await?;
         }
         Ok(names)
+    }
+
+    /// Starts an incident for an open recovery and for a change of server, and returns those that exist.
+    async fn record_losses(&self) -> Result<Vec<IncidentCause>, StoreError> {
+        let recovery = self.shared.losses.recovery().filter(|recovery| recovery.finished.is_none());
+        let change = known_server::read(self.registers).await?.and_then(|server| server.change);
+        let mut causes = Vec::from_iter(recovery.map(|recovery| IncidentCause::Recovery { lost: recovery.lost }));
+        causes.extend(change.map(|_| IncidentCause::ServerChange));
+        for cause in &causes {
+            let new = Record::new(cause.clone(), None, rules::OPERATORS.to_owned(), self.shared.clock.now());
+            modify(self.registers, &new.register(), |state| state.get_or_insert_with(|| new.clone()).confirm()).await?;
+        }
+        Ok(causes)
     }
 
     async fn advance(&self, register: String, claim: (u32, u32), extent: Option<Extent>) -> Result<(), StoreError> {

@@ -2,6 +2,7 @@
 
 use crate::worker::notifier::{Notifier, NotifyError, Notifying};
 use saga_model::journal::Reason;
+use saga_model::recovery::LostPeriod;
 use saga_model::run::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -24,7 +25,8 @@ pub struct Incident {
     pub code: Option<String>,
     /// The team or person to notify.
     pub owner: String,
-    /// The number of affected runs, up to 10,000 for a breaker. The last notice has the highest count.
+    /// The number of affected runs, up to 10,000 for a breaker. The last notice has the highest count. It is 0 for a
+    /// recovery or a change of server, where the number is unknown.
     pub runs: u64,
     /// The start of the incident.
     pub since: Timestamp,
@@ -55,6 +57,15 @@ pub enum IncidentCause {
         /// The reason for the reviews.
         reason: Reason,
     },
+    /// The store has lost commits. The incident ends when an operator finishes the recovery, or another one replaces it.
+    #[non_exhaustive]
+    Recovery {
+        /// The period whose commits may be lost.
+        lost: LostPeriod,
+    },
+    /// The store is on another server, so it may have lost commits. No run is held. The incident ends when a recovery
+    /// starts, or an operator dismisses the change.
+    ServerChange,
 }
 
 /// A notifier for [`EngineBuilder::notify_by_cause`](crate::EngineBuilder::notify_by_cause).

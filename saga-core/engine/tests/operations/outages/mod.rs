@@ -1,5 +1,5 @@
 //! Outages of a service, in virtual time.
 
-mod bank;
+pub mod bank;
 mod breakers;
 mod incidents;
