@@ -18,3 +18,4 @@ mod outbox;
 mod provider;
 mod reconcile;
 mod recovery;
+mod restores;

@@ -86,7 +86,10 @@ pub fn request(user: &str, line: &str) -> Request<Body> {
 
 impl Company {
     pub async fn open() -> Company {
-        let (folder, bank) = (tempfile::tempdir().unwrap(), FakeRemote::default());
+        Company::open_in(tempfile::tempdir().unwrap(), FakeRemote::default()).await
+    }
+
+    pub async fn open_in(folder: tempfile::TempDir, bank: FakeRemote) -> Company {
         let store = Arc::new(SqliteStore::open(folder.path().join("company.db")).unwrap());
         let mut settings = Settings::default();
         settings.poll = Duration::from_millis(20);
