@@ -37,6 +37,17 @@ async fn invoice(cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
     Ok(())
 }
 
+#[step(irreversible, not_idempotent, unknown = review, timeout = "2s")]
+async fn wire(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
+    cx.env().act("wire", cx.key(), 1).await
+}
+
+#[saga(version = 1, owner = "finance")]
+async fn wage(cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
+    wire(cx).await?;
+    Ok(())
+}
+
 async fn worker(store: Arc<dyn Store>, bank: &FakeRemote) -> Engine<FakeRemote> {
     let mut settings = Settings::default();
     (settings.poll, settings.renew) = (millis(50), millis(200));
@@ -233,4 +244,17 @@ async fn a_reported_effect_that_its_run_lacks_opens_one_review_and_stops_nothing
     assert_eq!(keys, [0, 1, 2].map(key));
     assert_eq!(company.store.run(run).await.unwrap().unwrap().state, State::Waiting);
     assert!(webhook.recoveries().await.unwrap().is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_preview_of_marking_a_doubted_step_says_that_it_is_sent() {
+    let company = Company::open().await;
+    let (admin, now) = (company.operator(ADMIN), company.client.now().await.unwrap());
+    let run = saga_core::Client::new(company.store.clone()).start(wage()).key("w").await.unwrap().id();
+    assert!(admin.start_recovery(now, "restored").await.unwrap().is_accepted());
+    let _engine = Engine::builder(company.store.clone(), company.bank.clone()).saga::<wage>().start().await.unwrap();
+    assert_eq!(company.review(run).await.last.code.as_deref(), Some("restored_step"));
+    expect(&company, ADMIN, "review show w", 0, "The run sends the step now");
+    expect(&company, ADMIN, "review resolve w --with not-applied --reason statement --yes", 0, "");
+    wait_until!(company.bank.made("wire") == 1, seconds = 40);
 }

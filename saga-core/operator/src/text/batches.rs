@@ -47,7 +47,7 @@ pub fn batch_caveat(operation: &BatchOperation) -> Option<&'static str> {
         BatchOperation::MarkUndone => "Confirm with the remote service that none of these effects remains.",
         BatchOperation::MarkNotApplied => {
             "Confirm with the remote service that none of these effects exists. Each step then fails, and its run may \
-             undo earlier steps. A step that must not fail is sent again."
+             undo earlier steps. A step that must not fail is sent again. So is one with the code restored_step."
         }
         BatchOperation::MarkAndRestart => {
             "Confirm with the remote service that none of these effects exists: one that does would be made twice. \

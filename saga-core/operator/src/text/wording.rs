@@ -66,6 +66,9 @@ pub fn decision(review: &ReviewView, action: Action, run: &Status) -> DecisionTe
             "It is not applied",
             "The effect does not exist. The run was cancelled: it undoes its other effects, and ends.",
         ),
+        Action::MarkNotApplied if Concern::of(&review.last) == Some(Concern::Step) => {
+            ("It is not applied", "The effect does not exist. The run sends the step now, unless it is being undone.")
+        }
         Action::MarkNotApplied if review.reason == Reason::UnknownOutcome => (
             "It is not applied",
             "The effect does not exist. The saga sees the step as failed, and may undo earlier steps. If an earlier or concurrent step cannot be undone, the run sends a retriable step again instead. The request may still be in progress, so look for the effect only after the step's timeout has passed.",

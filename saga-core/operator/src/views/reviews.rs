@@ -9,6 +9,7 @@ use saga_engine::{ClientError, client::step_view::MASK, storage::codec};
 use saga_model::decide::{Command, Plan, Planned};
 use saga_model::definition::StoredDefinition;
 use saga_model::journal::{Action, Amount, Decision, Entry, Reason, ReviewKind, Settlement, Violation};
+use saga_model::recovery::Concern;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{ListedReview, Proposal, ReviewRow, limits};
 use serde::Serialize;
@@ -86,7 +87,7 @@ impl ReviewView {
     pub fn consequences(&self, action: Action, mut plan: Vec<Planned>) -> Consequences {
         match action {
             Action::Compensate if !self.is_about_a_leftover() => Consequences::Undoes(plan),
-            Action::MarkNotApplied => {
+            Action::MarkNotApplied if Concern::of(&self.last) != Some(Concern::Step) => {
                 plan.retain(|planned| Some(planned.call) != self.call);
                 Consequences::MayUndo(plan)
             }

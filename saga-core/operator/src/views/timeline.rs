@@ -253,7 +253,11 @@ impl Rows {
                     "ended",
                 );
             }
-            Entry::Recovery(RecoveryEvent::Started(_)) => self.event(stored, "may have lost progress".to_owned(), ""),
+            Entry::Recovery(RecoveryEvent::Started(_)) => {
+                let row = self.add(Subject::Event(stored.sequence), "may have lost progress".to_owned());
+                row.open(Activity::Wait, at, "");
+                row.close(at, "");
+            }
             Entry::CancelTaken { by, .. } => self.event(stored, format!("cancelled by {by}"), ""),
             Entry::WentBack { to, by, .. } => {
                 self.close_waits(at, |call| call >= to);
