@@ -199,3 +199,17 @@ async fn only_the_scheduled_runs_of_the_lost_period_start_in_doubt() {
     sleep(hours(22)).await;
     shop.expect(State::Completed, &["write", "write"]).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_restored_run_distrusts_a_free_claim_even_if_the_recovery_is_finished() {
+    let mut shop = Shop::open().await;
+    shop.client.start(payment(7)).after(hours(1)).await.unwrap();
+    let backup = shop.backup().await;
+    shop.client.start(payment(7)).await.unwrap();
+    sleep(hours(1)).await;
+    shop.restore(backup).await;
+    shop.finish().await;
+    shop.start().await;
+    shop.review("restored_once").await;
+    assert_eq!(shop.effects(), ["pay"]);
+}

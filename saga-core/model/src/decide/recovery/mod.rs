@@ -104,13 +104,24 @@ pub(super) fn guard(at: &Situation<'_>, next: Next) -> Next {
     instead.unwrap_or(next)
 }
 
-/// A free claim proves nothing until the runs that are missing altogether have been reconciled. This holds new runs too.
+/// A claim proves nothing for a recovering run: another one may have had it in the lost period. The same holds for new
+/// runs, until the runs that are missing altogether have been reconciled.
 fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
-    let recovery = at.recovery.filter(|recovery| recovery.finished.is_none())?;
-    let Entry::StepIntended { step, .. } = entry else { return None };
-    let is_dismissed = || at.run.reviews.iter().any(|review| Concern::of(&review.last) == Some(Concern::Claim));
+    let open = at.recovery.filter(|recovery| recovery.finished.is_none()).map(|recovery| recovery.lost);
+    let lost = open.or(at.run.lost_period())?;
+    let step = match entry {
+        Entry::StepIntended { step, .. } => step,
+        Entry::AttemptStarted { call, phase: Phase::Forward, .. } if at.run.is_only_doubted(*call) => {
+            &at.run.step(*call)?.step
+        }
+        _ => return None,
+    };
+    let is_dismissed = || match at.run.catch_up() {
+        Some(state) => state.dismissed.contains(&Concern::Claim),
+        None => at.run.reviews.iter().any(|review| Concern::of(&review.last) == Some(Concern::Claim)),
+    };
     (at.permits.once.contains(&step.as_str()) && !is_dismissed())
-        .then(|| reviews::open(at, recovery.lost, Concern::Claim, &[step]))
+        .then(|| reviews::open(at, lost, Concern::Claim, &[step]))
 }
 
 fn guard_entry(at: &Situation<'_>, state: &CatchUp, entry: &Entry) -> Option<Next> {
