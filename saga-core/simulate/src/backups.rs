@@ -15,6 +15,8 @@ pub(crate) struct Backup {
 pub(crate) struct Loss {
     /// The world's key of each call before the restore, with the name of its step.
     pub(crate) calls: Vec<(String, String)>,
+    /// The keys of the runs that a schedule had started.
+    pub(crate) scheduled: Vec<String>,
     /// Whether the operator has finished the recovery.
     pub(crate) is_finished: bool,
 }

@@ -402,7 +402,7 @@ impl<'a> Driver<'a> {
                 .violation()
                 .or_else(|| invariants::restores::check_doubles(context, &runs))
                 .map_or(Ok(()), Err)?;
-            if invariants::restores::is_reported(&runs, &reviews, &loss) {
+            if invariants::restores::is_reported(context, &runs, &reviews, &loss) {
                 return Ok(ScheduleEnd::Idle(Box::new(end), Vec::new()));
             }
             invariants::restores::difference(context, &runs, &loss).map_or(Ok(()), Err)?;

@@ -4,7 +4,7 @@ use crate::backups::Loss;
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
-use crate::invariants::restores::difference;
+use crate::invariants::restores::{difference, scheduled_keys};
 use crate::record::Record;
 use saga_engine::ClientError;
 use saga_model::journal::Decision;
@@ -19,8 +19,9 @@ pub(crate) fn options(context: &Context) -> Vec<Choice> {
 
 /// Kills the workers, restores the backup, and starts a recovery.
 pub(super) async fn perform(context: &Context, event: Event) -> Result<(), ClientError> {
-    let mut calls = Vec::new();
-    for run in context.runs().await.iter() {
+    let (runs, mut calls) = (context.runs().await, Vec::new());
+    let scheduled = scheduled_keys(context, &runs);
+    for run in runs.iter() {
         for (call, step) in run.steps().filter(|(_, step)| step.child.is_none()) {
             // The effects of transactional steps are in the database.
             if step.transactional {
@@ -57,10 +58,9 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
     let finish = Choice::Event(Kind::FinishRecovery.event());
     let options = [Choice::Go].into_iter().chain((!has_messages).then_some(finish)).collect();
     let is_finished = context.choose(None, "the store is restored".to_owned(), options).await == Some(finish);
-    context
-        .backups()
-        .into_iter()
-        .for_each(|mut backups| backups.loss = Some(Loss { calls: calls.clone(), is_finished }));
+    if let Some(mut backups) = context.backups() {
+        backups.loss = Some(Loss { calls, scheduled, is_finished });
+    }
     let mut started = Recovery::new(None, since, context.now(), "operator", "simulated");
     started.finished = is_finished.then(|| context.now());
     if let Some(registers) = context.store.registers() {

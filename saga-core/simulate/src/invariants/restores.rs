@@ -4,7 +4,9 @@ use crate::backups::Loss;
 use crate::context::Context;
 use crate::runs::{Runs, signal_waits};
 use saga_model::journal::{Phase, Reason};
+use saga_model::run::RunId;
 use saga_store::ReviewRow;
+use saga_store::rules::original_key;
 
 /// Describes an effect that the world has and the journals do not account for, or the reverse.
 pub(crate) fn difference(context: &Context, runs: &Runs, loss: &Loss) -> Option<String> {
@@ -35,8 +37,21 @@ pub(crate) fn check_doubles(context: &Context, runs: &Runs) -> Option<String> {
     })
 }
 
-/// Returns whether a review is open, or the open recovery lists a run that waits for a signal.
-pub(crate) fn is_reported(runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> bool {
+/// Returns the keys of the runs that the schedule has started. Those of other runs start with a run's ID.
+pub(crate) fn scheduled_keys(context: &Context, runs: &Runs) -> Vec<String> {
+    let keys = runs.iter().filter(|_| context.is_scheduled).map(|run| original_key(&run.row.key, run.id));
+    keys.filter(|key| key.split_once(':').is_none_or(|(id, _)| id.parse::<RunId>().is_err()))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Returns whether a review is open, the open recovery lists a run that waits for a signal, or a run is missing
+/// altogether. The operator reconciles such a run before finishing the recovery.
+pub(crate) fn is_reported(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> bool {
+    let scheduled = scheduled_keys(context, runs);
+    if loss.scheduled.iter().any(|key| !scheduled.contains(key)) {
+        return true;
+    }
     let waits = || runs.iter().any(|run| run.is_forward() && signal_waits(run).next().is_some());
     reviews.iter().any(|review| review.reason != Reason::AnswerWanted) || !loss.is_finished && waits()
 }
