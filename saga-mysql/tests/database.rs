@@ -68,12 +68,13 @@ impl Database {
             format!("DELETE FROM {table}; INSERT INTO {table} ({columns}) SELECT {columns} FROM restored.{table};")
         };
         let statements: String = self.tables().await.into_iter().map(copy_back).collect();
+        let store = self.store.clone();
         let restore = async move || {
             // The transaction can deadlock with a worker's.
             let restore = || self.pool.execute(AssertSqlSafe(format!("BEGIN; {statements} COMMIT")));
             saga_faults::wait_until!(restore().await.is_ok());
         };
-        (self.store.clone(), restore)
+        (store, restore)
     }
 
     pub(crate) async fn change(&self, statement: &str) {
