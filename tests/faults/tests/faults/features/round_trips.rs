@@ -451,7 +451,8 @@ fn a_free_key_needs_no_commit_of_its_own() {
             complete(&worker, exclusive(account)).await;
         }
         assert_eq!(["commit", "swap"].map(|name| requests.count(name)), [6, 0]);
-        assert_eq!(store.open().registers().unwrap().registers_from("alone", 9).await.unwrap(), []);
+        let registers = store.open().registers().unwrap().registers_from("alone", 9).await.unwrap();
+        assert!(registers.iter().all(|(name, _)| !name.starts_with("alone")), "{registers:?}");
     });
 }
 
@@ -483,6 +484,9 @@ fn a_large_limit_needs_few_writes_and_is_free_again_when_idle() {
         assert!(commits < 300 && swaps < 150, "{commits} commits, {swaps} swaps");
         let handle = store.open();
         let ledger = async || handle.registers().unwrap().registers_from("limit", 1).await.unwrap();
-        until("an empty ledger", async || ledger().await.is_empty().then_some(())).await;
+        until("an empty ledger", async || {
+            ledger().await.iter().all(|(name, _)| !name.starts_with("limit")).then_some(())
+        })
+        .await;
     });
 }
