@@ -54,10 +54,16 @@ impl Database {
     /// Returns a store, and a function that makes it lose everything that is committed from now on.
     pub(crate) async fn lagging(&mut self) -> (Store, impl AsyncFnOnce()) {
         let standby = self.server.standby().unwrap();
-        standby.promote().unwrap();
+        let pool = PgPool::connect(&standby.url()).await.unwrap();
+        pool.execute("ALTER SYSTEM SET primary_conninfo = ''").await.unwrap();
+        pool.execute("SELECT pg_reload_conf()").await.unwrap();
+        saga_faults::wait_until!(self.count("pg_stat_replication").await == 0);
         let first = format!(":{}", self.server.port());
         let url = self.server.url().replace(&first, &format!("{first},127.0.0.1:{}", standby.port()));
-        (Store::open(&url).await.unwrap(), async move || std::mem::replace(&mut self.server, standby).kill())
+        (Store::open(&url).await.unwrap(), async move || {
+            std::mem::replace(&mut self.server, standby).kill();
+            self.server.promote().unwrap();
+        })
     }
 
     pub(crate) async fn change(&self, statement: &str) {
