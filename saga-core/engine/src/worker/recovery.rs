@@ -5,6 +5,9 @@ use crate::runtime::shared::Shared;
 use saga_store::GaugeShare;
 use saga_store::known_server::{self, KnownServer};
 use std::sync::Arc;
+use std::time::Duration;
+
+const INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) async fn recovery_loop(shared: Arc<Shared>) {
     tokio::select! {
@@ -15,7 +18,7 @@ pub(super) async fn recovery_loop(shared: Arc<Shared>) {
 }
 
 async fn pause(shared: &Shared) {
-    shared.paused_time.sleep(shared.paused_time.adjust(shared.settings.renew, shared.clock.now())).await;
+    shared.paused_time.sleep(shared.paused_time.adjust(INTERVAL, shared.clock.now())).await;
 }
 
 async fn watch_commits(shared: &Shared) {
