@@ -146,7 +146,7 @@ impl Run {
         let slept_until = match entry {
             Entry::WaitElapsed { call } if let Some(CallState::Wait(wait)) = self.calls.get(call.0 as usize) => {
                 let is_only_sleep = matches!(wait.kind, WaitKind::Sleep { .. }) && !self.has_branched();
-                self.lost_timeout(*call, wait).filter(|_| is_only_sleep)
+                self.lost_timeout(*call, wait).filter(|_| is_only_sleep && self.has_only_repeated())
             }
             _ => None,
         };
@@ -180,6 +180,14 @@ impl Run {
             self.deadline = self.deadline.max(Some(at.plus(GRACE)));
         }
         self.rare().catch_up = Some(state);
+    }
+
+    /// Returns whether every result of the recovery is that of a sleep or of a repeated effect.
+    fn has_only_repeated(&self) -> bool {
+        self.results_since_loss().iter().all(|call| match &self.calls[call.0 as usize] {
+            CallState::Wait(wait) => matches!(wait.kind, WaitKind::Sleep { .. }),
+            _ => self.catch_up().is_some_and(|state| state.doubted.contains_key(call)),
+        })
     }
 
     fn missing_effects(&self) -> impl Iterator<Item = CallNumber> {

@@ -9,7 +9,7 @@ use saga_core::operator::OperatorAction;
 use saga_core::store::KeyPolicy;
 use saga_core::time::{days, hours, millis};
 use saga_model::payload::Payload;
-use shop::{Packed, Shop, deposit, order, payment, preorder, settle};
+use shop::{Packed, Shop, cutoff, deposit, order, payment, preorder, settle};
 use tokio::time::sleep;
 
 #[tokio::test(start_paused = true)]
@@ -212,4 +212,15 @@ async fn a_restored_run_distrusts_a_free_claim_even_if_the_recovery_is_finished(
     shop.start().await;
     shop.review("restored_once").await;
     assert_eq!(shop.effects(), ["pay"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_sleep_whose_length_may_have_changed_does_not_end_the_recovery() {
+    let mut shop = Shop::open().await;
+    shop.client.start(cutoff()).await.unwrap();
+    shop.restore(shop.backup().await).await;
+    sleep(hours(1)).await;
+    shop.start().await;
+    sleep(days(1)).await;
+    shop.expect(State::Review, &["write"]).await;
 }

@@ -7,7 +7,7 @@ use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{Clock, MemoryStore, Page, ReviewRow, RunFilter, Store, VirtualClock};
 use saga_core::time::{days, hours, minutes, seconds};
 use saga_core::{
-    CheckResult, Client, Engine, Limit, PlainFailure, Saga, Signal, StepCx, UndoCx, saga, signal, sleep, step,
+    CheckResult, Client, Engine, Limit, PlainFailure, Saga, Signal, StepCx, UndoCx, now, saga, signal, sleep, step,
 };
 use saga_model::recovery::Recovery;
 use saga_model::run::Timestamp;
@@ -107,6 +107,16 @@ pub async fn deposit(cx: &mut Saga, account: u32) -> Outcome {
     Ok(())
 }
 
+#[saga(version = 1, owner = "shop")]
+pub async fn cutoff(cx: &mut Saga) -> Outcome {
+    let start = now(cx).await;
+    sleep(cx, minutes(15)).await;
+    let is_early = now(cx).await < start.plus(hours(1));
+    sleep(cx, if is_early { minutes(1) } else { days(1) }).await;
+    write_balance(cx, 1).await?;
+    Ok(())
+}
+
 pub struct Shop {
     pub store: MemoryStore,
     pub client: Client,
@@ -136,8 +146,17 @@ impl Shop {
 
     pub async fn start(&mut self) {
         let builder = Engine::builder(Arc::new(self.store.clone()), self.books.clone());
-        self.engine =
-            Some(builder.saga::<order>().saga::<preorder>().saga::<payment>().saga::<deposit>().start().await.unwrap());
+        self.engine = Some(
+            builder
+                .saga::<order>()
+                .saga::<preorder>()
+                .saga::<payment>()
+                .saga::<deposit>()
+                .saga::<cutoff>()
+                .start()
+                .await
+                .unwrap(),
+        );
     }
 
     pub async fn backup(&self) -> (MemoryStore, Timestamp) {

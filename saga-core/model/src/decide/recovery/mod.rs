@@ -57,7 +57,7 @@ pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
     // A sleeping run need not ask about a lost cancel yet: the recovery may be finished before it wakes.
     let delay = at.run.delayed_until.filter(|_| at.run.calls.is_empty());
     let is_due = at.run.open_waits().filter_map(|(_, wait)| wait.until).chain(delay).any(|until| until <= at.now);
-    let obstacle = || check_skipped(at, state).or_else(|| undos::confirm(at, state));
+    let obstacle = || check_wait(at, state).or_else(|| undos::confirm(at, state));
     (is_due || lost_inputs::are_complete(at)).then(|| catch_up_unless(at, state, obstacle))?
 }
 
@@ -174,9 +174,17 @@ fn check_skipped(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
     reviews::about_nodes(at, state, Concern::Path, paths::skipped(at, state))
 }
 
+/// Checks waits that seem to outlast the loss. With other values, the lost execution may have computed shorter ones.
+fn check_wait(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
+    if at.run.open_waits().any(|(_, wait)| wait.until.is_some()) && paths::has_other_values(at, state) {
+        return reviews::about_nodes(at, state, Concern::Path, paths::ahead(at, state));
+    }
+    check_skipped(at, state)
+}
+
 fn check_stop(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
     if signals::outlast_the_loss(at, state) && !at.definition.has_branches() {
-        return check_skipped(at, state);
+        return check_wait(at, state);
     }
     let may_continue = at.run.cancel.is_none() && at.run.paused().is_none();
     let received = may_continue.then(|| signals::receive(at)).flatten();
