@@ -4,6 +4,9 @@ use crate::exchange::FailureReport;
 use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
 
+/// Beyond this number, the oldest periods are merged.
+const MAX_HISTORY: usize = 8;
+
 /// The period whose commits a store may have lost. Its JSON is a stored format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -34,6 +37,9 @@ pub struct Recovery {
     pub reason: String,
     /// When an operator confirmed that the lost signals and cancels were sent again, and the missing runs reconciled.
     pub finished: Option<Timestamp>,
+    /// The periods of the finished recoveries, oldest first. A run may not have been due since one of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) history: Vec<LostPeriod>,
 }
 
 impl Recovery {
@@ -45,7 +51,13 @@ impl Recovery {
         // Runs tell two recoveries apart by their ends, and the new server's clock may be behind.
         let until = earlier.map_or(now, |earlier| now.max(Timestamp(earlier.lost.until.0.saturating_add(1))));
         let lost = LostPeriod { since, until: until.max(since) };
-        Recovery { lost, by: by.to_owned(), reason: crate::exchange::cut(reason), finished: None }
+        let mut history = earlier.map(|earlier| earlier.history.clone()).unwrap_or_default();
+        history.extend(earlier.filter(|earlier| earlier.finished.is_some()).map(|earlier| earlier.lost));
+        if history.len() > MAX_HISTORY {
+            let oldest = history.remove(0);
+            history[0].since = history[0].since.min(oldest.since);
+        }
+        Recovery { lost, by: by.to_owned(), reason: crate::exchange::cut(reason), finished: None, history }
     }
 }
 

@@ -33,12 +33,14 @@ impl Run {
         self.catch_up().map(|state| LostPeriod { since: state.reached, ..state.lost })
     }
 
-    /// Returns whether the run may have lost progress, and its journal does not say so yet.
-    pub(crate) fn is_unaware_of(&self, recovery: &Recovery) -> bool {
+    /// Returns the period in which the run may have lost progress, unless its journal has that already.
+    pub(crate) fn unrecorded_loss(&self, recovery: &Recovery) -> Option<LostPeriod> {
         // Nothing tells a new start from the repetition of a lost one, which has the same keys.
         let may_repeat = || is_keyed_run(self.id) && recovery.finished.is_none_or(|finished| self.started <= finished);
-        (self.started <= recovery.lost.until || may_repeat())
-            && self.last_catch_up().is_none_or(|state| state.lost.until < recovery.lost.until)
+        let is_new = |lost: &LostPeriod| self.last_catch_up().is_none_or(|state| state.lost.until < lost.until);
+        let lost = Some(recovery.lost).filter(|lost| is_new(lost) && (self.started <= lost.until || may_repeat()))?;
+        let missed = recovery.history.iter().filter(|earlier| is_new(earlier) && self.started <= earlier.until);
+        Some(LostPeriod { since: missed.map(|earlier| earlier.since).fold(lost.since, Timestamp::min), ..lost })
     }
 
     /// Returns whether the step has not been sent since a recovery put it in doubt.

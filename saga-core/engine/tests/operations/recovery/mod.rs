@@ -224,3 +224,18 @@ async fn a_sleep_whose_length_may_have_changed_does_not_end_the_recovery() {
     sleep(days(1)).await;
     shop.expect(State::Review, &["write"]).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_run_that_was_not_due_between_two_recoveries_allows_for_both() {
+    let mut shop = Shop::open().await;
+    let run = shop.client.start(preorder()).await.unwrap();
+    let backup = shop.backup().await;
+    let since = backup.1;
+    shop.restore(backup).await;
+    shop.start().await;
+    shop.finish().await;
+    shop.restore(shop.backup().await).await;
+    shop.start().await;
+    sleep(days(2)).await;
+    assert_eq!(shop.client.inspect(run.run()).await.unwrap().lost_period().unwrap().since, since);
+}

@@ -29,8 +29,8 @@ fn write(event: RecoveryEvent) -> Next {
 pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
     let run = at.run;
     // A held child has nothing left to do, and its parent answers for its effects.
-    if let Some(recovery) = at.recovery.filter(|recovery| run.is_unaware_of(recovery) && run.held.is_none()) {
-        return Some(write(RecoveryEvent::Started(recovery.lost)));
+    if let Some(lost) = at.recovery.and_then(|recovery| run.unrecorded_loss(recovery)).filter(|_| run.held.is_none()) {
+        return Some(write(RecoveryEvent::Started(lost)));
     }
     let state = run.catch_up().filter(|_| run.open_review().is_none())?;
     let mut open = run.idle_steps().iter().filter_map(|call| Some((*call, run.step(*call)?)));
