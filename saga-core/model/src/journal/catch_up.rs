@@ -60,4 +60,6 @@ pub(crate) struct CatchUp {
     pub(crate) confirmed: BTreeSet<CallNumber>,
     /// The concerns that a person has dismissed.
     pub(crate) dismissed: BTreeSet<Concern>,
+    /// The undos that a person has found safe to send.
+    pub(crate) safe_undos: BTreeSet<CallNumber>,
 }

@@ -110,6 +110,7 @@ impl Run {
             doubted: Default::default(),
             confirmed: Default::default(),
             dismissed: Default::default(),
+            safe_undos: Default::default(),
         };
         self.rare().catch_up = Some(Box::new(state));
         for call in &mut self.calls {
@@ -173,6 +174,7 @@ impl Run {
                 extends_deadline = concern.is_some_and(|concern| concern != Concern::Stop);
                 match concern.filter(|_| *decision == Decision::Retry) {
                     Some(Concern::Missing) => state.confirmed.extend(self.missing_effects()),
+                    Some(Concern::UndoKey) => state.safe_undos.extend(settled.and_then(|review| review.call)),
                     concern => state.dismissed.extend(concern),
                 }
             }

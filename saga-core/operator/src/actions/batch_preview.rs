@@ -358,7 +358,7 @@ impl Builder<'_> {
         ListedReview { review, proposal, .. }: ListedReview,
         run: Option<&Run>,
     ) -> Verdict {
-        let concern = Concern::of(&review.last).filter(|_| review.call.is_none());
+        let concern = Concern::of(&review.last).filter(|concern| *concern != Concern::Step);
         if let Some(code) = concern.filter(|_| self.skips_concerns).map(Concern::code) {
             return skip(format!(
                 "a retry would dismiss its review about lost commits: select it by the code `{code}`"

@@ -81,7 +81,7 @@ pub(crate) async fn dismiss_a_review(context: &Context) -> Result<bool, ClientEr
         let Some(review) = run.open_review() else { continue };
         let decision = match (Concern::of(&review.last), review.call) {
             (Some(Concern::Step), Some(call)) if !context.has_effect(run, call) => Decision::MarkNotApplied,
-            (Some(_), None) => Decision::Retry,
+            (Some(_), None) | (Some(Concern::UndoKey), _) => Decision::Retry,
             _ => continue,
         };
         let reviews = context.open_reviews().await;

@@ -9,7 +9,7 @@ use saga_core::operator::OperatorAction;
 use saga_core::store::KeyPolicy;
 use saga_core::time::{days, hours, millis};
 use saga_model::payload::Payload;
-use shop::{Packed, Shop, cutoff, deposit, order, payment, preorder, settle};
+use shop::{Packed, Shop, cutoff, deposit, family, order, payment, preorder, settle};
 use tokio::time::sleep;
 
 #[tokio::test(start_paused = true)]
@@ -238,4 +238,17 @@ async fn a_run_that_was_not_due_between_two_recoveries_allows_for_both() {
     shop.start().await;
     sleep(days(2)).await;
     assert_eq!(shop.client.inspect(run.run()).await.unwrap().lost_period().unwrap().since, since);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_held_child_asks_about_each_undo_whose_key_has_expired() {
+    let mut shop = Shop::open().await;
+    let run = shop.client.start(family()).await.unwrap();
+    shop.restore(shop.backup().await).await;
+    sleep(days(1)).await;
+    shop.operator.cancel(run.run(), "unwanted").await.unwrap();
+    shop.start().await;
+    shop.decide("restored_undo_key", Decision::Retry).await;
+    shop.decide("restored_undo_key", Decision::MarkUndone).await;
+    shop.expect(State::Cancelled, &["charge", "charge", "refund"]).await;
 }

@@ -7,7 +7,8 @@ use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{Clock, MemoryStore, Page, ReviewRow, RunFilter, Store, VirtualClock};
 use saga_core::time::{days, hours, minutes, seconds};
 use saga_core::{
-    CheckResult, Client, Engine, Limit, PlainFailure, Saga, Signal, StepCx, UndoCx, now, saga, signal, sleep, step,
+    CheckResult, Client, Engine, Limit, PlainFailure, Saga, Signal, StepCx, UndoCx, child, now, saga, signal, sleep,
+    step,
 };
 use saga_model::recovery::Recovery;
 use saga_model::run::Timestamp;
@@ -117,6 +118,20 @@ pub async fn cutoff(cx: &mut Saga) -> Outcome {
     Ok(())
 }
 
+#[saga(version = 1, owner = "shop")]
+pub async fn charges(cx: &mut Saga) -> Outcome {
+    charge(cx).await?;
+    charge_without_check(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn family(cx: &mut Saga) -> Outcome {
+    child(cx, charges()).await?;
+    sleep(cx, days(9)).await;
+    Ok(())
+}
+
 pub struct Shop {
     pub store: MemoryStore,
     pub client: Client,
@@ -152,6 +167,8 @@ impl Shop {
                 .saga::<preorder>()
                 .saga::<payment>()
                 .saga::<deposit>()
+                .saga::<family>()
+                .saga::<charges>()
                 .saga::<cutoff>()
                 .start()
                 .await

@@ -28,8 +28,10 @@ fn write(event: RecoveryEvent) -> Next {
 /// Records that the run may have lost progress, or that it cannot have made any. This precedes all other decisions.
 pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
     let run = at.run;
-    // A held child has nothing left to do, and its parent answers for its effects.
-    if let Some(lost) = at.recovery.and_then(|recovery| run.unrecorded_loss(recovery)).filter(|_| run.held.is_none()) {
+    // A held child has nothing to do until it is recalled, and its parent answers for its effects.
+    if let Some(lost) =
+        at.recovery.and_then(|recovery| run.unrecorded_loss(recovery)).filter(|_| run.waits_for_parent().is_none())
+    {
         return Some(write(RecoveryEvent::Started(lost)));
     }
     let state = run.catch_up().filter(|_| run.open_review().is_none())?;
@@ -121,7 +123,7 @@ fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
         None => at.run.reviews.iter().any(|review| Concern::of(&review.last) == Some(Concern::Claim)),
     };
     (at.permits.once.contains(&step.as_str()) && !is_dismissed())
-        .then(|| reviews::open(at, lost, Concern::Claim, &[step]))
+        .then(|| reviews::open(at, lost, Concern::Claim, None, &[step]))
 }
 
 fn guard_entry(at: &Situation<'_>, state: &CatchUp, entry: &Entry) -> Option<Next> {

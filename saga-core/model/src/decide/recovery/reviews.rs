@@ -2,8 +2,9 @@
 
 use crate::decide::{Next, Situation};
 use crate::definition::NodeSet;
-use crate::journal::{CatchUp, Reason, RunPhase};
+use crate::journal::{CatchUp, Reason};
 use crate::recovery::{Concern, LostPeriod};
+use crate::run::CallNumber;
 
 /// The most steps that one message names.
 const MAX_NAMES: usize = 8;
@@ -19,15 +20,21 @@ pub(super) fn about<'a>(
     for name in steps.into_iter().take_while(|_| !state.dismissed.contains(&concern)) {
         names.extend((!names.contains(&name)).then_some(name));
     }
-    (!names.is_empty()).then(|| open(at, state.lost, concern, &names))
+    (!names.is_empty()).then(|| open(at, state.lost, concern, None, &names))
 }
 
 pub(super) fn about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Concern, nodes: NodeSet) -> Option<Next> {
     about(at, state, concern, nodes.iter().filter_map(|node| at.definition.effect_at(node)))
 }
 
-/// Opens a review of the whole run, once no attempt is in flight.
-pub(super) fn open(at: &Situation<'_>, lost: LostPeriod, concern: Concern, steps: &[&str]) -> Next {
+/// Opens a review of the whole run or of one undo, once no attempt is in flight.
+pub(super) fn open(
+    at: &Situation<'_>,
+    lost: LostPeriod,
+    concern: Concern,
+    undo: Option<CallNumber>,
+    steps: &[&str],
+) -> Next {
     if at.run.is_attempting() {
         return Next::Suspend { until: None };
     }
@@ -55,13 +62,13 @@ pub(super) fn open(at: &Situation<'_>, lost: LostPeriod, concern: Concern, steps
         ),
         Concern::UndoKey => format!(
             "the undo of {steps} may have been sent since, so the service could apply it twice or ignore it. Look up \
-             the effect before you retry"
+             the effect: retry if it stands, and mark it undone if not"
         ),
         Concern::Claim => format!(
             "another run may have sent {steps} with the same `once` key since. Retry if the service has no such effect, \
              and compensate if it has"
         ),
     };
-    let reason = if at.run.phase == RunPhase::Forward { Reason::UnknownOutcome } else { Reason::UndoFailed };
-    at.review(None, reason, concern.report(lost, &message))
+    let reason = if undo.is_none() { Reason::UnknownOutcome } else { Reason::UndoFailed };
+    at.review(undo, reason, concern.report(lost, &message))
 }

@@ -77,5 +77,6 @@ pub(super) fn check_key(at: &Situation<'_>, state: &CatchUp, call: CallNumber, s
         Some(memory) => is_forgotten(at.run, memory, state.lost.since, at.now),
         None => !contract.may_be_sent_again() && state.doubted.contains_key(&call) && !at.run.is_only_doubted(call),
     };
-    reviews::about(at, state, Concern::UndoKey, is_unsafe.then_some(&*step.step))
+    (is_unsafe && !state.safe_undos.contains(&call))
+        .then(|| reviews::open(at, state.lost, Concern::UndoKey, Some(call), &[&step.step]))
 }
