@@ -75,6 +75,11 @@ impl Run {
         Some(if self.started <= lost.until { until } else { lost.since.plus(until.since(self.started)) })
     }
 
+    /// Returns whether a person has ruled out a lost `once` claim for the run's next call.
+    pub(crate) fn trusts_next_claim(&self) -> bool {
+        self.rare.as_ref().is_some_and(|rare| rare.trusted_claim == Some(self.calls.len()))
+    }
+
     pub(super) fn recover(&mut self, event: RecoveryEvent, at: Timestamp) -> Result<(), &'static str> {
         const NOT_RECOVERING: &str = "the run is not in recovery";
         match event {
@@ -113,6 +118,7 @@ impl Run {
             safe_undos: Default::default(),
         };
         self.rare().catch_up = Some(Box::new(state));
+        self.rare().trusted_claim = None;
         for call in &mut self.calls {
             if let CallState::Step(step) = call
                 && step.output().is_some()
@@ -143,6 +149,11 @@ impl Run {
 
     /// Updates the recovery for an entry that was just folded. The run had `calls` calls and `results` results before it.
     pub(super) fn track_recovery(&mut self, entry: &Entry, at: Timestamp, (calls, results): (usize, usize)) {
+        if matches!(entry, Entry::ReviewSettled { decision: Decision::Retry, .. })
+            && self.reviews.last().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Claim))
+        {
+            self.rare().trusted_claim = Some(calls);
+        }
         if self.catch_up().is_none() {
             return;
         }

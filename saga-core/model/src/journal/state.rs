@@ -412,6 +412,7 @@ type ReportId = (CallNumber, Option<Timestamp>, String);
 pub(super) struct Rare {
     pub(super) pauses: Vec<Pause>,
     pub(super) catch_up: Option<Box<CatchUp>>,
+    pub(super) trusted_claim: Option<usize>,
     /// The number of entries that do not count against the journal limit.
     pub(super) retry_entries: u64,
     pub(super) limit_extensions: u64,

@@ -9,7 +9,7 @@ use saga_core::operator::OperatorAction;
 use saga_core::store::KeyPolicy;
 use saga_core::time::{days, hours, millis};
 use saga_model::payload::Payload;
-use shop::{Packed, Shop, cutoff, deposit, family, order, payment, preorder, settle};
+use shop::{Packed, Shop, cutoff, deposit, family, order, payment, payments, preorder, settle};
 use tokio::time::sleep;
 
 #[tokio::test(start_paused = true)]
@@ -251,4 +251,14 @@ async fn a_held_child_asks_about_each_undo_whose_key_has_expired() {
     shop.decide("restored_undo_key", Decision::Retry).await;
     shop.decide("restored_undo_key", Decision::MarkUndone).await;
     shop.expect(State::Cancelled, &["charge", "charge", "refund"]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_claim_has_its_own_review() {
+    let mut shop = Shop::open().await;
+    shop.restore(shop.backup().await).await;
+    shop.start().await;
+    shop.client.start(payments()).await.unwrap();
+    shop.decide("restored_once", Decision::Retry).await;
+    shop.expect(State::Review, &["pay"]).await;
 }

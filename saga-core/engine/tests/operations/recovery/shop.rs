@@ -67,7 +67,7 @@ pub async fn ship(cx: &StepCx<Books>) -> Outcome {
     cx.env().apply("ship", cx.key())
 }
 
-#[step(irreversible, idempotent(key), once(invoice = invoice))]
+#[step(irreversible, retriable, idempotent(key), once(invoice = invoice))]
 pub async fn pay(cx: &StepCx<Books>, invoice: u32) -> Outcome {
     cx.env().apply("pay", &format!("{invoice} {}", cx.key()))
 }
@@ -132,6 +132,13 @@ pub async fn family(cx: &mut Saga) -> Outcome {
     Ok(())
 }
 
+#[saga(version = 1, owner = "shop")]
+pub async fn payments(cx: &mut Saga) -> Outcome {
+    pay(cx, 1).await?;
+    pay(cx, 2).await?;
+    Ok(())
+}
+
 pub struct Shop {
     pub store: MemoryStore,
     pub client: Client,
@@ -167,6 +174,7 @@ impl Shop {
                 .saga::<preorder>()
                 .saga::<payment>()
                 .saga::<deposit>()
+                .saga::<payments>()
                 .saga::<family>()
                 .saga::<charges>()
                 .saga::<cutoff>()

@@ -118,9 +118,9 @@ fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
         }
         _ => return None,
     };
-    let is_dismissed = || match at.run.catch_up() {
-        Some(state) => state.dismissed.contains(&Concern::Claim),
-        None => at.run.reviews.iter().any(|review| Concern::of(&review.last) == Some(Concern::Claim)),
+    let is_dismissed = || match entry {
+        Entry::StepIntended { .. } => at.run.trusts_next_claim(),
+        _ => at.run.catch_up().is_some_and(|state| state.dismissed.contains(&Concern::Claim)),
     };
     (at.permits.once.contains(&step.as_str()) && !is_dismissed())
         .then(|| reviews::open(at, lost, Concern::Claim, None, &[step]))
