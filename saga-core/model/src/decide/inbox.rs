@@ -8,6 +8,7 @@ use crate::exchange::StepErrorRecord;
 use crate::journal::{
     Action, By, Cause, Decision, End, Entry, PauseCause, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
 };
+use crate::recovery::Concern;
 use crate::run::CallNumber;
 
 const NOT_OFFERED: &str = "this review does not allow that action";
@@ -112,6 +113,11 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     if !open.actions.contains(&decision.action()) {
         return refused(NOT_OFFERED);
     }
+    if at.run.lost_period().zip(at.arrival_of(request)).is_some_and(|(lost, arrived)| arrived < lost.until) {
+        return refused(
+            "the store has lost commits, and the decision may have been carried out: check, and decide again",
+        );
+    }
     let needs_evidence = matches!(
         decision.action(),
         Action::MarkApplied | Action::MarkNotApplied | Action::MarkUndone | Action::Abandon
@@ -183,7 +189,7 @@ fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &st
         (Decision::MarkUndone, Some(call)) if at.run.reviewed_conflict(call, review.reason).is_some() => None,
         (Decision::MarkUndone, Some(call)) => Some(Entry::Undone { call, by: By::Person }),
         // The step is now sent for the first time.
-        (Decision::MarkNotApplied, Some(call)) if at.run.is_only_doubted(call) => None,
+        (Decision::MarkNotApplied, _) if Concern::of(&review.last) == Some(Concern::Step) => None,
         (Decision::MarkNotApplied, Some(call)) if at.must_not_fail(call) => {
             let is_keyed = at.definition.step(&at.run.step(call)?.step)?.idempotency == Idempotency::ByKey;
             // A pending report is about to complete the step under its current key.

@@ -13,6 +13,10 @@ impl Operator {
     pub async fn review_warning(&self, view: &ReviewView) -> Result<Option<String>, ClientError> {
         let is_open = view.is_blocking() && !view.offers.is_empty();
         let Some((call, step)) = view.call.zip(view.step.as_ref()).filter(|_| is_open) else { return Ok(None) };
+        if self.recoveries().await?.iter().any(|recovery| view.opened < recovery.until) {
+            let warning = "The store has lost commits since this review opened, perhaps with a decision. Look up the effect first.";
+            return Ok(Some(warning.to_owned()));
+        }
         let Some(run) = if_readable(self.client.client.inspect(view.run).await)? else { return Ok(None) };
         let values = self.client.values(&self.client.definition_row(view.run).await?).await?.unwrap_or_default();
         let until = values.settle_windows.get(step).and_then(|window| run.in_progress_until(call, *window));

@@ -262,3 +262,20 @@ async fn each_claim_has_its_own_review() {
     shop.decide("restored_once", Decision::Retry).await;
     shop.expect(State::Review, &["pay"]).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_decision_in_the_backup_has_to_be_made_again() {
+    let mut shop = Shop::open().await;
+    shop.client.start(deposit(1)).await.unwrap();
+    shop.restore(shop.backup().await).await;
+    shop.start().await;
+    settle().await;
+    shop.stop().await;
+    shop.decide("restored_step", Decision::MarkNotApplied).await;
+    let backup = shop.backup().await;
+    shop.start().await;
+    shop.restore(backup).await;
+    shop.start().await;
+    shop.expect(State::Review, &["write", "write"]).await;
+    assert_eq!(shop.review("restored_step").await.review, 1);
+}

@@ -184,6 +184,10 @@ impl Shop {
         );
     }
 
+    pub async fn stop(&mut self) {
+        self.engine.take().unwrap().stop(seconds(1)).await;
+    }
+
     pub async fn backup(&self) -> (MemoryStore, Timestamp) {
         settle().await;
         (self.store.fork(self.clock.clone()), self.clock.reading())
@@ -192,7 +196,7 @@ impl Shop {
     /// Stops the worker, restores the backup and starts a recovery. The caller starts the next worker.
     pub async fn restore(&mut self, (backup, since): (MemoryStore, Timestamp)) {
         settle().await;
-        self.engine.take().unwrap().stop(seconds(1)).await;
+        self.stop().await;
         self.store.reset_to(&backup);
         let start = |earlier: Option<&Recovery>| Recovery::new(earlier, since, self.clock.reading(), "anna", "test");
         recovery::update(self.store.registers().unwrap(), start).await.unwrap();
