@@ -9,6 +9,7 @@ use saga_store::BatchRow;
 use serde::{Deserialize, Serialize};
 
 /// The warning about a run on which a batch acts despite a note.
+#[cfg_attr(not(feature = "text"), allow(unreachable_pub, reason = "only `text` exports it"))]
 pub const NOTE_WARNING: &str = "check that nobody has done this work by hand";
 
 /// What a batch does to each of its runs. Its JSON is stored with the batch.
