@@ -61,7 +61,7 @@ impl Recovery {
     }
 }
 
-/// A question about the lost period that the engine cannot answer. Each has its own error code in reviews.
+/// A risk from the lost period that the engine cannot rule out. Each has its own error code in reviews.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Concern {
     /// A step may have been sent, and can be neither looked up nor repeated.

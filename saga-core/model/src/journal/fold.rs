@@ -582,6 +582,10 @@ impl StepState {
         }
         self.doubt = self.doubt.max(Some(at));
         self.first_unknown.get_or_insert_with(|| Box::new(report));
+        self.forget_checks();
+    }
+
+    pub(super) fn forget_checks(&mut self) {
         self.check = Attempts { started: self.check.started, ..Attempts::default() };
     }
 }

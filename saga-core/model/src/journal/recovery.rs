@@ -169,15 +169,14 @@ impl Run {
         if self.calls.len() > calls {
             state.used_results = results;
         }
-        let progresses =
+        let mut extends_deadline =
             self.settled_calls().len() > results || matches!(entry, Entry::Recovery(RecoveryEvent::Started(_)));
-        let mut extends_deadline = progresses;
         match entry {
             Entry::StepDone { call, by, .. } if let Ok(step) = self.step_mut(*call) => {
                 state.has_pivot |= step.pivot && *by != By::Reply;
                 step.forget_checks();
             }
-            // The run has moved on, so the next stop is another question.
+            // The run has moved on, so the next stop needs its own review.
             Entry::SignalReceived { .. } | Entry::ChildReported { .. } => drop(state.dismissed.remove(&Concern::Stop)),
             Entry::ReviewSettled { review, decision, .. } => {
                 let settled = self.reviews.iter().find(|known| known.number == *review);
@@ -214,9 +213,5 @@ impl StepState {
     /// During a recovery, returns whether a check no longer finds the effect of this completed step.
     pub(crate) fn is_missing(&self) -> bool {
         self.output().is_some() && self.check.look == Some(Look::NotApplied)
-    }
-
-    fn forget_checks(&mut self) {
-        self.check = Attempts { started: self.check.started, ..Attempts::default() };
     }
 }
