@@ -3,7 +3,7 @@
 //! Repeating a step proves nothing about them: a service answers with its stored response even after an undo.
 
 use super::reviews;
-use crate::contract::{KeyMemory, StepContract};
+use crate::contract::{KeyMemory, SettleWindow, StepContract};
 use crate::decide::key_expiry::is_forgotten;
 use crate::decide::retries::allows_retry;
 use crate::decide::{CRASH_LIMIT, Next, Situation, start_with_permit};
@@ -43,10 +43,12 @@ pub(super) fn next_check(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
             _ => check.look.is_none() && check.last.is_none() || check.again.is_some() && may_retry(),
         };
         // A lost undo may still be in progress, and a lookup may not show a new effect yet.
-        let settle = contract.declared_settle();
-        let undo_end = state.lost.until.plus(settle.unwrap_or(contract.longest_timeout()));
+        let (window, settle) = match SettleWindow::of(contract) {
+            SettleWindow::Declared(settle) => (settle, Some(settle)),
+            SettleWindow::Timeout(timeout) => (timeout, None),
+        };
         let visible = at.run.last_retry(call).zip(settle).map(|(sent, settle)| sent.plus(settle));
-        let earliest = check.again.max(visible).max(Some(undo_end));
+        let earliest = check.again.max(visible).max(Some(state.lost.until.plus(window)));
         is_due.then(|| at.not_before(earliest, || start_with_permit(at, call, Phase::Check, step)))
     })
 }
