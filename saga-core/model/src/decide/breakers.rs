@@ -70,8 +70,6 @@ impl ServiceFailure {
         let backoff = policy.delay(run.step(call).map_or(0, |step| step.attempts(phase).failed) + 1, jitter);
         let waited = self.at.since(run.delayed_since(call).unwrap_or(self.at));
         let delay = match phase {
-            // A recovery confirms an effect without waiting at the breaker, so only the retry policy limits its checks.
-            Phase::Check if run.step(call).is_some_and(|step| step.output().is_some()) => None,
             _ if report.class == Class::Unknown && !is_repeatable(contract, policy, phase) => None,
             _ if !self.is_closed => Some(backoff),
             Phase::Undo if again_in.is_none() && waited < max_wait => Some(backoff.max(probe_interval).max(waited / 8)),

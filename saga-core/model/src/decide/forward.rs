@@ -43,7 +43,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         };
     }
     let has_races = at.definition.has_races();
-    let defer_review = |next: Next| if attempting && opens_review(&next) { SUSPEND } else { next };
+    let defer_review = |next: Next| if attempting && next.opens_review() { SUSPEND } else { next };
     // If only the journal has branches, a later version wrote it. Replay first, to detect a divergence early.
     let replays_first = has_races || at.run.has_branched() && !at.definition.has_branches();
     if replays_first && let Some(next) = races::before_steps(at) {
@@ -88,7 +88,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         BodyState::Unknown => suspend,
         BodyState::Pending(requests) => {
             match requests::recorded_answer(at.run, requests).or_else(|| requests::start_new(at, requests)) {
-                Some(next) if !(attempting && opens_review(&next)) => next,
+                Some(next) if !(attempting && next.opens_review()) => next,
                 _ => suspend,
             }
         }
@@ -157,14 +157,10 @@ impl Branches {
                 self.blocked.extend(attempts);
                 self.add(Next::Suspend { until });
             }
-            next if opens_review(&next) => drop(self.review.get_or_insert(next)),
+            next if next.opens_review() => drop(self.review.get_or_insert(next)),
             next => drop(self.next.get_or_insert(next)),
         }
     }
-}
-
-fn opens_review(next: &Next) -> bool {
-    matches!(next, Next::Write(entries) if entries.iter().any(|entry| matches!(entry, Entry::ReviewOpened { .. })))
 }
 
 fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {

@@ -177,6 +177,12 @@ pub enum Next {
     Ended,
 }
 
+impl Next {
+    fn opens_review(&self) -> bool {
+        matches!(self, Next::Write(entries) if entries.iter().any(|entry| matches!(entry, Entry::ReviewOpened { .. })))
+    }
+}
+
 /// Decides what the run does next.
 pub fn next(at: &Situation<'_>) -> Next {
     let next = once::settle_first(at, permits::require_key(at, late_requests::keep_order(at, next_with_key(at))));

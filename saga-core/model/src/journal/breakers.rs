@@ -1,6 +1,7 @@
 //! Folds the waits of calls at circuit breakers.
 
 use super::breaker_wait::{BreakerHold, BreakerPass, BreakerWait, Delayed};
+use super::catch_up::RecoveryEvent;
 use super::entry::Entry;
 use super::entry_fields::Look;
 use super::review::ReviewKind;
@@ -62,6 +63,7 @@ impl Run {
             | Entry::StepDone { call, .. }
             | Entry::StepFailed { call, .. }
             | Entry::Undone { call, .. }
+            | Entry::Recovery(RecoveryEvent::Confirmed(call))
             | Entry::Kept { call } => drop(delayed.remove(call)),
             Entry::BranchesLost { lost, .. } => delayed.retain(|call, _| !lost.contains(call)),
             Entry::UnwindStarted { .. } | Entry::WentBack { .. } | Entry::Ended { .. } => delayed.clear(),

@@ -58,8 +58,12 @@ pub(crate) struct CatchUp {
     pub(crate) doubted: BTreeMap<CallNumber, (Timestamp, u32)>,
     /// The effects that still exist, according to a check or a person.
     pub(crate) confirmed: BTreeSet<CallNumber>,
-    /// The concerns that a person has dismissed.
-    pub(crate) dismissed: BTreeSet<Concern>,
-    /// The undos that a person has found safe to send.
-    pub(crate) safe_undos: BTreeSet<CallNumber>,
+    /// The concerns that a person has dismissed, for one call or for the whole run.
+    pub(crate) dismissed: BTreeSet<(Concern, Option<CallNumber>)>,
+}
+
+impl CatchUp {
+    pub(crate) fn has_dismissed(&self, concern: Concern) -> bool {
+        self.dismissed.contains(&(concern, None))
+    }
 }

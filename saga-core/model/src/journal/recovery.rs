@@ -115,7 +115,6 @@ impl Run {
             doubted: Default::default(),
             confirmed: Default::default(),
             dismissed: Default::default(),
-            safe_undos: Default::default(),
         };
         self.rare().catch_up = Some(Box::new(state));
         self.rare().trusted_claim = None;
@@ -177,15 +176,17 @@ impl Run {
                 step.forget_checks();
             }
             // The run has moved on, so the next stop needs its own review.
-            Entry::SignalReceived { .. } | Entry::ChildReported { .. } => drop(state.dismissed.remove(&Concern::Stop)),
+            Entry::SignalReceived { .. } | Entry::ChildReported { .. } => {
+                drop(state.dismissed.remove(&(Concern::Stop, None)))
+            }
             Entry::ReviewSettled { review, decision, .. } => {
                 let settled = self.reviews.iter().find(|known| known.number == *review);
                 let concern = settled.and_then(|review| Concern::of(&review.last));
                 extends_deadline = concern.is_some_and(|concern| concern != Concern::Stop);
                 match concern.filter(|_| *decision == Decision::Retry) {
                     Some(Concern::Missing) => state.confirmed.extend(self.missing_effects()),
-                    Some(Concern::UndoKey) => state.safe_undos.extend(settled.and_then(|review| review.call)),
-                    concern => state.dismissed.extend(concern),
+                    Some(concern) => drop(state.dismissed.insert((concern, settled.and_then(|review| review.call)))),
+                    None => {}
                 }
             }
             _ => {}

@@ -120,7 +120,7 @@ fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
     };
     let is_dismissed = || match entry {
         Entry::StepIntended { .. } => at.run.trusts_next_claim(),
-        _ => at.run.catch_up().is_some_and(|state| state.dismissed.contains(&Concern::Claim)),
+        _ => at.run.catch_up().is_some_and(|state| state.has_dismissed(Concern::Claim)),
     };
     (at.permits.once.contains(&step.as_str()) && !is_dismissed())
         .then(|| reviews::open(at, lost, Concern::Claim, None, &[step]))

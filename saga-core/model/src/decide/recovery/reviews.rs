@@ -17,7 +17,7 @@ pub(super) fn about<'a>(
     steps: impl IntoIterator<Item = &'a str>,
 ) -> Option<Next> {
     let mut names = Vec::new();
-    for name in steps.into_iter().take_while(|_| !state.dismissed.contains(&concern)) {
+    for name in steps.into_iter().take_while(|_| !state.has_dismissed(concern)) {
         names.extend((!names.contains(&name)).then_some(name));
     }
     (!names.is_empty()).then(|| open(at, state.lost, concern, None, &names))

@@ -6,7 +6,7 @@ use super::reviews;
 use crate::contract::{KeyMemory, SettleWindow, StepContract};
 use crate::decide::key_expiry::is_forgotten;
 use crate::decide::retries::allows_retry;
-use crate::decide::{CRASH_LIMIT, Next, Situation, start_with_permit};
+use crate::decide::{CRASH_LIMIT, Next, Situation, start};
 use crate::journal::{CatchUp, Phase, RetryCause, StepState};
 use crate::recovery::Concern;
 use crate::run::CallNumber;
@@ -49,7 +49,10 @@ pub(super) fn next_check(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
         };
         let visible = at.run.last_retry(call).zip(settle).map(|(sent, settle)| sent.plus(settle));
         let earliest = check.again.max(visible).max(Some(state.lost.until.plus(window)));
-        is_due.then(|| at.not_before(earliest, || start_with_permit(at, call, Phase::Check, step)))
+        // After the breaker's `max_wait`, a person confirms the effect in place of the check.
+        let is_replaced = state.has_dismissed(Concern::Undo) && at.permits.open_breaker(&step.step).is_some();
+        let next = (is_due && !is_replaced).then(|| at.not_before(earliest, || start(at, call, Phase::Check, step)));
+        next.filter(|next| !next.opens_review())
     })
 }
 
@@ -79,6 +82,6 @@ pub(super) fn check_key(at: &Situation<'_>, state: &CatchUp, call: CallNumber, s
         Some(memory) => is_forgotten(at.run, memory, state.lost.since, at.now),
         None => !contract.may_be_sent_again() && state.doubted.contains_key(&call) && !at.run.is_only_doubted(call),
     };
-    (is_unsafe && !state.safe_undos.contains(&call))
+    (is_unsafe && !state.dismissed.contains(&(Concern::UndoKey, Some(call))))
         .then(|| reviews::open(at, state.lost, Concern::UndoKey, Some(call), &[&step.step]))
 }
