@@ -5,6 +5,9 @@ use crate::run::{CallNumber, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The most reviews of one run's path. A polling loop would otherwise open one for each iteration.
+const MAX_PATH_REVIEWS: u8 = 3;
+
 /// A stage in the recovery of one run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -50,6 +53,10 @@ pub(crate) struct CatchUp {
     pub(super) shared_results: usize,
     /// The number of results that the body had when it made its latest call.
     pub(super) used_results: usize,
+    /// The number of results that are shared, or that a person has compared with the lost execution.
+    pub(super) trusted_results: usize,
+    /// The number of those comparisons.
+    pub(super) path_reviews: u8,
     /// The deadline without the extensions for catching up.
     pub(crate) deadline: Option<Timestamp>,
     /// Whether an irreversible step shows that the lost execution did not unwind.
@@ -64,6 +71,17 @@ pub(crate) struct CatchUp {
 
 impl CatchUp {
     pub(crate) fn has_dismissed(&self, concern: Concern) -> bool {
-        self.dismissed.contains(&(concern, None))
+        self.dismissed.contains(&(concern, None)) || concern == Concern::Path && self.path_reviews >= MAX_PATH_REVIEWS
+    }
+
+    /// Records that a person has accepted the path of the first `results` results.
+    pub(super) fn trust_path(&mut self, results: usize) {
+        self.dismissed.insert((Concern::Path, None));
+        (self.trusted_results, self.path_reviews) = (results, MAX_PATH_REVIEWS.min(self.path_reviews + 1));
+    }
+
+    /// Returns whether the next review of the path also covers all later results.
+    pub(crate) fn is_last_path_review(&self) -> bool {
+        self.path_reviews + 1 >= MAX_PATH_REVIEWS
     }
 }

@@ -54,9 +54,14 @@ impl Run {
         self.catch_up().map_or(&[], |state| &self.settled_calls()[state.shared_results..])
     }
 
+    /// Returns those of them that no person has compared with the lost execution.
+    pub(crate) fn untrusted_results(&self) -> &[CallNumber] {
+        self.catch_up().map_or(&[], |state| &self.settled_calls()[state.trusted_results..])
+    }
+
     /// Returns those of them that no call has followed yet.
     pub(crate) fn unused_results(&self) -> &[CallNumber] {
-        self.catch_up().map_or(&[], |state| &self.settled_calls()[state.used_results..])
+        self.catch_up().map_or(&[], |state| &self.settled_calls()[state.used_results.max(state.trusted_results)..])
     }
 
     /// Returns the earliest time at which this wait can have elapsed in the lost execution.
@@ -110,6 +115,8 @@ impl Run {
             shared_calls: earlier.map_or(self.calls.len(), |earlier| earlier.shared_calls),
             shared_results: earlier.map_or(results, |earlier| earlier.shared_results),
             used_results: earlier.map_or(results, |earlier| earlier.used_results),
+            trusted_results: earlier.map_or(results, |earlier| earlier.trusted_results),
+            path_reviews: 0,
             deadline: earlier.map_or(self.deadline, |earlier| earlier.deadline),
             has_pivot: self.steps().any(|(_, step)| step.pivot && step.output().is_some()),
             doubted: Default::default(),
@@ -168,8 +175,11 @@ impl Run {
         if self.calls.len() > calls {
             state.used_results = results;
         }
-        let mut extends_deadline =
-            self.settled_calls().len() > results || matches!(entry, Entry::Recovery(RecoveryEvent::Started(_)));
+        let has_new_result = self.settled_calls().len() > results;
+        if has_new_result {
+            state.dismissed.remove(&(Concern::Path, None));
+        }
+        let mut extends_deadline = has_new_result || matches!(entry, Entry::Recovery(RecoveryEvent::Started(_)));
         match entry {
             Entry::StepDone { call, by, .. } if let Ok(step) = self.step_mut(*call) => {
                 state.has_pivot |= step.pivot && *by != By::Reply;
@@ -185,6 +195,7 @@ impl Run {
                 extends_deadline = concern.is_some_and(|concern| concern != Concern::Stop);
                 match concern.filter(|_| *decision == Decision::Retry) {
                     Some(Concern::Missing) => state.confirmed.extend(self.missing_effects()),
+                    Some(Concern::Path) => state.trust_path(results),
                     Some(concern) => drop(state.dismissed.insert((concern, settled.and_then(|review| review.call)))),
                     None => {}
                 }

@@ -59,7 +59,7 @@ fn may_have_failed(at: &Situation<'_>, step: &StepState) -> bool {
 
 /// Returns whether any of the body's values may differ from those of the lost execution.
 pub(super) fn has_other_values(at: &Situation<'_>, state: &CatchUp) -> bool {
-    at.run.results_since_loss().iter().any(|call| may_differ(at, state, *call))
+    at.run.untrusted_results().iter().any(|call| may_differ(at, state, *call))
 }
 
 /// Returns the effects that can remain if a step that has not completed here did so in the lost execution.

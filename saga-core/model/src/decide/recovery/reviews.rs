@@ -48,9 +48,13 @@ pub(super) fn open(
             "a time limit has passed, but {steps} may have happened in time. Send any lost signal again, and the run \
              continues. If there was none, retry to apply the limit"
         ),
+        Concern::Path if at.run.catch_up().is_some_and(CatchUp::is_last_path_review) => format!(
+            "the run may have taken another path, on which {steps} happened. It will not ask again, so retry only if \
+             the services have no effect that its journal lacks"
+        ),
         Concern::Path | Concern::Step => format!(
-            "the run may have taken another path, on which {steps} happened. Compare it with the services' records, \
-             and retry if they have no effect that its journal lacks"
+            "the run may have taken another path, on which {steps} happened. Retry if it got the same results and \
+             signals then as its journal shows now, or if the services have no effect that its journal lacks"
         ),
         Concern::Undo => format!(
             "the run may have been undone since, and no check can rule that out. Look up {steps}: retry if the run's \
