@@ -2,6 +2,7 @@
 
 use super::node_set::{Follow, NodeSet};
 use super::{Definition, NodeKind, markers};
+use crate::contract::Idempotency;
 
 impl Definition {
     /// Returns whether the body can undo a step and still continue.
@@ -32,6 +33,19 @@ impl Definition {
     /// Returns the nodes with an effect among `first` and after them.
     pub(crate) fn effects_from(&self, first: NodeSet) -> NodeSet {
         self.reach(first, NodeSet::NONE, Follow::Possible).and(self.effects())
+    }
+
+    /// Returns whether a run with other inputs can have other effects, have them earlier, or send them without a key.
+    pub(crate) fn depends_on_inputs(&self) -> bool {
+        let depends = |node: usize| match self.nodes[node].kind {
+            NodeKind::Step(step) => {
+                step.idempotency == Idempotency::Idempotent && !step.is_read_only() && !step.is_transactional()
+            }
+            NodeKind::Child { definition, .. } => definition.depends_on_inputs(),
+            NodeKind::Sleep | NodeKind::Signal { .. } => !self.effects_from(NodeSet::one(node)).is_empty(),
+            _ => false,
+        };
+        (0..self.nodes.len()).any(depends) || !self.effects_of_choices((0..self.nodes.len()).collect(), 1).is_empty()
     }
 
     /// Returns the effects that follow the choices at `nodes` of which at least `min` alternatives have any.

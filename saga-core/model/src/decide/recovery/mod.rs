@@ -17,7 +17,9 @@ pub(super) use signals::resume;
 use super::lost_inputs::{self, starts_in_doubt};
 use super::{Blocker, Next, Situation};
 use crate::contract::{Idempotency, StepContract};
+use crate::definition::Definition;
 use crate::journal::{CatchUp, Cause, End, Entry, Phase, RecoveryEvent, RunPhase, WaitKind};
+use crate::payload::Payload;
 use crate::recovery::Concern;
 use crate::run::CallNumber;
 
@@ -143,9 +145,15 @@ fn guard_entry(at: &Situation<'_>, state: &CatchUp, entry: &Entry) -> Option<Nex
         Entry::AttemptStarted { call, phase: Phase::Forward, .. } => {
             lasts(&run.step(*call)?.step).and_then(|_| confirm())
         }
-        Entry::StepIntended { step, .. } => check_path(at, state)
+        Entry::StepIntended { step, inputs, .. } => check_path(at, state)
+            .or_else(|| check_inputs(at, state, at.definition.child(step)?, inputs))
             .or_else(|| lasts(step).filter(|contract| !reveals_an_unwind(contract)).and_then(|_| confirm())),
-        Entry::Detached { .. } | Entry::BeganAgain { .. } => check_path(at, state).or_else(confirm),
+        Entry::Detached { saga, inputs, .. } => check_path(at, state)
+            .or_else(|| check_inputs(at, state, at.definition.child(saga)?, inputs))
+            .or_else(confirm),
+        Entry::BeganAgain { inputs, .. } => {
+            check_path(at, state).or_else(|| check_inputs(at, state, at.definition, inputs)).or_else(confirm)
+        }
         Entry::Held { .. } | Entry::Ended { end: End::Completed { .. } } => {
             check_path(at, state).or_else(|| check_skipped(at, state)).or_else(confirm)
         }
@@ -170,6 +178,12 @@ fn guard_entry(at: &Situation<'_>, state: &CatchUp, entry: &Entry) -> Option<Nex
 
 fn check_path(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
     reviews::about_nodes(at, state, Concern::Path, paths::on_other_paths(at, state))
+}
+
+/// Checks the inputs of a new run, which assumes that its lost execution had the same ones.
+fn check_inputs(at: &Situation<'_>, state: &CatchUp, saga: &Definition, inputs: &Payload) -> Option<Next> {
+    let may_differ = inputs.bytes() != b"{}" && saga.depends_on_inputs() && paths::has_other_values(at, state);
+    reviews::about(at, state, Concern::Path, may_differ.then_some(saga.name))
 }
 
 fn check_skipped(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
