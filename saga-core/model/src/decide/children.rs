@@ -6,8 +6,11 @@
 //! Each start and each message is committed together with the entry that causes it. Neither run can therefore observe
 //! something that is not durable.
 
+use super::directive::Directive;
 use super::{ChildEffect, Command, Next, Situation};
-use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, RetryCause, Run, StepState, StepStatus};
+use crate::journal::{
+    ChildReport, ChildState, End, Entry, Parent, Reason, RecoveryEvent, RetryCause, Run, StepState, StepStatus,
+};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
@@ -97,6 +100,11 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             child.map(|child| ChildEffect::SendToChild(child.run, recall)).into_iter().collect()
         }
         Entry::Held { output } => report_to_parent(run, ChildReport::Completed { output: output.clone() }),
+        Entry::Recovery(RecoveryEvent::CaughtUp) if let Some((parent, state)) = run.parent.zip(run.last_catch_up()) => {
+            let (call, until, was_idle) = (parent.call, state.lost.until, run.has_only_waited());
+            let directive = Directive::ChildCaughtUp { call, until, was_idle };
+            Vec::from_iter(directive.to_command().map(|command| ChildEffect::SendToParent(parent.run, command)))
+        }
         Entry::BeganAgain { .. } => release_children(run),
         Entry::Ended { end } => {
             let mut effects = release_children(run);

@@ -89,6 +89,15 @@ pub enum Directive {
         /// The time of the breaker's decision.
         issued: Timestamp,
     },
+    /// A child has caught up with a loss of commits. An older worker dismisses this, and the parent keeps recovering.
+    ChildCaughtUp {
+        /// The call that started the child.
+        call: CallNumber,
+        /// The end of the lost period, which identifies the recovery.
+        until: Timestamp,
+        /// Whether the child has only waited.
+        was_idle: bool,
+    },
     /// Stands for an operator's signal that the body cannot deserialize. A worker creates it in memory only.
     DiscardSignal {
         /// The name of the signal.

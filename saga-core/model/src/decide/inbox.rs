@@ -6,7 +6,8 @@ use super::{Command, Item, Next, Situation, answers, breakers, effect_reports, p
 use crate::contract::Idempotency;
 use crate::exchange::StepErrorRecord;
 use crate::journal::{
-    Action, By, Cause, Decision, End, Entry, PauseCause, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
+    Action, By, Cause, Decision, End, Entry, PauseCause, RecoveryEvent, Review, ReviewKind, Run, WaitKind, WaitName,
+    WaitState,
 };
 use crate::recovery::Concern;
 use crate::run::CallNumber;
@@ -70,6 +71,10 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -
             breakers::take_passes(at, item, &breaker, passes, issued)
         }
         Some(Directive::PermitGranted) => dismissed("is next in the queue at its limit".to_owned()),
+        Some(Directive::ChildCaughtUp { call, until, was_idle }) => match at.run.lost_period() {
+            Some(lost) if lost.until == until => Entry::Recovery(RecoveryEvent::ChildCaughtUp { call, item, was_idle }),
+            _ => dismissed(format!("the child of call {call} has caught up with another lost period")),
+        },
         Some(Directive::DiscardSignal { signal, by, at }) => Entry::SignalDiscarded { item, signal, by, sent: at },
         None => dismissed("a newer version of the library wrote a request that this worker cannot read".to_owned()),
     }])

@@ -1,5 +1,6 @@
 //! Accessors and constructors of [`Entry`]. Exhaustive matches belong here, because other crates must use a wildcard.
 
+use super::catch_up::RecoveryEvent;
 use super::entry::Entry;
 use super::entry_fields::PauseCause;
 use crate::run::{CallNumber, Priority, RunId};
@@ -133,6 +134,7 @@ impl Entry {
         match self {
             Entry::SignalReceived { signal: item, .. }
             | Entry::ChildReported { item, .. }
+            | Entry::Recovery(RecoveryEvent::ChildCaughtUp { item, .. })
             | Entry::EffectReported { item, .. }
             | Entry::Paused { item, .. }
             | Entry::Resumed { item, .. }

@@ -21,12 +21,24 @@ pub enum RecoveryEvent {
     Confirmed(CallNumber),
     /// The run has reached a point that it cannot have passed in the lost period.
     CaughtUp,
+    /// A child has caught up, so it cannot have completed in the lost period. Since journal format 15.
+    #[non_exhaustive]
+    ChildCaughtUp {
+        /// The call that started the child.
+        call: CallNumber,
+        /// The number of the child's message in the run's inbox.
+        item: u64,
+        /// Whether the child has only waited, and so cannot have failed either.
+        was_idle: bool,
+    },
 }
 
 impl RecoveryEvent {
     pub(super) fn call(self) -> Option<CallNumber> {
         match self {
-            RecoveryEvent::Doubted(call) | RecoveryEvent::Confirmed(call) => Some(call),
+            RecoveryEvent::Doubted(call)
+            | RecoveryEvent::Confirmed(call)
+            | RecoveryEvent::ChildCaughtUp { call, .. } => Some(call),
             RecoveryEvent::Started(_) | RecoveryEvent::CaughtUp => None,
         }
     }
@@ -36,7 +48,9 @@ impl RecoveryEvent {
             RecoveryEvent::Started(lost) => format!("may have lost progress between {} and {}", lost.since, lost.until),
             RecoveryEvent::Doubted(_) => "may have been sent in the lost period".to_owned(),
             RecoveryEvent::Confirmed(_) => "found that it has not been undone".to_owned(),
-            RecoveryEvent::CaughtUp => "has caught up with the lost period".to_owned(),
+            RecoveryEvent::CaughtUp | RecoveryEvent::ChildCaughtUp { .. } => {
+                "has caught up with the lost period".to_owned()
+            }
         }
     }
 }
@@ -63,6 +77,8 @@ pub(crate) struct CatchUp {
     pub(crate) has_pivot: bool,
     /// The time at which each step was doubted, and the number of its attempts by then.
     pub(crate) doubted: BTreeMap<CallNumber, (Timestamp, u32)>,
+    /// The children that have caught up, each with whether it has only waited.
+    pub(crate) children: BTreeMap<CallNumber, bool>,
     /// The effects that still exist, according to a check or a person.
     pub(crate) confirmed: BTreeSet<CallNumber>,
     /// The concerns that a person has dismissed, for one call or for the whole run.

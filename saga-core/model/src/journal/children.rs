@@ -1,6 +1,7 @@
 //! Folds the entries about parents and children. A child's report determines the status of the parent's call.
 //! `decide::children` explains how a child is held, recalled and released.
 
+use super::catch_up::RecoveryEvent;
 use super::entry::Entry;
 use super::entry_fields::{By, ChildReport, End, Parent};
 use super::state::{ChildState, Run, RunPhase, StepState, StepStatus};
@@ -36,6 +37,7 @@ impl Run {
         let open = step.status == StepStatus::Open;
         let is_valid = match entry {
             Entry::ChildRecalled { .. } | Entry::ChildReported { .. } | Entry::ReviewOpened { .. } => true,
+            Entry::Recovery(RecoveryEvent::ChildCaughtUp { .. }) => true,
             Entry::StepDone { by, .. } => child.gone && open && *by == By::Person,
             Entry::StepFailed { .. } => child.gone && open,
             Entry::Undone { by, .. } => child.gone && !open && *by == By::Person,

@@ -155,7 +155,7 @@ impl Run {
                 | Entry::ClaimTaken { .. }
                 | Entry::ClaimDenied { .. }
                 | Entry::ClaimReleased { .. }
-                | Entry::Recovery(RecoveryEvent::Started(_))
+                | Entry::Recovery(RecoveryEvent::Started(_) | RecoveryEvent::ChildCaughtUp { .. })
         );
         if !allowed_in_review && self.open_review().is_some() {
             return Err("the run cannot continue while a review is open");

@@ -64,6 +64,15 @@ impl Run {
         self.catch_up().map_or(&[], |state| &self.settled_calls()[state.used_results.max(state.trusted_results)..])
     }
 
+    /// Returns whether the run and its children are at the same waits as before the latest loss, with time to spare.
+    pub(crate) fn has_only_waited(&self) -> bool {
+        self.last_catch_up().is_some_and(|state| {
+            self.settled_calls().len() == state.shared_results
+                && state.deadline.is_none_or(|deadline| deadline > state.lost.until)
+                && self.open_steps().all(|(call, _)| state.children.get(&call) == Some(&true))
+        })
+    }
+
     /// Returns the earliest time at which this wait can have elapsed in the lost execution.
     pub(crate) fn lost_timeout(&self, call: CallNumber, wait: &WaitState) -> Option<Timestamp> {
         match (self.catch_up().filter(|state| call.0 as usize >= state.shared_calls), &wait.kind) {
@@ -96,6 +105,11 @@ impl Run {
                 self.catch_up_mut().ok_or(NOT_RECOVERING)?.confirmed.insert(call);
                 self.step_mut(call)?.forget_checks();
             }
+            RecoveryEvent::ChildCaughtUp { call, item, was_idle } => {
+                self.step(call).and_then(|step| step.child).ok_or("the call has no child")?;
+                self.catch_up_mut().ok_or(NOT_RECOVERING)?.children.insert(call, was_idle);
+                self.inbox_taken.push(item);
+            }
             RecoveryEvent::CaughtUp => {
                 let state = self.catch_up_mut().ok_or(NOT_RECOVERING)?;
                 state.is_over = true;
@@ -120,6 +134,7 @@ impl Run {
             deadline: earlier.map_or(self.deadline, |earlier| earlier.deadline),
             has_pivot: self.steps().any(|(_, step)| step.pivot && step.output().is_some()),
             doubted: Default::default(),
+            children: Default::default(),
             confirmed: Default::default(),
             dismissed: Default::default(),
         };

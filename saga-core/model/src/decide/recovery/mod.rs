@@ -15,7 +15,7 @@ mod undos;
 pub(super) use signals::resume;
 
 use super::lost_inputs::{self, starts_in_doubt};
-use super::{Blocker, Next, Situation};
+use super::{Blocker, Next, Situation, children};
 use crate::contract::{Idempotency, StepContract};
 use crate::definition::Definition;
 use crate::journal::{CatchUp, Cause, End, Entry, Phase, RecoveryEvent, RunPhase, WaitKind};
@@ -48,10 +48,7 @@ pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
     if let Some((call, _)) = undoubted {
         return Some(write(RecoveryEvent::Doubted(call)));
     }
-    let has_only_waited = lost_inputs::are_complete(at)
-        && run.results_since_loss().is_empty()
-        && state.deadline.is_none_or(|deadline| deadline > state.lost.until)
-        && !lost_inputs::has_resent_cancel(at);
+    let has_only_waited = lost_inputs::are_complete(at) && run.has_only_waited() && !lost_inputs::has_resent_cancel(at);
     has_only_waited.then(|| catch_up_unless(at, state, || None))?
 }
 
@@ -60,7 +57,8 @@ pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
     let state = at.run.catch_up().filter(|_| at.stop_cause().is_none() && !at.has_pending_command())?;
     // A sleeping run need not ask about a lost cancel yet: the recovery may be finished before it wakes.
     let delay = at.run.delayed_until.filter(|_| at.run.calls.is_empty());
-    let is_due = at.run.open_waits().filter_map(|(_, wait)| wait.until).chain(delay).any(|until| until <= at.now);
+    let is_due = at.run.open_waits().filter_map(|(_, wait)| wait.until).chain(delay).any(|until| until <= at.now)
+        || children::open_with_report(at).next().is_some();
     let obstacle = || check_wait(at, state).or_else(|| undos::confirm(at, state));
     (is_due || lost_inputs::are_complete(at)).then(|| catch_up_unless(at, state, obstacle))?
 }

@@ -88,6 +88,11 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
     }
 }
 
+/// Returns the effects that can follow a failure of this call.
+pub(super) fn after_failure(at: &Situation<'_>, call: CallNumber) -> NodeSet {
+    effects_after(at, nodes_of(at, call), Follow::Refused)
+}
+
 /// Returns the effects of the other paths to which the latest results could have led.
 pub(super) fn on_other_paths(at: &Situation<'_>, state: &CatchUp) -> NodeSet {
     let definition = at.definition;

@@ -1,5 +1,6 @@
 //! The waits of a recovering run: signals that are sent again, and waits that the lost execution cannot have passed.
 
+use super::paths;
 use crate::decide::lost_inputs::{are_complete, is_held_for_signal, may_be_resent};
 use crate::decide::{BodyState, Item, Next, Situation, answers, children, requests, waits};
 use crate::journal::{CatchUp, Decision, Entry, RunPhase, WaitKind, WaitName, WaitState};
@@ -51,9 +52,14 @@ pub(super) fn outlast_the_loss(at: &Situation<'_>, state: &CatchUp) -> bool {
             }
     };
     let is_delayed = run.calls.is_empty() && run.lost_start(state.lost) > Some(state.lost.until);
-    let only_waits = run.open_steps().next().is_none() && run.open_undos().next().is_none();
-    run.phase == RunPhase::Forward
-        && (is_delayed || only_waits && run.open_waits().next().is_some() && run.open_waits().all(outlasts))
+    // A child that has done more than wait may have failed in the lost period, and its parent may have continued.
+    let child_outlasts = |(call, _)| {
+        state.children.get(&call).is_some_and(|was_idle| *was_idle || paths::after_failure(at, call).is_empty())
+            && run.goes_forward(call)
+    };
+    let only_waits = run.open_steps().all(child_outlasts) && run.open_undos().next().is_none();
+    let is_waiting = run.open_waits().next().is_some() || run.open_steps().next().is_some();
+    run.phase == RunPhase::Forward && (is_delayed || only_waits && is_waiting && run.open_waits().all(outlasts))
 }
 
 /// Returns whether no branch has a call to make, or else the next step towards knowing that.
