@@ -17,14 +17,6 @@ pub struct LostPeriod {
     pub until: Timestamp,
 }
 
-impl LostPeriod {
-    /// Returns the part of the period that starts at `time` or later, if there is one.
-    #[doc(hidden)]
-    pub fn starting_at(self, time: Timestamp) -> Option<LostPeriod> {
-        (time <= self.until).then(|| LostPeriod { since: self.since.max(time), ..self })
-    }
-}
-
 /// The latest recovery of a store. Its JSON is a stored format.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -58,6 +50,18 @@ impl Recovery {
             history[0].since = history[0].since.min(oldest.since);
         }
         Recovery { lost, by: by.to_owned(), reason: crate::exchange::cut(reason), finished: None, history }
+    }
+
+    /// Returns the period of each recovery, oldest first.
+    pub(crate) fn periods(&self) -> impl Iterator<Item = LostPeriod> {
+        self.history.iter().copied().chain([self.lost])
+    }
+
+    /// Returns the period in which work that was due at `time` may have happened already.
+    #[doc(hidden)]
+    pub fn lost_after(&self, time: Timestamp) -> Option<LostPeriod> {
+        let since = self.periods().filter(|lost| time <= lost.until).map(|lost| lost.since).min()?;
+        Some(LostPeriod { since: since.max(time), ..self.lost })
     }
 }
 

@@ -158,6 +158,9 @@ fn take_runs(
     while starts.len() < BATCH as usize {
         let mut plan = loaded.plan.clone();
         let Some((time, backfilled)) = plan.take(loaded.open.is_some()) else { break };
+        let repeats =
+            |at| shared.losses.recovery().is_some_and(|lost| plan.repeats_lost_run(&lost, time.instant(), at));
+        let backfilled = backfilled.filter(|at| !repeats(*at));
         let names = [name, &plan.declared.tenant, &plan.declared.saga];
         let run = store.map_or_else(RunId::fresh, |store| scheduled_run(store, names, time.instant(), backfilled));
         match new_run(shared, run, name, &plan.declared, time, backfilled.unwrap_or(time.instant()), now) {
@@ -190,7 +193,7 @@ fn new_run(
     shared.encoding.encode("the input", &mut inputs).map_err(|error| error.to_string())?;
     let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
     let names = RunNames { run, tenant: declared.tenant.clone(), key: key(name, time.instant()) };
-    let lost = shared.losses.recovery().and_then(|recovery| recovery.lost.starting_at(requested));
+    let lost = shared.losses.recovery().and_then(|recovery| recovery.lost_after(requested));
     Ok(prepare_run(saga.definition, saga.row.clone(), names, &inputs, None, &shared.encoding, now)?
         .with_priority(saga.priority, &shared.encoding)?
         .with_labels(saga.labels, &shared.encoding)?

@@ -5,6 +5,7 @@
 use super::cron::{Cron, CronError};
 use super::time::ScheduledTime;
 use crate::payload::Payload;
+use crate::recovery::{LostPeriod, Recovery};
 use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -301,6 +302,27 @@ impl Plan {
             }
             Some((period.first, period.backfilled))
         })
+    }
+
+    /// Returns the first and the last time that may have got a run in this period.
+    fn times_within(&self, lost: LostPeriod) -> Option<(Timestamp, Timestamp)> {
+        let Declaration { cron, missed_after, from, until, .. } = &self.declared;
+        let after = lost.since.minus(*missed_after).max(from.minus(MICROSECOND));
+        let (first, last) = cron.calendar().ok()?.between(after, lost.until.min(*until))?;
+        Some((first.instant(), last.instant()))
+    }
+
+    /// Returns the times of a lost period, if the schedule may now skip some that it ran then.
+    pub fn skippable_times(&self, lost: LostPeriod) -> Option<(Timestamp, Timestamp)> {
+        let Declaration { missed, overlap, .. } = self.declared;
+        self.times_within(lost)
+            .filter(|_| missed != Missed::RunAll || overlap == Overlap::Skip || self.paused.is_some())
+    }
+
+    /// Returns whether a backfill at `backfilled` may repeat a lost run of `time`. It then needs that run's keys.
+    pub fn repeats_lost_run(&self, recovery: &Recovery, time: Timestamp, backfilled: Timestamp) -> bool {
+        let earlier = recovery.periods().filter(|lost| lost.until <= backfilled);
+        earlier.filter_map(|lost| self.times_within(lost)).any(|(first, last)| (first..=last).contains(&time))
     }
 
     /// Applies an action to a plan that has been advanced to `now`. Returns `None` if the action deletes the schedule.

@@ -40,30 +40,36 @@ pub fn concern(code: &str) -> Option<ConcernText> {
 
 /// Returns the command with the flag that selects the recovery's shard.
 pub fn recovery_command(recovery: &RecoveryView) -> String {
-    match &recovery.shard {
-        None => "saga".to_owned(),
-        Some(name) if name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c)) => format!("saga --shard={name}"),
-        Some(name) => format!("saga --shard='{}'", name.replace('\'', r"'\''")),
-    }
+    recovery.shard.as_ref().map_or_else(|| "saga".to_owned(), |name| format!("saga --shard={}", shell_word(name)))
+}
+
+fn shell_word(text: &str) -> String {
+    let is_plain = text.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
+    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 /// Returns the operator's remaining tasks, in order.
 pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
-    let mut steps = Vec::new();
-    if recovery.finished.is_none() {
+    let (mut steps, saga, is_open) = (Vec::new(), recovery_command(recovery), recovery.finished.is_none());
+    if is_open {
         let [from, to] = [recovery.since, recovery.until].map(|time| time.to_string());
-        steps = vec![
-            "Have every signal, answer and cancel of the lost period sent again.".to_owned(),
+        steps.push("Have every signal, answer and cancel of the lost period sent again.".to_owned());
+        steps.extend(recovery.skipping.iter().map(|(name, first, last)| {
             format!(
-                "Find the runs that are missing altogether, with each service's statement: `saga reconcile FILE --step \
-                 STEP --from {from:.10} --to {to:.10}`. Before you complete or undo an effect of no run by hand, check \
-                 that no open run or schedule is still going to repeat it."
-            ),
-            format!("Confirm both with `{} recovery finish --reason TEXT`.", recovery_command(recovery)),
-        ];
+                "A schedule may skip times that it ran in the lost period. To give each a run, under its original keys: \
+                 `{saga} schedule backfill --from {first} --to {last} --reason TEXT -- {}`.",
+                shell_word(name)
+            )
+        }));
+        steps.push(format!(
+            "Find the runs that are missing altogether, with each service's statement: `saga reconcile FILE --step STEP \
+             --from {from:.10} --to {to:.10}`. Before you complete or undo an effect of no run by hand, check that no \
+             open run or schedule is still going to repeat it."
+        ));
     }
     if !recovery.reviews.is_empty() {
         steps.push("Compare the runs in review with the services' records, and decide them.".to_owned());
     }
+    steps.extend(is_open.then(|| format!("Confirm all this with `{saga} recovery finish --reason TEXT`.")));
     steps
 }

@@ -6,6 +6,8 @@ use saga_engine::ClientError;
 use saga_model::decide::State;
 use saga_model::recovery::{Concern, Recovery};
 use saga_model::run::Timestamp;
+#[cfg(feature = "schedules")]
+use saga_model::{recovery::LostPeriod, schedule::plan::Plan};
 use saga_store::known_server::{self, KnownServer};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
@@ -42,6 +44,9 @@ pub struct RecoveryView {
     pub waiting_runs: u64,
     /// The number of open reviews about lost commits, by error code.
     pub reviews: BTreeMap<String, u64>,
+    /// The schedules that may now skip times which they ran in the lost period, each with the first and the last of them.
+    #[serde(skip)]
+    pub(crate) skipping: Vec<(String, Timestamp, Timestamp)>,
 }
 
 impl RecoveryView {
@@ -54,6 +59,22 @@ impl RecoveryView {
     #[doc(hidden)]
     pub fn created_before(&self) -> Timestamp {
         self.until.plus(Duration::from_micros(1))
+    }
+
+    #[cfg(feature = "schedules")]
+    async fn find_skipping_schedules(&mut self, store: &dyn OperatorStore, lost: LostPeriod) -> Result<(), StoreError> {
+        let Some(table) = store.schedules().filter(|_| self.finished.is_none()) else { return Ok(()) };
+        let mut from = String::new();
+        while let rows = table.schedules_from(&from, LONGEST_BATCH).await?
+            && let Some(last) = rows.last()
+        {
+            from = format!("{} ", last.name);
+            self.skipping.extend(rows.into_iter().filter_map(|row| {
+                let (first, last) = serde_json::from_str::<Plan>(&row.plan).ok()?.skippable_times(lost)?;
+                Some((row.name, first, last))
+            }));
+        }
+        Ok(())
     }
 
     async fn count(&mut self, store: &dyn OperatorStore) -> Result<(), StoreError> {
@@ -107,13 +128,25 @@ impl Operator {
             let Some(registers) = registers_of(&*store).await? else { continue };
             let Some(Recovery { lost, by, reason, finished, .. }) = recovery::read(registers).await? else { continue };
             let (since, until, reason, reviews) = (lost.since, lost.until, Some(reason), BTreeMap::new());
-            let mut view =
-                RecoveryView { shard, since, until, by, reason, finished, open_runs: 0, waiting_runs: 0, reviews };
+            let mut view = RecoveryView {
+                shard,
+                since,
+                until,
+                by,
+                reason,
+                finished,
+                open_runs: 0,
+                waiting_runs: 0,
+                reviews,
+                skipping: Vec::new(),
+            };
             if self.access().is_limited() {
                 (view.shard, view.reason) = (None, None);
                 store = Arc::new(LimitedStore { whole: store, access: self.access().clone(), actor: self.id() });
             }
             view.count(&*store).await?;
+            #[cfg(feature = "schedules")]
+            view.find_skipping_schedules(&*store, lost).await?;
             views.push(view);
         }
         Ok(views)
