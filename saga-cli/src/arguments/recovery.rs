@@ -19,6 +19,10 @@ pub(crate) enum RecoveryCommand {
     Show,
     /// Confirms that all lost signals, answers and cancels were sent again, and that the missing runs were reconciled
     Finish {
+        /// Finishes although restored runs have not caught up. A signal or a `once` step that they repeat later can double
+        /// an effect
+        #[arg(long)]
+        force: bool,
         #[command(flatten)]
         reason: ReasonArg,
     },

@@ -19,9 +19,12 @@ pub(super) async fn perform(arguments: &Arguments, command: &RecoveryCommand, sc
             let intent = format!("record that the store has lost its commits since {since}");
             (OperatorAction::StartRecovery { since: *since }, reason, intent, START_RECOVERY)
         }
-        RecoveryCommand::Finish { reason } => {
-            (OperatorAction::FinishRecovery, reason, "finish the recovery".to_owned(), FINISH_RECOVERY)
-        }
+        RecoveryCommand::Finish { force, reason } => (
+            OperatorAction::FinishRecovery { force: *force },
+            reason,
+            "finish the recovery".to_owned(),
+            FINISH_RECOVERY,
+        ),
         RecoveryCommand::Dismiss { reason } => {
             let meaning = "You confirm that the new server has every commit of the old one.";
             (OperatorAction::DismissServerChange, reason, "dismiss the change of server".to_owned(), meaning)

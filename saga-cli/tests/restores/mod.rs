@@ -126,6 +126,8 @@ async fn following_the_advice_after_a_restore_pays_each_invoice_once() {
     assert_eq!(report.matches("the key belongs to no run").count(), 1, "{report}");
 
     let finish = advice(&company, "finish");
+    saga(&format!("{finish} --yes"), 3, &format!("such as run {} (review)", runs[0]));
+    let finish = format!("{finish} --force");
     saga(&format!("{finish} --dry-run"), 0, "every signal, answer and cancel of the lost period was sent again");
     saga(&format!("{finish} --yes"), 0, "");
     saga("store check", 4, "1 open run, 0 waiting, 1 review");
@@ -189,7 +191,7 @@ async fn only_an_admin_of_the_whole_store_starts_and_finishes_a_recovery() {
 
     // A person cannot confirm a loss that they have not seen.
     let admin = company.operator(ADMIN);
-    let plan = admin.plan(OperatorAction::FinishRecovery).await.unwrap();
+    let plan = admin.plan(OperatorAction::FinishRecovery { force: false }).await.unwrap();
     assert!(admin.start_recovery(company.client.now().await.unwrap(), "again").await.unwrap().is_accepted());
     assert!(matches!(admin.apply(&plan, "done").await.unwrap(), Err(Refusal::Stale(_))));
     expect(&company, ADMIN, finish, 0, "");

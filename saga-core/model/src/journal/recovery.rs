@@ -43,6 +43,19 @@ impl Run {
         Some(LostPeriod { since: missed.map(|earlier| earlier.since).fold(lost.since, Timestamp::min), ..lost })
     }
 
+    /// Returns whether the run recovers from this loss, or will do so when it is next due.
+    #[doc(hidden)]
+    pub fn is_affected_by(&self, recovery: &Recovery) -> bool {
+        self.ended().is_none() && (self.catch_up().is_some() || self.unrecorded_loss(recovery).is_some())
+    }
+
+    /// Returns whether only a signal, a child or a parent can have continued the run by this time.
+    #[doc(hidden)]
+    pub fn waits_beyond(&self, time: Timestamp) -> bool {
+        let outlasts = |(call, wait)| self.lost_timeout(call, wait).is_none_or(|timeout| timeout > time);
+        self.open_steps().all(|(_, step)| step.child.is_some()) && self.open_waits().all(outlasts)
+    }
+
     /// Returns whether the step has not been sent since a recovery put it in doubt.
     pub(crate) fn is_only_doubted(&self, call: CallNumber) -> bool {
         let doubted = self.catch_up().and_then(|state| state.doubted.get(&call));
@@ -202,7 +215,7 @@ impl Run {
             }
             // The run has moved on, so the next stop needs its own review.
             Entry::SignalReceived { .. } | Entry::ChildReported { .. } => {
-                drop(state.dismissed.remove(&(Concern::Stop, None)))
+                state.dismissed.remove(&(Concern::Stop, None));
             }
             Entry::ReviewSettled { review, decision, .. } => {
                 let settled = self.reviews.iter().find(|known| known.number == *review);

@@ -91,8 +91,10 @@ pub enum OperatorAction {
     /// own store.
     StartRecovery { since: Timestamp },
     /// Confirms that every lost signal, answer and cancel was sent again, and that the missing runs were reconciled.
-    /// Timeouts and `once` steps then need no review. Runs that have not recovered yet still do so when they are due.
-    FinishRecovery,
+    /// Timeouts and `once` steps then need no review. Waiting runs still recover when they are due.
+    ///
+    /// Without `force`, it is refused while other restored runs are behind: they may still repeat signals or claims.
+    FinishRecovery { force: bool },
     /// Confirms that the store lost no commits when its server changed.
     DismissServerChange,
     /// Pauses, resumes, runs, backfills or deletes a schedule.
@@ -153,7 +155,7 @@ impl OperatorAction {
             Self::StartBatch { operation, .. } => operation.right(),
             Self::RetryNow { .. } | Self::RestartWithStoredInput { .. } => Right::Act,
             Self::Purge { .. } | Self::Archive { .. } | Self::SetKeyPolicy(_) | Self::Export { .. } => Right::Purge,
-            Self::StartRecovery { .. } | Self::FinishRecovery | Self::DismissServerChange => Right::Purge,
+            Self::StartRecovery { .. } | Self::FinishRecovery { .. } | Self::DismissServerChange => Right::Purge,
         }
     }
 
@@ -175,7 +177,7 @@ impl OperatorAction {
             Self::PauseSaga { .. } | Self::ResumeSaga { .. } => "pause and resume sagas",
             Self::SetLimit { .. } => "change limits",
             Self::SetMaintenance { .. } => "open or close circuit breakers",
-            Self::StartRecovery { .. } | Self::FinishRecovery | Self::DismissServerChange => "manage recoveries",
+            Self::StartRecovery { .. } | Self::FinishRecovery { .. } | Self::DismissServerChange => "manage recoveries",
             #[cfg(feature = "schedules")]
             Self::ChangeSchedule { change, .. } => return format!("{} schedules", change.verb()),
             Self::RetryMessage { .. } => "retry messages",
@@ -274,7 +276,7 @@ impl OperatorAction {
                 named("open_breaker", format!("{} for {duration:?}", cut(breaker)))
             }
             Self::StartRecovery { since } => named("start_recovery", format!("since {since}")),
-            Self::FinishRecovery => named("finish_recovery", none),
+            Self::FinishRecovery { .. } => named("finish_recovery", none),
             Self::DismissServerChange => named("dismiss_server_change", none),
             Self::SetLimit { limit, key, size } => {
                 let target =

@@ -122,7 +122,7 @@ impl Operator {
                 A::SetLimit { limit, key, size } => whole.set_limit(attempt, limit, key.as_deref(), *size).await,
                 A::SetMaintenance { breaker, duration } => whole.set_maintenance(attempt, breaker, *duration).await,
                 A::StartRecovery { since } => whole.record_loss(attempt, *since).await,
-                A::FinishRecovery => whole.mark_recovery_finished(attempt).await,
+                A::FinishRecovery { force } => whole.mark_recovery_finished(attempt, *force).await,
                 A::DismissServerChange => whole.accept_server(attempt).await,
                 #[cfg(feature = "schedules")]
                 A::ChangeSchedule { name, change } => whole.update_schedule(attempt, name, *change).await,

@@ -6,7 +6,7 @@ use crate::{Operator, Refusal};
 use saga_model::recovery::Recovery;
 use saga_model::run::Timestamp;
 use saga_store::known_server::{self, KnownServer};
-use saga_store::{Change, OperatorStateStore, Refused, StateChange, recovery};
+use saga_store::{Change, OperatorStateStore, Refused, StateChange, StoredState, recovery};
 
 fn invalid_state<T>(message: &str) -> Step<T> {
     refuse(Refusal::InvalidState(message.to_owned()))
@@ -47,14 +47,29 @@ impl Operator {
         Ok(outcome)
     }
 
-    pub(super) async fn mark_recovery_finished(&self, attempt: &mut Attempt<'_>) -> Step {
+    async fn open_recovery(&self, attempt: &mut Attempt<'_>) -> Step<StoredState<Recovery>> {
         let stored = self.states_of_one_shard()?.get::<Recovery>(recovery::ID).await?;
         let Some(stored) = stored.filter(|stored| stored.value.finished.is_none()) else {
             return invalid_state("no recovery is open");
         };
+        attempt.cover(&stored.value.lost);
+        Ok(stored)
+    }
+
+    pub(super) async fn mark_recovery_finished(&self, attempt: &mut Attempt<'_>, force: bool) -> Step {
+        let stored = self.open_recovery(attempt).await?;
         let mut recovery = stored.value.clone();
-        attempt.cover(&recovery.lost);
         attempt.record.detail = format!("from {} to {}", recovery.lost.since, recovery.lost.until);
+        if force {
+            attempt.record.detail += ", forced";
+        } else if let behind @ [_, ..] = &self.client.work_behind(&recovery).await?[..] {
+            return invalid_state(&format!(
+                "some work has not caught up with the lost period, such as {}. A signal or a `once` step that it repeats \
+                 after the finish can double an effect. Start the workers, decide the reviews and end the pauses, then \
+                 try again. If this work causes no signals and has no `once` steps left, use `--force`",
+                behind.join(", ")
+            ));
+        }
         recovery.finished = Some(self.client.now().await?);
         self.write_state(attempt, StateChange::replace(&stored, &recovery)).await
     }

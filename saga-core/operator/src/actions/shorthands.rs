@@ -158,9 +158,9 @@ impl Operator {
         self.answer_to(A::StartRecovery { since }, why).await
     }
 
-    /// Performs [`OperatorAction::FinishRecovery`].
+    /// Performs [`OperatorAction::FinishRecovery`] without `force`.
     pub async fn finish_recovery(&self, why: &str) -> Result<Answer, ClientError> {
-        self.answer_to(A::FinishRecovery, why).await
+        self.answer_to(A::FinishRecovery { force: false }, why).await
     }
 
     /// Performs [`OperatorAction::DismissServerChange`].

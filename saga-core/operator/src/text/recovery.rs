@@ -11,8 +11,7 @@ pub const START_RECOVERY: &str = "Each open run then looks up, repeats or review
 pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and cancel of the lost period was sent again, and \
     that the runs which the store lacks were reconciled with the services' records.\n\
     From now on, a missing signal counts as never sent, so a timeout can undo its run without a review. A `once` step is \
-    sent if the store has no claim for it. Open reviews stay open.\n\
-    Restored runs are senders too: if one of them still has to cause a signal to another run, decide its review first.";
+    sent if the store has no claim for it. Open reviews stay open.";
 
 /// The wording of one error code of a recovery.
 #[derive(Debug, Clone, Copy)]

@@ -42,13 +42,13 @@ async fn finish(store: impl OperatorStore + Clone, kind: &str) -> Result<(), Fau
     assert_eq!(told::lines(&store).await?, written.lines().collect::<Vec<_>>());
 
     let admin = admin(store.clone());
-    assert!(admin.finish_recovery("reconciled").await?.is_accepted());
     let engine = Engine::builder(Arc::new(store.clone()), ()).saga::<trip>().start().await?;
     let run = engine.find::<trip>("trip").await?.ok_or("no run")?;
     // Only in a recovery is the step sent after this mark.
     assert!(admin.decide(run.id(), 1, Decision::MarkNotApplied, "not found", None).await?.is_accepted());
     let outcome = tokio::time::timeout(millis(60_000), run.outcome()).await??;
     assert!(matches!(outcome, RunOutcome::Completed { .. }), "{outcome:?}");
+    assert!(admin.finish_recovery("reconciled").await?.is_accepted());
     let now = told::lines(&store).await?;
     assert_eq!(written.lines().find(|line| told::is_history(line) && !now.iter().any(|kept| kept == line)), None);
     Ok(())
