@@ -17,6 +17,13 @@ pub(crate) enum RecoveryCommand {
     },
     /// Shows the lost period, the affected runs, their reviews and the next steps
     Show,
+    /// Lets a saga's `once` steps continue without reviews, if none of them repeats a key of the lost period
+    Trust {
+        /// The name of the saga
+        saga: String,
+        #[command(flatten)]
+        reason: ReasonArg,
+    },
     /// Confirms that all lost signals, answers and cancels were sent again, and that the missing runs were reconciled
     Finish {
         /// Finishes although restored runs have not caught up. A signal or a `once` step that they repeat later can double

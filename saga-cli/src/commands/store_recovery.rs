@@ -8,7 +8,7 @@ use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::{Operator, OperatorAction, RecoveryView};
 use saga_operator::text::{
-    FINISH_RECOVERY, START_RECOVERY, concern, counted, recovery_command, recovery_steps, run_count,
+    FINISH_RECOVERY, START_RECOVERY, TRUST_CLAIMS, concern, counted, recovery_command, recovery_steps, run_count,
 };
 use serde_json::json;
 
@@ -18,6 +18,10 @@ pub(super) async fn perform(arguments: &Arguments, command: &RecoveryCommand, sc
         RecoveryCommand::Start { since, reason } => {
             let intent = format!("record that the store has lost its commits since {since}");
             (OperatorAction::StartRecovery { since: *since }, reason, intent, START_RECOVERY)
+        }
+        RecoveryCommand::Trust { saga, reason } => {
+            let intent = format!("trust the `once` claims of {}", one_line(saga, 200));
+            (OperatorAction::TrustClaims { saga: saga.clone() }, reason, intent, TRUST_CLAIMS)
         }
         RecoveryCommand::Finish { force, reason } => (
             OperatorAction::FinishRecovery { force: *force },

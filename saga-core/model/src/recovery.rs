@@ -3,6 +3,7 @@
 use crate::exchange::FailureReport;
 use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// Beyond this number, the oldest periods are merged.
 const MAX_HISTORY: usize = 8;
@@ -29,6 +30,9 @@ pub struct Recovery {
     pub reason: String,
     /// When an operator confirmed that the lost signals and cancels were sent again, and the missing runs reconciled.
     pub finished: Option<Timestamp>,
+    /// The sagas of which an operator has confirmed that no call repeats the `once` key of another, lost call.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub trusted_sagas: BTreeSet<String>,
     /// The periods of the finished recoveries, oldest first. A run may not have been due since one of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) history: Vec<LostPeriod>,
@@ -49,7 +53,14 @@ impl Recovery {
             let oldest = history.remove(0);
             history[0].since = history[0].since.min(oldest.since);
         }
-        Recovery { lost, by: by.to_owned(), reason: crate::exchange::cut(reason), finished: None, history }
+        Recovery {
+            lost,
+            by: by.to_owned(),
+            reason: crate::exchange::cut(reason),
+            finished: None,
+            trusted_sagas: BTreeSet::new(),
+            history,
+        }
     }
 
     /// Returns the period of each recovery, oldest first.

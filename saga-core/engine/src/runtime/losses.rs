@@ -150,7 +150,7 @@ impl Losses {
         state.seen = state.seen.max(started);
         state.had_outage &= !had_outage;
         // A concurrent verification may have read a later value.
-        let order = |recovery: &Recovery| (recovery.lost.until, recovery.finished);
+        let order = |recovery: &Recovery| (recovery.lost.until, recovery.finished, recovery.trusted_sagas.len());
         if current.as_ref().map(order) > state.recovery.as_deref().map(order) {
             state.recovery = current.map(Arc::new);
             self.has_recovery.store(true, Ordering::Release);

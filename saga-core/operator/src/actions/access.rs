@@ -56,6 +56,7 @@ impl Operator {
             }
             OperatorAction::SetKeyPolicy(_) => require_whole_store(self.access(), "change the key policy"),
             OperatorAction::StartRecovery { .. }
+            | OperatorAction::TrustClaims { .. }
             | OperatorAction::FinishRecovery { .. }
             | OperatorAction::DismissServerChange => require_whole_store(self.access(), "manage recoveries"),
             OperatorAction::Purge { .. } => require_whole_store(self.access(), "purge runs"),
@@ -155,6 +156,7 @@ impl Operator {
             | A::SetMaintenance { .. }
             | A::SetKeyPolicy(_)
             | A::StartRecovery { .. }
+            | A::TrustClaims { .. }
             | A::FinishRecovery { .. }
             | A::DismissServerChange
             | A::Purge { .. } => Ok(self.check_store_wide(action)?),

@@ -90,6 +90,9 @@ pub enum OperatorAction {
     /// up or review what they may have done. If in doubt, choose an earlier time. With shards, use the restored shard's
     /// own store.
     StartRecovery { since: Timestamp },
+    /// Confirms that no call of this saga repeats a `once` key that another call used in the lost period. Its runs then
+    /// open no further `restored_once` reviews.
+    TrustClaims { saga: String },
     /// Confirms that every lost signal, answer and cancel was sent again, and that the missing runs were reconciled.
     /// Timeouts and `once` steps then need no review. Waiting runs still recover when they are due.
     ///
@@ -155,7 +158,10 @@ impl OperatorAction {
             Self::StartBatch { operation, .. } => operation.right(),
             Self::RetryNow { .. } | Self::RestartWithStoredInput { .. } => Right::Act,
             Self::Purge { .. } | Self::Archive { .. } | Self::SetKeyPolicy(_) | Self::Export { .. } => Right::Purge,
-            Self::StartRecovery { .. } | Self::FinishRecovery { .. } | Self::DismissServerChange => Right::Purge,
+            Self::StartRecovery { .. }
+            | Self::FinishRecovery { .. }
+            | Self::TrustClaims { .. }
+            | Self::DismissServerChange => Right::Purge,
         }
     }
 
@@ -177,7 +183,10 @@ impl OperatorAction {
             Self::PauseSaga { .. } | Self::ResumeSaga { .. } => "pause and resume sagas",
             Self::SetLimit { .. } => "change limits",
             Self::SetMaintenance { .. } => "open or close circuit breakers",
-            Self::StartRecovery { .. } | Self::FinishRecovery { .. } | Self::DismissServerChange => "manage recoveries",
+            Self::StartRecovery { .. }
+            | Self::FinishRecovery { .. }
+            | Self::TrustClaims { .. }
+            | Self::DismissServerChange => "manage recoveries",
             #[cfg(feature = "schedules")]
             Self::ChangeSchedule { change, .. } => return format!("{} schedules", change.verb()),
             Self::RetryMessage { .. } => "retry messages",
@@ -276,6 +285,7 @@ impl OperatorAction {
                 named("open_breaker", format!("{} for {duration:?}", cut(breaker)))
             }
             Self::StartRecovery { since } => named("start_recovery", format!("since {since}")),
+            Self::TrustClaims { saga } => named("trust_claims", saga.clone()),
             Self::FinishRecovery { .. } => named("finish_recovery", none),
             Self::DismissServerChange => named("dismiss_server_change", none),
             Self::SetLimit { limit, key, size } => {

@@ -122,6 +122,7 @@ impl Operator {
                 A::SetLimit { limit, key, size } => whole.set_limit(attempt, limit, key.as_deref(), *size).await,
                 A::SetMaintenance { breaker, duration } => whole.set_maintenance(attempt, breaker, *duration).await,
                 A::StartRecovery { since } => whole.record_loss(attempt, *since).await,
+                A::TrustClaims { saga } => whole.trust_claims(attempt, saga).await,
                 A::FinishRecovery { force } => whole.mark_recovery_finished(attempt, *force).await,
                 A::DismissServerChange => whole.accept_server(attempt).await,
                 #[cfg(feature = "schedules")]

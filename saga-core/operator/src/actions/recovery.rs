@@ -6,7 +6,7 @@ use crate::{Operator, Refusal};
 use saga_model::recovery::Recovery;
 use saga_model::run::Timestamp;
 use saga_store::known_server::{self, KnownServer};
-use saga_store::{Change, OperatorStateStore, Refused, StateChange, StoredState, recovery};
+use saga_store::{Change, OperatorStateStore, Page, Refused, RunFilter, StateChange, StoredState, recovery};
 
 fn invalid_state<T>(message: &str) -> Step<T> {
     refuse(Refusal::InvalidState(message.to_owned()))
@@ -54,6 +54,19 @@ impl Operator {
         };
         attempt.cover(&stored.value.lost);
         Ok(stored)
+    }
+
+    pub(super) async fn trust_claims(&self, attempt: &mut Attempt<'_>, saga: &str) -> Step {
+        let stored = self.open_recovery(attempt).await?;
+        let runs = RunFilter { saga: Some(saga.to_owned()), ..RunFilter::default() };
+        if self.client.store.list(runs, Page::first(1)).await?.is_empty() {
+            return refuse(Refusal::InvalidInput(format!(
+                "expected the name of a saga with runs, but `{saga}` has none"
+            )));
+        }
+        let mut recovery = stored.value.clone();
+        recovery.trusted_sagas.insert(saga.to_owned());
+        self.write_state(attempt, StateChange::replace(&stored, &recovery)).await
     }
 
     pub(super) async fn mark_recovery_finished(&self, attempt: &mut Attempt<'_>, force: bool) -> Step {

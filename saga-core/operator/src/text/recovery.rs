@@ -7,6 +7,10 @@ use saga_model::recovery::Concern;
 pub const START_RECOVERY: &str = "Each open run then looks up, repeats or reviews what it may have done since. Until you \
     finish the recovery, timeouts of those runs and all `once` steps open reviews. This cannot be taken back.";
 
+/// The statement that a person makes by trusting the claims of a saga.
+pub const TRUST_CLAIMS: &str = "You confirm that no call of this saga repeats a `once` key that another call used in the \
+    lost period. Otherwise its effect is doubled. Open reviews stay open. This cannot be taken back.";
+
 /// The statement that a person makes by finishing a recovery.
 pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and cancel of the lost period was sent again, and \
     that the runs which the store lacks were reconciled with the services' records.\n\
@@ -52,19 +56,25 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
     let (mut steps, saga, is_open) = (Vec::new(), recovery_command(recovery), recovery.finished.is_none());
     if is_open {
         let [from, to] = [recovery.since, recovery.until].map(|time| time.to_string());
+        if recovery.reviews.contains_key(Concern::Claim.code()) {
+            steps.push(format!(
+                "New runs stop before their once-only steps. If a saga cannot repeat a key of the lost period, let it \
+                 continue: `{saga} recovery trust SAGA --reason TEXT`."
+            ));
+        }
         steps.push("Have every signal, answer and cancel of the lost period sent again.".to_owned());
-        steps.extend(recovery.skipping.iter().map(|(name, first, last)| {
-            format!(
-                "A schedule may skip times that it ran in the lost period. To give each a run, under its original keys: \
-                 `{saga} schedule backfill --from {first} --to {last} --reason TEXT -- {}`.",
-                shell_word(name)
-            )
-        }));
         steps.push(format!(
             "Find the runs that are missing altogether, with each service's statement: `saga reconcile FILE --step STEP \
              --from {from:.10} --to {to:.10}`. Before you complete or undo an effect of no run by hand, check that no \
              open run or schedule is still going to repeat it."
         ));
+        steps.extend(recovery.skipping.iter().map(|(name, first, last)| {
+            format!(
+                "A schedule may now skip times from {first} to {last} that it had run. Recover each such run under its \
+                 original keys: `{saga} schedule backfill --from TIME --to TIME --reason TEXT -- {}`.",
+                shell_word(name)
+            )
+        }));
     }
     if !recovery.reviews.is_empty() {
         steps.push("Compare the runs in review with the services' records, and decide them.".to_owned());

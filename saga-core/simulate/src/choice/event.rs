@@ -66,6 +66,7 @@ pub(crate) enum Kind {
     UnreadableFromProgram,
     Restore,
     FinishRecovery,
+    TrustClaims,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -120,6 +121,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::ReleaseClaim, "release-claim", 1, FREE),
     (Kind::Restore, "restore", 1, COUNTED),
     (Kind::FinishRecovery, "finish-recovery", 0, FREE),
+    (Kind::TrustClaims, "trust-claims", 0, FREE),
 ];
 
 impl Kind {

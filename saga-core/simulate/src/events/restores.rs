@@ -54,15 +54,19 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
             run.steps().filter(|(_, step)| step.transactional && step.output().is_some() && step.undone.is_none());
         committed.for_each(|(call, _)| context.world.add(&context.world_key(run, call)));
     }
-    // The operator finishes the recovery at once only if that is truthful.
-    let finish = Choice::Event(Kind::FinishRecovery.event());
-    let options = [Choice::Go].into_iter().chain((!has_messages).then_some(finish)).collect();
-    let is_finished = context.choose(None, "the store is restored".to_owned(), options).await == Some(finish);
+    // The operator makes only truthful statements. The calls of a single, sequential run cannot swap their claims.
+    let [finish, trust] = [Kind::FinishRecovery, Kind::TrustClaims].map(|kind| Choice::Event(kind.event()));
+    let is_alone = context.definitions.values().all(|saga| !saga.is_endless() && saga.children().next().is_none());
+    let may_trust = context.sagas.has_once() && is_alone && !context.has_branches && !context.is_scheduled;
+    let options = [Choice::Go].into_iter().chain((!has_messages).then_some(finish)).chain(may_trust.then_some(trust));
+    let statement = context.choose(None, "the store is restored".to_owned(), options.collect()).await;
+    let is_finished = statement == Some(finish);
     if let Some(mut backups) = context.backups() {
         backups.loss = Some(Loss { calls, scheduled, is_finished });
     }
     let mut started = Recovery::new(None, since, context.now(), "operator", "simulated");
     started.finished = is_finished.then(|| context.now());
+    started.trusted_sagas.extend(runs.first().filter(|_| statement == Some(trust)).map(|run| run.saga.clone()));
     if let Some(registers) = context.store.registers() {
         recovery::update(registers, |_| started.clone()).await?;
     }

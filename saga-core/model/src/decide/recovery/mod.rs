@@ -110,7 +110,8 @@ pub(super) fn guard(at: &Situation<'_>, next: Next) -> Next {
 /// runs, until the runs that are missing altogether have been reconciled.
 fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
     let open = at.recovery.filter(|recovery| recovery.finished.is_none()).map(|recovery| recovery.lost);
-    let lost = open.or(at.run.lost_period())?;
+    let is_trusted = || at.recovery.is_some_and(|recovery| recovery.trusted_sagas.contains(&at.run.saga));
+    let lost = open.or(at.run.lost_period()).filter(|_| !is_trusted())?;
     let step = match entry {
         Entry::StepIntended { step, .. } => step,
         Entry::AttemptStarted { call, phase: Phase::Forward, .. } if at.run.is_only_doubted(*call) => {
