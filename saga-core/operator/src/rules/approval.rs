@@ -7,6 +7,7 @@ use crate::{OperatorClient, is_sensitive};
 use saga_engine::ClientError;
 use saga_model::decide::left;
 use saga_model::journal::{Action, Discrepancy, Reason};
+use saga_model::recovery::Concern;
 use saga_model::run::CallNumber;
 use saga_store::ListedReview;
 use std::collections::BTreeMap;
@@ -42,7 +43,10 @@ impl OperatorClient {
     /// decision about the whole run needs a second person if any step of the family does.
     pub(crate) async fn needs_two(&self, row: &ListedReview, action: Action) -> Result<bool, ClientError> {
         let review = &row.review;
-        if !is_sensitive(action) {
+        // Such a retry states what happened in a lost period, as a mark does.
+        let is_statement =
+            action == Action::Retry && Concern::of(&review.last).is_some_and(|concern| concern != Concern::Step);
+        if !is_sensitive(action) && !is_statement {
             return Ok(false);
         }
         let Some(definition) = self.definition(&row.definition).await? else {
@@ -65,7 +69,11 @@ impl OperatorClient {
             |step: &String| values.step_notes.get(step).is_some_and(|notes| notes.two_people_above.is_some());
         // Ignore the threshold for a disputed amount: the remote service's amount may exceed it even if ours does not.
         let is_disputed = review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name());
-        if is_disputed || affected().any(|promise| promise.two_people && !has_a_threshold(&promise.step)) {
+        // The journal also lacks the amounts of lost calls.
+        if is_disputed
+            || is_statement && step.is_none()
+            || affected().any(|promise| promise.two_people && !has_a_threshold(&promise.step))
+        {
             return Ok(true);
         }
         let Some(member) = if_readable(self.member(review.run).await)? else { return Ok(true) };
