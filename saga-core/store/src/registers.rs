@@ -1,7 +1,7 @@
 //! Registers: named strings that all workers share and update by compare-and-swap. They hold the state of limits,
 //! `exclusive` keys, `once` claims, alerts and operator actions, and the ownership records of blobs.
 
-use super::{Store, StoreError, StoreFuture, limits};
+use super::{Capability, Store, StoreError, StoreFuture, limits};
 use saga_model::run::RunId;
 use serde::de::DeserializeOwned;
 use uuid::Uuid;
@@ -17,6 +17,12 @@ pub trait RegisterStore: Send + Sync {
     /// Sets a register to `value` if its current value is `expected`, and returns whether it did. `None` stands for an
     /// absent register. `expected` and `value` are never both `None`.
     fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool>;
+}
+
+/// Returns the registers of a store, unless it lacks them or its schema does.
+pub async fn of<S: Store + ?Sized>(store: &S) -> Result<Option<&dyn RegisterStore>, StoreError> {
+    let Some(registers) = store.registers() else { return Ok(None) };
+    Ok(store.supports(Capability::Registers).await?.then_some(registers))
 }
 
 /// Returns the text of a register.

@@ -114,8 +114,8 @@ impl KeyRegisters {
 
     /// Reads the policy of one shard, and the register of a tenant's key if one is given.
     pub async fn read<S: Store + ?Sized>(store: &S, key: Option<(&str, &str)>) -> Result<KeyRegisters, StoreError> {
-        let (mut found, is_supported) = (BTreeMap::new(), store.supports(Capability::Registers).await?);
-        let Some(store) = store.registers().filter(|_| is_supported) else { return Ok(KeyRegisters(found)) };
+        let mut found = BTreeMap::new();
+        let Some(store) = registers::of(store).await? else { return Ok(KeyRegisters(found)) };
         for name in KeyRegisters::names(key) {
             found.extend(registers::read(store, &name).await?.map(|value| (name, value)));
             if found.is_empty() {

@@ -7,7 +7,7 @@
 use crate::sync::Mutex;
 use saga_model::recovery::Recovery;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Capability, Page, RunFilter, Store, StoreError, WorkerId, recovery};
+use saga_store::{Page, RunFilter, Store, StoreError, WorkerId, recovery, registers};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -58,13 +58,13 @@ impl Losses {
         worker: WorkerId,
         is_simulated: bool,
     ) -> Result<Losses, StoreError> {
-        let has_registers = store.registers().is_some() && store.supports(Capability::Registers).await?;
-        let recovery = match store.registers().filter(|_| has_registers) {
+        let registers = registers::of(&*store).await?;
+        let recovery = match registers {
             Some(registers) => recovery::read(registers).await?.map(Arc::new),
             None => None,
         };
         Ok(Losses {
-            store: (has_registers && !is_simulated).then_some(store),
+            store: (registers.is_some() && !is_simulated).then_some(store),
             worker,
             has_recovery: recovery.is_some().into(),
             state: Mutex::new(State {
@@ -100,18 +100,14 @@ impl Losses {
 
     /// Calls [`Losses::verify`] if the store may have been replaced since the last commit.
     pub(crate) async fn verify_after_pause(&self) -> Result<(), StoreError> {
+        let requested = Instant::now();
         let is_needed = || {
             let state = self.state.lock();
-            self.store.is_some() && (!state.suspects.is_empty() || state.seen.elapsed() >= PAUSE)
+            !state.suspects.is_empty() || state.seen + PAUSE <= requested
         };
-        let requested = Instant::now();
-        if is_needed() {
+        if self.store.is_some() && is_needed() {
             let _turn = self.verifying.lock().await;
-            let is_done = {
-                let state = self.state.lock();
-                state.suspects.is_empty() && state.seen + PAUSE > requested
-            };
-            if !is_done {
+            if is_needed() {
                 Box::pin(self.verify()).await?;
             }
         }

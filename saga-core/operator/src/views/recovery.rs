@@ -11,8 +11,7 @@ use saga_model::{recovery::LostPeriod, schedule::plan::Plan};
 use saga_store::known_server::{self, KnownServer};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
-    Capability, ListedState, OperatorStore, Page, RegisterStore, ReviewQuery, RunFilter, RunQuery, StoreError,
-    find_reviews, recovery,
+    ListedState, OperatorStore, Page, ReviewQuery, RunFilter, RunQuery, StoreError, find_reviews, recovery, registers,
 };
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -125,7 +124,7 @@ impl Operator {
     pub async fn recoveries(&self) -> Result<Vec<RecoveryView>, ClientError> {
         let mut views = Vec::new();
         for (shard, mut store) in self.whole_stores() {
-            let Some(registers) = registers_of(&*store).await? else { continue };
+            let Some(registers) = registers::of(&*store).await? else { continue };
             let Some(Recovery { lost, by, reason, finished, .. }) = recovery::read(registers).await? else { continue };
             let (since, until, reason, reviews) = (lost.since, lost.until, Some(reason), BTreeMap::new());
             let mut view = RecoveryView {
@@ -157,7 +156,7 @@ impl Operator {
     pub async fn server_changes(&self) -> Result<Vec<String>, ClientError> {
         let mut changes = Vec::new();
         for (shard, store) in if self.access().is_limited() { Vec::new() } else { self.whole_stores() } {
-            if let Some(registers) = registers_of(&*store).await?
+            if let Some(registers) = registers::of(&*store).await?
                 && let Some(known) = known_server::read(registers).await?
                 && let KnownServer { identity, change: Some(change) } = known.refreshed(&*store).await?
             {
@@ -171,8 +170,4 @@ impl Operator {
         }
         Ok(changes)
     }
-}
-
-async fn registers_of(store: &dyn OperatorStore) -> Result<Option<&dyn RegisterStore>, StoreError> {
-    Ok(if store.supports(Capability::Registers).await? { store.registers() } else { None })
 }
