@@ -5,7 +5,7 @@ use crate::{Operator, open_states};
 use saga_engine::ClientError;
 use saga_model::decide::State;
 use saga_model::recovery::{Concern, Recovery};
-use saga_model::run::Timestamp;
+use saga_model::run::{RunId, Timestamp};
 #[cfg(feature = "schedules")]
 use saga_model::{recovery::LostPeriod, schedule::plan::Plan};
 use saga_store::known_server::{self, KnownServer};
@@ -149,6 +149,19 @@ impl Operator {
             views.push(view);
         }
         Ok(views)
+    }
+
+    /// Returns whether the run's store or shard has lost commits since this time.
+    pub(super) async fn has_lost_commits(&self, run: RunId, since: Timestamp) -> Result<bool, StoreError> {
+        for (_, store) in self.whole_stores() {
+            if let Some(registers) = registers::of(&*store).await?
+                && recovery::read(registers).await?.is_some_and(|recovery| since < recovery.lost.until)
+                && store.run(run).await?.is_some()
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Describes each change of server that neither a recovery nor an operator has dealt with. A principal with limited

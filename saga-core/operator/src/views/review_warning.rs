@@ -4,19 +4,31 @@ use super::ReviewView;
 use crate::Operator;
 use crate::client::if_readable;
 use saga_engine::ClientError;
+use saga_model::run::CallNumber;
+
+const STALE: &str =
+    "The store has lost commits since this review opened, perhaps with a decision. Look up the effect first.";
 
 impl Operator {
-    /// Returns a warning if a request of the step under review, or of its undo, may still be in progress.
+    /// Returns a warning if a request of the step under review, or of its undo, may still be in progress, or if
+    /// the store may have lost a decision.
     ///
     /// # Errors
     /// Fails if the store is unavailable.
     pub async fn review_warning(&self, view: &ReviewView) -> Result<Option<String>, ClientError> {
         let is_open = view.is_blocking() && !view.offers.is_empty();
         let Some((call, step)) = view.call.zip(view.step.as_ref()).filter(|_| is_open) else { return Ok(None) };
-        if self.recoveries().await?.iter().any(|recovery| view.opened < recovery.until) {
-            let warning = "The store has lost commits since this review opened, perhaps with a decision. Look up the effect first.";
-            return Ok(Some(warning.to_owned()));
-        }
+        let is_stale = self.has_lost_commits(view.run, view.opened).await?;
+        let warnings = [is_stale.then(|| STALE.to_owned()), self.request_warning(view, call, step).await?];
+        Ok(warnings.into_iter().flatten().reduce(|first, second| format!("{first} {second}")))
+    }
+
+    async fn request_warning(
+        &self,
+        view: &ReviewView,
+        call: CallNumber,
+        step: &str,
+    ) -> Result<Option<String>, ClientError> {
         let Some(run) = if_readable(self.client.client.inspect(view.run).await)? else { return Ok(None) };
         let values = self.client.values(&self.client.definition_row(view.run).await?).await?.unwrap_or_default();
         let until = values.settle_windows.get(step).and_then(|window| run.in_progress_until(call, *window));
