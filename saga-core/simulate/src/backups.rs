@@ -1,7 +1,10 @@
 //! The earlier states of the store, in an execution that restores one of them.
 
-use saga_model::run::Timestamp;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::{Clock, MemoryStore, VirtualClock};
+
+/// The most restores in one execution.
+pub(crate) const MAX_RESTORES: usize = 2;
 
 pub(crate) struct Backup {
     pub(crate) store: MemoryStore,
@@ -10,13 +13,22 @@ pub(crate) struct Backup {
     pub(crate) messages: usize,
 }
 
-/// What a restore has erased.
+/// A call from before a restore.
 #[derive(Clone)]
+pub(crate) struct LostCall {
+    /// Its key in the world.
+    pub(crate) key: String,
+    pub(crate) step: String,
+    /// Its run, the run that started that one, and so on.
+    pub(crate) runs: Vec<RunId>,
+}
+
+/// What the restores have erased.
+#[derive(Clone, Default)]
 pub(crate) struct Loss {
-    /// The world's key of each call before the restore, with the name of its step.
-    pub(crate) calls: Vec<(String, String)>,
-    /// The keys of the runs that a schedule had started.
-    pub(crate) scheduled: Vec<String>,
+    pub(crate) calls: Vec<LostCall>,
+    /// Whether any signal or cancel is among it.
+    pub(crate) has_messages: bool,
     /// Whether the operator has finished the recovery.
     pub(crate) is_finished: bool,
 }
@@ -26,15 +38,16 @@ pub(crate) struct Backups {
     pub(crate) taken: Vec<Backup>,
     pub(crate) messages: usize,
     pub(crate) loss: Option<Loss>,
+    pub(crate) restores: usize,
 }
 
 impl Backups {
     pub(crate) fn of(live: MemoryStore) -> Backups {
-        Backups { live, taken: Vec::new(), messages: 0, loss: None }
+        Backups { live, taken: Vec::new(), messages: 0, loss: None, restores: 0 }
     }
 
     pub(crate) fn take(&mut self, clock: &VirtualClock) {
-        if self.loss.is_none() {
+        if self.restores < MAX_RESTORES {
             self.taken.push(Backup {
                 store: self.live.fork(clock.clone()),
                 at: clock.reading(),

@@ -168,7 +168,7 @@ impl<S: SagaType, P> Explore<S, P> {
     ///
     /// No effect may be doubled, and none may be left behind or missing unless a person is told. The
     /// [checks](Explore::check) apply where nobody is. These schedules have no other events, and at most one fault.
-    /// [`Explore::walks`] adds random ones with any number of faults.
+    /// [`Explore::walks`] adds random ones with any number of faults, and with a second restore.
     pub fn restores(mut self) -> Self {
         self.setup.has_restores = true;
         self

@@ -107,6 +107,10 @@ impl Context {
         self.backups()?.loss.clone()
     }
 
+    pub(crate) fn restores(&self) -> usize {
+        self.backups().map_or(0, |backups| backups.restores)
+    }
+
     pub(crate) fn forget_journals(&self) {
         locked(&self.folded).clear();
         *self.pace() = Pace::new(self.now());

@@ -112,8 +112,8 @@ struct Driver<'a> {
     simulation: &'a Simulation,
     context: Arc<Context>,
     fleet: Fleet<'a>,
-    /// The waits for which a response has been chosen, each with whether that was after the restore.
-    decided: BTreeSet<(RunId, CallNumber, bool)>,
+    /// The waits for which a response has been chosen, each with the number of restores before that.
+    decided: BTreeSet<(RunId, CallNumber, usize)>,
     /// The value of [`Pace::changes`] when the workers were last idle.
     seen: u64,
 }
@@ -213,14 +213,18 @@ impl<'a> Driver<'a> {
 
     /// In an execution with a restore, continues when the runs are idle. Returns `false` if nothing is left to do.
     async fn restore_or_recover(&self) -> Result<bool, String> {
-        let (context, options) = (&*self.context, restores::options(&self.context));
-        if options.is_empty() {
-            return restores::dismiss_a_review(context).await.map_err(|error| error.to_string());
+        let (context, mut options) = (&*self.context, restores::options(&self.context));
+        // Only the first restore is certain.
+        if context.restores() > 0 {
+            options.insert(0, Choice::Go);
         }
-        if let Some(Choice::Event(event)) = context.choose(None, "the runs are idle".to_owned(), options).await {
+        if options.iter().any(|option| option.is_restore())
+            && let Some(Choice::Event(event)) = context.choose(None, "the runs are idle".to_owned(), options).await
+        {
             events::perform(context, event).await;
+            return Ok(true);
         }
-        Ok(true)
+        restores::dismiss_a_review(context).await.map_err(|error| error.to_string())
     }
 
     /// Makes the choices that come before the first worker starts, such as adopting the run.
@@ -371,15 +375,15 @@ impl<'a> Driver<'a> {
     /// Chooses a response to a new wait and returns `None`. If there is no new wait, returns whether the run waits
     /// forever.
     async fn respond_to_wait(&mut self, row: &RunRow) -> Option<bool> {
-        let is_restored = self.context.loss().is_some();
+        let restores = self.context.restores();
         let undecided = |run: &Run| {
             let (call, name) =
-                signal_waits(run).find(|(call, _)| !self.decided.contains(&(row.run, *call, is_restored)))?;
+                signal_waits(run).find(|(call, _)| !self.decided.contains(&(row.run, *call, restores)))?;
             Some((call, name.to_owned()))
         };
         let undecided = self.context.with_run(row.run, undecided).await.ok()?;
         let Some((call, name)) = undecided else { return Some(row.due.is_none()) };
-        self.decided.insert((row.run, call, is_restored));
+        self.decided.insert((row.run, call, restores));
         let messages = self.context.messages_for(|signal| WaitName(&name).is_for(signal));
         let options = messages.into_iter().map(Choice::Receive).chain([Choice::Nothing]).collect();
         let label = format!("the run waits for {name}");
@@ -401,11 +405,11 @@ impl<'a> Driver<'a> {
                 .chooser
                 .violation()
                 .or_else(|| invariants::restores::check_doubles(context, &runs))
+                .or_else(|| invariants::restores::check_differences(context, &runs, &reviews, &loss))
                 .map_or(Ok(()), Err)?;
-            if invariants::restores::is_reported(context, &runs, &reviews, &loss) {
+            if invariants::restores::awaits_a_person(&runs, &reviews, &loss) {
                 return Ok(ScheduleEnd::Idle(Box::new(end), Vec::new()));
             }
-            invariants::restores::difference(context, &runs, &loss).map_or(Ok(()), Err)?;
         }
         let mut violation = invariants::inbox::check(context, &runs)
             .await
@@ -419,9 +423,7 @@ impl<'a> Driver<'a> {
         }
         let end = base::without_competitors(context, end);
         #[cfg(feature = "schedules")]
-        if let Starter::Schedule(overlap) = setup.starter
-            && context.loss().is_none()
-        {
+        if let Starter::Schedule(overlap) = setup.starter {
             violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
         }
         context.chooser.violation().or(violation).map_or(Ok(()), Err)?;

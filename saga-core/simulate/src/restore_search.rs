@@ -1,7 +1,8 @@
 //! Lists the schedules with a restore.
 //!
 //! The backups are part of the state, so no two executions are equal and nothing can be pruned. A schedule therefore has
-//! at most one other deviation from the happy path. With one, the restore comes when the runs are idle.
+//! at most one other deviation from the happy path. With one, the restore comes when the runs are idle. Only
+//! random schedules have a second restore.
 
 use super::choice::{Choice, Schedule};
 use super::search::ChoicePoint;
@@ -12,6 +13,8 @@ pub(crate) fn extensions(schedule: &Schedule, visited: &[ChoicePoint]) -> Vec<Sc
     let has_deviated = visited.iter().any(|point| point.deviates() && !is_idle(point));
     let points =
         visited.iter().enumerate().skip(schedule.first_new()).filter(|(_, point)| is_idle(point) || !has_deviated);
-    let extend = |number, choice: &Choice| Schedule([&schedule.0[..], &[(number, *choice)]].concat());
-    points.flat_map(|(number, point)| point.options.iter().skip(1).map(move |choice| extend(number, choice))).collect()
+    let extend = |(number, choice): (usize, &Choice)| Schedule([&schedule.0[..], &[(number, *choice)]].concat());
+    let restore = visited.iter().position(|point| point.taken.is_restore()).unwrap_or(usize::MAX);
+    let choices = points.flat_map(|(number, point)| point.options.iter().skip(1).map(move |choice| (number, choice)));
+    choices.filter(|(number, choice)| *number <= restore || !choice.is_restore()).map(extend).collect()
 }

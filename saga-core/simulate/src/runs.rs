@@ -4,6 +4,7 @@ use super::choice::event::{Event, Kind};
 use saga_model::journal::{CallState, Phase, Run, RunPhase, StepState, ValueKind, WaitKind};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::RunRow;
+use saga_store::rules::original_key;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -59,6 +60,14 @@ impl Runs {
     /// Iterates over the run and its earlier turns.
     pub(crate) fn turns_back_from(&self, id: RunId) -> impl Iterator<Item = &RunSnapshot> {
         std::iter::successors(self.by_id(id), |turn| self.by_id(turn.previous_turn?))
+    }
+
+    /// Iterates over the run and the runs that led to it: parents, earlier turns, and those that detached one.
+    pub(crate) fn origins(&self, id: RunId) -> impl Iterator<Item = RunId> {
+        std::iter::successors(Some(id), |id| {
+            let run = self.by_id(*id)?;
+            run.previous_turn.or_else(|| original_key(&run.row.key, run.id).split_once(':')?.0.parse().ok())
+        })
     }
 
     /// Whether the run is `ancestor` or one of its descendants. Detached runs and later turns are not descendants.

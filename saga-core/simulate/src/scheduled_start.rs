@@ -14,7 +14,10 @@ use std::time::Duration;
 pub(crate) async fn declare(context: &Context, overlap: Overlap) -> Result<(), String> {
     let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
     let (client, start) = (Client::new(context.store.clone()), (context.sagas.make_start)());
-    let schedule = client.untyped_schedule(KEY.to_owned(), each_minute, start).overlap(overlap);
+    let schedule = client
+        .untyped_schedule(KEY.to_owned(), each_minute, start)
+        .overlap(overlap)
+        .not_before(context.now().plus(Duration::from_secs(1)));
     let declared = schedule.not_after(context.now().plus(Duration::from_secs(120))).await;
     declared.map(drop).map_err(|error| error.to_string())
 }

@@ -105,7 +105,9 @@ impl SimulatedStore {
             reduction::filter_commit_faults(context, append, &mut options);
             options.extend(events::before_commit(context, append).await);
         }
-        options.extend(events::restores::options(context));
+        if context.restores() == 0 {
+            options.extend(events::restores::options(context));
+        }
         // The pending entries are recorded nowhere else, so they must be part of the state hash.
         // So must an empty release, or it would look like a loop after the empty commit that precedes it at a limit.
         let is_release = matches!(first, Some(Write::Append(Append { then: LeaseAction::Release(_), .. })));

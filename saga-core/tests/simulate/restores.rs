@@ -1,6 +1,7 @@
 //! Sagas whose store is reset to each earlier commit.
 
 use super::{Decision, exploration};
+use saga_core::schedule::Overlap;
 use saga_core::simulate::{End, Explore, Summary, World, explore};
 use saga_core::time::{days, minutes};
 use saga_core::{
@@ -171,6 +172,55 @@ fn the_children_of_a_later_turn_recover_under_the_same_keys() {
     let summary = checked.check("five effects", |end| end.world.keys().len() == 5).replay("restored").unwrap();
     assert!(summary.ends.keys().all(|end| !end.contains("review")), "{summary}");
     family().restores().only_walks().walks(200, 1).prove();
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn rental(cx: &mut Saga) -> Outcome {
+    book(cx, "car").await?;
+    sleep(cx, days(3)).await;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn holiday(cx: &mut Saga) -> Outcome {
+    book(cx, "room").await?;
+    if child(cx, rental()).await.is_err() {
+        mail(cx).await?;
+    }
+    child(cx, rental()).await?;
+    wire(cx, "payout").await?;
+    Ok(())
+}
+
+#[test]
+fn a_parent_that_catches_up_with_its_child_repeats_nothing() {
+    explore(holiday).environment(World::clone).child::<rental>().restores().only_walks().walks(300, 1).prove();
+}
+
+#[test]
+fn a_schedule_that_skips_a_lost_time_leaves_nothing_behind() {
+    let scheduled = || explore(order).environment(World::clone).on_a_schedule(Overlap::Skip);
+    scheduled().restores().only_walks().walks(100, 1).prove();
+    // The second backup has the backfill that followed the first restore.
+    scheduled().replay("restored 12=restore-1 27=restore-2").unwrap();
+}
+
+#[step(irreversible, verifiable(check = find, settle = "1s"), not_idempotent, once(payment = invoice))]
+pub async fn pay(cx: &StepCx<World>, invoice: &str) -> Outcome {
+    let _ = invoice;
+    cx.env().add(cx.key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn payment(cx: &mut Saga) -> Outcome {
+    pay(cx, "42").await?;
+    Ok(())
+}
+
+#[test]
+fn a_run_with_a_trusted_claim_still_looks_for_its_own_effect() {
+    assert!(prove(explore(payment).environment(World::clone)).events["trust-claims"] > 1);
 }
 
 #[step(compensable(undo = void), verifiable(check = find_any_record, detects_undo), idempotent(key))]

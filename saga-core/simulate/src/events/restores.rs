@@ -1,40 +1,44 @@
 //! Resets the store to an earlier commit while the world keeps its effects, and plays the operator of the recovery.
 
-use crate::backups::Loss;
+use crate::backups::{LostCall, MAX_RESTORES};
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
-use crate::invariants::restores::{difference, scheduled_keys};
+use crate::invariants::restores::differences;
 use crate::record::Record;
 use saga_engine::ClientError;
 use saga_model::journal::Decision;
 use saga_model::recovery::{Concern, Recovery};
 use saga_store::recovery;
 
-/// Returns a restore of each backup, unless the execution has had its restore.
+/// Returns a restore of each backup, unless the execution has had all its restores.
 pub(crate) fn options(context: &Context) -> Vec<Choice> {
-    let count = context.backups().filter(|backups| backups.loss.is_none()).map_or(0, |backups| backups.taken.len());
+    let count =
+        context.backups().filter(|backups| backups.restores < MAX_RESTORES).map_or(0, |backups| backups.taken.len());
     (0..count).map(|backup| Choice::Event(Kind::Restore.of(backup))).collect()
 }
 
 /// Kills the workers, restores the backup, and starts a recovery.
 pub(super) async fn perform(context: &Context, event: Event) -> Result<(), ClientError> {
-    let (runs, mut calls) = (context.runs().await, Vec::new());
-    let scheduled = scheduled_keys(context, &runs);
+    let (runs, mut loss) = (context.runs().await, context.loss().unwrap_or_default());
     for run in runs.iter() {
         for (call, step) in run.steps().filter(|(_, step)| step.child.is_none()) {
             // The effects of transactional steps are in the database.
             if step.transactional {
                 context.world.lose(&context.world_key(run, call));
             }
-            calls.push((context.world_key(run, call), step.step.clone()));
+            let (key, runs) = (context.world_key(run, call), runs.origins(run.id).collect());
+            loss.calls.push(LostCall { key, step: step.step.clone(), runs });
         }
     }
-    let (since, has_messages) = {
-        let Some(backups) = context.backups() else { return Ok(()) };
+    let since = {
+        let Some(mut backups) = context.backups() else { return Ok(()) };
+        backups.restores += 1;
+        backups.taken.truncate(usize::from(event.run) + 1);
         let backup = &backups.taken[usize::from(event.run)];
         backups.live.reset_to(&backup.store);
-        (backup.at, backup.messages < backups.messages)
+        loss.has_messages |= backup.messages < backups.messages;
+        backup.at
     };
     (1..).zip(context.workers()).for_each(|(worker, _)| context.chooser.retire(worker));
     context.forget_journals();
@@ -58,17 +62,35 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
     let [finish, trust] = [Kind::FinishRecovery, Kind::TrustClaims].map(|kind| Choice::Event(kind.event()));
     let is_alone = context.definitions.values().all(|saga| !saga.is_endless() && saga.children().next().is_none());
     let may_trust = context.sagas.has_once() && is_alone && !context.has_branches && !context.is_scheduled;
-    let options = [Choice::Go].into_iter().chain((!has_messages).then_some(finish)).chain(may_trust.then_some(trust));
+    let options =
+        [Choice::Go].into_iter().chain((!loss.has_messages).then_some(finish)).chain(may_trust.then_some(trust));
     let statement = context.choose(None, "the store is restored".to_owned(), options.collect()).await;
-    let is_finished = statement == Some(finish);
-    if let Some(mut backups) = context.backups() {
-        backups.loss = Some(Loss { calls, scheduled, is_finished });
-    }
-    let mut started = Recovery::new(None, since, context.now(), "operator", "simulated");
-    started.finished = is_finished.then(|| context.now());
+    loss.is_finished = statement == Some(finish);
+    let Some(registers) = context.store.registers() else { return Ok(()) };
+    let mut started =
+        Recovery::new(recovery::read(registers).await?.as_ref(), since, context.now(), "operator", "simulated");
+    started.finished = loss.is_finished.then(|| context.now());
     started.trusted_sagas.extend(runs.first().filter(|_| statement == Some(trust)).map(|run| run.saga.clone()));
-    if let Some(registers) = context.store.registers() {
-        recovery::update(registers, |_| started.clone()).await?;
+    if let Some(mut backups) = context.backups() {
+        backups.loss = Some(loss);
+    }
+    recovery::update(registers, |_| started.clone()).await?;
+    #[cfg(feature = "schedules")]
+    backfill(context, started.lost).await?;
+    Ok(())
+}
+
+/// Follows the recovery's advice about a schedule that may skip lost times.
+#[cfg(feature = "schedules")]
+async fn backfill(context: &Context, lost: saga_model::recovery::LostPeriod) -> Result<(), ClientError> {
+    use saga_model::schedule::{ScheduleAction, plan::Plan};
+    let Some(table) = context.store.schedules() else { return Ok(()) };
+    for row in table.schedules_from("", 1).await? {
+        if let Some((from, to)) =
+            serde_json::from_str::<Plan>(&row.plan).ok().and_then(|plan| plan.skippable_times(lost))
+        {
+            context.person().change_schedule(&row.name, ScheduleAction::Backfill { from, to }, "simulated").await?;
+        }
     }
     Ok(())
 }
@@ -78,7 +100,7 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
 pub(crate) async fn dismiss_a_review(context: &Context) -> Result<bool, ClientError> {
     let Some(loss) = context.loss() else { return Ok(false) };
     let runs = context.runs().await;
-    if context.world.has_requests_in_flight() || difference(context, &runs, &loss).is_some() {
+    if context.world.has_requests_in_flight() || !differences(context, &runs, &loss).is_empty() {
         return Ok(false);
     }
     for run in runs.iter() {

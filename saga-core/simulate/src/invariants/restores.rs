@@ -6,10 +6,10 @@ use crate::runs::{Runs, signal_waits};
 use saga_model::journal::{Phase, Reason};
 use saga_model::run::RunId;
 use saga_store::ReviewRow;
-use saga_store::rules::original_key;
 
-/// Describes an effect that the world has and the journals do not account for, or the reverse.
-pub(crate) fn difference(context: &Context, runs: &Runs, loss: &Loss) -> Option<String> {
+/// Describes each effect that the world has and the journals do not account for, or the reverse. Each comes with the
+/// run that answers for it, unless that has yet to start.
+pub(crate) fn differences(context: &Context, runs: &Runs, loss: &Loss) -> Vec<(Option<RunId>, String)> {
     let steps = || runs.iter().flat_map(|run| run.steps().map(move |(call, step)| (run, call, step)));
     let is_known = |key: &str| {
         steps().any(|(run, call, step)| {
@@ -17,14 +17,17 @@ pub(crate) fn difference(context: &Context, runs: &Runs, loss: &Loss) -> Option<
             may_exist && context.world_key(run, call) == key
         })
     };
-    if let Some((_, step)) = loss.calls.iter().find(|(key, _)| context.world.has_effect(key) && !is_known(key)) {
-        return Some(format!("the effect of `{step}` from the lost period exists, but no journal has it"));
-    }
-    let (.., undone) = steps().find(|(run, call, step)| {
+    let unknown = loss.calls.iter().filter(|call| context.world.has_effect(&call.key) && !is_known(&call.key));
+    let unknown = unknown.map(|call| {
+        let run = call.runs.iter().copied().find(|run| runs.by_id(*run).is_some());
+        (run, format!("the effect of `{}` from the lost period exists, but no journal has it", call.step))
+    });
+    let undone = steps().filter(|(run, call, step)| {
         let is_relied_on = step.is_unsettled() && runs.relies_on(run.id, *call) && !step.transactional;
         is_relied_on && !context.has_effect(run, *call) && context.world.was_reverted(&context.world_key(run, *call))
-    })?;
-    Some(format!("`{}` was undone in the lost period, but the run relies on it", undone.step))
+    });
+    let describe = |step| format!("`{step}` was undone in the lost period, but the run relies on it");
+    unknown.chain(undone.map(|(run, _, step)| (Some(run.id), describe(&step.step)))).collect()
 }
 
 /// Finds an effect or an undo that exists twice. No review excuses that.
@@ -37,21 +40,18 @@ pub(crate) fn check_doubles(context: &Context, runs: &Runs) -> Option<String> {
     })
 }
 
-/// Returns the keys of the runs that the schedule has started. Those of other runs start with a run's ID.
-pub(crate) fn scheduled_keys(context: &Context, runs: &Runs) -> Vec<String> {
-    let keys = runs.iter().filter(|_| context.is_scheduled).map(|run| original_key(&run.row.key, run.id));
-    keys.filter(|key| key.split_once(':').is_none_or(|(id, _)| id.parse::<RunId>().is_err()))
-        .map(str::to_owned)
-        .collect()
+/// Finds a difference that no open run or review of its own family can still resolve.
+pub(crate) fn check_differences(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> Option<String> {
+    let is_open = |id: RunId| {
+        let mut family = runs.iter().filter(|run| runs.root(run.id) == runs.root(id));
+        family.any(|run| run.is_open() || reviews.iter().any(|review| review.run == run.id))
+    };
+    let is_excused = |run: Option<RunId>| awaits_a_person(runs, reviews, loss) && run.is_none_or(is_open);
+    differences(context, runs, loss).into_iter().find(|(run, _)| !is_excused(*run)).map(|(_, difference)| difference)
 }
 
-/// Returns whether a review is open, the open recovery lists a run that waits for a signal, or a run is missing
-/// altogether. The operator reconciles such a run before finishing the recovery.
-pub(crate) fn is_reported(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> bool {
-    let scheduled = scheduled_keys(context, runs);
-    if loss.scheduled.iter().any(|key| !scheduled.contains(key)) {
-        return true;
-    }
+/// Returns whether a review is open, or the open recovery lists a run that waits for a signal.
+pub(crate) fn awaits_a_person(runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> bool {
     let waits = || runs.iter().any(|run| run.is_forward() && signal_waits(run).next().is_some());
     reviews.iter().any(|review| review.reason != Reason::AnswerWanted) || !loss.is_finished && waits()
 }
