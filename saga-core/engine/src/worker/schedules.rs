@@ -158,9 +158,6 @@ fn take_runs(
     while starts.len() < BATCH as usize {
         let mut plan = loaded.plan.clone();
         let Some((time, backfilled)) = plan.take(loaded.open.is_some()) else { break };
-        let repeats =
-            |at| shared.losses.recovery().is_some_and(|lost| plan.repeats_lost_run(&lost, time.instant(), at));
-        let backfilled = backfilled.filter(|at| !repeats(*at));
         let names = [name, &plan.declared.tenant, &plan.declared.saga];
         let run = store.map_or_else(RunId::fresh, |store| scheduled_run(store, names, time.instant(), backfilled));
         match new_run(shared, run, name, &plan.declared, time, backfilled.unwrap_or(time.instant()), now) {

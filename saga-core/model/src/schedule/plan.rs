@@ -319,12 +319,6 @@ impl Plan {
             .filter(|_| missed != Missed::RunAll || overlap == Overlap::Skip || self.paused.is_some())
     }
 
-    /// Returns whether a backfill at `backfilled` may repeat a lost run of `time`. It then needs that run's keys.
-    pub fn repeats_lost_run(&self, recovery: &Recovery, time: Timestamp, backfilled: Timestamp) -> bool {
-        let earlier = recovery.periods().filter(|lost| lost.until <= backfilled);
-        earlier.filter_map(|lost| self.times_within(lost)).any(|(first, last)| (first..=last).contains(&time))
-    }
-
     /// Applies an action to a plan that has been advanced to `now`. Returns `None` if the action deletes the schedule.
     pub fn after(
         mut self,
@@ -332,6 +326,7 @@ impl Plan {
         by: &str,
         reason: &str,
         now: Timestamp,
+        recovery: Option<&Recovery>,
     ) -> Result<Option<Plan>, String> {
         let calendar = self.declared.cron.calendar().map_err(|error| error.to_string());
         match action {
@@ -358,7 +353,14 @@ impl Plan {
                 let is_new = |time: &ScheduledTime| !self.backlog.iter().any(|queued| queued.contains(*time));
                 let times: Vec<ScheduledTime> = period.times().filter(is_new).collect();
                 self.added = times.len();
-                times.into_iter().for_each(|time| self.queue(time, time, Some(now)));
+                // A time of a lost period may have had a run, so it needs that run's keys instead of new ones.
+                let lost = Vec::from_iter(
+                    recovery.into_iter().flat_map(Recovery::periods).filter_map(|lost| self.times_within(lost)),
+                );
+                for time in times {
+                    let is_lost = lost.iter().any(|&(first, last)| (first..=last).contains(&time.instant()));
+                    self.queue(time, time, (!is_lost).then_some(now));
+                }
             }
         }
         Ok(Some(self))

@@ -26,7 +26,7 @@ fn started(plan: &mut Plan, now: i64, is_busy: bool) -> Vec<i64> {
 
 fn act(mut plan: Plan, action: ScheduleAction, now: i64) -> Result<Plan, String> {
     plan.advance(minute(now), false).unwrap();
-    plan.after(action, "anna", "maintenance", minute(now)).map(Option::unwrap)
+    plan.after(action, "anna", "maintenance", minute(now), None).map(Option::unwrap)
 }
 
 #[test]

@@ -5,7 +5,7 @@ pub mod stored;
 
 pub use self::status::ScheduleStatus;
 
-use self::stored::{LoadedSchedule, existing, find, refusal, replace, running_versions, table};
+use self::stored::{LoadedSchedule, existing, find, recovery_of, refusal, replace, running_versions, table};
 use super::Client;
 use super::descriptions::StartCheck;
 use super::error::ClientError;
@@ -81,7 +81,9 @@ impl Client {
             return Ok(None);
         }
         let loaded = LoadedSchedule::of(&*self.store, row, now).await?;
-        let plan = loaded.plan.after(action, by, reason, now).map_err(|error| refusal(&row.name, error))?;
+        let recovery = recovery_of(&*self.store, &row.name).await?;
+        let plan =
+            loaded.plan.after(action, by, reason, now, recovery.as_ref()).map_err(|error| refusal(&row.name, error))?;
         Ok(plan.map(|plan| LoadedSchedule { plan, ..loaded }))
     }
 

@@ -1,10 +1,11 @@
 //! Loads a schedule from its row, and computes the row to write back.
 
 use crate::client::error::ClientError;
+use saga_model::recovery::Recovery;
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::Overlap;
 use saga_model::schedule::plan::Plan;
-use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, Store};
+use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, Store, recovery, registers};
 use std::time::Duration;
 
 /// The longest that a schedule goes unchecked. Time zone rules may change before a distant occurrence.
@@ -28,6 +29,19 @@ pub(crate) async fn find(store: &dyn Store, name: &str) -> Result<Option<Schedul
 /// Reads a schedule, and fails if it does not exist.
 pub async fn existing(store: &dyn Store, name: &str) -> Result<ScheduleRow, ClientError> {
     find(store, name).await?.ok_or_else(|| refusal(name, "there is no schedule with this name"))
+}
+
+/// Returns the latest recovery of the store, or of the shard that has this schedule.
+pub(crate) async fn recovery_of(store: &dyn Store, name: &str) -> Result<Option<Recovery>, ClientError> {
+    for store in store.shards().into_iter().chain([store]) {
+        if let Some(registers) = registers::of(store).await?
+            && let Some(recovery) = recovery::read(registers).await?
+            && find(store, name).await?.is_some()
+        {
+            return Ok(Some(recovery));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns the versions of a saga that live workers have registered.
