@@ -40,10 +40,13 @@ pub(super) fn open(
     }
     let more = if steps.len() > MAX_NAMES { " or others" } else { "" };
     let steps = format!("`{}`{more}", steps[..steps.len().min(MAX_NAMES)].join("` or `"));
+    // A run cannot be undone once it may have sent an irreversible step.
+    let otherwise = if at.run.past_pivot() { "settle it by hand and abandon it" } else { "compensate" };
     let message = match concern {
-        Concern::Stop if at.run.cancel.is_some() => {
-            format!("the run is cancelled, but {steps} may have happened since. If not, retry to undo the run")
-        }
+        Concern::Stop if at.run.cancel.is_some() => format!(
+            "the run is cancelled, but {steps} may have happened since. If not, retry to undo the run. Otherwise settle \
+             it by hand and abandon it"
+        ),
         Concern::Stop => format!(
             "a time limit has passed, but {steps} may have happened in time. Send any lost signal again, and the run \
              continues. If there was none, retry to apply the limit"
@@ -58,19 +61,19 @@ pub(super) fn open(
         ),
         Concern::Undo => format!(
             "the run may have been undone since, and no check can rule that out. Look up {steps}: retry if the run's \
-             effects stand, and compensate if not"
+             effects stand. Otherwise {otherwise}"
         ),
         Concern::Missing => format!(
-            "the check of {steps} no longer finds its effect, so the run was probably undone. Compensate, or retry to \
-             continue without that effect"
+            "the check of {steps} no longer finds its effect, so the run was probably undone. Retry to continue \
+             without that effect, or {otherwise}"
         ),
         Concern::UndoKey => format!(
             "the undo of {steps} may have been sent since, so the service could apply it twice or ignore it. Look up \
              the effect: retry if it stands, and mark it undone if not"
         ),
         Concern::Claim => format!(
-            "another run may have sent {steps} with the same `once` key since. Retry if the service has no such effect, \
-             and compensate if it has"
+            "another run may have sent {steps} with the same `once` key since. Retry if the service has no such effect. \
+             Otherwise {otherwise}"
         ),
     };
     let reason = if undo.is_none() { Reason::UnknownOutcome } else { Reason::UndoFailed };
