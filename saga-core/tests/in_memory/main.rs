@@ -6,6 +6,7 @@ mod capabilities;
 mod custom_store;
 mod log_targets;
 mod plans;
+mod restores;
 mod rewind_proposals;
 mod run_views;
 
