@@ -30,7 +30,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 use tokio::sync::Notify;
 
-const FIXED_ID: RunId = RunId(uuid::Uuid::from_u128(0x01a2_83f5_e4c8_7192_9556_d5ba_fe6c_4a04));
+pub(crate) const FIXED_ID: RunId = RunId(uuid::Uuid::from_u128(0x01a2_83f5_e4c8_7192_9556_d5ba_fe6c_4a04));
 
 /// A signal or request that the test supplies.
 #[derive(Debug, Clone)]

@@ -4,7 +4,7 @@ use super::backups::Backups;
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
 use super::chooser::{Chooser, Strategy};
-use super::context::Context;
+use super::context::{Context, FIXED_ID};
 use super::events::adoption::Adoptable;
 use super::events::{self, pauses, restores};
 use super::fleet::Fleet;
@@ -28,7 +28,7 @@ use saga_model::journal::{Run, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_operator::OperatorClient;
 use saga_store::blobs::{Blobs, MemoryBlobs};
-use saga_store::{Clock, MemoryStore, OperatorStore, RunRow, VirtualClock};
+use saga_store::{Clock, MemoryStore, OperatorStore, RunRow, VirtualClock, registers};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -230,6 +230,14 @@ impl<'a> Driver<'a> {
     /// Makes the choices that come before the first worker starts, such as adopting the run.
     async fn prepare(&self) -> Result<(), String> {
         let (context, Simulation { setup, adoptable, .. }) = (&*self.context, self.simulation);
+        // The IDs of scheduled runs follow from the store's, and must sort in the same order in every execution.
+        if let Some(store) = context.store.registers().filter(|_| context.chooser.has_restore) {
+            let (name, _) = registers::new_store_id();
+            let fix = async {
+                store.swap_register(name, registers::read(store, name).await?, Some(FIXED_ID.to_string())).await
+            };
+            fix.await.map_err(|error| error.to_string())?;
+        }
         if context.has_events && !context.is_scheduled {
             let options = [Choice::Go].into_iter().chain(events::before_start(context, adoptable)).collect();
             match context.choose(None, "the run is about to start".to_owned(), options).await {

@@ -109,7 +109,7 @@ pub(super) async fn resume_claimed(worker: Worker, mut claimed_runs: Vec<Claimed
     }
     // One of these runs may be crashing its workers. Start them one at a time in random order, so that a healthy run
     // makes progress whenever it starts before the culprit.
-    stuck.sort_by_cached_key(|run| (run.row.claims, uuid::Uuid::new_v4()));
+    stuck.sort_by_cached_key(|run| (run.row.claims, shared.random.jitter().to_bits()));
     for run in stuck {
         let lease = run.lease.clone();
         let task = tokio::spawn(load_and_drive(worker.clone(), run));
