@@ -20,5 +20,5 @@ impl Payments {
 /// Recognizes the provider's own 404 and 410. A proxy can also answer 404, while the provider restarts.
 fn is_own_not_found(response: &Response) -> bool {
     let body: Value = response.json().unwrap_or_default();
-    body["message"] == "no such hold" || body["message"] == "this key was voided"
+    matches!(body["message"].as_str(), Some("no such hold" | "no such capture" | "this key was voided"))
 }

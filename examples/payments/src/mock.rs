@@ -72,7 +72,7 @@ pub fn router(provider: Arc<Provider>) -> Router {
         .route("/payments", post(authorize).get(list_payments))
         .route("/holds/{key}", get(find).delete(void))
         .route("/payments/{id}/approve", post(approve))
-        .route("/payments/{id}/capture", post(capture))
+        .route("/payments/{id}/capture", post(capture).get(find_capture))
         .route("/refunds", post(refund).get(list_refunds))
         .with_state(provider)
 }
@@ -131,6 +131,12 @@ async fn capture(State(provider): Shared, Path(id): Path<String>) -> Reply<Payme
     let payment = payment.ok_or_else(|| error(StatusCode::NOT_FOUND, "no such hold"))?;
     payment.state = "captured";
     Ok(Json(payment.clone()))
+}
+
+async fn find_capture(State(provider): Shared, Path(id): Path<String>) -> Reply<Payment> {
+    let ledger = provider.ledger();
+    let payment = ledger.payments.iter().find(|payment| payment.id == id && payment.state == "captured");
+    payment.cloned().map(Json).ok_or_else(|| error(StatusCode::NOT_FOUND, "no such capture"))
 }
 
 async fn refund(State(provider): Shared, headers: HeaderMap, Json(new): Json<NewRefund>) -> Reply<Refund> {

@@ -15,7 +15,7 @@ pub(crate) const TIMEOUT: Duration = seconds(30);
 #[step(
     name = "payments.authorize",
     compensable(undo = void),
-    verifiable(check = find_hold),
+    verifiable(check = find_hold, detects_undo),
     idempotent(key),
     provisional,
     once(payments_order = order_id),
@@ -39,9 +39,16 @@ async fn find_hold(cx: &StepCx<Payments>) -> Result<CheckResult<Payment>, Paymen
 }
 
 /// Takes the money that is on hold. Capturing a payment again changes nothing.
-#[step(name = "payments.capture", irreversible, idempotent, timeout = TIMEOUT)]
+#[step(name = "payments.capture", irreversible, verifiable(check = find_capture), idempotent, timeout = TIMEOUT)]
 pub async fn capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<Payment, PaymentError> {
     Ok(cx.env().0.post(format!("/payments/{}/capture", segment(&hold.id))).send(cx).await?.json()?)
+}
+
+async fn find_capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<CheckResult<Payment>, PaymentError> {
+    match cx.env().0.get(format!("/payments/{}/capture", segment(&hold.id))).send_optional(cx).await? {
+        Some(response) => Ok(CheckResult::Applied(response.json()?)),
+        None => Ok(CheckResult::NotApplied),
+    }
 }
 // ANCHOR_END: authorize
 

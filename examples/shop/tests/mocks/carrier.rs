@@ -2,7 +2,7 @@
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::routing::post;
+use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -36,7 +36,8 @@ impl Depot {
 pub(crate) fn router(depot: Arc<Depot>) -> Router {
     Router::new()
         .route("/labels", post(buy).get(list))
-        .route("/labels/{id}/dispatch", post(dispatch))
+        .route("/labels/{id}/dispatch", post(dispatch).get(find_dispatch))
+        .route("/purchases/{key}", get(find_label))
         .route("/cancellations", post(cancel))
         .with_state(depot)
 }
@@ -79,6 +80,18 @@ async fn dispatch(State(depot): Shared, Path(id): Path<String>) -> Reply<Label> 
     }
     label.state = "dispatched";
     Ok(Json(label.clone()))
+}
+
+async fn find_label(State(depot): Shared, Path(key): Path<String>) -> Reply<Label> {
+    let ledger = depot.ledger();
+    let label = ledger.labels.iter().find(|label| label.key == key && label.state != "cancelled");
+    label.cloned().map(Json).ok_or((StatusCode::NOT_FOUND, "no such label"))
+}
+
+async fn find_dispatch(State(depot): Shared, Path(id): Path<String>) -> Reply<Label> {
+    let ledger = depot.ledger();
+    let label = ledger.labels.iter().find(|label| label.id == id && label.state == "dispatched");
+    label.cloned().map(Json).ok_or((StatusCode::NOT_FOUND, "no such dispatch"))
 }
 
 async fn list(State(depot): Shared) -> Json<Vec<Label>> {
