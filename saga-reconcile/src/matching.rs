@@ -246,7 +246,7 @@ impl Matcher<'_> {
             }
             (Lookup::NotFound, _) => {
                 let description = match booking.key {
-                    Some(_) => "the key belongs to no run in the store",
+                    Some(_) => "the key belongs to no run in the store, or its run has not made that call",
                     None if booking.is_batch_total => "the line is a batch without details: pass its camt.054 too",
                     None if booking.references.is_empty() => "the line has no key",
                     None => "the line has no key, and its text identifies no effect",
