@@ -54,6 +54,8 @@ pub struct Verdict {
     pub acknowledged: usize,
     /// The number of acknowledged entries that the store has lost.
     pub lost: usize,
+    /// The evidence of lost commits, if a worker has started a recovery.
+    pub recovery: Option<String>,
     /// A description of each run that violated the guarantees of its class.
     pub violations: Vec<String>,
     /// The number of runs in which an attempt failed, was retried, or was lost when its worker lost the lease.
@@ -136,14 +138,26 @@ impl Load {
         }
         let entries = [self.acknowledged()?, acknowledged::read(&self.folder.path().join("client"))?].concat();
         (verdict.acknowledged, verdict.lost) = (entries.len(), acknowledged::lost(&**store, &entries).await?);
+        // An idle worker looks for its last commit only every few seconds.
+        while verdict.lost > 0 && self.recovery().await?.is_none() && Instant::now() < deadline {
+            tokio::time::sleep(INTERVAL).await;
+        }
+        verdict.recovery = self.recovery().await?;
         verdict.taken_over = store.workers().await?.iter().map(|worker| worker.claims.taken_over).sum();
         Ok(verdict)
+    }
+
+    async fn recovery(&self) -> Outcome<Option<String>> {
+        let registers = self.client.store().registers().ok_or("the store has no registers")?;
+        Ok(saga_store::recovery::read(registers).await?.map(|recovery| recovery.reason))
     }
 
     async fn outcome(&self, run: RunId, deadline: Instant) -> Outcome<String> {
         loop {
             match guarantees::outcome(&self.client, run).await? {
                 Some(outcome) => return Ok(outcome),
+                // A restored run can wait for a person without a review of its own, for example for that of its child.
+                None if self.recovery().await?.is_some() => return Ok("recovering".to_owned()),
                 None if Instant::now() > deadline => return Ok("stuck".to_owned()),
                 None => tokio::time::sleep(INTERVAL).await,
             }

@@ -22,13 +22,14 @@ async fn failover_under_load_loses_no_entry_lease_or_attempt() {
     let mut cluster = Replicated::start().unwrap();
     let load = load(&cluster.url(), true, Duration::from_secs(60)).await;
     block_in_place(|| cluster.fail_over().unwrap());
-    let Verdict { lost, violations, attempts_lost, taken_over, reviews, .. } = load.finish(100).await.unwrap();
-    assert_eq!((lost, violations, attempts_lost, taken_over, reviews), (0, vec![], 0, 0, 0));
+    let Verdict { lost, recovery, violations, attempts_lost, taken_over, reviews, .. } =
+        load.finish(100).await.unwrap();
+    assert_eq!((lost, recovery, violations, attempts_lost, taken_over, reviews), (0, None, vec![], 0, 0, 0));
 }
 
 /// Shows that the test above is able to detect lost entries.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn asynchronous_failover_loses_entries() {
+async fn asynchronous_failover_loses_entries_and_starts_a_recovery() {
     skip_unless!(Postgres);
     let mut primary = Cluster::start().unwrap();
     let standby = primary.standby().unwrap();
@@ -41,5 +42,5 @@ async fn asynchronous_failover_loses_entries() {
     block_in_place(|| primary.kill());
     block_in_place(|| standby.promote().unwrap());
     let verdict = load.finish(0).await.unwrap();
-    assert!(verdict.lost > 0, "{verdict:?}");
+    assert!(verdict.lost > 0 && verdict.recovery.is_some(), "{verdict:?}");
 }

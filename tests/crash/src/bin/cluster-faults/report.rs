@@ -3,8 +3,8 @@
 use crate::cases::Case;
 use crate::trial::Trial;
 
-pub(crate) const HEADER: &str = "| case | trials | runs | entries acknowledged | lost | attempts lost | first commit, s | goal, s | ratio to a bare client | outbox after the bare client, s |\n\
-                               | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |";
+pub(crate) const HEADER: &str = "| case | trials | runs | entries acknowledged | lost | recoveries | attempts lost | first commit, s | goal, s | ratio to a bare client | outbox after the bare client, s |\n\
+                               | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |";
 
 /// Formats the median of a metric, with its range if there are several trials.
 fn summarize(trials: &[Trial], digits: usize, metric: impl Fn(&Trial) -> f64) -> String {
@@ -28,6 +28,7 @@ pub(crate) fn row(case: &Case, trials: &[Trial]) -> String {
         sum(|trial| trial.verdict.runs),
         sum(|trial| trial.verdict.acknowledged),
         sum(|trial| trial.verdict.lost),
+        sum(|trial| trial.verdict.recovery.is_some().into()),
         sum(|trial| trial.verdict.attempts_lost),
         summarize(trials, 1, |trial| trial.worker),
         case.goal.map(|goal| goal.to_string()).unwrap_or_default(),

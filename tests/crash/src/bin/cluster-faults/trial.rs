@@ -71,13 +71,19 @@ async fn first_commit(client: &str, from: Duration, times: impl Fn() -> Outcome<
 impl Trial {
     /// Returns the violated guarantees. Recovery times are only reported, not checked.
     pub(crate) fn failures(&self, case: &Case) -> Vec<String> {
-        let Verdict { lost, violations, attempts_lost, taken_over, reviews, .. } = &self.verdict;
+        let Verdict { lost, recovery, violations, attempts_lost, taken_over, reviews, .. } = &self.verdict;
         if !case.is_synchronous {
-            let message = "asynchronous replication lost no entry, so the check may be unable to detect losses";
-            return (*lost == 0).then(|| message.to_owned()).into_iter().collect();
+            return match (lost, recovery) {
+                (0, _) => {
+                    vec!["asynchronous replication lost no entry, so the check may be unable to detect losses".into()]
+                }
+                (_, None) => vec![format!("{lost} acknowledged entries were lost, but no worker started a recovery")],
+                (_, Some(_)) => Vec::new(),
+            };
         }
         let mut failures = violations.clone();
         failures.extend((*lost > 0).then(|| format!("{lost} acknowledged entries were lost")));
+        failures.extend(recovery.iter().map(|evidence| format!("a worker started a recovery: {evidence}")));
         if case.is_seamless && (*attempts_lost, *taken_over, *reviews) != (0, 0, 0) {
             failures.push(format!(
                 "{attempts_lost} attempts were lost, {taken_over} runs taken over, {reviews} reviews opened"
