@@ -25,6 +25,7 @@ pub(super) const FULL_ONLY: &[Stage] = &[
     POSTGRES_VERSIONS,
     MYSQL,
     PROXY,
+    DRILL,
     UPGRADE,
     WITHOUT_TLS,
     EACH_FEATURE,
@@ -168,6 +169,14 @@ const PROXY: Stage = Stage {
     remedy: "run `cargo test -p shop proxy:: -- --ignored` with the `SAGA_TRAEFIK` that the stage prints",
     needs: &[RUNNER, POSTGRES, Tool::Conda(&TRAEFIK)],
     run: tests::proxy,
+};
+
+const DRILL: Stage = Stage {
+    name: "drill",
+    description: "the shop loses a minute of commits, and its books agree with its services' after the runbook",
+    remedy: "run `cargo build -p saga-cli`, and then `cargo test -p shop drill:: -- --ignored`",
+    needs: &[RUNNER, POSTGRES],
+    run: tests::drill,
 };
 
 const UPGRADE: Stage = Stage {

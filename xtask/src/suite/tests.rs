@@ -147,6 +147,14 @@ pub(super) fn proxy(workspace: &Workspace) -> Result<Count, Failed> {
     run_nextest(&workspace.root, command)
 }
 
+pub(super) fn drill(workspace: &Workspace) -> Result<Count, Failed> {
+    let mut command = nextest(workspace)?;
+    // `--workspace` also builds the `saga` command, which the drill runs.
+    command.args(["--all-features", "--workspace", "--run-ignored", "only", "--success-output", "immediate"]);
+    command.args(["-E", "package(shop) & test(/^drill::/)"]);
+    run_nextest(&workspace.root, command)
+}
+
 pub(super) fn upgrade(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = postgres_tests(workspace, "upgrade::old_workers")?;
     command.args(["--success-output", "immediate"]).env("SAGA_UPGRADE_ROWS", "1000000");

@@ -1,9 +1,9 @@
 //! Runs the shop, the provider and the carrier behind Traefik, with slow requests, crashes, deploys and cancels.
 
-mod books;
 mod slow_server;
 mod traefik;
 
+use crate::books;
 use crate::mocks::{carrier, provider};
 use crate::process::{Shop, Surroundings, WEBHOOK_SECRET, with_fraud_check};
 use reqwest::{Client, RequestBuilder};
@@ -96,7 +96,6 @@ async fn check_books(outside: &Surroundings) {
         assert!(statuses.contains_key(status), "no order is {status}");
     }
     // Otherwise an engine that opened a review for every order would pass.
-    // Some are expected: `dispatch` has no check, so a refusal after a lost reply needs a person.
     assert!(statuses.get("in review").is_none_or(|count| *count < ORDERS / 10), "too many orders need a person");
 }
 

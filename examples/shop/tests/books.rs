@@ -3,16 +3,16 @@
 use crate::process::Surroundings;
 use sqlx::PgPool;
 
-pub(super) struct Order {
-    pub(super) id: String,
-    pub(super) status: String,
+pub(crate) struct Order {
+    pub(crate) id: String,
+    pub(crate) status: String,
     /// Whether its run, or a run that it started, has an open review.
-    pub(super) has_review: bool,
+    pub(crate) has_review: bool,
     /// The name and price of each item.
     items: Vec<(String, i64)>,
 }
 
-pub(super) async fn orders(pool: &PgPool) -> Vec<Order> {
+pub(crate) async fn orders(pool: &PgPool) -> Vec<Order> {
     // The key of an order's run is the order's ID. The key of a run that it starts begins with its run ID.
     let select = sqlx::query_as(
         "SELECT id, status, items,
@@ -31,7 +31,7 @@ pub(super) async fn orders(pool: &PgPool) -> Vec<Order> {
 }
 
 /// Counts the open reviews by step, reason and last HTTP status.
-pub(super) async fn reviews(pool: &PgPool) -> Vec<(String, i64)> {
+pub(crate) async fn reviews(pool: &PgPool) -> Vec<(String, i64)> {
     let select = sqlx::query_as(
         "SELECT concat_ws(' ', step, reason, substring(last::text from 'returned [0-9]+')), count(*)
          FROM saga.saga_reviews WHERE settled_at IS NULL GROUP BY 1 ORDER BY 1",
@@ -41,7 +41,7 @@ pub(super) async fn reviews(pool: &PgPool) -> Vec<(String, i64)> {
 
 impl Order {
     /// Describes how the ledgers contradict the order's status, if they do.
-    pub(super) fn difference(&self, outside: &Surroundings) -> Option<&'static str> {
+    pub(crate) fn difference(&self, outside: &Surroundings) -> Option<&'static str> {
         let (provider, carrier) = (outside.provider.ledger(), outside.depot.ledger());
         let payments = provider.payments.iter().filter(|payment| payment.order_id == self.id);
         let payments = Vec::from_iter(payments.filter(|payment| payment.state != "voided"));
