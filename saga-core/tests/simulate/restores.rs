@@ -202,7 +202,7 @@ fn a_schedule_that_skips_a_lost_time_leaves_nothing_behind() {
     let scheduled = || explore(order).environment(World::clone).on_a_schedule(Overlap::Skip);
     scheduled().restores().only_walks().walks(100, 1).prove();
     // The second backup has the backfill that followed the first restore.
-    scheduled().replay("restored 12=restore-1 27=restore-2").unwrap();
+    scheduled().replay("restored 12=restore-1 26=restore-2").unwrap();
 }
 
 #[step(irreversible, verifiable(check = find, settle = "1s"), not_idempotent, once(payment = invoice))]
