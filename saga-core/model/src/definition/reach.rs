@@ -35,14 +35,14 @@ impl Definition {
         self.reach(first, NodeSet::NONE, Follow::Possible).and(self.effects())
     }
 
-    /// Returns whether a run with other inputs can have other effects, have them earlier, or send them without a key.
+    /// Returns whether a run with other inputs can have other effects, wait less long, or send them without a key.
     pub(crate) fn depends_on_inputs(&self) -> bool {
         let depends = |node: usize| match self.nodes[node].kind {
             NodeKind::Step(step) => {
                 step.idempotency == Idempotency::Idempotent && !step.is_read_only() && !step.is_transactional()
             }
             NodeKind::Child { definition, .. } => definition.depends_on_inputs(),
-            NodeKind::Sleep | NodeKind::Signal { .. } => !self.effects_from(NodeSet::one(node)).is_empty(),
+            NodeKind::Sleep | NodeKind::Signal { .. } => true,
             _ => false,
         };
         (0..self.nodes.len()).any(depends) || !self.effects_of_choices((0..self.nodes.len()).collect(), 1).is_empty()

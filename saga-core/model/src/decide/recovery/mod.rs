@@ -191,10 +191,11 @@ fn check_skipped(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
 
 /// Checks waits that seem to outlast the loss. With other values, the lost execution may have computed shorter ones.
 fn check_wait(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
-    if at.run.open_waits().any(|(_, wait)| wait.until.is_some()) && paths::has_other_values(at, state) {
-        return reviews::about_nodes(at, state, Concern::Path, paths::ahead(at, state));
-    }
-    check_skipped(at, state)
+    let is_computed = at.run.open_waits().any(|(_, wait)| wait.until.is_some()) && paths::has_other_values(at, state);
+    let effects = if is_computed { paths::ahead(at, state) } else { paths::skipped(at, state) };
+    reviews::about_nodes(at, state, Concern::Path, effects).or_else(|| {
+        reviews::about(at, state, Concern::Path, paths::may_have_completed(at, state).then_some(at.definition.name))
+    })
 }
 
 fn check_stop(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
@@ -203,5 +204,10 @@ fn check_stop(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
     }
     let may_continue = at.run.cancel.is_none() && at.run.paused().is_none();
     let received = may_continue.then(|| signals::receive(at)).flatten();
-    received.or_else(|| reviews::about_nodes(at, state, Concern::Stop, paths::ahead(at, state)))
+    // A child may have completed, and its parent continued. A parent that recalls it has ruled that out.
+    let cancelled_by = at.run.cancel.as_deref().map(|(by, _)| by);
+    let parent = at.run.parent.filter(|parent| cancelled_by != Some(&children::recaller(parent.run)));
+    received
+        .or_else(|| reviews::about_nodes(at, state, Concern::Stop, paths::ahead(at, state)))
+        .or_else(|| reviews::about(at, state, Concern::Stop, parent.map(|_| at.definition.name)))
 }

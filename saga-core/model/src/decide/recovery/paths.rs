@@ -4,7 +4,7 @@
 
 use crate::contract::{Idempotency, Reversibility};
 use crate::decide::Situation;
-use crate::definition::{Follow, NodeKind, NodeSet, On};
+use crate::definition::{Follow, NodeKind, NodeSet, On, Returned};
 use crate::journal::{By, CallState, CatchUp, Look, StepState, StepStatus, ValueKind, WaitKind, WaitName};
 use crate::payload::Payload;
 use crate::run::CallNumber;
@@ -91,6 +91,20 @@ pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepSta
 /// Returns the effects that can follow a failure of this call.
 pub(super) fn after_failure(at: &Situation<'_>, call: CallNumber) -> NodeSet {
     effects_after(at, nodes_of(at, call), Follow::Refused)
+}
+
+/// Returns whether the run is a child that other results may have led to its end, and so its parent to later effects.
+pub(super) fn may_have_completed(at: &Situation<'_>, state: &CatchUp) -> bool {
+    let completes =
+        |node: usize| matches!(at.definition.nodes[node].kind, NodeKind::Return(end) if end != Returned::Err);
+    let completes_after_failure = |call| {
+        at.run.step(call).is_some_and(|step| may_have_failed(at, step))
+            && at.definition.after(nodes_of(at, call), Follow::Refused).iter().any(completes)
+    };
+    let children = at.run.open_steps().map(|(call, _)| call).filter(|call| state.children.get(call) == Some(&false));
+    at.run.parent.is_some()
+        && (has_other_values(at, state)
+            || at.run.untrusted_results().iter().copied().chain(children).any(completes_after_failure))
 }
 
 /// Returns the effects of the other paths to which the latest results could have led.

@@ -1,0 +1,110 @@
+//! Restored parents, children and turns.
+
+use super::site::{Outcome, Site, is_cheap, mail, payout, wire, work};
+use crate::Go;
+use saga_core::journal::Decision;
+use saga_core::time::minutes;
+use saga_core::{Saga, child, continue_as_new, saga, signal, sleep, start_detached};
+
+#[saga(version = 1, owner = "finance")]
+pub async fn purchase(cx: &mut Saga, is_wanted: bool) -> Outcome {
+    if is_wanted {
+        wire(cx).await?;
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "finance", allow(busy_loop))]
+pub async fn shopping(cx: &mut Saga, way: u8) -> Outcome {
+    match way {
+        0 => {
+            let is_wanted = *is_cheap(cx).await?;
+            child(cx, purchase(is_wanted)).await?;
+        }
+        1 => {
+            let is_wanted = *is_cheap(cx).await?;
+            start_detached(cx, purchase(is_wanted)).await;
+        }
+        2 => {
+            let is_wanted = *is_cheap(cx).await?;
+            return continue_as_new(cx, shopping(3 + u8::from(is_wanted))).await;
+        }
+        _ => {
+            child(cx, purchase(way == 4)).await?;
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn other_inputs_of_a_child_or_a_detached_run_or_a_turn_open_a_review() {
+    for way in 0..3 {
+        let site = Site::new();
+        site.client().start(shopping(way)).await.unwrap();
+        site.books().is_cheap = true;
+        site.lose(work(site.builder().saga_with_children::<shopping>())).await;
+        assert_eq!(site.books().wires.len(), 1);
+        site.books().is_cheap = false;
+        work(site.builder().saga_with_children::<shopping>()).await;
+        site.decide("restored_path", Decision::Abandon).await;
+    }
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn parent(cx: &mut Saga) -> Outcome {
+    child(cx, payout()).await?;
+    mail(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn grandparent(cx: &mut Saga) -> Outcome {
+    child(cx, parent()).await?;
+    mail(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn ancestors_catch_up_with_a_child_unless_its_signal_may_be_a_lost_one() {
+    for is_finished in [true, false] {
+        let site = Site::new();
+        let top = site.client().start(grandparent()).await.unwrap().id();
+        work(site.builder().saga_with_children::<grandparent>()).await;
+        site.lose(tokio::time::sleep(minutes(1))).await;
+        assert!(!is_finished || site.finish().await.is_accepted());
+        tokio::time::sleep(minutes(1)).await;
+        let middle = site.client().find::<parent>(&format!("{top}:0:parent")).await.unwrap().unwrap().id();
+        site.client().find::<payout>(&format!("{middle}:0:payout")).await.unwrap().unwrap().send(Go).await.unwrap();
+        work(site.builder().saga_with_children::<grandparent>()).await;
+        assert_eq!(site.reviews().await.is_empty(), is_finished);
+        assert_eq!(site.client().inspect(top).await.unwrap().ended().is_some(), is_finished);
+    }
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn offer(cx: &mut Saga, asks: bool) -> Outcome {
+    let is_accepted = if asks { signal::<Go>(cx).within(minutes(5)).await.is_some() } else { *is_cheap(cx).await? };
+    if !is_accepted {
+        sleep(cx, minutes(60)).await;
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn deal(cx: &mut Saga, asks: bool) -> Outcome {
+    child(cx, offer(asks)).await?;
+    wire(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_child_without_effects_does_not_assume_that_it_never_completed() {
+    for (asks, code) in [(true, "restored_stop"), (false, "restored_path")] {
+        let site = Site::new();
+        site.client().start(deal(asks)).await.unwrap();
+        site.lose(tokio::time::sleep(minutes(10))).await;
+        let _engine = site.builder().saga_with_children::<deal>().start().await.unwrap();
+        tokio::time::sleep(minutes(90)).await;
+        site.decide(code, Decision::Retry).await;
+    }
+}
