@@ -2,7 +2,7 @@
 
 use super::node_set::{Follow, NodeSet};
 use super::{Definition, NodeKind, markers};
-use crate::contract::Idempotency;
+use crate::contract::{Idempotency, StepContract};
 
 impl Definition {
     /// Returns whether the body can undo a step and still continue.
@@ -33,6 +33,14 @@ impl Definition {
     /// Returns the nodes with an effect among `first` and after them.
     pub(crate) fn effects_from(&self, first: NodeSet) -> NodeSet {
         self.reach(first, NodeSet::NONE, Follow::Possible).and(self.effects())
+    }
+
+    /// Returns whether a call of this step or child can have an effect that no unwind removes.
+    pub(crate) fn has_lasting_effect(&self, step: &StepContract) -> bool {
+        let any_step = |child: &Definition| {
+            child.nodes.iter().filter_map(|node| node.kind.contract()).any(|step| child.has_lasting_effect(step))
+        };
+        !step.is_compensable() && !step.is_read_only() || self.child(step.name).is_some_and(any_step)
     }
 
     /// Returns whether a run with other inputs can have other effects, wait less long, or send them without a key.

@@ -1,8 +1,9 @@
 //! Restored parents, children and turns.
 
-use super::site::{Outcome, Site, is_cheap, mail, payout, wire, work};
+use super::site::{Outcome, Site, book, is_cheap, mail, payout, wire, work};
 use crate::Go;
 use saga_core::journal::Decision;
+use saga_core::operator::OperatorAction;
 use saga_core::time::minutes;
 use saga_core::{Saga, child, continue_as_new, saga, signal, sleep, start_detached};
 
@@ -106,5 +107,39 @@ async fn a_child_without_effects_does_not_assume_that_it_never_completed() {
         let _engine = site.builder().saga_with_children::<deal>().start().await.unwrap();
         tokio::time::sleep(minutes(90)).await;
         site.decide(code, Decision::Retry).await;
+    }
+}
+
+#[saga(version = 1, owner = "travel")]
+pub async fn room(cx: &mut Saga) -> Outcome {
+    book(cx).await?;
+    signal::<Go>(cx).forever().await;
+    child(cx, purchase(true)).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "travel", deadline = "15m")]
+pub async fn trip(cx: &mut Saga) -> Outcome {
+    child(cx, room()).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn nothing_is_paid_for_a_booking_that_the_lost_deadline_of_a_parent_has_voided() {
+    for is_finished in [false, true] {
+        let site = Site::new();
+        let top = site.client().start(trip()).await.unwrap().id();
+        work(site.builder().saga_with_children::<trip>()).await;
+        site.lose(work(site.builder().saga_with_children::<trip>())).await;
+        let engine = site.builder().saga_with_children::<trip>().start().await.unwrap();
+        tokio::time::sleep(minutes(1)).await;
+        if is_finished {
+            site.perform(OperatorAction::FinishRecovery { force: true }).await;
+        }
+        tokio::time::sleep(minutes(1)).await;
+        engine.find::<room>(&format!("{top}:0:room")).await.unwrap().unwrap().send(Go).await.unwrap();
+        tokio::time::sleep(minutes(1)).await;
+        site.decide("restored_missing", Decision::Compensate).await;
+        assert!(site.books().wires.is_empty());
     }
 }

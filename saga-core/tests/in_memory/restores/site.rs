@@ -19,6 +19,7 @@ pub struct Books {
     pub wires: Vec<String>,
     pub is_cheap: bool,
     pub is_down: bool,
+    pub is_voided: bool,
     pub checks_of_bookings: usize,
 }
 
@@ -120,14 +121,16 @@ pub async fn book(_cx: &StepCx<Site>) -> Outcome {
     Ok(())
 }
 
-async fn void(_cx: &UndoCx<Site>) -> Outcome {
+async fn void(cx: &UndoCx<Site>) -> Outcome {
+    cx.env().books().is_voided = true;
     Ok(())
 }
 
 async fn find_booking(cx: &StepCx<Site>) -> Outcome<CheckResult<()>> {
     let mut books = cx.env().books();
     books.checks_of_bookings += 1;
-    if books.is_down { Err(PlainFailure::transient("down")) } else { Ok(CheckResult::Applied(())) }
+    let found = if books.is_voided { CheckResult::NotApplied } else { CheckResult::Applied(()) };
+    if books.is_down { Err(PlainFailure::transient("down")) } else { Ok(found) }
 }
 
 #[saga(version = 1, owner = "finance")]

@@ -48,7 +48,9 @@ pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
     if let Some((call, _)) = undoubted {
         return Some(write(RecoveryEvent::Doubted(call)));
     }
-    let has_only_waited = lost_inputs::are_complete(at) && run.has_only_waited() && !lost_inputs::has_resent_cancel(at);
+    let has_only_waited = lost_inputs::are_complete(at) && run.has_only_waited()
+        // A parent can undo its child without any lost input, for example at its deadline.
+        && run.parent.is_none_or(|parent| !parent.holds) && !lost_inputs::has_resent_cancel(at);
     has_only_waited.then(|| catch_up_unless(at, state, || None))?
 }
 
@@ -129,7 +131,7 @@ fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
 
 fn guard_entry(at: &Situation<'_>, state: &CatchUp, entry: &Entry) -> Option<Next> {
     let (run, confirm) = (at.run, || undos::confirm(at, state));
-    let lasts = |step: &str| at.definition.step(step).filter(|step| !step.is_compensable() && !step.is_read_only());
+    let lasts = |step: &str| at.definition.step(step).filter(|step| at.definition.has_lasting_effect(step));
     match entry {
         Entry::AttemptStarted { call, phase: Phase::Undo, .. } => {
             let step = run.step(*call)?;
