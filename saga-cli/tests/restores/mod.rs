@@ -126,7 +126,7 @@ async fn following_the_advice_after_a_restore_pays_each_invoice_once() {
     assert_eq!(report.matches("the key belongs to no run").count(), 1, "{report}");
 
     let finish = advice(&company, "finish");
-    saga(&format!("{finish} --yes"), 3, &format!("such as run {} (review)", runs[0]));
+    saga(&format!("{finish} --yes"), 3, &format!("oldest is run {} (review)", runs[0]));
     let finish = format!("{finish} --force");
     saga(&format!("{finish} --dry-run"), 0, "every signal, answer and cancel of the lost period was sent again");
     saga(&format!("{finish} --yes"), 0, "");

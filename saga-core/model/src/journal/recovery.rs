@@ -49,11 +49,17 @@ impl Run {
         self.ended().is_none() && (self.catch_up().is_some() || self.unrecorded_loss(recovery).is_some())
     }
 
-    /// Returns whether only a signal, a child or a parent can have continued the run by this time.
+    /// Returns whether only a signal, a child or a parent can have continued or stopped the run in this period.
     #[doc(hidden)]
-    pub fn waits_beyond(&self, time: Timestamp) -> bool {
-        let outlasts = |(call, wait)| self.lost_timeout(call, wait).is_none_or(|timeout| timeout > time);
-        self.open_steps().all(|(_, step)| step.child.is_some()) && self.open_waits().all(outlasts)
+    pub fn waits_beyond(&self, lost: LostPeriod) -> bool {
+        let deadline = self
+            .catch_up()
+            .map_or(self.deadline, |state| state.deadline)
+            .filter(|_| !self.past_pivot() && self.held.is_none());
+        let start = self.lost_start(lost).filter(|_| self.calls.is_empty());
+        let timeouts = self.open_waits().filter_map(|(call, wait)| self.lost_timeout(call, wait));
+        self.open_steps().all(|(_, step)| step.child.is_some())
+            && timeouts.chain(deadline).chain(start).all(|time| time > lost.until)
     }
 
     /// Returns whether the step has not been sent since a recovery put it in doubt.

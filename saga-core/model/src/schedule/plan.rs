@@ -237,6 +237,12 @@ impl Plan {
         !self.requested.is_empty() || self.paused.is_none() && !self.backlog.is_empty()
     }
 
+    /// Returns whether a time up to `until` can still get a run.
+    pub fn has_work_until(&self, until: Timestamp) -> bool {
+        let queued = self.requested.iter().copied().chain(self.backlog.iter().map(|period| period.first));
+        queued.chain(self.upcoming().next().filter(|_| self.paused.is_none())).any(|time| time.instant() <= until)
+    }
+
     /// Queues or skips the times that are due at `now`. `is_busy` is whether the previous run is still open.
     pub fn advance(&mut self, now: Timestamp, is_busy: bool) -> Result<(), CronError> {
         let calendar = self.declared.cron.calendar()?;

@@ -4,7 +4,7 @@ pub(crate) mod approval;
 mod deployed;
 pub(crate) mod family;
 mod keys;
-mod recovery;
+pub(crate) mod recovery;
 pub(crate) mod restart;
 pub(crate) mod retry;
 pub(crate) mod validation;

@@ -6,44 +6,60 @@ use crate::client::if_readable;
 use crate::{OperatorClient, open_states};
 use saga_engine::ClientError;
 use saga_model::decide::State;
+use saga_model::journal::Run;
 use saga_model::recovery::Recovery;
-use saga_store::{ListedState, RunFilter, RunPages, RunRow};
+#[cfg(feature = "schedules")]
+use saga_model::schedule::plan::Plan;
+use saga_store::{ListedState, RunFilter, RunPages};
+#[cfg(feature = "schedules")]
+use saga_store::{OperatorStore, limits::LONGEST_BATCH};
 
 const MAX_EXAMPLES: usize = 5;
 
 impl OperatorClient {
-    /// Describes a few of the schedules and runs that may still repeat work of the lost period by themselves.
+    /// Describes the oldest of the schedules and runs that may still repeat work of the lost period by themselves.
     pub(crate) async fn work_behind(&self, recovery: &Recovery) -> Result<Vec<String>, ClientError> {
-        let mut behind = Vec::new();
-        if let Some(table) = self.store.schedules() {
-            let due = table.due_schedules(None, recovery.lost.until, 1).await?;
-            behind.extend(due.iter().map(|row| format!("the schedule `{}`", row.name)));
+        let (mut behind, mut candidates, until) = (Vec::new(), Vec::new(), recovery.lost.until);
+        #[cfg(feature = "schedules")]
+        {
+            let late = plans(&*self.store).await?.into_iter().filter(|(_, plan)| plan.has_work_until(until));
+            behind.extend(late.take(MAX_EXAMPLES).map(|(name, _)| format!("the schedule `{name}`")));
         }
         let mut pages = RunPages::new(RunFilter { states: open_states(), ..RunFilter::default() });
         while let rows = pages.next(&*self.store).await?
             && !rows.is_empty()
         {
             let now = self.now().await?;
-            for row in rows {
-                let is_due = row.worker.is_some() || row.due.is_some_and(|due| due <= now);
-                if self.is_behind(&row, is_due, recovery).await? {
-                    behind.push(format!("run {} ({})", row.run, ListedState::of(&row).name()));
-                }
-                if behind.len() == MAX_EXAMPLES {
-                    return Ok(behind);
-                }
+            candidates.extend(rows.iter().filter_map(|row| {
+                let state = ListedState::of(row);
+                let is_idle =
+                    state == State::Waiting.into() && row.worker.is_none() && row.due.is_none_or(|due| due > now);
+                // Most open runs still wait as they did in the backup, and their journals need not be read.
+                (!is_idle || row.updated >= until).then_some((row.run, row.created, state, is_idle))
+            }));
+        }
+        while behind.len() < MAX_EXAMPLES
+            && let Some((id, created, state, is_idle)) = candidates.pop()
+        {
+            let is_behind = |run: Run| run.is_affected_by(recovery) && !(is_idle && run.waits_beyond(recovery.lost));
+            if if_readable(self.client.inspect(id).await)?.map_or(created <= until, is_behind) {
+                behind.push(format!("run {id} ({}) of {created}", state.name()));
             }
         }
         Ok(behind)
     }
+}
 
-    async fn is_behind(&self, row: &RunRow, is_due: bool, recovery: &Recovery) -> Result<bool, ClientError> {
-        let (until, is_idle) = (recovery.lost.until, !is_due && ListedState::of(row) == State::Waiting.into());
-        // Most open runs still wait as they did in the backup, and their journals need not be read.
-        if is_idle && row.updated < until {
-            return Ok(false);
-        }
-        let Some(run) = if_readable(self.client.inspect(row.run).await)? else { return Ok(row.created <= until) };
-        Ok(run.is_affected_by(recovery) && !(is_idle && run.waits_beyond(until)))
+/// Returns the name and the plan of each readable schedule.
+#[cfg(feature = "schedules")]
+pub(crate) async fn plans(store: &dyn OperatorStore) -> Result<Vec<(String, Plan)>, ClientError> {
+    let (mut plans, mut from) = (Vec::new(), String::new());
+    while let Some(table) = store.schedules()
+        && let rows = table.schedules_from(&from, LONGEST_BATCH).await?
+        && let Some(last) = rows.last()
+    {
+        from = format!("{} ", last.name);
+        plans.extend(rows.into_iter().filter_map(|row| Some((row.name, serde_json::from_str(&row.plan).ok()?))));
     }
+    Ok(plans)
 }

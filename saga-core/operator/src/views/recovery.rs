@@ -6,8 +6,6 @@ use saga_engine::ClientError;
 use saga_model::decide::State;
 use saga_model::recovery::{Concern, Recovery};
 use saga_model::run::{RunId, Timestamp};
-#[cfg(feature = "schedules")]
-use saga_model::{recovery::LostPeriod, schedule::plan::Plan};
 use saga_store::known_server::{self, KnownServer};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
@@ -58,22 +56,6 @@ impl RecoveryView {
     #[doc(hidden)]
     pub fn created_before(&self) -> Timestamp {
         self.until.plus(Duration::from_micros(1))
-    }
-
-    #[cfg(feature = "schedules")]
-    async fn find_skipping_schedules(&mut self, store: &dyn OperatorStore, lost: LostPeriod) -> Result<(), StoreError> {
-        let Some(table) = store.schedules().filter(|_| self.finished.is_none()) else { return Ok(()) };
-        let mut from = String::new();
-        while let rows = table.schedules_from(&from, LONGEST_BATCH).await?
-            && let Some(last) = rows.last()
-        {
-            from = format!("{} ", last.name);
-            self.skipping.extend(rows.into_iter().filter_map(|row| {
-                let (first, last) = serde_json::from_str::<Plan>(&row.plan).ok()?.skippable_times(lost)?;
-                Some((row.name, first, last))
-            }));
-        }
-        Ok(())
     }
 
     async fn count(&mut self, store: &dyn OperatorStore) -> Result<(), StoreError> {
@@ -145,7 +127,11 @@ impl Operator {
             }
             view.count(&*store).await?;
             #[cfg(feature = "schedules")]
-            view.find_skipping_schedules(&*store, lost).await?;
+            if finished.is_none() {
+                for (name, plan) in crate::rules::recovery::plans(&*store).await? {
+                    view.skipping.extend(plan.skippable_times(lost).map(|(first, last)| (name, first, last)));
+                }
+            }
             views.push(view);
         }
         Ok(views)

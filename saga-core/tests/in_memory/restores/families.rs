@@ -105,7 +105,7 @@ async fn a_child_without_effects_does_not_assume_that_it_never_completed() {
         site.client().start(deal(asks)).await.unwrap();
         site.lose(tokio::time::sleep(minutes(10))).await;
         let _engine = site.builder().saga_with_children::<deal>().start().await.unwrap();
-        tokio::time::sleep(minutes(90)).await;
+        tokio::time::sleep(minutes(10)).await;
         site.decide(code, Decision::Retry).await;
     }
 }
@@ -133,6 +133,7 @@ async fn nothing_is_paid_for_a_booking_that_the_lost_deadline_of_a_parent_has_vo
         site.lose(work(site.builder().saga_with_children::<trip>())).await;
         let engine = site.builder().saga_with_children::<trip>().start().await.unwrap();
         tokio::time::sleep(minutes(1)).await;
+        assert!(!site.finish().await.is_accepted());
         if is_finished {
             site.perform(OperatorAction::FinishRecovery { force: true }).await;
         }

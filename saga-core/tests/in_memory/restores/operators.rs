@@ -39,7 +39,7 @@ async fn a_recovery_stays_open_until_a_restored_run_has_repeated_its_signal() {
     assert_eq!(site.books().wires.len(), 1);
     for state in ["running", "review", "waiting"] {
         let answer = site.finish().await.to_string();
-        assert!(answer.contains(&format!("such as run {run} ({state}).")), "{answer}");
+        assert!(answer.contains(&format!("oldest is run {run} ({state})")), "{answer}");
         if state == "review" {
             site.decide("restored_step", Decision::MarkNotApplied).await;
         }
@@ -131,6 +131,7 @@ async fn a_backfill_recovers_the_runs_that_a_restored_schedule_skips() {
         change: ScheduleAction::Backfill { from, to },
     })
     .await;
+    assert!(!site.finish().await.is_accepted());
     work(site.builder().saga::<payroll>()).await;
     let wires = site.books().wires.clone();
     assert_eq!(wires.len(), 3);

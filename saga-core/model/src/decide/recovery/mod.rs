@@ -62,7 +62,11 @@ pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
     let is_due = at.run.open_waits().filter_map(|(_, wait)| wait.until).chain(delay).any(|until| until <= at.now)
         || children::open_with_report(at).next().is_some();
     let obstacle = || check_wait(at, state).or_else(|| undos::confirm(at, state));
-    (is_due || lost_inputs::are_complete(at)).then(|| catch_up_unless(at, state, obstacle))?
+    if is_due || lost_inputs::are_complete(at) {
+        return catch_up_unless(at, state, obstacle);
+    }
+    // The recovery must not be finished while the run only seems to wait long enough.
+    signals::outlast_the_loss(at, state).then(|| check_wait(at, state))?
 }
 
 fn catch_up_unless(at: &Situation<'_>, state: &CatchUp, obstacle: impl FnOnce() -> Option<Next>) -> Option<Next> {
