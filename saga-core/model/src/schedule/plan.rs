@@ -312,10 +312,14 @@ impl Plan {
 
     /// Returns the first and the last time that may have got a run in this period.
     fn times_within(&self, lost: LostPeriod) -> Option<(Timestamp, Timestamp)> {
-        let Declaration { cron, missed_after, from, until, .. } = &self.declared;
-        let after = lost.since.minus(*missed_after).max(from.minus(MICROSECOND));
-        let (first, last) = cron.calendar().ok()?.between(after, lost.until.min(*until))?;
-        Some((first.instant(), last.instant()))
+        let Declaration { cron, missed, missed_after, from, until, .. } = &self.declared;
+        let (calendar, start, late) = (cron.calendar().ok()?, from.minus(MICROSECOND), lost.since.minus(*missed_after));
+        let on_time = calendar.between(late.max(start), lost.until.min(*until));
+        let made_up = calendar
+            .between(start, late.min(*until))
+            .filter(|_| *missed == Missed::RunLast)
+            .map(|(_, last)| (last, last));
+        Some((made_up.or(on_time)?.0.instant(), on_time.or(made_up)?.1.instant()))
     }
 
     /// Returns the times of a lost period, if the schedule may now skip some that it ran then.

@@ -128,3 +128,14 @@ fn overlapping_backfills_queue_each_time_once() {
     assert_eq!(plan.added, 3);
     assert_eq!(started(&mut plan, 332, false), [120, 180, 60, 240, 300]);
 }
+
+#[test]
+fn a_lost_period_includes_the_missed_time_that_was_made_up_in_it() {
+    let lost = crate::recovery::LostPeriod { since: minute(100), until: minute(130) };
+    for (missed, first) in [(Missed::RunLast, Some(60)), (Missed::RunNone, Some(120)), (Missed::RunAll, None)] {
+        assert_eq!(
+            hourly(missed, Overlap::Wait).skippable_times(lost),
+            first.map(|first| (minute(first), minute(120)))
+        );
+    }
+}
