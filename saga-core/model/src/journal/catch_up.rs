@@ -60,7 +60,7 @@ impl RecoveryEvent {
 pub(crate) struct CatchUp {
     pub(crate) lost: LostPeriod,
     pub(super) is_over: bool,
-    /// The earliest time at which the lost execution can have come as far as this one.
+    /// The earliest time at which the lost execution can have come as far as this one, if it had the same values.
     pub(crate) reached: Timestamp,
     /// The number of calls, and of their results, that both executions share.
     pub(crate) shared_calls: usize,

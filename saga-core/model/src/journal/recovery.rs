@@ -117,7 +117,7 @@ impl Run {
         const NOT_RECOVERING: &str = "the run is not in recovery";
         match event {
             RecoveryEvent::Started(lost) => self.start_catch_up(lost),
-            RecoveryEvent::Doubted(call) => self.doubt(call, self.lost_period().ok_or(NOT_RECOVERING)?, at)?,
+            RecoveryEvent::Doubted(call) => self.doubt(call, self.catch_up().ok_or(NOT_RECOVERING)?.lost, at)?,
             RecoveryEvent::Confirmed(call) => {
                 let step = self.step(call).filter(|step| step.check.running && step.output().is_some());
                 step.ok_or("no check of a completed step is running")?;
@@ -199,8 +199,8 @@ impl Run {
         }
         let slept_until = match entry {
             Entry::WaitElapsed { call } if let Some(CallState::Wait(wait)) = self.calls.get(call.0 as usize) => {
-                let is_only_sleep = matches!(wait.kind, WaitKind::Sleep { .. }) && !self.has_branched();
-                self.lost_timeout(*call, wait).filter(|_| is_only_sleep && self.has_only_repeated())
+                let was_alone = self.open_waits().next().is_none() && self.open_steps().next().is_none();
+                self.lost_timeout(*call, wait).filter(|_| was_alone)
             }
             _ => None,
         };
@@ -240,14 +240,6 @@ impl Run {
             self.deadline = self.deadline.max(Some(at.plus(GRACE)));
         }
         self.rare().catch_up = Some(state);
-    }
-
-    /// Returns whether every result of the recovery is that of a sleep or of a repeated effect.
-    fn has_only_repeated(&self) -> bool {
-        self.results_since_loss().iter().all(|call| match &self.calls[call.0 as usize] {
-            CallState::Wait(wait) => matches!(wait.kind, WaitKind::Sleep { .. }),
-            _ => self.catch_up().is_some_and(|state| state.doubted.contains_key(call)),
-        })
     }
 
     fn missing_effects(&self) -> impl Iterator<Item = CallNumber> {

@@ -144,3 +144,39 @@ async fn nothing_is_paid_for_a_booking_that_the_lost_deadline_of_a_parent_has_vo
         assert!(site.books().wires.is_empty());
     }
 }
+
+#[saga(version = 1, owner = "finance")]
+pub async fn ticker(cx: &mut Saga) -> Outcome {
+    child(cx, purchase(true)).await?;
+    sleep(cx, minutes(3)).await;
+    continue_as_new(cx, ticker()).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_sleeps_of_an_endless_saga_add_up_to_the_lost_period() {
+    let site = Site::new();
+    site.client().start(ticker()).await.unwrap();
+    site.lose(work(site.builder().saga_with_children::<ticker>())).await;
+    work(site.builder().saga_with_children::<ticker>()).await;
+    assert!(site.finish().await.is_accepted());
+    assert_eq!(site.books().wires.len(), 4);
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn letters(cx: &mut Saga) -> Outcome {
+    mail(cx).await?;
+    mail(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_that_was_never_sent_ends_the_doubts_about_later_ones() {
+    let site = Site::new();
+    let run = site.client().start(letters()).await.unwrap().id();
+    site.lose(async {}).await;
+    site.perform(OperatorAction::FinishRecovery { force: true }).await;
+    work(site.builder().saga::<letters>()).await;
+    site.decide("restored_step", Decision::MarkNotApplied).await;
+    work(site.builder().saga::<letters>()).await;
+    assert!(site.client().inspect(run).await.unwrap().ended().is_some());
+}

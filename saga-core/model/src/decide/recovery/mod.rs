@@ -18,7 +18,7 @@ use super::lost_inputs::{self, starts_in_doubt};
 use super::{Blocker, Next, Situation, children};
 use crate::contract::{Idempotency, StepContract};
 use crate::definition::Definition;
-use crate::journal::{CatchUp, Cause, End, Entry, Phase, RecoveryEvent, RunPhase, WaitKind};
+use crate::journal::{By, CatchUp, Cause, End, Entry, Phase, RecoveryEvent, RunPhase, StepStatus, WaitKind};
 use crate::payload::Payload;
 use crate::recovery::Concern;
 use crate::run::CallNumber;
@@ -57,6 +57,9 @@ pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
 /// Ends the recovery of a run that the lost execution cannot have overtaken.
 pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
     let state = at.run.catch_up().filter(|_| at.stop_cause().is_none() && !at.has_pending_command())?;
+    if has_overtaken(at, state) {
+        return Some(write(RecoveryEvent::CaughtUp));
+    }
     // A sleeping run need not ask about a lost cancel yet: the recovery may be finished before it wakes.
     let delay = at.run.delayed_until.filter(|_| at.run.calls.is_empty());
     let is_due = at.run.open_waits().filter_map(|(_, wait)| wait.until).chain(delay).any(|until| until <= at.now)
@@ -67,6 +70,25 @@ pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
     }
     // The recovery must not be finished while the run only seems to wait long enough.
     signals::outlast_the_loss(at, state).then(|| check_wait(at, state))?
+}
+
+/// Returns whether the run has just sent a step at which the lost execution must have stopped, at the latest.
+fn has_overtaken(at: &Situation<'_>, state: &CatchUp) -> bool {
+    let latest = at.run.results_since_loss().last().filter(|call| call.0 as usize + 1 == at.run.calls.len());
+    let Some((call, step)) = latest.and_then(|call| Some((*call, at.run.step(*call)?))) else { return false };
+    // Such a step is sent only after a check or a person has found no effect, and no undo can have removed one.
+    let was_absent =
+        at.definition.step(&step.step).is_some_and(|step| !step.may_be_sent_again() && !step.is_compensable())
+            && state.doubted.contains_key(&call)
+            && matches!(step.status, StepStatus::Done { by: By::Reply, .. });
+    was_absent
+        && lost_inputs::are_complete(at)
+        && at.run.phase == RunPhase::Forward
+        && at.run.parent.is_none()
+        && !at.definition.has_branches()
+        && state.deadline.is_none()
+        && paths::after_failure(at, call).is_empty()
+        && undos::confirm(at, state).is_none()
 }
 
 fn catch_up_unless(at: &Situation<'_>, state: &CatchUp, obstacle: impl FnOnce() -> Option<Next>) -> Option<Next> {
@@ -185,9 +207,10 @@ fn check_path(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
     reviews::about_nodes(at, state, Concern::Path, paths::on_other_paths(at, state))
 }
 
-/// Checks the inputs of a new run, which assumes that its lost execution had the same ones.
+/// Checks the inputs of a new run, which assumes that its lost execution had the same ones, and started no earlier.
 fn check_inputs(at: &Situation<'_>, state: &CatchUp, saga: &Definition, inputs: &Payload) -> Option<Next> {
-    let may_differ = inputs.bytes() != b"{}" && saga.depends_on_inputs() && paths::has_other_values(at, state);
+    let matters = inputs.bytes() != b"{}" && saga.depends_on_inputs() || state.reached > state.lost.since;
+    let may_differ = matters && paths::has_other_values(at, state);
     reviews::about(at, state, Concern::Path, may_differ.then_some(saga.name))
 }
 

@@ -53,7 +53,7 @@ pub(super) fn open(
         ),
         Concern::Path if at.run.catch_up().is_some_and(CatchUp::is_last_path_review) => format!(
             "the run may have taken another path, on which {steps} happened. It will not ask again, so retry only if \
-             the services have no effect that its journal lacks"
+             the services have no effect that its journal lacks. Otherwise settle it by hand and abandon it"
         ),
         Concern::Path | Concern::Step => format!(
             "the run may have taken another path, on which {steps} happened. Retry if it got the same results and \
