@@ -84,9 +84,7 @@ async fn recover(mut site: Site, loss: &Loss) {
     operator.resend_webhooks().await;
     print_findings("before the reviews", &operator.reconcile());
 
-    // Only orders that wait for their fraud check may remain.
-    let is_behind = format!("created <= '{until}' AND (state <> 'waiting' OR past_pivot OR saga <> 'order')");
-    operator.decide_until(|| no_open_run(&site, &is_behind)).await;
+    operator.decide_until(|| operator.can_finish()).await;
     settle_missing_runs(&site).await;
     let new =
         site.select(&format!("{RUNS} WHERE saga = 'order' AND state = 'completed' AND created > '{until}'")).len();
@@ -96,14 +94,13 @@ async fn recover(mut site: Site, loss: &Loss) {
 
     site.traffic.phase.send_replace(Phase::Finished);
     (&mut site.customers).await.unwrap();
-    Operator(&site).decide_until(|| no_open_run(&site, "true")).await;
+    Operator(&site).decide_until(|| no_open_run(&site)).await;
     loss.print(&site);
     check_books(&site).await;
 }
 
-fn no_open_run(site: &Site, condition: &str) -> Result<(), String> {
-    let open =
-        site.select(&format!("SELECT key, state, step, why FROM saga.saga_runs WHERE NOT ended AND {condition}"));
+fn no_open_run(site: &Site) -> Result<(), String> {
+    let open = site.select("SELECT key, state, step, why FROM saga.saga_runs WHERE NOT ended");
     if open.is_empty() { Ok(()) } else { Err(format!("runs are still open: {open:#?}")) }
 }
 

@@ -51,6 +51,10 @@ impl Operator<'_> {
         self.saga(&["recovery", "show"]).unwrap()["recoveries"][0].clone()
     }
 
+    pub(super) fn can_finish(&self) -> Result<(), String> {
+        self.saga(&["recovery", "finish", "--reason", "progress", "--dry-run"]).map(drop)
+    }
+
     pub(super) fn finish_recovery(&self) -> Result<(), String> {
         self.saga(&["recovery", "finish", "--reason", "webhooks resent, statements reconciled"]).map(drop)
     }

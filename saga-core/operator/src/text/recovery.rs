@@ -55,7 +55,6 @@ fn shell_word(text: &str) -> String {
 pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
     let (mut steps, saga, is_open) = (Vec::new(), recovery_command(recovery), recovery.finished.is_none());
     if is_open {
-        let [from, to] = [recovery.since, recovery.until].map(|time| time.to_string());
         if recovery.reviews.contains_key(Concern::Claim.code()) {
             steps.push(format!(
                 "New runs stop before their once-only steps. If a saga cannot repeat a key of the lost period, let it \
@@ -63,6 +62,12 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
             ));
         }
         steps.push("Have every signal, answer and cancel of the lost period sent again.".to_owned());
+    }
+    if !recovery.reviews.is_empty() {
+        steps.push("Compare the runs in review with the services' records, and decide them.".to_owned());
+    }
+    if is_open {
+        let [from, to] = [recovery.since, recovery.until].map(|time| time.to_string());
         steps.push(format!(
             "Find the runs that are missing altogether, with each service's statement: `saga reconcile FILE --step STEP \
              --from {from:.10} --to {to:.10}`. Before you complete or undo an effect of no run by hand, check that no \
@@ -75,9 +80,6 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
                 shell_word(name)
             )
         }));
-    }
-    if !recovery.reviews.is_empty() {
-        steps.push("Compare the runs in review with the services' records, and decide them.".to_owned());
     }
     steps.extend(is_open.then(|| format!("Confirm all this with `{saga} recovery finish --reason TEXT`.")));
     steps
