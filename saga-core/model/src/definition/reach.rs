@@ -43,6 +43,15 @@ impl Definition {
         !step.is_compensable() && !step.is_read_only() || self.child(step.name).is_some_and(any_step)
     }
 
+    /// Returns whether undoing a call of this step or child can change anything outside the store's database.
+    pub(crate) fn has_remote_undo(&self, step: &StepContract) -> bool {
+        let any_step = |child: &Definition| {
+            let mut steps = child.nodes.iter().filter_map(|node| node.kind.contract());
+            child.after_undo().is_some() || steps.any(|step| child.has_remote_undo(step))
+        };
+        step.is_compensable() && !step.is_transactional() && self.child(step.name).is_none_or(any_step)
+    }
+
     /// Returns whether a run with other inputs can have other effects, wait less long, or send them without a key.
     pub(crate) fn depends_on_inputs(&self) -> bool {
         let depends = |node: usize| match self.nodes[node].kind {

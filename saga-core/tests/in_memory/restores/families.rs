@@ -77,7 +77,8 @@ async fn ancestors_catch_up_with_a_child_unless_its_signal_may_be_a_lost_one() {
         let middle = site.client().find::<parent>(&format!("{top}:0:parent")).await.unwrap().unwrap().id();
         site.client().find::<payout>(&format!("{middle}:0:payout")).await.unwrap().unwrap().send(Go).await.unwrap();
         work(site.builder().saga_with_children::<grandparent>()).await;
-        assert_eq!(site.reviews().await.is_empty(), is_finished);
+        let code = site.reviews().await.pop().and_then(|review| review.last.code);
+        assert_eq!(code.as_deref(), (!is_finished).then_some("restored_step"));
         assert_eq!(site.client().inspect(top).await.unwrap().ended().is_some(), is_finished);
     }
 }
