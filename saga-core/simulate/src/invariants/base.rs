@@ -67,7 +67,7 @@ fn attempt_violation(
     if !step.attempts(phase).running || step.attempts(phase).started != cx.attempt {
         return Some("the request is sent before this attempt is durable".to_owned());
     }
-    if run.delayed_until.is_some_and(|until| step.intended < until) {
+    if run.delayed_until.is_some_and(|until| context.now() < until) {
         return Some("the request is sent before the start delay has passed".to_owned());
     }
     if run.ended().is_some() {
