@@ -223,16 +223,15 @@ fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -
         if let Some(next) = (phase == Phase::Forward).then(|| once::hold_back(at, call, step)).flatten() {
             return next;
         }
-        breakers::hold_back(at, call, phase, step).unwrap_or_else(|| start_with_permit(at, call, phase, step))
+        if let Some(next) = breakers::hold_back(at, call, phase, step) {
+            return next;
+        }
+        if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
+            return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
+        }
+        let attempt = step.attempts(phase).started + 1;
+        Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.worker_if_changed() }])
     })
-}
-
-fn start_with_permit(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Next {
-    if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
-        return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
-    }
-    let attempt = step.attempts(phase).started + 1;
-    Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.worker_if_changed() }])
 }
 
 /// An attempt that is to be performed.
