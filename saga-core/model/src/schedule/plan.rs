@@ -315,18 +315,18 @@ impl Plan {
         let Declaration { cron, missed, missed_after, from, until, .. } = &self.declared;
         let (calendar, start, late) = (cron.calendar().ok()?, from.minus(MICROSECOND), lost.since.minus(*missed_after));
         let on_time = calendar.between(late.max(start), lost.until.min(*until));
-        let made_up = calendar
-            .between(start, late.min(*until))
-            .filter(|_| *missed == Missed::RunLast)
-            .map(|(_, last)| (last, last));
+        let made_up = match missed {
+            Missed::RunLast => calendar.between(start, late.min(*until)).map(|(_, last)| (last, last)),
+            Missed::RunNone | Missed::RunAll => None,
+        };
         Some((made_up.or(on_time)?.0.instant(), on_time.or(made_up)?.1.instant()))
     }
 
     /// Returns the times of a lost period, if the schedule may now skip some that it ran then.
     pub fn skippable_times(&self, lost: LostPeriod) -> Option<(Timestamp, Timestamp)> {
         let Declaration { missed, overlap, .. } = self.declared;
-        self.times_within(lost)
-            .filter(|_| missed != Missed::RunAll || overlap == Overlap::Skip || self.paused.is_some())
+        let may_skip = missed != Missed::RunAll || overlap == Overlap::Skip || self.paused.is_some();
+        if may_skip { self.times_within(lost) } else { None }
     }
 
     /// Applies an action to a plan that has been advanced to `now`. Returns `None` if the action deletes the schedule.
