@@ -1,6 +1,6 @@
 //! Plays the person who follows the runbook, with the `saga` command and the services' records.
 
-use super::site::Site;
+use super::deployment::Deployment;
 use super::traffic::Order;
 use crate::process::status;
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use typed_sagas::prelude::{minutes, seconds};
 const REFUSED: i32 = 3;
 const HAS_FINDINGS: i32 = 4;
 
-pub(super) struct Operator<'a>(pub(super) &'a Site);
+pub(super) struct Operator<'a>(pub(super) &'a Deployment);
 
 /// A difference that `saga reconcile` reports.
 #[derive(Debug, PartialEq)]
@@ -167,7 +167,7 @@ impl Operator<'_> {
 
     /// Ends an order that no run will complete: the customer pays only for the parcels that have left.
     pub(super) async fn settle_by_hand(&self, id: &str) {
-        let Site { outside, provider_url, carrier_url, traffic, .. } = self.0;
+        let Deployment { outside, provider_url, carrier_url, traffic, .. } = self.0;
         let (order, client, mut shipped) = (Order::with_id(id), &traffic.client, Vec::new());
         let labels = Vec::from_iter(outside.depot.ledger().labels.iter().filter(|label| label.order_id == id).cloned());
         for label in labels {

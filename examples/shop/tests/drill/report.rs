@@ -1,6 +1,6 @@
 //! Counts the runs that the loss has affected, and the reviews that they needed.
 
-use super::site::{Site, select};
+use super::deployment::{Deployment, select};
 use saga_cluster::Cluster;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,13 +26,13 @@ impl Loss {
         Loss { open, missing: &select(old, RUNS) - &select(restored, RUNS) }
     }
 
-    pub(super) fn print(&self, site: &Site) {
-        let runs = site.select(RUNS);
+    pub(super) fn print(&self, deployment: &Deployment) {
+        let runs = deployment.select(RUNS);
         let repeated = &self.missing & &runs;
         eprintln!("missing runs: {}, of which {} stay missing", self.missing.len(), (&self.missing - &runs).len());
         let new = &(&runs - &self.open) - &repeated;
-        let reviews =
-            site.select("SELECT run, last::json ->> 'code', review FROM saga.saga_reviews WHERE settled_by = 'anna'");
+        let reviews = deployment
+            .select("SELECT run, last::json ->> 'code', review FROM saga.saga_reviews WHERE settled_by = 'anna'");
         for (name, group) in [("open at the loss", &self.open), ("started again by a run", &repeated), ("others", &new)]
         {
             let (mut reviewed, mut codes) = (BTreeSet::new(), BTreeMap::<_, u32>::new());

@@ -13,7 +13,7 @@ use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use typed_sagas::prelude::seconds;
 
-pub(super) struct Site {
+pub(super) struct Deployment {
     shops: Vec<Shop>,
     /// The database's address, which stays the same when its server is replaced.
     address: Proxy,
@@ -24,8 +24,8 @@ pub(super) struct Site {
     pub(super) customers: JoinHandle<()>,
 }
 
-impl Site {
-    pub(super) async fn start(outside: Surroundings) -> Site {
+impl Deployment {
+    pub(super) async fn start(outside: Surroundings) -> Deployment {
         let traffic = Arc::new(Traffic::new());
         let phase = traffic.phase.subscribe();
         // With slow services, the loss finds runs before and after the effect of each step.
@@ -38,7 +38,7 @@ impl Site {
                 response
             }
         });
-        let mut site = Site {
+        let mut deployment = Deployment {
             shops: Vec::new(),
             address: Proxy::to(outside.database.port()).unwrap(),
             provider_url: mocks::serve(provider::router(outside.provider.clone()).layer(slow.clone())).await.unwrap(),
@@ -47,8 +47,8 @@ impl Site {
             traffic,
             outside,
         };
-        site.start_workers();
-        site
+        deployment.start_workers();
+        deployment
     }
 
     pub(super) fn start_workers(&mut self) {
