@@ -302,5 +302,7 @@ async fn a_recovery_concerns_only_the_restored_shard() {
     assert!(shown[0]["shard"] == "two" && shown[0]["open_runs"] == 2 && shown[1].is_null(), "{shown}");
     let finish = "--shard=two recovery finish --reason TEXT";
     assert!(two.run("recovery show").1.contains(finish));
-    two.json(&format!("{finish} --yes"));
+    let (code, refusal) = two.run(&format!("{finish} --yes"));
+    assert!(code == 3 && refusal.contains("has not caught up"), "{refusal}");
+    two.json(&format!("{finish} --force --yes"));
 }
