@@ -1,7 +1,7 @@
 //! The register with the store's latest [`Recovery`].
 
 use crate::operator_state::{OperatorState, StoredState, register_name};
-use crate::{RegisterStore, StoreError};
+use crate::{RegisterStore, Store, StoreError, registers};
 use saga_model::recovery::Recovery;
 
 /// The ID of the only [`Recovery`] among the operator states.
@@ -23,6 +23,14 @@ async fn read_stored(store: &dyn RegisterStore) -> Result<Option<StoredState<Rec
 /// Returns the latest recovery, which may be finished.
 pub async fn read(store: &dyn RegisterStore) -> Result<Option<Recovery>, StoreError> {
     Ok(read_stored(store).await?.map(|stored| stored.value))
+}
+
+/// Returns the latest recovery of a store. A store without registers has none.
+pub async fn of<S: Store + ?Sized>(store: &S) -> Result<Option<Recovery>, StoreError> {
+    match registers::of(store).await? {
+        Some(registers) => read(registers).await,
+        None => Ok(None),
+    }
 }
 
 /// Replaces the recovery with the result of `change`, and returns that. It writes no audit record.

@@ -106,8 +106,7 @@ impl Operator {
     pub async fn recoveries(&self) -> Result<Vec<RecoveryView>, ClientError> {
         let mut views = Vec::new();
         for (shard, mut store) in self.whole_stores() {
-            let Some(registers) = registers::of(&*store).await? else { continue };
-            let Some(Recovery { lost, by, reason, finished, .. }) = recovery::read(registers).await? else { continue };
+            let Some(Recovery { lost, by, reason, finished, .. }) = recovery::of(&*store).await? else { continue };
             let (since, until, reason, reviews) = (lost.since, lost.until, Some(reason), BTreeMap::new());
             let mut view = RecoveryView {
                 shard,
@@ -140,8 +139,7 @@ impl Operator {
     /// Returns whether the run's store or shard has lost commits since this time.
     pub(super) async fn has_lost_commits(&self, run: RunId, since: Timestamp) -> Result<bool, StoreError> {
         for (_, store) in self.whole_stores() {
-            if let Some(registers) = registers::of(&*store).await?
-                && recovery::read(registers).await?.is_some_and(|recovery| since < recovery.lost.until)
+            if recovery::of(&*store).await?.is_some_and(|recovery| since < recovery.lost.until)
                 && store.run(run).await?.is_some()
             {
                 return Ok(true);

@@ -5,7 +5,7 @@ use saga_model::recovery::Recovery;
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::Overlap;
 use saga_model::schedule::plan::Plan;
-use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, Store, recovery, registers};
+use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, Store, recovery};
 use std::time::Duration;
 
 /// The longest that a schedule goes unchecked. Time zone rules may change before a distant occurrence.
@@ -34,8 +34,7 @@ pub async fn existing(store: &dyn Store, name: &str) -> Result<ScheduleRow, Clie
 /// Returns the latest recovery of the store, or of the shard that has this schedule.
 pub(crate) async fn recovery_of(store: &dyn Store, name: &str) -> Result<Option<Recovery>, ClientError> {
     for store in store.shards().into_iter().chain([store]) {
-        if let Some(registers) = registers::of(store).await?
-            && let Some(recovery) = recovery::read(registers).await?
+        if let Some(recovery) = recovery::of(store).await?
             && find(store, name).await?.is_some()
         {
             return Ok(Some(recovery));
