@@ -81,7 +81,10 @@ impl Client {
             return Ok(None);
         }
         let loaded = LoadedSchedule::of(&*self.store, row, now).await?;
-        let recovery = recovery_of(&*self.store, &row.name).await?;
+        let recovery = match action {
+            ScheduleAction::Backfill { .. } => recovery_of(&*self.store, &row.name).await?,
+            _ => None,
+        };
         let plan =
             loaded.plan.after(action, by, reason, now, recovery.as_ref()).map_err(|error| refusal(&row.name, error))?;
         Ok(plan.map(|plan| LoadedSchedule { plan, ..loaded }))
