@@ -67,7 +67,9 @@ fn attempt_violation(
     if !step.attempts(phase).running || step.attempts(phase).started != cx.attempt {
         return Some("the request is sent before this attempt is durable".to_owned());
     }
-    if run.delayed_until.is_some_and(|until| context.now() < until) {
+    // A recovery dates the intent back to the start of the lost period.
+    let intended = if context.restores() > 0 { context.now() } else { step.intended };
+    if run.delayed_until.is_some_and(|until| intended < until) {
         return Some("the request is sent before the start delay has passed".to_owned());
     }
     if run.ended().is_some() {
