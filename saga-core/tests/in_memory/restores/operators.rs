@@ -1,12 +1,12 @@
 //! An operator's statements during a recovery.
 
-use super::site::{Outcome, Site, mail, payout, wire, work};
+use super::site::{Outcome, Site, is_cheap, mail, payout, wire, work};
 use crate::Go;
 use saga_core::journal::Decision;
 use saga_core::operator::{Answer, OperatorAction};
 use saga_core::schedule::{Missed, ScheduleAction};
 use saga_core::time::minutes;
-use saga_core::{Saga, StepCx, cron, saga, sleep, step};
+use saga_core::{Saga, StepCx, cron, saga, signal, sleep, step};
 use saga_operator::text::recovery_steps;
 
 #[step(no_undo, idempotent(key))]
@@ -48,6 +48,31 @@ async fn a_recovery_stays_open_until_a_restored_run_has_repeated_its_signal() {
     site.client().start(sender()).key("new work does not count").await.unwrap();
     assert!(site.finish().await.is_accepted());
     assert!(site.client().inspect(receiver).await.unwrap().ended().is_some() && site.books().wires.len() == 1);
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn impatient(cx: &mut Saga) -> Outcome {
+    let patience = if *is_cheap(cx).await? { 600 } else { 1 };
+    let _ = signal::<Go>(cx).within(minutes(patience)).await;
+    release(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_recovery_stays_open_while_a_timeout_may_have_been_shorter() {
+    let site = Site::new();
+    let work = || work(site.builder().saga::<impatient>().saga::<payout>());
+    site.client().start(payout()).key("receiver").await.unwrap();
+    work().await;
+    site.client().start(impatient()).await.unwrap();
+    site.lose(work()).await;
+    assert_eq!(site.books().wires.len(), 1);
+    site.books().is_cheap = true;
+    work().await;
+    assert!(!site.finish().await.is_accepted());
+    site.decide("restored_path", Decision::Retry).await;
+    work().await;
+    assert!(site.finish().await.is_accepted());
 }
 
 #[tokio::test(start_paused = true)]

@@ -69,7 +69,13 @@ pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
         return catch_up_unless(at, state, obstacle);
     }
     // The recovery must not be finished while the run only seems to wait long enough.
-    signals::outlast_the_loss(at, state).then(|| check_wait(at, state))?
+    let awaits_a_signal = at.run.phase == RunPhase::Forward
+        && at.inbox.is_empty()
+        && at.run.open_steps().next().is_none()
+        && at.run.open_undos().next().is_none()
+        && at.run.open_waits().next().is_some();
+    let is_idle = awaits_a_signal && at.run.waits_beyond(state.lost) || signals::outlast_the_loss(at, state);
+    is_idle.then(|| check_wait(at, state))?
 }
 
 /// Returns whether the run has just sent a step at which the lost execution must have stopped, at the latest.
