@@ -367,8 +367,15 @@ impl Plan {
                 let lost = Vec::from_iter(
                     recovery.into_iter().flat_map(Recovery::periods).filter_map(|lost| self.times_within(lost)),
                 );
+                let open = recovery.filter(|recovery| recovery.finished.is_none());
                 for time in times {
                     let is_lost = lost.iter().any(|&(first, last)| (first..=last).contains(&time.instant()));
+                    if !is_lost && open.is_some_and(|open| time.instant() <= open.lost.until) {
+                        return Err(format!(
+                            "a lost backfill may have run {time} under other keys: reconcile the lost period and finish \
+                             the recovery first, or backfill only the times of that period"
+                        ));
+                    }
                     self.queue(time, time, (!is_lost).then_some(now));
                 }
             }

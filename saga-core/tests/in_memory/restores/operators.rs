@@ -165,3 +165,19 @@ async fn a_backfill_recovers_the_runs_that_a_restored_schedule_skips() {
         assert!(run.ended().is_some() && run.reviews.is_empty());
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_backfill_that_may_repeat_a_lost_one_waits_for_the_finish() {
+    let site = Site::new();
+    let time = site.now().plus(minutes(1));
+    tokio::time::sleep(minutes(30)).await;
+    let schedule = site.client().schedule("payroll", cron!("* * * * *", "UTC"), payroll());
+    let schedule = schedule.not_after(time).await.unwrap();
+    site.lose(async { schedule.backfill(time, time).await.unwrap() }).await;
+    let refusal = schedule.backfill(time, time).await.unwrap_err().to_string();
+    assert!(refusal.contains("finish the recovery"), "{refusal}");
+    assert!(site.finish().await.is_accepted());
+    schedule.backfill(time, time).await.unwrap();
+    work(site.builder().saga::<payroll>()).await;
+    assert_eq!(site.books().wires.len(), 1);
+}
