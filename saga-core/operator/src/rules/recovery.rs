@@ -10,9 +10,8 @@ use saga_model::journal::Run;
 use saga_model::recovery::Recovery;
 #[cfg(feature = "schedules")]
 use saga_model::schedule::plan::Plan;
-use saga_store::{ListedState, RunFilter, RunPages};
-#[cfg(feature = "schedules")]
-use saga_store::{OperatorStore, limits::LONGEST_BATCH};
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{ListedState, OperatorStore, RunFilter, RunPages, ScheduleRow};
 
 const MAX_EXAMPLES: usize = 5;
 
@@ -20,11 +19,15 @@ impl OperatorClient {
     /// Describes the oldest of the schedules and runs that may still repeat work of the lost period by themselves.
     pub(crate) async fn work_behind(&self, recovery: &Recovery) -> Result<Vec<String>, ClientError> {
         let (mut behind, mut candidates, until) = (Vec::new(), Vec::new(), recovery.lost.until);
-        #[cfg(feature = "schedules")]
-        {
-            let late = plans(&*self.store).await?.into_iter().filter(|(_, plan)| plan.has_work_until(until));
-            behind.extend(late.take(MAX_EXAMPLES).map(|(name, _)| format!("the schedule `{name}`")));
+        for row in schedules(&*self.store).await? {
+            #[cfg(feature = "schedules")]
+            if let Ok(plan) = serde_json::from_str::<Plan>(&row.plan) {
+                behind.extend(plan.has_work_until(until).then(|| format!("the schedule `{}`", row.name)));
+                continue;
+            }
+            behind.push(format!("the schedule `{}` (this program cannot read it)", row.name));
         }
+        behind.truncate(MAX_EXAMPLES);
         let mut pages = RunPages::new(RunFilter { states: open_states(), ..RunFilter::default() });
         while let rows = pages.next(&*self.store).await?
             && !rows.is_empty()
@@ -50,16 +53,15 @@ impl OperatorClient {
     }
 }
 
-/// Returns the name and the plan of each readable schedule.
-#[cfg(feature = "schedules")]
-pub(crate) async fn plans(store: &dyn OperatorStore) -> Result<Vec<(String, Plan)>, ClientError> {
-    let (mut plans, mut from) = (Vec::new(), String::new());
+/// Returns all schedules of a store.
+pub(crate) async fn schedules(store: &dyn OperatorStore) -> Result<Vec<ScheduleRow>, ClientError> {
+    let (mut all, mut from) = (Vec::new(), String::new());
     while let Some(table) = store.schedules()
         && let rows = table.schedules_from(&from, LONGEST_BATCH).await?
         && let Some(last) = rows.last()
     {
         from = format!("{} ", last.name);
-        plans.extend(rows.into_iter().filter_map(|row| Some((row.name, serde_json::from_str(&row.plan).ok()?))));
+        all.extend(rows);
     }
-    Ok(plans)
+    Ok(all)
 }

@@ -127,8 +127,10 @@ impl Operator {
             view.count(&*store).await?;
             #[cfg(feature = "schedules")]
             if finished.is_none() {
-                for (name, plan) in crate::rules::recovery::plans(&*store).await? {
-                    view.skipping.extend(plan.skippable_times(lost).map(|(first, last)| (name, first, last)));
+                for row in crate::rules::recovery::schedules(&*store).await? {
+                    let plan = serde_json::from_str::<saga_model::schedule::plan::Plan>(&row.plan).ok();
+                    let times = plan.and_then(|plan| plan.skippable_times(lost));
+                    view.skipping.extend(times.map(|(first, last)| (row.name, first, last)));
                 }
             }
             views.push(view);

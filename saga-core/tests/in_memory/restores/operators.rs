@@ -5,6 +5,7 @@ use crate::Go;
 use saga_core::journal::Decision;
 use saga_core::operator::{Answer, OperatorAction};
 use saga_core::schedule::{Missed, ScheduleAction};
+use saga_core::store::{ScheduleRow, ScheduleStore, ScheduleWrite};
 use saga_core::time::minutes;
 use saga_core::{Saga, StepCx, cron, saga, signal, sleep, step};
 use saga_operator::text::recovery_steps;
@@ -180,4 +181,15 @@ async fn a_backfill_that_may_repeat_a_lost_one_waits_for_the_finish() {
     schedule.backfill(time, time).await.unwrap();
     work(site.builder().saga::<payroll>()).await;
     assert_eq!(site.books().wires.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unreadable_schedule_keeps_a_recovery_open() {
+    let (site, name) = (Site::new(), "newer".to_owned());
+    let row = ScheduleRow { name: name.clone(), saga: "payroll".into(), due: None, waits_for: None, plan: "{}".into() };
+    let write = ScheduleWrite { name, expected: None, row: Some(row), starts: Vec::new(), record: None };
+    site.store.write_schedule(write).await.unwrap();
+    site.lose(async {}).await;
+    let answer = site.finish().await.to_string();
+    assert!(answer.contains("the schedule `newer` (this program cannot read it)"), "{answer}");
 }

@@ -25,7 +25,7 @@ pub struct Books {
 
 #[derive(Clone)]
 pub struct Site {
-    store: MemoryStore,
+    pub store: MemoryStore,
     clock: VirtualClock,
     books: Arc<Mutex<Books>>,
 }
