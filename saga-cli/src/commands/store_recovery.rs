@@ -68,6 +68,9 @@ fn describe(recovery: &RecoveryView) -> String {
     recovery.reason.iter().for_each(|reason| fact("evidence", one_line(reason, 500)));
     fact("still open", format!("{}: `{saga} run list --until {until}`", run_count(open_runs)));
     fact("waiting", format!("{waiting_runs} of them: `{saga} run list --state waiting --until {until}`"));
+    for trusted in &recovery.trusted_sagas {
+        fact("trusted", trusted.clone());
+    }
     for (code, count) in &recovery.reviews {
         let Some(text) = concern(code) else { continue };
         fact(code, format!("{}: {}", counted(count, "review"), text.problem));

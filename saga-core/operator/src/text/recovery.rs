@@ -73,7 +73,8 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
              --from {from:.10} --to {to:.10}`. Before you complete or undo an effect of no run by hand, check that no \
              open run or schedule is still going to repeat it."
         ));
-        steps.extend(recovery.skipping.iter().map(|(name, first, last)| {
+        steps.extend(recovery.skippable_times.iter().map(|times| {
+            let (name, first, last) = (&times.schedule, times.first, times.last);
             format!(
                 "A schedule may now skip times from {first} to {last} that it had run. Recover each such run under its \
                  original keys: `{saga} schedule backfill --from TIME --to TIME --reason TEXT -- {}`.",

@@ -12,7 +12,7 @@ use saga_store::{
     ListedState, OperatorStore, Page, ReviewQuery, RunFilter, RunQuery, StoreError, find_reviews, recovery, registers,
 };
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -41,9 +41,20 @@ pub struct RecoveryView {
     pub waiting_runs: u64,
     /// The number of open reviews about lost commits, by error code.
     pub reviews: BTreeMap<String, u64>,
-    /// The schedules that may now skip times which they ran in the lost period, each with the first and the last of them.
-    #[serde(skip)]
-    pub(crate) skipping: Vec<(String, Timestamp, Timestamp)>,
+    /// The sagas whose `once` steps open no review. They are hidden from a principal with limited access.
+    pub trusted_sagas: BTreeSet<String>,
+    pub(crate) skippable_times: Vec<SkippableTimes>,
+}
+
+/// The times that a schedule may now skip, although it ran them in the lost period.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(not(feature = "schedules"), allow(dead_code))]
+pub(crate) struct SkippableTimes {
+    pub(crate) schedule: String,
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub(crate) first: Timestamp,
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub(crate) last: Timestamp,
 }
 
 impl RecoveryView {
@@ -106,7 +117,9 @@ impl Operator {
     pub async fn recoveries(&self) -> Result<Vec<RecoveryView>, ClientError> {
         let mut views = Vec::new();
         for (shard, mut store) in self.whole_stores() {
-            let Some(Recovery { lost, by, reason, finished, .. }) = recovery::of(&*store).await? else { continue };
+            let Some(Recovery { lost, by, reason, finished, trusted_sagas, .. }) = recovery::of(&*store).await? else {
+                continue;
+            };
             let (since, until, reason, reviews) = (lost.since, lost.until, Some(reason), BTreeMap::new());
             let mut view = RecoveryView {
                 shard,
@@ -118,10 +131,12 @@ impl Operator {
                 open_runs: 0,
                 waiting_runs: 0,
                 reviews,
-                skipping: Vec::new(),
+                trusted_sagas,
+                skippable_times: Vec::new(),
             };
             if self.access().is_limited() {
                 (view.shard, view.reason) = (None, None);
+                view.trusted_sagas.clear();
                 store = Arc::new(LimitedStore { whole: store, access: self.access().clone(), actor: self.id() });
             }
             view.count(&*store).await?;
@@ -130,7 +145,11 @@ impl Operator {
                 for row in crate::rules::recovery::schedules(&*store).await? {
                     let plan = serde_json::from_str::<saga_model::schedule::plan::Plan>(&row.plan).ok();
                     let times = plan.and_then(|plan| plan.skippable_times(lost));
-                    view.skipping.extend(times.map(|(first, last)| (row.name, first, last)));
+                    view.skippable_times.extend(times.map(|(first, last)| SkippableTimes {
+                        schedule: row.name,
+                        first,
+                        last,
+                    }));
                 }
             }
             views.push(view);

@@ -126,6 +126,7 @@ async fn new_runs_of_a_trusted_saga_continue_until_the_next_loss() {
     let advice = recovery_steps(&site.operator("anna").recoveries().await.unwrap()[0]);
     assert!(advice[0].contains("saga recovery trust SAGA"), "{advice:?}");
     site.perform(OperatorAction::TrustClaims { saga: "payment".into() }).await;
+    assert!(site.operator("anna").recoveries().await.unwrap()[0].trusted_sagas.contains("payment"));
     start(2).await;
     site.lose(async {}).await;
     start(3).await;
@@ -148,6 +149,8 @@ async fn a_backfill_recovers_the_runs_that_a_restored_schedule_skips() {
     assert!(site.finish().await.to_string().contains("the schedule `pay roll`"));
     let advice = recovery_steps(&site.operator("anna").recoveries().await.unwrap()[0]).concat();
     assert!(advice.contains(&format!("from {from} to {to}")) && advice.contains("-- 'pay roll'`"), "{advice}");
+    let shown = serde_json::json!(site.operator("anna").recoveries().await.unwrap());
+    assert_eq!(shown[0]["skippable_times"][0]["first"], from.to_string());
     work(site.builder().saga::<payroll>()).await;
     // A later recovery must not hide the first one.
     assert!(site.finish().await.is_accepted());
