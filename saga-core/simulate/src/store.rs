@@ -322,13 +322,17 @@ impl SimulatedStore {
             if !self.context.chooser.was_cancelled() {
                 options.push(Choice::Cancel);
             }
-            // With events, do not jump the clock while a request is in flight, or while an attempt occupies a limit
-            // that competitors need. A jump would skip the `settle` window of a late request.
+            // With events, do not jump the clock while an attempt occupies a limit that competitors need.
             let is_congested = {
                 let record = self.context.record();
                 !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
             };
-            let can_jump = !(self.context.has_events && (is_congested || self.context.world.has_requests_in_flight()));
+            // A late request does not see the jump, so it would arrive after its `settle` window.
+            let nodes = self.context.definitions.values().flat_map(|saga| saga.nodes);
+            let mut steps = nodes.filter_map(|node| node.kind.contract());
+            let skips_a_window = self.context.world.has_requests_in_flight()
+                && (self.context.has_events || steps.any(|step| step.verification.is_some()));
+            let can_jump = !(skips_a_window || self.context.has_events && is_congested);
             let can_jump = can_jump && self.context.record().faults.in_progress().next().is_none();
             options.extend(definition.deadline.filter(|_| can_jump).map(|_| Choice::Deadline));
             let signals = definition.signals();

@@ -248,3 +248,8 @@ fn a_check_that_finds_a_refunded_charge_may_not_declare_that_it_detects_undos() 
     assert!(found.fault.contains("declares `detects_undo`, but finds an effect that was undone"), "{found}");
     assert_eq!(exploration().replay(&found.schedule).unwrap_err().fault, found.fault);
 }
+
+#[test]
+fn the_clock_does_not_jump_past_a_late_request() {
+    explore(order).environment(World::clone).faults(2).prove();
+}
