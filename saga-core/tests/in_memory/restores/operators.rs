@@ -7,7 +7,7 @@ use saga_core::operator::{Answer, OperatorAction};
 use saga_core::schedule::{Missed, ScheduleAction};
 use saga_core::store::{ScheduleRow, ScheduleStore, ScheduleWrite};
 use saga_core::time::minutes;
-use saga_core::{Saga, StepCx, cron, saga, signal, sleep, step};
+use saga_core::{Saga, Signal, StepCx, child, cron, join, saga, signal, sleep, step};
 use saga_operator::text::recovery_steps;
 
 #[step(no_undo, idempotent(key))]
@@ -51,29 +51,66 @@ async fn a_recovery_stays_open_until_a_restored_run_has_repeated_its_signal() {
     assert!(site.client().inspect(receiver).await.unwrap().ended().is_some() && site.books().wires.len() == 1);
 }
 
-#[saga(version = 1, owner = "finance")]
+#[derive(serde::Serialize, serde::Deserialize, Signal)]
+pub struct Close;
+
+#[saga(version = 1, owner = "finance", allow(endless_branch))]
 pub async fn impatient(cx: &mut Saga) -> Outcome {
-    let patience = if *is_cheap(cx).await? { 600 } else { 1 };
-    let _ = signal::<Go>(cx).within(minutes(patience)).await;
-    release(cx).await?;
+    join!(
+        cx,
+        {
+            sleep(cx, minutes(15)).await;
+            let patience = if *is_cheap(cx).await? { 600 } else { 1 };
+            let _ = signal::<Go>(cx).within(minutes(patience)).await;
+            release(cx).await?;
+            signal::<Close>(cx).forever().await;
+            Ok(())
+        },
+        {
+            child(cx, payout()).await?;
+            Ok(())
+        },
+    )
+    .await?;
     Ok(())
 }
 
+/// Neither an open child nor a signal for a later wait may suppress the review.
 #[tokio::test(start_paused = true)]
 async fn a_recovery_stays_open_while_a_timeout_may_have_been_shorter() {
     let site = Site::new();
-    let work = || work(site.builder().saga::<impatient>().saga::<payout>());
+    let work = || work(site.builder().saga_with_children::<impatient>());
     site.client().start(payout()).key("receiver").await.unwrap();
+    site.client().start(impatient()).await.unwrap().send(Close).await.unwrap();
     work().await;
-    site.client().start(impatient()).await.unwrap();
     site.lose(work()).await;
     assert_eq!(site.books().wires.len(), 1);
     site.books().is_cheap = true;
     work().await;
     assert!(!site.finish().await.is_accepted());
-    site.decide("restored_path", Decision::Retry).await;
-    work().await;
-    assert!(site.finish().await.is_accepted());
+    assert_eq!(site.reviews().await[0].last.code.as_deref(), Some("restored_path"));
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn patient(cx: &mut Saga) -> Outcome {
+    let _ = is_cheap(cx).await?;
+    let _ = signal::<Go>(cx).within(minutes(600)).await;
+    wire(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_signal_that_is_resent_before_the_workers_start_saves_a_review() {
+    let site = Site::new();
+    let run = site.client().start(patient()).await.unwrap();
+    let complete = async || {
+        run.send(Go).await.unwrap();
+        work(site.builder().saga::<patient>()).await;
+    };
+    site.lose(complete()).await;
+    complete().await;
+    assert!(site.reviews().await.is_empty() && site.books().wires.len() == 1);
+    assert!(site.client().inspect(run.id()).await.unwrap().ended().is_some());
 }
 
 #[tokio::test(start_paused = true)]

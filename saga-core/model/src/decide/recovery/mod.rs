@@ -69,13 +69,12 @@ pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
         return catch_up_unless(at, state, obstacle);
     }
     // The recovery must not be finished while the run only seems to wait long enough.
-    let awaits_a_signal = at.run.phase == RunPhase::Forward
-        && at.inbox.is_empty()
-        && at.run.open_steps().next().is_none()
+    let waits_beyond = at.run.phase == RunPhase::Forward
         && at.run.open_undos().next().is_none()
-        && at.run.open_waits().next().is_some();
-    let is_idle = awaits_a_signal && at.run.waits_beyond(state.lost) || signals::outlast_the_loss(at, state);
-    is_idle.then(|| check_wait(at, state))?
+        && at.run.open_waits().next().is_some()
+        && at.run.waits_beyond(state.lost);
+    let review = (waits_beyond || signals::outlast_the_loss(at, state)).then(|| check_wait(at, state))??;
+    signals::receive(at).or(Some(review))
 }
 
 /// Returns whether the run has just sent a step at which the lost execution must have stopped, at the latest.
