@@ -373,7 +373,7 @@ impl Plan {
                     if !is_lost && open.is_some_and(|open| time.instant() <= open.lost.until) {
                         return Err(format!(
                             "a lost backfill may have run {time} under other keys: reconcile the lost period and finish \
-                             the recovery first, or backfill only the times of that period"
+                             the recovery, then backfill only the times for which the services have no effect"
                         ));
                     }
                     self.queue(time, time, (!is_lost).then_some(now));

@@ -77,7 +77,8 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
             let (name, first, last) = (&times.schedule, times.first, times.last);
             format!(
                 "A schedule may now skip times from {first} to {last} that it had run. Recover each such run under its \
-                 original keys: `{saga} schedule backfill --from TIME --to TIME --reason TEXT -- {}`.",
+                 original keys: `{saga} schedule backfill --from TIME --to TIME --reason TEXT -- {}`. Leave out a time \
+                 that was backfilled in the lost period: its run had other keys, so its effects would be doubled.",
                 shell_word(name)
             )
         }));

@@ -186,6 +186,7 @@ async fn a_backfill_recovers_the_runs_that_a_restored_schedule_skips() {
     assert!(site.finish().await.to_string().contains("the schedule `pay roll`"));
     let advice = recovery_steps(&site.operator("anna").recoveries().await.unwrap()[0]).concat();
     assert!(advice.contains(&format!("from {from} to {to}")) && advice.contains("-- 'pay roll'`"), "{advice}");
+    assert!(advice.contains("Leave out a time that was backfilled"), "{advice}");
     let shown = serde_json::json!(site.operator("anna").recoveries().await.unwrap());
     assert_eq!(shown[0]["skippable_times"][0]["first"], from.to_string());
     work(site.builder().saga::<payroll>()).await;
