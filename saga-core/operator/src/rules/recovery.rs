@@ -22,7 +22,8 @@ impl OperatorClient {
         for row in schedules(&*self.store).await? {
             #[cfg(feature = "schedules")]
             if let Ok(plan) = serde_json::from_str::<Plan>(&row.plan) {
-                behind.extend(plan.has_work_until(until).then(|| format!("the schedule `{}`", row.name)));
+                let cause = row.waits_for.map(|run| format!(" (until run {run} ends)")).unwrap_or_default();
+                behind.extend(plan.has_work_until(until).then(|| format!("the schedule `{}`{cause}", row.name)));
                 continue;
             }
             behind.push(format!("the schedule `{}` (this program cannot read it)", row.name));

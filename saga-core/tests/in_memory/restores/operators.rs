@@ -234,3 +234,14 @@ async fn an_unreadable_schedule_keeps_a_recovery_open() {
     let answer = site.finish().await.to_string();
     assert!(answer.contains("the schedule `newer` (this program cannot read it)"), "{answer}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_finish_names_the_run_that_blocks_a_schedule() {
+    let site = Site::new();
+    site.client().schedule("payouts", cron!("* * * * *", "UTC"), payout()).await.unwrap();
+    work(site.builder().saga::<payout>()).await;
+    site.lose(async {}).await;
+    let run = site.store.schedules_from("", 1).await.unwrap()[0].waits_for.unwrap();
+    let answer = site.finish().await.to_string();
+    assert!(answer.contains(&format!("`payouts` (until run {run} ends)")), "{answer}");
+}
