@@ -37,7 +37,8 @@ const CONGESTED: Duration = Duration::from_secs(10);
 pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, DecodeError> + Send + Sync>;
 
 /// The code and environment that first executed each call, for old and for new workers.
-pub(crate) type FirstSenders = Arc<Mutex<[HashMap<(RunId, CallNumber), Arc<dyn AnyStep>>; 2]>>;
+/// The key includes the step's name, because a restored run can use a call number for another step.
+pub(crate) type FirstSenders = Arc<Mutex<[HashMap<(RunId, CallNumber, &'static str), Arc<dyn AnyStep>>; 2]>>;
 
 #[derive(Clone)]
 pub(crate) struct FaultInjector {
@@ -379,7 +380,8 @@ impl FaultInjector {
     /// new worker loses. A secondary fault would blame their check for that, so a call then keeps its environment.
     fn sender(&self, cx: &AttemptCx) -> Arc<dyn AnyStep> {
         let mut senders = self.first_senders.lock().unwrap_or_else(PoisonError::into_inner);
-        let first = senders[self.generation as usize].entry((cx.run, cx.call)).or_insert_with(|| self.step.clone());
+        let call = (cx.run, cx.call, self.contract().name);
+        let first = senders[self.generation as usize].entry(call).or_insert_with(|| self.step.clone());
         if self.context.chooser.has_taken(Choice::is_secondary) { first.clone() } else { self.step.clone() }
     }
 

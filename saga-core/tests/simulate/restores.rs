@@ -253,3 +253,24 @@ fn a_check_that_finds_a_refunded_charge_may_not_declare_that_it_detects_undos() 
 fn the_clock_does_not_jump_past_a_late_request() {
     explore(order).environment(World::clone).faults(2).prove();
 }
+
+#[step(read_only, idempotent)]
+pub async fn quote(_cx: &StepCx<World>, _cents: u64) -> Outcome {
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn quoted_order(cx: &mut Saga) -> Outcome {
+    book(cx, "charge").await?;
+    if *is_ready(cx).await? {
+        is_ready(cx).await.map(drop)?;
+    } else {
+        quote(cx, 100).await?;
+    }
+    Ok(())
+}
+
+#[test]
+fn a_call_number_may_belong_to_another_step_after_a_restore() {
+    explore(quoted_order).environment(World::clone).faults(1).restores().walks(200, 1).prove();
+}
