@@ -179,6 +179,9 @@ async fn only_an_admin_of_the_whole_store_starts_and_finishes_a_recovery() {
     expect(&company, ADMIN, "recovery show", 0, "has had no recovery");
     expect(&company, ADMIN, start, 0, "");
     expect(&company, ADMIN, "recovery trust odrer --reason r --yes", 3, "`odrer` has none");
+    expect(&company, ADMIN, "recovery trust order --reason r --yes", 0, "");
+    expect(&company, ADMIN, "recovery show", 0, "trusted            order");
+    assert_eq!(progress(&company, SAM)["trusted_sagas"], serde_json::json!([]));
     for user in [SAM, "anna/approver//"] {
         for line in [start, finish, "recovery trust a --reason r --yes", "recovery dismiss --reason r --yes"] {
             expect(&company, user, line, 3, "manage recoveries");
