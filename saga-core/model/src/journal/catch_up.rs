@@ -62,9 +62,13 @@ pub(crate) struct CatchUp {
     pub(super) is_over: bool,
     /// The earliest time at which the lost execution can have come as far as this one, if it had the same values.
     pub(crate) reached: Timestamp,
-    /// The number of calls, and of their results, that both executions share.
+    /// The number of calls, and of their results, from before the lost period. Both executions share those. A later one
+    /// can be from after the restore, even if it precedes the recovery.
     pub(crate) shared_calls: usize,
     pub(super) shared_results: usize,
+    /// The number of calls, and of journal entries, that precede the recovery.
+    pub(crate) unguarded_calls: usize,
+    pub(crate) unguarded_entries: u64,
     /// The number of results that the body had when it made its latest call.
     pub(super) used_results: usize,
     /// The number of results that are shared, or that a person has compared with the lost execution.

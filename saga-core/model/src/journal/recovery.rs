@@ -43,10 +43,13 @@ impl Run {
         Some(LostPeriod { since: missed.map(|earlier| earlier.since).fold(lost.since, Timestamp::min), ..lost })
     }
 
-    /// Returns whether the run recovers from this loss, or will do so when it is next due.
+    /// Returns the run as it will be once it has recorded this loss, or `None` if it has nothing to recover.
     #[doc(hidden)]
-    pub fn is_affected_by(&self, recovery: &Recovery) -> bool {
-        self.ended().is_none() && (self.catch_up().is_some() || self.unrecorded_loss(recovery).is_some())
+    pub fn into_recovering(mut self, recovery: &Recovery) -> Option<Run> {
+        if let Some(lost) = self.unrecorded_loss(recovery) {
+            self.start_catch_up(lost);
+        }
+        (self.ended().is_none() && self.catch_up().is_some()).then_some(self)
     }
 
     /// Returns whether only a signal, a child or a parent can have continued or stopped the run in this period.
@@ -68,7 +71,7 @@ impl Run {
         doubted.zip(self.step(call)).is_some_and(|((_, attempts), step)| step.forward.started == *attempts)
     }
 
-    /// Returns the calls that have got their results during the recovery.
+    /// Returns the calls that have got their results since the start of the lost period.
     pub(crate) fn results_since_loss(&self) -> &[CallNumber] {
         self.catch_up().map_or(&[], |state| &self.settled_calls()[state.shared_results..])
     }
@@ -139,19 +142,24 @@ impl Run {
     }
 
     fn start_catch_up(&mut self, lost: LostPeriod) {
-        let (earlier, results) = (self.catch_up(), self.settled_calls().len());
+        let (earlier, last) = (self.catch_up(), self.last_catch_up());
         let since = earlier.map_or(lost.since, |earlier| earlier.lost.since.min(lost.since));
+        let count_shared = |times: &[Timestamp]| times.iter().take_while(|time| **time <= since).count();
+        let shared_results = count_shared(&self.index.result_times);
+        let mut shared_steps = self.settled_calls()[..shared_results].iter().filter_map(|call| self.step(*call));
         let state = CatchUp {
             lost: LostPeriod { since, ..lost },
             is_over: false,
             reached: self.lost_start(lost).map_or(since, |start| start.min(lost.until).max(since)),
-            shared_calls: earlier.map_or(self.calls.len(), |earlier| earlier.shared_calls),
-            shared_results: earlier.map_or(results, |earlier| earlier.shared_results),
-            used_results: earlier.map_or(results, |earlier| earlier.used_results),
-            trusted_results: earlier.map_or(results, |earlier| earlier.trusted_results),
+            shared_calls: count_shared(&self.index.call_times),
+            shared_results,
+            unguarded_calls: self.calls.len(),
+            unguarded_entries: self.length,
+            used_results: last.map_or(0, |last| last.used_results).max(shared_results),
+            trusted_results: last.map_or(0, |last| last.trusted_results).max(shared_results),
             path_reviews: 0,
             deadline: earlier.map_or(self.deadline, |earlier| earlier.deadline),
-            has_pivot: self.steps().any(|(_, step)| step.pivot && step.output().is_some()),
+            has_pivot: shared_steps.any(|step| step.pivot && step.output().is_some()),
             doubted: Default::default(),
             children: Default::default(),
             confirmed: Default::default(),
@@ -189,6 +197,8 @@ impl Run {
 
     /// Updates the recovery for an entry that was just folded. The run had `calls` calls and `results` results before it.
     pub(super) fn track_recovery(&mut self, entry: &Entry, at: Timestamp, (calls, results): (usize, usize)) {
+        self.index.call_times.resize(self.calls.len(), at);
+        self.index.result_times.resize(self.index.settled.len(), at);
         if matches!(entry, Entry::ReviewSettled { decision: Decision::Retry, .. })
             && self.reviews.last().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Claim))
         {

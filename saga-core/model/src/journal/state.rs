@@ -42,6 +42,9 @@ pub(super) struct Index {
     pub(super) lost: Sorted<CallNumber>,
     /// See [`Run::settled_calls`].
     pub(super) settled: Vec<CallNumber>,
+    /// The time of each call, and of each result in `settled`. A recovery trusts only those before its period.
+    pub(super) call_times: Vec<Timestamp>,
+    pub(super) result_times: Vec<Timestamp>,
     /// Whether a call has started while another one was open.
     pub(super) has_branched: bool,
     /// The highest number in [`Run::inbox_taken`].

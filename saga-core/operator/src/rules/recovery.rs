@@ -18,7 +18,8 @@ const MAX_EXAMPLES: usize = 5;
 impl OperatorClient {
     /// Describes the oldest of the schedules and runs that may still repeat work of the lost period by themselves.
     pub(crate) async fn work_behind(&self, recovery: &Recovery) -> Result<Vec<String>, ClientError> {
-        let (mut behind, mut candidates, until) = (Vec::new(), Vec::new(), recovery.lost.until);
+        let (mut behind, mut candidates) = (Vec::new(), Vec::new());
+        let (since, until) = (recovery.lost.since, recovery.lost.until);
         for row in schedules(&*self.store).await? {
             #[cfg(feature = "schedules")]
             if let Ok(plan) = serde_json::from_str::<Plan>(&row.plan) {
@@ -39,13 +40,15 @@ impl OperatorClient {
                 let is_idle =
                     state == State::Waiting.into() && row.worker.is_none() && row.due.is_none_or(|due| due > now);
                 // Most open runs still wait as they did in the backup, and their journals need not be read.
-                (!is_idle || row.updated >= until).then_some((row.run, row.created, state, is_idle))
+                (!is_idle || row.updated > since).then_some((row.run, row.created, state, is_idle))
             }));
         }
         while behind.len() < MAX_EXAMPLES
             && let Some((id, created, state, is_idle)) = candidates.pop()
         {
-            let is_behind = |run: Run| run.is_affected_by(recovery) && !(is_idle && run.waits_beyond(recovery.lost));
+            let is_behind = |run: Run| {
+                run.into_recovering(recovery).is_some_and(|run| !(is_idle && run.waits_beyond(recovery.lost)))
+            };
             if if_readable(self.client.inspect(id).await)?.map_or(created <= until, is_behind) {
                 behind.push(format!("run {id} ({}) of {created}", state.name()));
             }

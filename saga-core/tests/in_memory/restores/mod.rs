@@ -1,6 +1,7 @@
 //! Recoveries with an operator, in virtual time.
 
 mod families;
+mod late;
 mod operators;
 mod runs;
 mod site;

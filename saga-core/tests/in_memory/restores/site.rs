@@ -58,9 +58,15 @@ impl Site {
 
     /// Loses the commits of `work`, and starts a recovery.
     pub async fn lose(&self, work: impl Future<Output = ()>) {
+        self.lose_unnoticed(work, async {}).await;
+    }
+
+    /// Like [`Site::lose`], but `unnoticed` runs between the restore and the recovery.
+    pub async fn lose_unnoticed(&self, work: impl Future<Output = ()>, unnoticed: impl Future<Output = ()>) {
         let (backup, since) = (self.store.fork(self.clock.clone()), self.now());
         work.await;
         self.store.reset_to(&backup);
+        unnoticed.await;
         self.perform(OperatorAction::StartRecovery { since }).await;
         tokio::time::sleep(minutes(1)).await;
     }
@@ -77,10 +83,14 @@ impl Site {
         self.operator("anna").reviews(ReviewFilter::default(), Page::first(9)).await.unwrap()
     }
 
+    pub async fn review_codes(&self) -> Vec<String> {
+        self.reviews().await.into_iter().map(|review| review.last.code.unwrap_or_default()).collect()
+    }
+
     /// Decides the only open review, which must have this code.
     pub async fn decide(&self, code: &str, decision: Decision) -> Answer {
         let reviews = self.reviews().await;
-        assert_eq!(Vec::from_iter(reviews.iter().map(|review| review.last.code.as_deref())), [Some(code)]);
+        assert_eq!(self.review_codes().await, [code]);
         self.operator("anna").decide(reviews[0].run, reviews[0].review, decision, "checked", None).await.unwrap()
     }
 }

@@ -44,10 +44,14 @@ fn may_differ(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> bool {
             let is_value = |node| at.definition.next(node).iter().any(|edge| edge.on == On::Any);
             has_content(output) && !is_repeated || may_have_failed(at, step) && nodes_of(at, call).iter().any(is_value)
         }
-        // A wait for a signal elapses only after a person has ruled out a lost signal.
-        CallState::Wait(wait) => wait.ended.iter().flatten().any(|signal| {
-            has_content(signal) || at.run.lost_timeout(call, wait).is_some_and(|timeout| timeout <= state.lost.until)
-        }),
+        CallState::Wait(wait) => match &wait.ended {
+            Some(Some(signal)) => {
+                has_content(signal)
+                    || at.run.lost_timeout(call, wait).is_some_and(|timeout| timeout <= state.lost.until)
+            }
+            // During a recovery, a wait for a signal elapses only after a person has ruled out a lost signal.
+            _ => matches!(wait.kind, WaitKind::Signal { .. }) && wait.settled <= Some(state.unguarded_entries),
+        },
         CallState::Value(value) => value.kind() == ValueKind::Now,
     }
 }

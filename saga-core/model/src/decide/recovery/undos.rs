@@ -19,7 +19,7 @@ fn unconfirmed<'a>(
     let may_be_undone = !state.has_pivot || at.definition.undoes_in_body() && has_new_pivot(at);
     at.run.unsettled_steps().take_while(move |_| may_be_undone).filter_map(|(call, step)| {
         // A child that has recovered has confirmed its own effects.
-        let has_recovered = call.0 as usize >= state.shared_calls || state.children.contains_key(&call);
+        let has_recovered = call.0 as usize >= state.unguarded_calls || state.children.contains_key(&call);
         let is_safe = step.child.is_some() && has_recovered;
         let is_open = !is_safe && !state.confirmed.contains(&call) && at.run.stands(call);
         Some((
