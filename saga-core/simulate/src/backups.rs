@@ -39,15 +39,17 @@ pub(crate) struct Backups {
     pub(crate) messages: usize,
     pub(crate) loss: Option<Loss>,
     pub(crate) restores: usize,
+    /// The start of the lost period, while the workers run without a recovery.
+    pub(crate) unnoticed: Option<Timestamp>,
 }
 
 impl Backups {
     pub(crate) fn of(live: MemoryStore) -> Backups {
-        Backups { live, taken: Vec::new(), messages: 0, loss: None, restores: 0 }
+        Backups { live, taken: Vec::new(), messages: 0, loss: None, restores: 0, unnoticed: None }
     }
 
     pub(crate) fn take(&mut self, clock: &VirtualClock) {
-        if self.restores < MAX_RESTORES {
+        if self.restores < MAX_RESTORES && self.unnoticed.is_none() {
             self.taken.push(Backup {
                 store: self.live.fork(clock.clone()),
                 at: clock.reading(),

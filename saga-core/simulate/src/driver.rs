@@ -214,6 +214,9 @@ impl<'a> Driver<'a> {
     /// In an execution with a restore, continues when the runs are idle. Returns `false` if nothing is left to do.
     async fn restore_or_recover(&self) -> Result<bool, String> {
         let (context, mut options) = (&*self.context, restores::options(&self.context));
+        if restores::start_late(context).await {
+            return Ok(true);
+        }
         // Only the first restore is certain.
         if context.restores() > 0 {
             options.insert(0, Choice::Go);

@@ -7,7 +7,7 @@
 
 use super::choice::Choice;
 use super::context::Context;
-use super::events::{self, deploys};
+use super::events::{self, deploys, restores};
 use super::invariants::{self, Commit};
 use super::record::{Generation, Killed, Rollout};
 use super::reduction;
@@ -83,6 +83,19 @@ impl SimulatedStore {
         let context = &self.context;
         context.chooser.gate(self.worker).await;
         let first = writes.first().and_then(Operation::as_write);
+        if context.backups().is_some_and(|backups| backups.unnoticed.is_some()) {
+            if restores::is_harmless(context, &writes).await {
+                let waits =
+                    matches!(first, Some(Write::Append(append)) if append.entries.iter().any(restores::starts_a_wait));
+                let written = commit(writes).await;
+                if !waits {
+                    context.chooser.wake_driver.notify_one();
+                    return written;
+                }
+            }
+            restores::start_late(context).await;
+            return context.chooser.die(self.worker).await;
+        }
         let (run, entries) = match first {
             Some(Write::Create(new)) => (new.run, &new.entries),
             Some(Write::Append(append))
@@ -106,7 +119,7 @@ impl SimulatedStore {
             options.extend(events::before_commit(context, append).await);
         }
         if context.restores() == 0 {
-            options.extend(events::restores::options(context));
+            options.extend(restores::options(context));
         }
         // The pending entries are recorded nowhere else, so they must be part of the state hash.
         // So must an empty release, or it would look like a loop after the empty commit that precedes it at a limit.

@@ -274,3 +274,41 @@ pub async fn quoted_order(cx: &mut Saga) -> Outcome {
 fn a_call_number_may_belong_to_another_step_after_a_restore() {
     explore(quoted_order).environment(World::clone).faults(1).restores().walks(200, 1).prove();
 }
+
+#[saga(version = 1, owner = "shop")]
+pub async fn delayed_payout(cx: &mut Saga) -> Outcome {
+    sleep(cx, days(1)).await;
+    wire(cx, "payout").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn yearly_payout(cx: &mut Saga, year: u32) -> Outcome {
+    if year == 1 {
+        sleep(cx, days(365)).await;
+        return continue_as_new(cx, yearly_payout(2)).await;
+    }
+    child(cx, delayed_payout()).await?;
+    Ok(())
+}
+
+#[test]
+fn a_late_recovery_distrusts_a_sleep_that_began_after_the_restore() {
+    let family = explore(|| yearly_payout(1)).environment(World::clone).child::<delayed_payout>();
+    assert!(prove(family).events["late-recovery"] > 1);
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn reminder(cx: &mut Saga) -> Outcome {
+    if *is_ready(cx).await? {
+        sleep(cx, days(1)).await;
+    } else {
+        mail(cx).await?;
+    }
+    Ok(())
+}
+
+#[test]
+fn a_late_recovery_reviews_a_path_that_was_chosen_after_the_restore() {
+    assert!(prove(explore(reminder).environment(World::clone)).events["late-recovery"] > 1);
+}

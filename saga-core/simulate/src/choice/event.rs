@@ -67,6 +67,7 @@ pub(crate) enum Kind {
     Restore,
     FinishRecovery,
     TrustClaims,
+    LateRecovery,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -122,6 +123,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::Restore, "restore", 1, COUNTED),
     (Kind::FinishRecovery, "finish-recovery", 0, FREE),
     (Kind::TrustClaims, "trust-claims", 0, FREE),
+    (Kind::LateRecovery, "late-recovery", 0, FREE),
 ];
 
 impl Kind {

@@ -1,6 +1,6 @@
 //! Resets the store to an earlier commit while the world keeps its effects, and plays the operator of the recovery.
 
-use crate::backups::{LostCall, MAX_RESTORES};
+use crate::backups::{Loss, LostCall, MAX_RESTORES};
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
@@ -9,7 +9,10 @@ use crate::record::Record;
 use saga_engine::ClientError;
 use saga_model::journal::Decision;
 use saga_model::recovery::{Concern, Recovery};
-use saga_store::recovery;
+use saga_model::run::Timestamp;
+use saga_store::backend::Operation;
+use saga_store::{NewEntry, Write, recovery};
+use std::time::Duration;
 
 /// Returns a restore of each backup, unless the execution has had all its restores.
 pub(crate) fn options(context: &Context) -> Vec<Choice> {
@@ -40,7 +43,7 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
         loss.has_messages |= backup.messages < backups.messages;
         backup.at
     };
-    (1..).zip(context.workers()).for_each(|(worker, _)| context.chooser.retire(worker));
+    kill_workers(context);
     context.forget_journals();
     {
         let mut record = context.record();
@@ -58,26 +61,76 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
             run.steps().filter(|(_, step)| step.transactional && step.output().is_some() && step.undone.is_none());
         committed.for_each(|(call, _)| context.world.add(&context.world_key(run, call)));
     }
+    start_recovery(context, loss, since, context.restores() == 1 && !context.is_scheduled).await
+}
+
+fn kill_workers(context: &Context) {
+    (1..).zip(context.workers()).for_each(|(worker, _)| context.chooser.retire(worker));
+}
+
+async fn start_recovery(
+    context: &Context,
+    mut loss: Loss,
+    since: Timestamp,
+    may_be_late: bool,
+) -> Result<(), ClientError> {
     // The operator makes only truthful statements. The calls of a single, sequential run cannot swap their claims.
-    let [finish, trust] = [Kind::FinishRecovery, Kind::TrustClaims].map(|kind| Choice::Event(kind.event()));
+    let [finish, trust, late] =
+        [Kind::FinishRecovery, Kind::TrustClaims, Kind::LateRecovery].map(|kind| Choice::Event(kind.event()));
     let is_alone = context.definitions.values().all(|saga| !saga.is_endless() && saga.children().next().is_none());
     let may_trust = context.sagas.has_once() && is_alone && !context.has_branches && !context.is_scheduled;
-    let options =
-        [Choice::Go].into_iter().chain((!loss.has_messages).then_some(finish)).chain(may_trust.then_some(trust));
+    let options = [(Choice::Go, true), (finish, !loss.has_messages), (trust, may_trust), (late, may_be_late)];
+    let options = options.into_iter().filter_map(|(choice, is_possible)| is_possible.then_some(choice));
     let statement = context.choose(None, "the store is restored".to_owned(), options.collect()).await;
     loss.is_finished = statement == Some(finish);
+    if let Some(mut backups) = context.backups() {
+        backups.loss = Some(loss);
+        if statement == Some(late) {
+            // In virtual time, the next commits could have the time of the backup.
+            backups.unnoticed = Some(since.minus(Duration::from_micros(1)));
+            return Ok(());
+        }
+    }
     let Some(registers) = context.store.registers() else { return Ok(()) };
     let mut started =
         Recovery::new(recovery::read(registers).await?.as_ref(), since, context.now(), "operator", "simulated");
-    started.finished = loss.is_finished.then(|| context.now());
-    started.trusted_sagas.extend(runs.first().filter(|_| statement == Some(trust)).map(|run| run.saga.clone()));
-    if let Some(mut backups) = context.backups() {
-        backups.loss = Some(loss);
-    }
+    started.finished = (statement == Some(finish)).then(|| context.now());
+    started
+        .trusted_sagas
+        .extend(context.runs().await.first().filter(|_| statement == Some(trust)).map(|run| run.saga.clone()));
     recovery::update(registers, |_| started.clone()).await?;
     #[cfg(feature = "schedules")]
     backfill(context, started.lost).await?;
     Ok(())
+}
+
+/// Starts the recovery that the operator has put off, and kills the workers. Returns whether there was one.
+pub(crate) async fn start_late(context: &Context) -> bool {
+    let Some(since) = context.backups().and_then(|mut backups| backups.unnoticed.take()) else { return false };
+    kill_workers(context);
+    context.excuse_lost_worker();
+    if let Err(error) = start_recovery(context, context.loss().unwrap_or_default(), since, false).await {
+        context.chooser.report_violation(error.to_string());
+    }
+    true
+}
+
+/// Returns whether this commit only reads or waits. A late recovery starts before any other one, because no saga can
+/// keep its promise without a recovery.
+pub(crate) async fn is_harmless(context: &Context, writes: &[Operation]) -> bool {
+    let [write] = writes else { return false };
+    let Some(Write::Append(append)) = write.as_write() else { return false };
+    let Some(definition) = context.definition(append.run).await else { return false };
+    let is_harmless = |entry: &NewEntry| match entry.kind {
+        "wait_elapsed" | "signal_received" | "value_drawn" | "taken_over" => true,
+        _ if starts_a_wait(entry) => true,
+        _ => entry.step.as_ref().and_then(|step| definition.step(step)).is_some_and(|step| step.is_read_only()),
+    };
+    append.relatives.is_empty() && append.entries.iter().all(is_harmless)
+}
+
+pub(crate) fn starts_a_wait(entry: &NewEntry) -> bool {
+    matches!(entry.kind, "wait_started" | "wait_started_until")
 }
 
 /// Follows the recovery's advice about a schedule that may skip lost times.
