@@ -85,6 +85,11 @@ pub fn is_keyed_run(run: RunId) -> bool {
     run.0.get_version_num() == 5
 }
 
+/// Returns whether this is the ID of a child, a detached run, a scheduled run or a restart.
+pub(crate) fn is_derived_run(run: RunId) -> bool {
+    run.0.get_version_num() == 8
+}
+
 /// Returns the digest by which a store remembers a purged run's key. PostgreSQL's `saga_key_register` must agree.
 pub fn start_key(tenant: &str, key: &str) -> u128 {
     digest("start key", &[tenant.as_bytes(), key.as_bytes()])

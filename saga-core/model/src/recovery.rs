@@ -18,6 +18,14 @@ pub struct LostPeriod {
     pub until: Timestamp,
 }
 
+impl LostPeriod {
+    /// Returns whether a run with these times may have continued on the restored store, before the recovery.
+    #[doc(hidden)]
+    pub fn may_have_continued(self, created: Timestamp, updated: Timestamp) -> bool {
+        created <= self.until && updated > self.since
+    }
+}
+
 /// The latest recovery of a store. Its JSON is a stored format.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -1,4 +1,4 @@
-//! Builds directives (inbox items that pause, resume or rewind a run), and predicts the effect of unread ones.
+//! Builds directives (inbox items that pause, resume, rewind or wake a run), and predicts the effect of unread ones.
 
 use super::Client;
 use super::error::ClientError;
@@ -6,14 +6,49 @@ use crate::storage::codec;
 use saga_model::decide::State;
 use saga_model::decide::directive::Directive;
 use saga_model::journal::{Entry, PauseCause};
+use saga_model::recovery::LostPeriod;
 use saga_model::run::RunId;
-use saga_store::{InboxPost, RunRow, limits};
+use saga_store::{InboxPost, RunFilter, RunPages, RunRow, limits};
 
 impl Client {
     /// Returns the inbox post that delivers a directive to `run`.
     #[doc(hidden)]
     pub fn directive_item(&self, run: RunId, directive: &Directive, by: &str) -> Result<InboxPost, ClientError> {
         Ok(codec::directive_post(run, directive, by, self.encoding())?)
+    }
+
+    /// Posts a directive to the selected waiting runs. Each gets it once for this `cause`, however many workers post it.
+    pub(crate) async fn wake_waiting(
+        &self,
+        filter: RunFilter,
+        is_selected: impl Fn(&RunRow) -> bool,
+        directive: &Directive,
+        by: &str,
+        cause: &str,
+    ) -> Result<(), ClientError> {
+        let mut runs = RunPages::new(RunFilter { states: vec![State::Waiting], ..filter });
+        while let page = runs.next(&*self.store).await?
+            && !page.is_empty()
+        {
+            for row in page.into_iter().filter(&is_selected) {
+                let (item, once) =
+                    (self.directive_item(row.run, directive, by)?, Some(format!("run {} {cause}", row.run)));
+                match self.post(InboxPost { once, ..item }).await {
+                    Ok(_) | Err(ClientError::Refused(_)) => {}
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Wakes the waiting runs that have changed since the start of this period. Each may be on another path than it was
+    /// before the restore, and could otherwise wait forever without telling a person.
+    #[doc(hidden)]
+    pub async fn wake_changed_runs(&self, lost: LostPeriod) -> Result<(), ClientError> {
+        let has_changed = |row: &RunRow| lost.may_have_continued(row.created, row.updated);
+        let cause = format!("recovers from the loss until {}", lost.until);
+        self.wake_waiting(RunFilter::default(), has_changed, &Directive::Recover, "a recovery", &cause).await
     }
 
     /// Returns the directives in a run's inbox, with their item numbers.

@@ -3,9 +3,8 @@
 
 use crate::client::Client;
 use crate::client::error::ClientError;
-use saga_model::decide::State;
 use saga_model::decide::directive::Directive;
-use saga_store::{DefinitionRow, InboxPost, RunFilter, RunPages};
+use saga_store::{DefinitionRow, RunFilter};
 use std::time::Duration;
 
 const RETRY: Duration = Duration::from_secs(10);
@@ -19,20 +18,7 @@ pub(crate) async fn wake_continued(client: Client, old: DefinitionRow, version: 
 }
 
 async fn wake_all(client: &Client, old: &DefinitionRow, version: u32) -> Result<(), ClientError> {
-    let (states, saga) = (vec![State::Waiting], Some(old.saga.clone()));
-    let mut runs = RunPages::new(RunFilter { states, saga, version: Some(old.version), ..RunFilter::default() });
-    while let page = runs.next(&*client.store).await?
-        && !page.is_empty()
-    {
-        for row in page {
-            let item = client.directive_item(row.run, &Directive::Continued { version }, "a deploy")?;
-            // Each run is woken once, however many workers start.
-            let once = Some(format!("run {} continued by version {version}", row.run));
-            match client.post(InboxPost { once, ..item }).await {
-                Ok(_) | Err(ClientError::Refused(_)) => {}
-                Err(error) => return Err(error),
-            }
-        }
-    }
-    Ok(())
+    let filter = RunFilter { saga: Some(old.saga.clone()), version: Some(old.version), ..RunFilter::default() };
+    let cause = format!("continued by version {version}");
+    client.wake_waiting(filter, |_| true, &Directive::Continued { version }, "a deploy", &cause).await
 }

@@ -75,7 +75,7 @@ impl Worker {
             for limit in shared.limits.names() {
                 loops.push(spawn(shared, "limits", limits::stored_gauge_loop(shared.clone(), limit)));
             }
-            loops.push(spawn(shared, "recovery", recovery::recovery_loop(shared.clone())));
+            loops.push(spawn(shared, "recovery", recovery::recovery_loop(shared.clone(), client.clone())));
             loops.push(spawn(shared, "open_reviews", open_reviews::open_reviews_loop(shared.clone(), client.clone())));
             loops.push(spawn(shared, "open_runs", open_runs::open_runs_loop(shared.clone())));
             for saga in shared.registry.with_amounts() {

@@ -1,7 +1,10 @@
 //! Regularly looks for lost commits, for another server, and for a recovery that another process has started or finished.
+//! Wakes the runs that a recovery has to check at once.
 
 use super::with_lease_timeout;
+use crate::client::Client;
 use crate::runtime::shared::Shared;
+use saga_model::run::Timestamp;
 use saga_store::GaugeShare;
 use saga_store::known_server::{self, KnownServer};
 use std::sync::Arc;
@@ -9,11 +12,11 @@ use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_secs(5);
 
-pub(super) async fn recovery_loop(shared: Arc<Shared>) {
+pub(super) async fn recovery_loop(shared: Arc<Shared>, client: Client) {
     tokio::select! {
         biased;
         () = shared.stop_requested() => {}
-        _ = async { tokio::join!(watch_commits(&shared), watch_server(&shared)) } => {}
+        _ = async { tokio::join!(watch_commits(&shared), watch_server(&shared), wake_changed_runs(&shared, &client)) } => {}
     }
 }
 
@@ -29,6 +32,23 @@ async fn watch_commits(shared: &Shared) {
         if let Err(error) = with_lease_timeout(shared, shared.losses.verify()).await {
             debug!(%error, "could not look for lost commits; the worker tries again");
         }
+    }
+}
+
+async fn wake_changed_runs(shared: &Shared, client: &Client) {
+    let mut woken = None;
+    loop {
+        // A worker that does not know of the recovery yet would consume the directive without checking the run.
+        let is_known_to_all = |until: Timestamp| shared.clock.now() >= until.plus(INTERVAL * 2);
+        let lost =
+            shared.losses.recovery().filter(|recovery| recovery.finished.is_none()).map(|recovery| recovery.lost);
+        if let Some(lost) = lost.filter(|lost| woken != Some(*lost) && is_known_to_all(lost.until)) {
+            match client.wake_changed_runs(lost).await {
+                Ok(()) => woken = Some(lost),
+                Err(error) => warn!(%error, "could not wake the runs of a lost period; the worker tries again"),
+            }
+        }
+        pause(shared).await;
     }
 }
 

@@ -98,6 +98,8 @@ pub enum Directive {
         /// Whether the child has only waited.
         was_idle: bool,
     },
+    /// Wakes a run that has changed in a lost period, so that it checks those changes. An older worker dismisses this.
+    Recover,
     /// Stands for an operator's signal that the body cannot deserialize. A worker creates it in memory only.
     DiscardSignal {
         /// The name of the signal.
@@ -134,6 +136,6 @@ pub struct EffectReport {
 impl Directive {
     /// Returns whether the directive only wakes the run. New attempts may start while such a directive is pending.
     pub(super) fn only_wakes(&self) -> bool {
-        matches!(self, Directive::Wake | Directive::PermitGranted | Directive::PassBreaker { .. })
+        matches!(self, Directive::Wake | Directive::Recover | Directive::PermitGranted | Directive::PassBreaker { .. })
     }
 }

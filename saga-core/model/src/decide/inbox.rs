@@ -66,6 +66,7 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -
         Some(Directive::RetryNow { by, backoffs }) => return Some(retry_now::entries(at, item, &by, &backoffs)),
         Some(Directive::Report(report)) => return effect_reports::take(at, item, report),
         Some(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
+        Some(Directive::Recover) => dismissed("is woken by a recovery".to_owned()),
         Some(Directive::Wake) => dismissed("is next in the queue for its key".to_owned()),
         Some(Directive::PassBreaker { breaker, passes, issued }) => {
             breakers::take_passes(at, item, &breaker, passes, issued)

@@ -69,12 +69,14 @@ pub(crate) struct CatchUp {
     /// The number of calls, and of journal entries, that precede the recovery.
     pub(crate) unguarded_calls: usize,
     pub(crate) unguarded_entries: u64,
+    /// Whether the run started to unwind between the start of the lost period and the recovery.
+    pub(crate) has_unguarded_unwind: bool,
     /// The number of results that the body had when it made its latest call.
     pub(super) used_results: usize,
     /// The number of results that are shared, or that a person has compared with the lost execution.
     pub(super) trusted_results: usize,
     /// The number of those comparisons.
-    pub(super) path_reviews: u8,
+    pub(crate) path_reviews: u8,
     /// The deadline without the extensions for catching up.
     pub(crate) deadline: Option<Timestamp>,
     /// Whether an irreversible step shows that the lost execution did not unwind.

@@ -5,7 +5,7 @@ use super::entry::Entry;
 use super::entry_fields::{By, Look, Phase, WaitKind};
 use super::review::Decision;
 use super::state::{Attempts, CallState, RetryCause, Run, StepState, StepStatus, WaitState};
-use crate::identity::is_keyed_run;
+use crate::identity::{is_derived_run, is_keyed_run};
 use crate::recovery::{Concern, LostPeriod, Recovery};
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
@@ -40,16 +40,32 @@ impl Run {
         let is_new = |lost: &LostPeriod| self.last_catch_up().is_none_or(|state| state.lost.until < lost.until);
         let lost = Some(recovery.lost).filter(|lost| is_new(lost) && (self.started <= lost.until || may_repeat()))?;
         let missed = recovery.history.iter().filter(|earlier| is_new(earlier) && self.started <= earlier.until);
-        Some(LostPeriod { since: missed.map(|earlier| earlier.since).fold(lost.since, Timestamp::min), ..lost })
+        let since = missed.map(|earlier| earlier.since).fold(lost.since, Timestamp::min);
+        Some(LostPeriod { since: if self.may_be_repeated() { since } else { since.max(self.started) }, ..lost })
     }
 
-    /// Returns the run as it will be once it has recorded this loss, or `None` if it has nothing to recover.
+    /// Returns whether the run recovers from this loss, or will do so when it is next due.
     #[doc(hidden)]
-    pub fn into_recovering(mut self, recovery: &Recovery) -> Option<Run> {
-        if let Some(lost) = self.unrecorded_loss(recovery) {
-            self.start_catch_up(lost);
-        }
-        (self.ended().is_none() && self.catch_up().is_some()).then_some(self)
+    pub fn is_affected_by(&self, recovery: &Recovery) -> bool {
+        self.ended().is_none() && (self.catch_up().is_some() || self.unrecorded_loss(recovery).is_some())
+    }
+
+    /// Returns whether the run has changed since the start of the lost period, and has yet to check those changes.
+    #[doc(hidden)]
+    pub fn has_unchecked_changes(&self, recovery: &Recovery) -> bool {
+        recovery.lost.may_have_continued(self.started, self.updated)
+            && self.unrecorded_loss(recovery).is_some()
+            && self.waits_for_parent().is_none()
+    }
+
+    /// Returns whether another run or a schedule may have started this run.
+    pub(crate) fn is_started_by_the_engine(&self) -> bool {
+        self.parent.is_some() || self.previous_turn.is_some() || is_derived_run(self.id)
+    }
+
+    /// Returns whether the lost period may have had an earlier start of the same run.
+    fn may_be_repeated(&self) -> bool {
+        is_keyed_run(self.id) || self.is_started_by_the_engine()
     }
 
     /// Returns whether only a signal, a child or a parent can have continued or stopped the run in this period.
@@ -108,7 +124,8 @@ impl Run {
     /// Returns the earliest end of the start delay in the lost execution. A repeated start counts its delay anew.
     pub(crate) fn lost_start(&self, lost: LostPeriod) -> Option<Timestamp> {
         let until = self.delayed_until?;
-        Some(if self.started <= lost.until { until } else { lost.since.plus(until.since(self.started)) })
+        let is_original = self.started <= lost.since || !self.may_be_repeated();
+        Some(if is_original { until } else { lost.since.plus(until.since(self.started)) })
     }
 
     /// Returns whether a person has ruled out a lost `once` claim for the run's next call.
@@ -142,8 +159,10 @@ impl Run {
     }
 
     fn start_catch_up(&mut self, lost: LostPeriod) {
-        let (earlier, last) = (self.catch_up(), self.last_catch_up());
+        let earlier = self.catch_up();
         let since = earlier.map_or(lost.since, |earlier| earlier.lost.since.min(lost.since));
+        // A recovery with a later start has trusted some results without checking them.
+        let last = self.last_catch_up().filter(|last| last.lost.since <= since);
         let count_shared = |times: &[Timestamp]| times.iter().take_while(|time| **time <= since).count();
         let shared_results = count_shared(&self.index.result_times);
         let mut shared_steps = self.settled_calls()[..shared_results].iter().filter_map(|call| self.step(*call));
@@ -155,6 +174,7 @@ impl Run {
             shared_results,
             unguarded_calls: self.calls.len(),
             unguarded_entries: self.length,
+            has_unguarded_unwind: self.index.unwind_time > Some(since),
             used_results: last.map_or(0, |last| last.used_results).max(shared_results),
             trusted_results: last.map_or(0, |last| last.trusted_results).max(shared_results),
             path_reviews: 0,
@@ -199,6 +219,9 @@ impl Run {
     pub(super) fn track_recovery(&mut self, entry: &Entry, at: Timestamp, (calls, results): (usize, usize)) {
         self.index.call_times.resize(self.calls.len(), at);
         self.index.result_times.resize(self.index.settled.len(), at);
+        if matches!(entry, Entry::UnwindStarted { .. }) {
+            self.index.unwind_time = Some(at);
+        }
         if matches!(entry, Entry::ReviewSettled { decision: Decision::Retry, .. })
             && self.reviews.last().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Claim))
         {

@@ -45,6 +45,8 @@ pub(super) struct Index {
     /// The time of each call, and of each result in `settled`. A recovery trusts only those before its period.
     pub(super) call_times: Vec<Timestamp>,
     pub(super) result_times: Vec<Timestamp>,
+    /// The time at which the unwind started.
+    pub(super) unwind_time: Option<Timestamp>,
     /// Whether a call has started while another one was open.
     pub(super) has_branched: bool,
     /// The highest number in [`Run::inbox_taken`].

@@ -47,7 +47,9 @@ impl OperatorClient {
             && let Some((id, created, state, is_idle)) = candidates.pop()
         {
             let is_behind = |run: Run| {
-                run.into_recovering(recovery).is_some_and(|run| !(is_idle && run.waits_beyond(recovery.lost)))
+                let has_nothing_to_do =
+                    is_idle && run.waits_beyond(recovery.lost) && !run.has_unchecked_changes(recovery);
+                run.is_affected_by(recovery) && !has_nothing_to_do
             };
             if if_readable(self.client.inspect(id).await)?.map_or(created <= until, is_behind) {
                 behind.push(format!("run {id} ({}) of {created}", state.name()));

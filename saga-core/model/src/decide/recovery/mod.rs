@@ -5,12 +5,14 @@
 //! - each step starts in doubt, so the usual rules repeat it, look it up or open a review;
 //! - it does nothing final before it knows that its effects were not undone ([`undos`]);
 //! - it neither stops nor chooses a path if the lost execution may have effects that it would not repeat ([`paths`]);
-//! - a signal that is sent again counts as on time ([`signals`]).
+//! - a signal that is sent again counts as on time ([`signals`]);
+//! - a person checks the choices that it made before the recovery started ([`unguarded`]).
 
 mod paths;
 mod reviews;
 mod signals;
 mod undos;
+mod unguarded;
 
 pub(super) use signals::resume;
 
@@ -51,12 +53,18 @@ pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
     let has_only_waited = lost_inputs::are_complete(at) && run.has_only_waited()
         // A parent can undo its child without any lost input, for example at its deadline.
         && run.parent.is_none_or(|parent| !parent.holds) && !lost_inputs::has_resent_cancel(at);
-    has_only_waited.then(|| catch_up_unless(at, state, || None))?
+    (has_only_waited && unguarded::review(at, state).is_none()).then(|| catch_up_unless(at, state, || None))?
 }
 
 /// Ends the recovery of a run that the lost execution cannot have overtaken.
 pub(super) fn catch_up(at: &Situation<'_>) -> Option<Next> {
-    let state = at.run.catch_up().filter(|_| at.stop_cause().is_none() && !at.has_pending_command())?;
+    let state = at.run.catch_up()?;
+    if let Some(review) = unguarded::review(at, state) {
+        return Some(review);
+    }
+    if at.stop_cause().is_some() || at.has_pending_command() {
+        return None;
+    }
     if has_overtaken(at, state) {
         return Some(write(RecoveryEvent::CaughtUp));
     }
@@ -214,7 +222,7 @@ fn check_path(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
 
 /// Checks the inputs of a new run, which assumes that its lost execution had the same ones, and started no earlier.
 fn check_inputs(at: &Situation<'_>, state: &CatchUp, saga: &Definition, inputs: &Payload) -> Option<Next> {
-    let matters = inputs.bytes() != b"{}" && saga.depends_on_inputs() || state.reached > state.lost.since;
+    let matters = paths::inputs_matter(saga, inputs) || state.reached > state.lost.since;
     let may_differ = matters && paths::has_other_values(at, state);
     reviews::about(at, state, Concern::Path, may_differ.then_some(saga.name))
 }

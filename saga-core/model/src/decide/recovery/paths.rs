@@ -4,7 +4,7 @@
 
 use crate::contract::{Idempotency, Reversibility};
 use crate::decide::Situation;
-use crate::definition::{Follow, NodeKind, NodeSet, On, Returned};
+use crate::definition::{Definition, Follow, NodeKind, NodeSet, On, Returned};
 use crate::journal::{By, CallState, CatchUp, Look, StepState, StepStatus, ValueKind, WaitKind, WaitName};
 use crate::payload::Payload;
 use crate::run::CallNumber;
@@ -64,6 +64,11 @@ fn may_have_failed(at: &Situation<'_>, step: &StepState) -> bool {
 /// Returns whether any of the body's values may differ from those of the lost execution.
 pub(super) fn has_other_values(at: &Situation<'_>, state: &CatchUp) -> bool {
     at.run.untrusted_results().iter().any(|call| may_differ(at, state, *call))
+}
+
+/// Returns whether a run of this saga could have had other effects with other inputs.
+pub(super) fn inputs_matter(saga: &Definition, inputs: &Payload) -> bool {
+    inputs.bytes() != b"{}" && saga.depends_on_inputs()
 }
 
 /// Returns the effects that can remain if a step that has not completed here did so in the lost execution.

@@ -2,7 +2,7 @@
 
 use crate::decide::{Next, Situation};
 use crate::definition::NodeSet;
-use crate::journal::{CatchUp, Reason};
+use crate::journal::{CatchUp, Reason, RunPhase};
 use crate::recovery::{Concern, LostPeriod};
 use crate::run::CallNumber;
 
@@ -42,6 +42,7 @@ pub(super) fn open(
     let steps = format!("`{}`{more}", steps[..steps.len().min(MAX_NAMES)].join("` or `"));
     // A run cannot be undone once it may have sent an irreversible step.
     let otherwise = if at.run.past_pivot() { "settle it by hand and abandon it" } else { "compensate" };
+    let is_unwinding = at.run.phase != RunPhase::Forward;
     let message = match concern {
         Concern::Stop if at.run.cancel.is_some() => format!(
             "the run is cancelled, but {steps} may have happened since. If not, retry to undo the run. Otherwise settle \
@@ -51,13 +52,18 @@ pub(super) fn open(
             "a time limit has passed, but {steps} may have happened in time. Send any lost signal again, and the run \
              continues. If there was none, retry to apply the limit"
         ),
+        Concern::Path if is_unwinding => format!(
+            "the run is being undone, but it may have gone further then, with {steps}. Retry to continue the undos if it \
+             was undone then too, or if the services have no effect that its journal lacks. Otherwise settle it by hand \
+             and abandon it"
+        ),
         Concern::Path if at.run.catch_up().is_some_and(CatchUp::is_last_path_review) => format!(
             "the run may have taken another path, on which {steps} happened. It will not ask again, so retry only if \
              the services have no effect that its journal lacks. Otherwise settle it by hand and abandon it"
         ),
         Concern::Path | Concern::Step => format!(
-            "the run may have taken another path, on which {steps} happened. Retry if it got the same results and \
-             signals then as its journal shows now, or if the services have no effect that its journal lacks"
+            "the run may have taken another path, on which {steps} happened. Retry if it got the same results, \
+             signals and inputs then as its journal shows now, or if the services have no effect that its journal lacks"
         ),
         Concern::Undo => format!(
             "the run may have been undone since, and no check can rule that out. Look up {steps}: retry if the run's \
@@ -76,6 +82,6 @@ pub(super) fn open(
              Otherwise {otherwise}"
         ),
     };
-    let reason = if undo.is_none() { Reason::UnknownOutcome } else { Reason::UndoFailed };
+    let reason = if undo.is_none() && !is_unwinding { Reason::UnknownOutcome } else { Reason::UndoFailed };
     at.review(undo, reason, concern.report(lost, &message))
 }
