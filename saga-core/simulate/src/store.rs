@@ -7,7 +7,8 @@
 
 use super::choice::Choice;
 use super::context::Context;
-use super::events::{self, deploys, restores};
+use super::events::restores::{self, Unnoticed};
+use super::events::{self, deploys};
 use super::invariants::{self, Commit};
 use super::record::{Generation, Killed, Rollout};
 use super::reduction;
@@ -84,14 +85,14 @@ impl SimulatedStore {
         context.chooser.gate(self.worker).await;
         let first = writes.first().and_then(Operation::as_write);
         if context.backups().is_some_and(|backups| backups.unnoticed.is_some()) {
-            if restores::is_harmless(context, &writes).await {
-                let waits =
-                    matches!(first, Some(Write::Append(append)) if append.entries.iter().any(restores::starts_a_wait));
-                let written = commit(writes).await;
-                if !waits {
+            match restores::classify(context, &writes).await {
+                Unnoticed::Continues => {
+                    let written = commit(writes).await;
                     context.chooser.wake_driver.notify_one();
                     return written;
                 }
+                Unnoticed::IsLast => drop(commit(writes).await?),
+                Unnoticed::IsTooLate => {}
             }
             restores::start_late(context).await;
             return context.chooser.die(self.worker).await;

@@ -312,3 +312,37 @@ pub async fn reminder(cx: &mut Saga) -> Outcome {
 fn a_late_recovery_reviews_a_path_that_was_chosen_after_the_restore() {
     assert!(prove(explore(reminder).environment(World::clone)).events["late-recovery"] > 1);
 }
+
+#[saga(version = 1, owner = "shop")]
+pub async fn payout_after(cx: &mut Saga, delay: u32) -> Outcome {
+    sleep(cx, days(delay)).await;
+    wire(cx, "payout").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn postponed(cx: &mut Saga) -> Outcome {
+    let delay = if *is_ready(cx).await? { 30 } else { 1 };
+    child(cx, payout_after(delay)).await?;
+    Ok(())
+}
+
+#[test]
+fn a_late_recovery_reviews_the_inputs_of_a_child() {
+    assert!(prove(explore(postponed).environment(World::clone).child::<payout_after>()).events["late-recovery"] > 1);
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn first_come(cx: &mut Saga) -> Outcome {
+    book(cx, "charge").await?;
+    if *is_ready(cx).await? {
+        return Err(PlainFailure::refused("sold out"));
+    }
+    wire(cx, "payout").await?;
+    Ok(())
+}
+
+#[test]
+fn a_late_recovery_reviews_an_unwind() {
+    assert!(prove(explore(first_come).environment(World::clone)).events["late-recovery"] > 1);
+}

@@ -6,13 +6,16 @@ use crate::choice::event::{Event, Kind};
 use crate::context::Context;
 use crate::invariants::restores::differences;
 use crate::record::Record;
-use saga_engine::ClientError;
+use saga_engine::{Client, ClientError};
 use saga_model::journal::Decision;
 use saga_model::recovery::{Concern, Recovery};
 use saga_model::run::Timestamp;
 use saga_store::backend::Operation;
 use saga_store::{NewEntry, Write, recovery};
 use std::time::Duration;
+
+/// Separates the commits before a late recovery from the backup and from the recovery, although virtual time stands still.
+const TICK: Duration = Duration::from_millis(1);
 
 /// Returns a restore of each backup, unless the execution has had all its restores.
 pub(crate) fn options(context: &Context) -> Vec<Choice> {
@@ -86,8 +89,8 @@ async fn start_recovery(
     if let Some(mut backups) = context.backups() {
         backups.loss = Some(loss);
         if statement == Some(late) {
-            // In virtual time, the next commits could have the time of the backup.
-            backups.unnoticed = Some(since.minus(Duration::from_micros(1)));
+            backups.unnoticed = Some(since);
+            context.clock.skip(TICK);
             return Ok(());
         }
     }
@@ -109,28 +112,47 @@ pub(crate) async fn start_late(context: &Context) -> bool {
     let Some(since) = context.backups().and_then(|mut backups| backups.unnoticed.take()) else { return false };
     kill_workers(context);
     context.excuse_lost_worker();
-    if let Err(error) = start_recovery(context, context.loss().unwrap_or_default(), since, false).await {
+    context.clock.skip(TICK);
+    let start = async {
+        start_recovery(context, context.loss().unwrap_or_default(), since, false).await?;
+        // Simulated workers lack the task that does this.
+        let Some(recovery) = recovery::of(&*context.store).await? else { return Ok(()) };
+        Client::new(context.store.clone()).wake_changed_runs(recovery.lost).await
+    };
+    if let Err(error) = start.await {
         context.chooser.report_violation(error.to_string());
     }
     true
 }
 
-/// Returns whether this commit only reads or waits. A late recovery starts before any other one, because no saga can
-/// keep its promise without a recovery.
-pub(crate) async fn is_harmless(context: &Context, writes: &[Operation]) -> bool {
-    let [write] = writes else { return false };
-    let Some(Write::Append(append)) = write.as_write() else { return false };
-    let Some(definition) = context.definition(append.run).await else { return false };
-    let is_harmless = |entry: &NewEntry| match entry.kind {
-        "wait_elapsed" | "signal_received" | "value_drawn" | "taken_over" => true,
-        _ if starts_a_wait(entry) => true,
-        _ => entry.step.as_ref().and_then(|step| definition.step(step)).is_some_and(|step| step.is_read_only()),
-    };
-    append.relatives.is_empty() && append.entries.iter().all(is_harmless)
+/// What becomes of a commit before a late recovery. The recovery starts before a run sends an effect or ends, because no
+/// saga can keep its promise without one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Unnoticed {
+    /// The commit is written, and the worker continues.
+    Continues,
+    /// The recovery starts right after the commit.
+    IsLast,
+    /// The recovery starts, and the commit is not written.
+    IsTooLate,
 }
 
-pub(crate) fn starts_a_wait(entry: &NewEntry) -> bool {
-    matches!(entry.kind, "wait_started" | "wait_started_until")
+pub(crate) async fn classify(context: &Context, writes: &[Operation]) -> Unnoticed {
+    let [write] = writes else { return Unnoticed::IsTooLate };
+    let Some(Write::Append(append)) = write.as_write() else { return Unnoticed::IsTooLate };
+    let Some(definition) = context.definition(append.run).await else { return Unnoticed::IsTooLate };
+    let classify = |entry: &NewEntry| {
+        let name = entry.step.as_deref().unwrap_or_default();
+        match (entry.kind, definition.step(name)) {
+            ("ended" | "held" | "began_again", _) => Unnoticed::IsTooLate,
+            (_, Some(step)) if step.is_transactional() => Unnoticed::IsTooLate,
+            ("wait_started" | "wait_started_until", _) => Unnoticed::IsLast,
+            ("wait_elapsed" | "signal_received" | "value_drawn" | "detached", _) => Unnoticed::Continues,
+            (_, Some(step)) if step.is_read_only() || definition.child(name).is_some() => Unnoticed::Continues,
+            _ => Unnoticed::IsLast,
+        }
+    };
+    append.entries.iter().map(classify).max().unwrap_or(Unnoticed::Continues)
 }
 
 /// Follows the recovery's advice about a schedule that may skip lost times.
