@@ -19,6 +19,11 @@ pub struct LostPeriod {
 }
 
 impl LostPeriod {
+    /// Returns whether a commit of this time may have followed the restore, and preceded the recovery.
+    pub(crate) fn surrounds(self, time: Timestamp) -> bool {
+        self.since < time && time < self.until
+    }
+
     /// Returns whether a run with these times may have continued on the restored store, before the recovery.
     #[doc(hidden)]
     pub fn may_have_continued(self, created: Timestamp, updated: Timestamp) -> bool {

@@ -33,7 +33,7 @@ pub(super) struct Inbox {
 impl Inbox {
     pub(super) fn push(&mut self, item: Item, at: Timestamp) {
         match item.command {
-            Command::ChildReported { call, report } => self.reports.insert(call, item.number, report),
+            Command::ChildReported { call, report } => self.reports.insert(call, item.number, report, at),
             _ => {
                 self.items.push(item);
                 self.arrived.push(at);

@@ -2,20 +2,21 @@
 
 use super::command::{Command, Item};
 use crate::journal::ChildReport;
-use crate::run::CallNumber;
+use crate::recovery::LostPeriod;
+use crate::run::{CallNumber, Timestamp};
 use std::collections::BTreeMap;
 
-/// The unconsumed reports of a run's children, by call and inbox number.
+/// The unconsumed reports of a run's children, by call and inbox number, with their arrival times.
 #[derive(Debug, Clone, Default)]
-pub struct ChildReports(BTreeMap<(CallNumber, u64), ChildReport>);
+pub struct ChildReports(BTreeMap<(CallNumber, u64), (ChildReport, Option<Timestamp>)>);
 
 impl ChildReports {
-    /// Copies the reports among `items`.
+    /// Copies the reports among `items`, without arrival times.
     pub fn among(items: &[Item]) -> ChildReports {
         let mut reports = ChildReports::default();
         for item in items {
             if let Command::ChildReported { call, report } = &item.command {
-                reports.insert(*call, item.number, report.clone());
+                reports.0.insert((*call, item.number), (report.clone(), None));
             }
         }
         reports
@@ -27,8 +28,8 @@ impl ChildReports {
     }
 
     /// Adds the report that arrived as inbox item `number`.
-    pub fn insert(&mut self, call: CallNumber, number: u64, report: ChildReport) {
-        self.0.insert((call, number), report);
+    pub fn insert(&mut self, call: CallNumber, number: u64, report: ChildReport, at: Timestamp) {
+        self.0.insert((call, number), (report, Some(at)));
     }
 
     /// Removes a report that was consumed.
@@ -46,8 +47,14 @@ impl ChildReports {
         self.0.keys().map(|(call, _)| *call)
     }
 
+    /// Returns the reports that arrived strictly within this period, each with its call.
+    pub(super) fn within(&self, lost: LostPeriod) -> impl Iterator<Item = (CallNumber, &ChildReport)> {
+        let reports = self.0.iter().filter(move |(_, (_, at))| at.is_some_and(|at| lost.surrounds(at)));
+        reports.map(|((call, _), (report, _))| (*call, report))
+    }
+
     /// Returns the reports of one child with their inbox numbers, oldest first.
     pub(super) fn of(&self, call: CallNumber) -> impl Iterator<Item = (u64, &ChildReport)> {
-        self.0.range((call, 0)..=(call, u64::MAX)).map(|((_, number), report)| (*number, report))
+        self.0.range((call, 0)..=(call, u64::MAX)).map(|((_, number), (report, _))| (*number, report))
     }
 }

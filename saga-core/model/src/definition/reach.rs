@@ -1,7 +1,7 @@
 //! The effects that can follow a node. Recovery uses them to bound what a lost execution may have done.
 
 use super::node_set::{Follow, NodeSet};
-use super::{Definition, NodeKind, markers};
+use super::{Definition, NodeKind, Returned, markers};
 use crate::contract::{Idempotency, StepContract};
 
 impl Definition {
@@ -63,6 +63,19 @@ impl Definition {
             _ => false,
         };
         (0..self.nodes.len()).any(depends) || !self.effects_of_choices((0..self.nodes.len()).collect(), 1).is_empty()
+    }
+
+    /// Returns whether two runs that both complete can have other effects, even in their children.
+    pub(crate) fn has_several_paths(&self) -> bool {
+        let refusable = (0..self.nodes.len()).filter(|node| self.nodes[*node].kind.can_be_refused()).collect();
+        self.depends_on_inputs()
+            || self.after(refusable, Follow::Refused).iter().any(|node| self.completes_at(node))
+            || self.children().any(Definition::has_several_paths)
+    }
+
+    /// Returns whether the body can return `Ok` at this node.
+    pub(crate) fn completes_at(&self, node: usize) -> bool {
+        matches!(self.nodes[node].kind, NodeKind::Return(end) if end != Returned::Err)
     }
 
     /// Returns the effects that follow the choices at `nodes` of which at least `min` alternatives have any.

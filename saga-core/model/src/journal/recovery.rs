@@ -174,7 +174,11 @@ impl Run {
             shared_results,
             unguarded_calls: self.calls.len(),
             unguarded_entries: self.length,
-            has_unguarded_unwind: self.index.unwind_time > Some(since),
+            // A held child records a loss only after its recall, however late that is.
+            has_unguarded_unwind: self
+                .index
+                .unwind_time
+                .is_some_and(|time| since < time && (self.held.is_none() || time < lost.until)),
             used_results: last.map_or(0, |last| last.used_results).max(shared_results),
             trusted_results: last.map_or(0, |last| last.trusted_results).max(shared_results),
             path_reviews: 0,

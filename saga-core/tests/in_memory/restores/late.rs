@@ -176,29 +176,67 @@ async fn an_earlier_start_of_the_period_distrusts_what_a_later_one_trusted() {
     assert_eq!(site.review_codes().await, ["restored_path"]);
 }
 
-#[saga(version = 1, owner = "travel")]
-pub async fn book_if_cheap(cx: &mut Saga) -> Outcome {
-    if *is_cheap(cx).await? {
-        book(cx).await?;
+#[step(read_only, idempotent)]
+pub async fn require_low_price(cx: &StepCx<Site>) -> Outcome {
+    if cx.env().books().is_cheap { Ok(()) } else { Err(PlainFailure::refused("too expensive")) }
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn pay_if_cheap(cx: &mut Saga) -> Outcome {
+    sleep(cx, minutes(15)).await;
+    if require_low_price(cx).await.is_ok() {
+        wire(cx).await?;
     }
     Ok(())
 }
 
-#[saga(version = 1, owner = "travel")]
-pub async fn journey(cx: &mut Saga) -> Outcome {
-    child(cx, book_if_cheap()).await?;
+#[saga(version = 1, owner = "finance")]
+pub async fn buyer(cx: &mut Saga) -> Outcome {
+    child(cx, pay_if_cheap()).await?;
     signal::<Go>(cx).forever().await;
     Ok(())
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_parent_asks_about_the_path_of_a_child_that_has_completed() {
+async fn a_parent_asks_about_the_path_of_a_child_that_has_reported() {
+    for reads_the_report in [true, false] {
+        let site = Site::new();
+        let both = || site.builder().saga_with_children::<buyer>();
+        site.client().start(buyer()).await.unwrap();
+        work(both()).await;
+        let workers = || if reads_the_report { both() } else { site.builder().saga::<pay_if_cheap>() };
+        lose_a_low_price(&site, async || work(workers()).await).await;
+        work(both()).await;
+        assert_eq!(site.books().wires.len(), 1);
+        assert_eq!(site.review_codes().await, ["restored_path"]);
+    }
+}
+
+#[saga(version = 1, owner = "travel")]
+pub async fn booking(cx: &mut Saga) -> Outcome {
+    book(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "travel")]
+pub async fn journey(cx: &mut Saga) -> Outcome {
+    child(cx, booking()).await?;
+    signal::<Go>(cx).forever().await;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_held_child_that_is_recalled_after_the_finish_needs_no_review() {
     let site = Site::new();
-    let work = async || work(site.builder().saga_with_children::<journey>()).await;
-    site.client().start(journey()).await.unwrap();
-    lose_a_low_price(&site, work).await;
+    let work = || work(site.builder().saga_with_children::<journey>());
+    let run = site.client().start(journey()).await.unwrap().id();
     work().await;
-    assert_eq!(site.review_codes().await, ["restored_path"]);
+    site.lose(tokio::time::sleep(minutes(1))).await;
+    assert!(site.finish().await.is_accepted());
+    tokio::time::sleep(days(1)).await;
+    assert!(site.operator("anna").cancel(run, "not needed").await.unwrap().is_accepted());
+    work().await;
+    assert!(site.books().is_voided && site.reviews().await.is_empty());
 }
 
 #[step(compensable(undo = refund, retry = Retry::PATIENT), idempotent)]

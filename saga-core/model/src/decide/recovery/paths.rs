@@ -4,7 +4,7 @@
 
 use crate::contract::{Idempotency, Reversibility};
 use crate::decide::Situation;
-use crate::definition::{Definition, Follow, NodeKind, NodeSet, On, Returned};
+use crate::definition::{Definition, Follow, NodeKind, NodeSet, On};
 use crate::journal::{By, CallState, CatchUp, Look, StepState, StepStatus, ValueKind, WaitKind, WaitName};
 use crate::payload::Payload;
 use crate::run::CallNumber;
@@ -104,8 +104,7 @@ pub(super) fn after_failure(at: &Situation<'_>, call: CallNumber) -> NodeSet {
 
 /// Returns whether the run is a child that other results may have led to its end, and so its parent to later effects.
 pub(super) fn may_have_completed(at: &Situation<'_>, state: &CatchUp) -> bool {
-    let completes =
-        |node: usize| matches!(at.definition.nodes[node].kind, NodeKind::Return(end) if end != Returned::Err);
+    let completes = |node| at.definition.completes_at(node);
     let completes_after_failure = |call| {
         at.run.step(call).is_some_and(|step| may_have_failed(at, step))
             && at.definition.after(nodes_of(at, call), Follow::Refused).iter().any(completes)

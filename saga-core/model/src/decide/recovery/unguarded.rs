@@ -6,8 +6,9 @@
 use super::{paths, reviews};
 use crate::decide::{Next, Situation};
 use crate::definition::NodeSet;
-use crate::journal::{CatchUp, RunPhase, StepState};
+use crate::journal::{CatchUp, ChildReport, RunPhase};
 use crate::recovery::Concern;
+use crate::run::CallNumber;
 
 /// Opens one review for all those choices, if the lost execution may have made others.
 pub(super) fn review(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
@@ -23,24 +24,29 @@ pub(super) fn review(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
         return None;
     }
     // The run that started this one has checked the inputs only if it was recovering, and it may have ended since.
-    let has_other_inputs = state.lost.since < run.started
-        && run.started < state.lost.until
+    let has_other_inputs = state.lost.surrounds(run.started)
         && run.is_started_by_the_engine()
         && paths::inputs_matter(at.definition, &run.inputs);
-    let is_unguarded = |settled: Option<u64>| settled <= Some(state.unguarded_entries);
-    let results =
-        || run.untrusted_results().iter().take_while(|call| is_unguarded(run.calls[call.0 as usize].settled()));
-    // A child that has reported does not recover, so its parent answers for its path.
-    let had_a_choice = |step: &&StepState| {
-        at.definition
-            .child(&step.step)
-            .is_some_and(|child| !child.effects().is_empty() && (step.output().is_none() || child.depends_on_inputs()))
-    };
-    let children = results().filter_map(|call| run.step(*call)).filter(had_a_choice).map(|step| &*step.step);
-    reviews::about(at, state, Concern::Path, has_other_inputs.then_some(at.definition.name).into_iter().chain(children))
-        .or_else(|| {
-            results()
-                .next()
-                .and_then(|_| reviews::about_nodes(at, state, Concern::Path, paths::on_other_paths(at, state)))
-        })
+    let sagas = has_other_inputs.then_some(at.definition.name).into_iter().chain(doubtful_children(at, state));
+    reviews::about(at, state, Concern::Path, sagas)
+        .or_else(|| results(at, state).next().and_then(|_| super::check_path(at, state)))
+}
+
+/// Returns the calls that got their results in that time.
+fn results(at: &Situation<'_>, state: &CatchUp) -> impl Iterator<Item = CallNumber> {
+    let is_unguarded = |call: &CallNumber| at.run.calls[call.0 as usize].settled() <= Some(state.unguarded_entries);
+    at.run.untrusted_results().iter().copied().take_while(is_unguarded)
+}
+
+/// Returns the children that reported in that time, and may have had other effects. They do not recover themselves.
+fn doubtful_children(at: &Situation<'_>, state: &CatchUp) -> impl Iterator<Item = &'static str> {
+    let read = results(at, state).filter_map(|call| at.run.step(call)).map(|step| (step, step.output().is_some()));
+    let unread = at
+        .reports
+        .within(state.lost)
+        .filter_map(|(call, report)| Some((at.run.step(call)?, matches!(report, ChildReport::Completed { .. }))));
+    read.chain(unread).filter_map(|(step, has_completed)| {
+        let child = at.definition.child(&step.step).filter(|child| !child.effects().is_empty())?;
+        (!has_completed || child.has_several_paths()).then_some(child.name)
+    })
 }
