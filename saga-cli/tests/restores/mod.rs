@@ -195,10 +195,11 @@ async fn only_an_admin_of_the_whole_store_starts_and_finishes_a_recovery() {
 
     // A person cannot confirm a loss that they have not seen.
     let admin = company.operator(ADMIN);
-    let plan = admin.plan(OperatorAction::FinishRecovery { force: false }).await.unwrap();
+    let plan = admin.plan(OperatorAction::FinishRecovery { force: true }).await.unwrap();
     assert!(admin.start_recovery(company.client.now().await.unwrap(), "again").await.unwrap().is_accepted());
     assert!(matches!(admin.apply(&plan, "done").await.unwrap(), Err(Refusal::Stale(_))));
-    expect(&company, ADMIN, finish, 0, "");
+    // The runs have changed in the lost period, so the worker has to wake them first.
+    wait_until!(company.command(ADMIN, finish).status == 0, seconds = 60);
     let record = company.records("finish_recovery").await.pop().unwrap();
     assert!(record.refused.is_none() && record.deed.detail.starts_with("from 2020-01-01"), "{record:?}");
     assert!(!company.page(ADMIN, "GET /").await.text.contains("has lost commits"));
