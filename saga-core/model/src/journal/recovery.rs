@@ -163,7 +163,7 @@ impl Run {
         let since = earlier.map_or(lost.since, |earlier| earlier.lost.since.min(lost.since));
         // A recovery with a later start has trusted some results without checking them.
         let last = self.last_catch_up().filter(|last| last.lost.since <= since);
-        let count_shared = |times: &[Timestamp]| times.iter().take_while(|time| **time <= since).count();
+        let count_shared = |times: &[(u64, Timestamp)]| times.iter().take_while(|(_, time)| *time <= since).count();
         let shared_results = count_shared(&self.index.result_times);
         let mut shared_steps = self.settled_calls()[..shared_results].iter().filter_map(|call| self.step(*call));
         let state = CatchUp {
@@ -178,7 +178,7 @@ impl Run {
             has_unguarded_unwind: self
                 .index
                 .unwind_time
-                .is_some_and(|time| since < time && (self.held.is_none() || time < lost.until)),
+                .is_some_and(|(_, time)| since < time && (self.held.is_none() || time < lost.until)),
             used_results: last.map_or(0, |last| last.used_results).max(shared_results),
             trusted_results: last.map_or(0, |last| last.trusted_results).max(shared_results),
             path_reviews: 0,
@@ -219,12 +219,22 @@ impl Run {
         Ok(())
     }
 
+    /// Takes the commit time of the entries after the first `length`, for the times that a recovery compares.
+    #[doc(hidden)]
+    pub fn committed(&mut self, length: u64, at: Timestamp) {
+        let index = &mut self.index;
+        for times in [&mut index.call_times[..], &mut index.result_times[..], index.unwind_time.as_mut_slice()] {
+            times.iter_mut().rev().take_while(|(sequence, _)| *sequence > length).for_each(|(_, time)| *time = at);
+        }
+    }
+
     /// Updates the recovery for an entry that was just folded. The run had `calls` calls and `results` results before it.
     pub(super) fn track_recovery(&mut self, entry: &Entry, at: Timestamp, (calls, results): (usize, usize)) {
-        self.index.call_times.resize(self.calls.len(), at);
-        self.index.result_times.resize(self.index.settled.len(), at);
+        let written = (self.length + 1, at);
+        self.index.call_times.resize(self.calls.len(), written);
+        self.index.result_times.resize(self.index.settled.len(), written);
         if matches!(entry, Entry::UnwindStarted { .. }) {
-            self.index.unwind_time = Some(at);
+            self.index.unwind_time = Some(written);
         }
         if matches!(entry, Entry::ReviewSettled { decision: Decision::Retry, .. })
             && self.reviews.last().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Claim))

@@ -42,11 +42,11 @@ pub(super) struct Index {
     pub(super) lost: Sorted<CallNumber>,
     /// See [`Run::settled_calls`].
     pub(super) settled: Vec<CallNumber>,
-    /// The time of each call, and of each result in `settled`. A recovery trusts only those before its period.
-    pub(super) call_times: Vec<Timestamp>,
-    pub(super) result_times: Vec<Timestamp>,
-    /// The time at which the unwind started.
-    pub(super) unwind_time: Option<Timestamp>,
+    /// The sequence number and time of each call, of each result in `settled`, and of the start of the unwind. A recovery
+    /// trusts only those before its period.
+    pub(super) call_times: Vec<(u64, Timestamp)>,
+    pub(super) result_times: Vec<(u64, Timestamp)>,
+    pub(super) unwind_time: Option<(u64, Timestamp)>,
     /// Whether a call has started while another one was open.
     pub(super) has_branched: bool,
     /// The highest number in [`Run::inbox_taken`].

@@ -79,8 +79,9 @@ impl Operator {
             return invalid_state(&format!(
                 "some work has not caught up with the lost period. The oldest is {}. A signal or a `once` step that it \
                  repeats after the finish can double an effect. Start the workers, decide the reviews, resume \
-                 paused runs and sagas, and wait for the sleeps that fit into the lost period. Then try again. Use `--force` if this work repeats neither, or if it is all new: with derived \
-                 run IDs, any start may be a repeated one",
+                 paused runs and sagas, and wait for the sleeps that fit into the lost period. Then try again. Use \
+                 `--force` if this work repeats neither, or if it is all new: with derived run IDs, \
+                 any start may be a repeated one",
                 behind.join(", ")
             ));
         }
