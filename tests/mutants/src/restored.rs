@@ -1,0 +1,48 @@
+//! Correct sagas that take another path when they are repeated after a restore.
+#![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
+
+use crate::sagas::{Decision, SagaError, ServiceError, announce, reserve, send};
+use saga_core::simulate::World;
+use saga_core::time::days;
+use saga_core::{Saga, StepCx, StepError, child, saga, signal, sleep, step};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+
+#[step(read_only, idempotent)]
+pub async fn was_asked_before(cx: &StepCx<World>) -> Result<bool, ServiceError> {
+    Ok(cx.env().state::<AtomicBool>().swap(true, Relaxed))
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn send_after(cx: &mut Saga, delay: u32) -> Result<(), StepError<ServiceError>> {
+    sleep(cx, days(delay)).await;
+    send(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn postponed(cx: &mut Saga) -> Result<(), SagaError> {
+    let delay = if *was_asked_before(cx).await? { 30 } else { 1 };
+    child(cx, send_after(delay)).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn sold_out(cx: &mut Saga) -> Result<(), SagaError> {
+    reserve(cx).await?;
+    if *was_asked_before(cx).await? {
+        return Err(SagaError::Declined);
+    }
+    announce(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn parked(cx: &mut Saga) -> Result<(), SagaError> {
+    if *was_asked_before(cx).await? {
+        let _ = signal::<Decision>(cx).forever().await;
+    } else {
+        announce(cx).await?;
+    }
+    Ok(())
+}
