@@ -138,8 +138,7 @@ impl JournalBuffer {
     /// Clears the buffer after a commit. `at` is the commit time, if the store returned one.
     pub(super) fn mark_stored(&mut self, run: &mut Run, at: Option<Timestamp>) {
         if let Some(at) = at {
-            self.entries.iter().for_each(|entry| run.written(entry, at));
-            run.committed(self.stored, at);
+            run.committed(&self.entries, at);
         }
         // Free the memory instead of reusing it, because the next step may take a long time.
         *self = JournalBuffer::after(run.length);

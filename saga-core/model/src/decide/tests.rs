@@ -103,8 +103,7 @@ fn a_wait_counts_from_its_commit_time() {
         run
     };
     let mut resident = after(10);
-    resident.written(&wait, Timestamp(40));
-    resident.committed(1, Timestamp(40));
+    resident.committed(std::slice::from_ref(&wait), Timestamp(40));
     assert_eq!(resident, after(40), "the run in memory must equal the run folded after a restart");
 }
 

@@ -220,8 +220,7 @@ impl Run {
     }
 
     /// Takes the commit time of the entries after the first `length`, for the times that a recovery compares.
-    #[doc(hidden)]
-    pub fn committed(&mut self, length: u64, at: Timestamp) {
+    pub(super) fn correct_recovery_times(&mut self, length: u64, at: Timestamp) {
         let index = &mut self.index;
         for times in [&mut index.call_times[..], &mut index.result_times[..], index.unwind_time.as_mut_slice()] {
             times.iter_mut().rev().take_while(|(sequence, _)| *sequence > length).for_each(|(_, time)| *time = at);
