@@ -82,15 +82,16 @@ impl SimulatedStore {
             Ok(results)
         };
         let context = &self.context;
+        let commit_and_wake = async |writes| {
+            let written = commit(writes).await;
+            context.chooser.wake_driver.notify_one();
+            written
+        };
         context.chooser.gate(self.worker).await;
         let first = writes.first().and_then(Operation::as_write);
         if context.backups().is_some_and(|backups| backups.unnoticed.is_some()) {
             match restores::classify(context, &writes).await {
-                Unnoticed::Continues => {
-                    let written = commit(writes).await;
-                    context.chooser.wake_driver.notify_one();
-                    return written;
-                }
+                Unnoticed::Continues => return commit_and_wake(writes).await,
                 Unnoticed::IsLast => drop(commit(writes).await?),
                 Unnoticed::IsTooLate => {}
             }
@@ -106,11 +107,7 @@ impl SimulatedStore {
             {
                 (append.run, &append.entries)
             }
-            _ => {
-                let written = commit(writes).await;
-                context.chooser.wake_driver.notify_one();
-                return written;
-            }
+            _ => return commit_and_wake(writes).await,
         };
         let description = describe_entries(entries) + describe_extras(writes.first().and_then(Operation::extras));
         let definition = context.definition(run).await;
@@ -166,9 +163,7 @@ impl SimulatedStore {
             }
             _ => {}
         }
-        let written = commit(writes).await;
-        context.chooser.wake_driver.notify_one();
-        written
+        commit_and_wake(writes).await
     }
 
     async fn write(&self, operations: Vec<Operation>, next_turn: Option<NewRun>) -> CommitResults {
