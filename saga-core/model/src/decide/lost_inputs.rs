@@ -2,15 +2,22 @@
 
 use super::{Command, Situation};
 use crate::journal::{Run, WaitState};
-use crate::recovery::Concern;
+use crate::recovery::{Concern, Recovery};
+
+/// Returns the worker's copy of the recovery, unless the run knows of a later one from another worker.
+pub(super) fn current_recovery<'a>(at: &Situation<'a>) -> Option<&'a Recovery> {
+    at.recovery.filter(|recovery| at.run.lost_period().is_none_or(|lost| lost.until <= recovery.lost.until))
+}
 
 /// Returns whether an operator has confirmed that all lost signals and cancels were sent again.
 pub(super) fn are_complete(at: &Situation<'_>) -> bool {
-    at.recovery.is_some_and(|recovery| recovery.finished.is_some())
+    current_recovery(at).is_some_and(|recovery| recovery.finished.is_some())
 }
 
 pub(super) fn may_be_resent(at: &Situation<'_>, item: u64) -> bool {
-    at.recovery.and_then(|recovery| recovery.finished).is_none_or(|finished| at.arrival_of(item) <= Some(finished))
+    current_recovery(at)
+        .and_then(|recovery| recovery.finished)
+        .is_none_or(|finished| at.arrival_of(item) <= Some(finished))
 }
 
 pub(super) fn has_resent_cancel(at: &Situation<'_>) -> bool {

@@ -150,8 +150,9 @@ pub(super) fn guard(at: &Situation<'_>, next: Next) -> Next {
 /// A claim proves nothing for a recovering run: another one may have had it in the lost period. The same holds for new
 /// runs, until the runs that are missing altogether have been reconciled.
 fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
-    let open = at.recovery.filter(|recovery| recovery.finished.is_none()).map(|recovery| recovery.lost);
-    let is_trusted = || at.recovery.is_some_and(|recovery| recovery.trusted_sagas.contains(&at.run.saga));
+    let recovery = lost_inputs::current_recovery(at);
+    let open = recovery.filter(|recovery| recovery.finished.is_none()).map(|recovery| recovery.lost);
+    let is_trusted = || recovery.is_some_and(|recovery| recovery.trusted_sagas.contains(&at.run.saga));
     let lost = open.or(at.run.lost_period()).filter(|_| !is_trusted())?;
     let step = match entry {
         Entry::StepIntended { step, .. } => step,
