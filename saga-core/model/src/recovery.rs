@@ -14,7 +14,8 @@ const MAX_HISTORY: usize = 8;
 pub struct LostPeriod {
     /// The store has every commit from before this time.
     pub since: Timestamp,
-    /// The time at which the loss was recorded.
+    /// The time at which the loss was recorded. A worker that has started runs since then, without knowing of the loss,
+    /// extends it by some seconds.
     pub until: Timestamp,
 }
 

@@ -410,6 +410,7 @@ impl RunDriver {
         let endless_holder = self.key.endless_holder.take();
         let fresh = shared.random.uuid();
         let recovery = shared.losses.recovery();
+        self.journal.note_known_loss(recovery.as_ref().map(|recovery| recovery.lost.until));
         let situation = Situation {
             permits: Permits {
                 limited,

@@ -3,14 +3,12 @@
 
 use super::with_lease_timeout;
 use crate::client::Client;
+use crate::runtime::losses::{INTERVAL, PROPAGATION};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
 use saga_store::GaugeShare;
 use saga_store::known_server::{self, KnownServer};
 use std::sync::Arc;
-use std::time::Duration;
-
-const INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) async fn recovery_loop(shared: Arc<Shared>, client: Client) {
     tokio::select! {
@@ -39,7 +37,7 @@ async fn wake_changed_runs(shared: &Shared, client: &Client) {
     let mut woken = None;
     loop {
         // A worker that does not know of the recovery yet would consume the directive without checking the run.
-        let is_known_to_all = |until: Timestamp| shared.clock.now() >= until.plus(INTERVAL * 2);
+        let is_known_to_all = |until: Timestamp| shared.clock.now() >= until.plus(PROPAGATION);
         let lost =
             shared.losses.recovery().filter(|recovery| recovery.finished.is_none()).map(|recovery| recovery.lost);
         if let Some(lost) = lost.filter(|lost| woken != Some(*lost) && is_known_to_all(lost.until)) {

@@ -2,6 +2,7 @@
 
 use crate::client::error::ClientError;
 use crate::client::schedules::stored::{LoadedSchedule, replace, running_versions};
+use crate::runtime::handoffs::Handoff;
 use crate::runtime::shared::Shared;
 use crate::storage::new_run::{RunNames, prepare_run};
 use saga_model::identity::scheduled_run;
@@ -116,7 +117,8 @@ async fn advance(
         }
         loaded => loaded?,
     };
-    let starts = take_runs(shared, shared.load_store_id().await?, name, &mut loaded, now);
+    let (store, known_loss) = (shared.load_store_id().await?, shared.losses.known_loss());
+    let (starts, requested) = take_runs(shared, store, name, &mut loaded, now);
     if let Some(why) = &loaded.plan.problem {
         // Defer to other workers only for a limited time. Otherwise two workers that both cannot start the run would
         // wait for each other.
@@ -129,7 +131,12 @@ async fn advance(
     loaded.plan.awaits_rollout &= starts.is_empty();
     let row = loaded.row(name, now)?;
     let (count, row) = (starts.len() as u64, if loaded.plan.problem.is_some() { later(row) } else { row });
-    if table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await? {
+    let written = table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await;
+    // A write that has failed may have been committed.
+    if let Some(exposed_since) = requested.filter(|_| !matches!(written, Ok(false))) {
+        shared.losses.note_handoff(Handoff { known_loss, exposed_since, committed: shared.clock.now().max(now) });
+    }
+    if written? {
         loaded.report(name);
         metrics::counter!("saga_runs_started_total", "saga" => loaded.plan.declared.saga).increment(count);
         shared.due.notify_one();
@@ -145,23 +152,26 @@ async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<boo
     Ok(running.into_iter().any(|version| version >= declared.version && !is_registered(version)))
 }
 
-/// Returns the runs to start now. An occurrence whose run cannot be prepared stays in the backlog.
+/// Returns the runs to start now, and the earliest time at which one was due. An occurrence whose run cannot be prepared
+/// stays in the backlog.
 fn take_runs(
     shared: &Shared,
     store: Option<Uuid>,
     name: &str,
     loaded: &mut LoadedSchedule,
     now: Timestamp,
-) -> Vec<NewRun> {
-    let mut starts = Vec::new();
+) -> (Vec<NewRun>, Option<Timestamp>) {
+    let (mut starts, mut earliest) = (Vec::new(), None);
     loaded.plan.problem = None;
     while starts.len() < BATCH as usize {
         let mut plan = loaded.plan.clone();
         let Some((time, backfilled)) = plan.take(loaded.open.is_some()) else { break };
         let names = [name, &plan.declared.tenant, &plan.declared.saga];
         let run = store.map_or_else(RunId::fresh, |store| scheduled_run(store, names, time.instant(), backfilled));
-        match new_run(shared, run, name, &plan.declared, time, backfilled.unwrap_or(time.instant()), now) {
+        let requested = backfilled.unwrap_or(time.instant());
+        match new_run(shared, run, name, &plan.declared, time, requested, now) {
             Ok(new) => {
+                earliest = Some(requested.min(earliest.unwrap_or(requested)));
                 plan.last_run = Some((new.tenant.clone(), new.key.clone()));
                 (loaded.plan, loaded.open) = (plan, Some(new.run));
                 starts.push(new);
@@ -172,7 +182,7 @@ fn take_runs(
             }
         }
     }
-    starts
+    (starts, earliest)
 }
 
 fn new_run(

@@ -5,3 +5,4 @@ mod late;
 mod operators;
 mod runs;
 mod site;
+mod unaware;

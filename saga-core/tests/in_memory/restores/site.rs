@@ -63,12 +63,18 @@ impl Site {
 
     /// Like [`Site::lose`], but `unnoticed` runs between the restore and the recovery.
     pub async fn lose_unnoticed(&self, work: impl Future<Output = ()>, unnoticed: impl Future<Output = ()>) {
-        let (backup, since) = (self.store.fork(self.clock.clone()), self.now());
-        work.await;
-        self.store.reset_to(&backup);
+        let since = self.reset_after(work).await;
         unnoticed.await;
         self.perform(OperatorAction::StartRecovery { since }).await;
         tokio::time::sleep(minutes(1)).await;
+    }
+
+    /// Loses the commits of `work`, and returns the time of the backup.
+    pub async fn reset_after(&self, work: impl Future<Output = ()>) -> Timestamp {
+        let (backup, since) = (self.store.fork(self.clock.clone()), self.now());
+        work.await;
+        self.store.reset_to(&backup);
+        since
     }
 
     pub async fn perform(&self, action: OperatorAction) {
