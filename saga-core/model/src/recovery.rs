@@ -1,9 +1,15 @@
 //! The record that a store has lost commits. It is an input of [`decide`](crate::decide).
 
 use crate::exchange::FailureReport;
-use crate::run::Timestamp;
+use crate::identity::is_keyed_run;
+use crate::run::{RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// The time after which every worker has read a change of the recovery.
+#[doc(hidden)]
+pub const PROPAGATION: Duration = Duration::from_secs(10);
 
 /// Beyond this number, the oldest periods are merged.
 const MAX_HISTORY: usize = 8;
@@ -25,10 +31,13 @@ impl LostPeriod {
         self.since < time && time < self.until
     }
 
-    /// Returns whether a run with these times may have continued on the restored store, before the recovery.
+    /// Returns whether a run with these times may have continued on the restored store, before its worker read the
+    /// recovery.
     #[doc(hidden)]
-    pub fn may_have_continued(self, created: Timestamp, updated: Timestamp) -> bool {
-        created <= self.until && updated > self.since
+    pub fn may_have_continued(self, run: RunId, created: Timestamp, updated: Timestamp) -> bool {
+        // A later start with a derived ID may repeat a lost one.
+        let latest = if is_keyed_run(run) { self.until.plus(PROPAGATION) } else { self.until };
+        created <= latest && updated > self.since
     }
 }
 

@@ -33,8 +33,9 @@ impl Handoffs {
         self.0.push(new);
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    /// Returns the commit time of the latest handoff.
+    pub(super) fn latest(&self) -> Option<Timestamp> {
+        self.0.last().map(|last| last.committed)
     }
 
     /// Returns whether a handoff should have passed on the lost period that ends at `until`, but follows that period.

@@ -6,7 +6,7 @@
 
 use super::handoffs::{Handoff, Handoffs};
 use crate::sync::Mutex;
-use saga_model::recovery::Recovery;
+use saga_model::recovery::{PROPAGATION, Recovery};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Page, RegisterStore, RunFilter, Store, StoreError, WorkerId, recovery, registers};
 use std::sync::Arc;
@@ -16,12 +16,6 @@ use tokio::time::Instant;
 
 /// No failover or restore is faster than this.
 const PAUSE: Duration = Duration::from_millis(250);
-
-/// How often a worker reads the recovery.
-pub(crate) const INTERVAL: Duration = Duration::from_secs(5);
-
-/// The time after which every worker has read a change of the recovery.
-pub(crate) const PROPAGATION: Duration = INTERVAL.saturating_mul(2);
 
 /// After this time, a retention job in SQL may explain a missing run. Such a job leaves no audit record.
 const MIN_RETENTION: Duration = Duration::from_secs(3_600);
@@ -167,10 +161,6 @@ impl Losses {
         state.suspects.retain(|suspect| !commits.contains(suspect));
         state.seen = state.seen.max(started);
         state.had_outage &= !had_outage;
-        if let Some(latest) = commits.last() {
-            // A recovery becomes visible shortly after the end of its period.
-            state.handoffs.forget(PROPAGATION, latest.at);
-        }
         // A concurrent verification may have read a later value.
         let order = |recovery: &Recovery| (recovery.lost.until, recovery.finished, recovery.trusted_sagas.len());
         if current.as_ref().map(order) > state.recovery.as_deref().map(order) {
@@ -182,7 +172,7 @@ impl Losses {
 
     /// Checks the last handoffs of a worker that stops.
     pub(crate) async fn check_handoffs(&self) -> Result<(), StoreError> {
-        let has_handoffs = !self.state.lock().handoffs.is_empty();
+        let has_handoffs = self.state.lock().handoffs.latest().is_some();
         match self.store().filter(|_| has_handoffs) {
             Some((store, registers)) => self.read_and_extend(store, registers).await.map(drop),
             None => Ok(()),
@@ -196,9 +186,16 @@ impl Losses {
         registers: &dyn RegisterStore,
     ) -> Result<Option<Recovery>, StoreError> {
         let is_missed = |recovery: &Recovery| self.state.lock().handoffs.have_missed(recovery.lost.until);
+        let latest = self.state.lock().handoffs.latest();
         let found = match recovery::read(registers).await? {
             Some(found) if is_missed(&found) => found,
-            other => return Ok(other),
+            other => {
+                // A recovery becomes visible shortly after the end of its period.
+                if let Some(latest) = latest {
+                    self.state.lock().handoffs.forget(PROPAGATION, latest);
+                }
+                return Ok(other);
+            }
         };
         // With an earlier end, the other workers would miss the extension in turn.
         let until = store.now().await?.max(found.lost.until).plus(PROPAGATION);

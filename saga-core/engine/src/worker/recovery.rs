@@ -3,12 +3,15 @@
 
 use super::with_lease_timeout;
 use crate::client::Client;
-use crate::runtime::losses::{INTERVAL, PROPAGATION};
 use crate::runtime::shared::Shared;
+use saga_model::recovery::{PROPAGATION, Recovery};
 use saga_model::run::Timestamp;
 use saga_store::GaugeShare;
 use saga_store::known_server::{self, KnownServer};
 use std::sync::Arc;
+use std::time::Duration;
+
+const INTERVAL: Duration = Duration::from_secs(PROPAGATION.as_secs() / 2);
 
 pub(super) async fn recovery_loop(shared: Arc<Shared>, client: Client) {
     tokio::select! {
@@ -38,8 +41,9 @@ async fn wake_changed_runs(shared: &Shared, client: &Client) {
     loop {
         // A worker that does not know of the recovery yet would consume the directive without checking the run.
         let is_known_to_all = |until: Timestamp| shared.clock.now() >= until.plus(PROPAGATION);
-        let lost =
-            shared.losses.recovery().filter(|recovery| recovery.finished.is_none()).map(|recovery| recovery.lost);
+        // A finish covers only the runs that had changed by then, and a worker may have extended the period.
+        let is_open = |recovery: &Arc<Recovery>| recovery.finished.is_none_or(|time| time < recovery.lost.until);
+        let lost = shared.losses.recovery().filter(is_open).map(|recovery| recovery.lost);
         if let Some(lost) = lost.filter(|lost| woken != Some(*lost) && is_known_to_all(lost.until)) {
             match client.wake_changed_runs(lost).await {
                 Ok(()) => woken = Some(lost),

@@ -53,7 +53,7 @@ impl Run {
     /// Returns whether the run has changed since the start of the lost period, and has yet to check those changes.
     #[doc(hidden)]
     pub fn has_unchecked_changes(&self, recovery: &Recovery) -> bool {
-        recovery.lost.may_have_continued(self.started, self.updated)
+        recovery.lost.may_have_continued(self.id, self.started, self.updated)
             && self.unrecorded_loss(recovery).is_some()
             && self.waits_for_parent().is_none()
     }

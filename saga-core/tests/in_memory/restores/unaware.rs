@@ -1,11 +1,11 @@
 //! Workers that continue after the start of a recovery, before they have read it.
 
-use super::late::pay_after;
+use super::late::{bargain, pay_after};
 use super::site::{Outcome, Site, wire, work};
 use crate::Go;
 use saga_core::operator::OperatorAction;
 use saga_core::schedule::Missed;
-use saga_core::store::{Page, RunFilter};
+use saga_core::store::{KeyPolicy, Page, RunFilter};
 use saga_core::time::minutes;
 use saga_core::{
     Engine, EngineBuilder, Saga, Timestamp, child, continue_as_new, cron, saga, signal, sleep, start_detached,
@@ -105,6 +105,24 @@ async fn a_new_run_that_starts_a_child_does_not_extend_the_period() {
     stop_after(engine, minutes(10)).await;
     assert_eq!(end_of_period(&site).await, first_end);
     assert_eq!(site.books().wires.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_repeated_start_with_a_derived_id_is_woken_on_another_path() {
+    let site = Site::new();
+    let builder = || site.builder().saga::<bargain>();
+    site.perform(OperatorAction::SetKeyPolicy(KeyPolicy::default().derive_run_ids(true))).await;
+    let start = async || drop(site.client().start(bargain()).key("k").await.unwrap());
+    let lost = async {
+        site.books().is_cheap = true;
+        start().await;
+        work(builder()).await;
+        site.books().is_cheap = false;
+    };
+    let engine = lose_unseen(&site, lost, builder()).await;
+    start().await;
+    stop_after(engine, minutes(10)).await;
+    assert_eq!(site.review_codes().await, ["restored_path"]);
 }
 
 #[saga(version = 1, owner = "finance")]
