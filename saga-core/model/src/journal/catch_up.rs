@@ -59,6 +59,8 @@ impl RecoveryEvent {
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct CatchUp {
     pub(crate) lost: LostPeriod,
+    /// The end of the lost period, or the time at which the run recorded it if that is earlier.
+    pub(crate) began: Timestamp,
     pub(super) is_over: bool,
     /// The earliest time at which the lost execution can have come as far as this one, if it had the same values.
     pub(crate) reached: Timestamp,

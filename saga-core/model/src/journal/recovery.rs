@@ -136,7 +136,7 @@ impl Run {
     pub(super) fn recover(&mut self, event: RecoveryEvent, at: Timestamp) -> Result<(), &'static str> {
         const NOT_RECOVERING: &str = "the run is not in recovery";
         match event {
-            RecoveryEvent::Started(lost) => self.start_catch_up(lost),
+            RecoveryEvent::Started(lost) => self.start_catch_up(lost, at),
             RecoveryEvent::Doubted(call) => self.doubt(call, self.catch_up().ok_or(NOT_RECOVERING)?.lost, at)?,
             RecoveryEvent::Confirmed(call) => {
                 let step = self.step(call).filter(|step| step.check.running && step.output().is_some());
@@ -158,7 +158,7 @@ impl Run {
         Ok(())
     }
 
-    fn start_catch_up(&mut self, lost: LostPeriod) {
+    fn start_catch_up(&mut self, lost: LostPeriod, at: Timestamp) {
         let earlier = self.catch_up();
         let since = earlier.map_or(lost.since, |earlier| earlier.lost.since.min(lost.since));
         // A recovery with a later start has trusted some results without checking them.
@@ -168,6 +168,7 @@ impl Run {
         let mut shared_steps = self.settled_calls()[..shared_results].iter().filter_map(|call| self.step(*call));
         let state = CatchUp {
             lost: LostPeriod { since, ..lost },
+            began: at.max(lost.since).min(lost.until),
             is_over: false,
             reached: self.lost_start(lost).map_or(since, |start| start.min(lost.until).max(since)),
             shared_calls: count_shared(&self.index.call_times),

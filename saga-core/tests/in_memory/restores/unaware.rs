@@ -1,8 +1,9 @@
 //! Workers that continue after the start of a recovery, before they have read it.
 
 use super::late::{bargain, pay_after};
-use super::site::{Outcome, Site, wire, work};
+use super::site::{Outcome, Site, mail, wire, work};
 use crate::Go;
+use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
 use saga_core::schedule::Missed;
 use saga_core::store::{KeyPolicy, Page, RunFilter};
@@ -105,6 +106,30 @@ async fn a_new_run_that_starts_a_child_does_not_extend_the_period() {
     stop_after(engine, minutes(10)).await;
     assert_eq!(end_of_period(&site).await, first_end);
     assert_eq!(site.books().wires.len(), 1);
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn letter(cx: &mut Saga) -> Outcome {
+    mail(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_decision_is_accepted_before_the_extended_period_has_ended() {
+    let site = Site::new();
+    let builder = || site.builder().saga_with_children::<hand_over>().saga::<letter>();
+    let run = site.client().start(hand_over(1)).await.unwrap();
+    let engine = lose_unseen(&site, async {}, builder()).await;
+    run.send(Go).await.unwrap();
+    tokio::time::sleep(Duration::from_secs(6)).await;
+    let letter = engine.start(letter()).await.unwrap().id();
+    tokio::time::sleep(MOMENT).await;
+    let review = site.reviews().await.into_iter().find(|review| review.run == letter).unwrap().review;
+    assert!(site.now() < end_of_period(&site).await);
+    let operator = site.operator("anna");
+    assert!(operator.decide(letter, review, Decision::MarkNotApplied, "checked", None).await.unwrap().is_accepted());
+    stop_after(engine, minutes(1)).await;
+    assert!(site.client().inspect(letter).await.unwrap().ended().is_some());
 }
 
 #[tokio::test(start_paused = true)]
