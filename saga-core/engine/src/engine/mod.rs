@@ -99,7 +99,9 @@ impl<P: Send + Sync + 'static> Engine<P> {
             timeout_at(deadline, shared.losses.check_handoffs())
         );
         if !matches!(checked, Ok(Ok(()))) {
-            debug!("the worker could not read the store's recovery before it stopped");
+            warn!(
+                "the worker could not check for a recovery before it stopped: if one has just started, start it again"
+            );
         }
         let error = match left {
             Ok(left) => left.err().map(|error| error.to_string()),

@@ -86,6 +86,26 @@ async fn a_child_or_a_detached_run_or_a_turn_recovers_even_if_its_worker_stops_a
 }
 
 #[tokio::test(start_paused = true)]
+async fn starting_the_recovery_again_covers_the_runs_of_a_dropped_worker() {
+    let site = Site::new();
+    let since = site.now();
+    let builder = || site.builder().saga_with_children::<hand_over>();
+    let run = site.client().start(hand_over(2)).await.unwrap();
+    let lost = async {
+        run.send(Go).await.unwrap();
+        work(builder()).await;
+    };
+    let engine = lose_unseen(&site, lost, builder()).await;
+    run.send(Go).await.unwrap();
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    drop(engine);
+    site.perform(OperatorAction::StartRecovery { since }).await;
+    work(builder().saga::<chatter>()).await;
+    assert_eq!(site.books().wires.len(), 1);
+    assert_eq!(site.review_codes().await, ["restored_path"]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_scheduled_run_of_the_lost_period_recovers() {
     let site = Site::new();
     let builder = || site.builder().saga::<pay_after>();
