@@ -111,13 +111,6 @@ impl Run {
         }
     }
 
-    /// Takes the commit time of the latest entries. Unlike [`Run::written`], this also covers the times of a recovery.
-    #[doc(hidden)]
-    pub fn committed(&mut self, entries: &[Entry], at: Timestamp) {
-        entries.iter().for_each(|entry| self.written(entry, at));
-        self.correct_recovery_times(self.length.saturating_sub(entries.len() as u64), at);
-    }
-
     /// Returns the large payloads of the journal so far.
     #[doc(hidden)]
     pub fn large_payloads(&self) -> &LargePayloads {

@@ -220,9 +220,11 @@ impl Run {
         Ok(())
     }
 
-    /// Takes the commit time of the entries after the first `length`, for the times that a recovery compares.
-    pub(super) fn correct_recovery_times(&mut self, length: u64, at: Timestamp) {
-        let index = &mut self.index;
+    /// Takes the commit time of the latest entries. Unlike [`Run::written`], this also covers the times of a recovery.
+    #[doc(hidden)]
+    pub fn committed(&mut self, entries: &[Entry], at: Timestamp) {
+        entries.iter().for_each(|entry| self.written(entry, at));
+        let (length, index) = (self.length.saturating_sub(entries.len() as u64), &mut self.index);
         for times in [&mut index.call_times[..], &mut index.result_times[..], index.unwind_time.as_mut_slice()] {
             times.iter_mut().rev().take_while(|(sequence, _)| *sequence > length).for_each(|(_, time)| *time = at);
         }
