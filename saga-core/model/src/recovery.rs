@@ -1,13 +1,12 @@
 //! The record that a store has lost commits. It is an input of [`decide`](crate::decide).
 
 use crate::exchange::FailureReport;
-use crate::identity::is_keyed_run;
-use crate::run::{RunId, Timestamp};
+use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The time after which every worker has read a change of the recovery.
+/// The time after which no worker starts or loads a run without having read a change of the recovery.
 #[doc(hidden)]
 pub const PROPAGATION: Duration = Duration::from_secs(10);
 
@@ -20,8 +19,7 @@ const MAX_HISTORY: usize = 8;
 pub struct LostPeriod {
     /// The store has every commit from before this time.
     pub since: Timestamp,
-    /// The time at which the loss was recorded. A worker that has started runs since then, without knowing of the loss,
-    /// extends it by some seconds.
+    /// The time at which the loss was recorded.
     pub until: Timestamp,
 }
 
@@ -34,10 +32,8 @@ impl LostPeriod {
     /// Returns whether a run with these times may have continued on the restored store, before its worker read the
     /// recovery.
     #[doc(hidden)]
-    pub fn may_have_continued(self, run: RunId, created: Timestamp, updated: Timestamp) -> bool {
-        // A later start with a derived ID may repeat a lost one.
-        let latest = if is_keyed_run(run) { self.until.plus(PROPAGATION) } else { self.until };
-        created <= latest && updated > self.since
+    pub fn may_have_continued(self, created: Timestamp, updated: Timestamp) -> bool {
+        created <= self.until.plus(PROPAGATION) && updated > self.since
     }
 }
 
@@ -89,6 +85,17 @@ impl Recovery {
     /// Returns the period of each recovery, oldest first.
     pub(crate) fn periods(&self) -> impl Iterator<Item = LostPeriod> {
         self.history.iter().copied().chain([self.lost])
+    }
+
+    /// Returns whether the recovery was unfinished at this time, or had yet to start.
+    pub(crate) fn was_unfinished_at(&self, time: Timestamp) -> bool {
+        self.finished.is_none_or(|finished| time <= finished)
+    }
+
+    /// Returns the end of the lost period, if a run that starts `now` would recover unless its start was checked.
+    pub(crate) fn loss_to_check(&self, now: Timestamp) -> Option<Timestamp> {
+        // `now` is an estimate, and the store may record an earlier start.
+        self.was_unfinished_at(now.minus(PROPAGATION)).then_some(self.lost.until)
     }
 
     /// Returns the period in which work that was due at `time` may have happened already.

@@ -46,7 +46,7 @@ impl Client {
     /// before the restore, and could otherwise wait forever without telling a person.
     #[doc(hidden)]
     pub async fn wake_changed_runs(&self, lost: LostPeriod) -> Result<(), ClientError> {
-        let has_changed = |row: &RunRow| lost.may_have_continued(row.run, row.created, row.updated);
+        let has_changed = |row: &RunRow| lost.may_have_continued(row.created, row.updated);
         let cause = format!("recovers from the loss until {}", lost.until);
         self.wake_waiting(RunFilter::default(), has_changed, &Directive::Recover, "a recovery", &cause).await
     }

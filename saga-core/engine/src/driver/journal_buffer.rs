@@ -1,11 +1,9 @@
 //! The buffer of a run's uncommitted journal entries.
 
 use crate::key_forms::WrittenRegister;
-use crate::runtime::handoffs::Handoff;
 use crate::storage::encoding::Encoding;
 use crate::storage::{codec, reviews};
 use saga_model::decide::{RunSummary, State};
-use saga_model::identity::is_keyed_run;
 use saga_model::journal::{Decision, Entry, Run};
 use saga_model::run::Timestamp;
 use saga_store::{Append, InboxPost, LeaseAction, NewEntry, RegisterChange, RelatedWrite, ReviewChange};
@@ -35,10 +33,6 @@ pub(super) struct JournalBuffer {
     facts: usize,
     /// The length of the journal in the store.
     stored: u64,
-    /// Whether an entry starts another run, or sends one a message.
-    has_handoff: bool,
-    /// The end of the latest lost period that the worker knew of when it decided on the first such entry.
-    known_loss: Option<Timestamp>,
 }
 
 impl JournalBuffer {
@@ -57,7 +51,6 @@ impl JournalBuffer {
         let missing = 2_usize.saturating_sub(self.entries.len());
         self.entries.reserve_exact(missing);
         self.encoded.reserve_exact(missing);
-        self.has_handoff |= !related.is_empty() || starts_run(&entry);
         self.entries.push(entry);
         self.encoded.push(encoded);
         self.related.append(&mut related);
@@ -68,20 +61,6 @@ impl JournalBuffer {
         if !self.related.iter().any(|related| matches!(related, RelatedWrite::Tell(known) if known.run == post.run)) {
             self.related.push(RelatedWrite::Tell(Box::new(post)));
         }
-    }
-
-    /// Records what the worker knows for the next decision.
-    pub(super) fn note_known_loss(&mut self, known_loss: Option<Timestamp>) {
-        if !self.has_handoff {
-            self.known_loss = known_loss;
-        }
-    }
-
-    /// Returns the handoff of a commit at this time, if the entries start or message another run.
-    pub(super) fn handoff(&self, run: &Run, committed: Timestamp) -> Option<Handoff> {
-        // A start with a derived ID may repeat a lost one, however late it is.
-        let exposed_since = if is_keyed_run(run.id) { Timestamp(0) } else { run.started };
-        self.has_handoff.then_some(Handoff { known_loss: self.known_loss, exposed_since, committed })
     }
 
     pub(super) fn entries(&self) -> &[Entry] {

@@ -223,7 +223,6 @@ impl RunDriver {
         if self.run.length == self.journal.stored() + self.journal.entries().len() as u64 {
             // The buffered entries were committed, although the store did not acknowledge them.
             log_committed(&self.run, self.registered.definition, self.journal.entries());
-            self.note_handoff(shared, self.run.updated);
         }
         self.journal = JournalBuffer::after(self.run.length);
         self.derive_non_blocking_reviews();

@@ -50,7 +50,7 @@ use saga_model::decide::{
     child_effects, dropped_input, journal_limit, next, to_perform,
 };
 use saga_model::exchange::{DecodeError, catch_panic};
-use saga_model::journal::{Entry, Reason, Run};
+use saga_model::journal::{Entry, Reason, RecoveryEvent, Run};
 use saga_model::payload::PayloadError;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{Due, LeaseAction, NewRun, Refused, ReviewChange, RunRow, StoreError};
@@ -410,7 +410,6 @@ impl RunDriver {
         let endless_holder = self.key.endless_holder.take();
         let fresh = shared.random.uuid();
         let recovery = shared.losses.recovery();
-        self.journal.note_known_loss(recovery.as_ref().map(|recovery| recovery.lost.until));
         let situation = Situation {
             permits: Permits {
                 limited,
@@ -468,7 +467,9 @@ impl RunDriver {
         let (definition, run) = (self.registered.definition, &self.run);
         let mut related = Vec::new();
         for effect in child_effects(&self.run, &entry) {
-            related.push(family::related_write(definition, run, effect, declared, &shared.encoding).map_err(broken)?);
+            let recovery = || self.events_for_new_run(shared);
+            let write = family::related_write(definition, run, effect, declared, recovery, &shared.encoding);
+            related.push(write.map_err(broken)?);
         }
         self.log_entry(&entry);
         if self.run.counted_length() > counted {
@@ -494,6 +495,10 @@ impl RunDriver {
         self.inbox.consume(&entry);
         self.journal.add(entry, encoded, related);
         Ok(true)
+    }
+
+    fn events_for_new_run(&self, shared: &Shared) -> Vec<RecoveryEvent> {
+        self.run.events_for_new_run(shared.losses.recovery().as_deref(), shared.clock.now())
     }
 
     fn log_entry(&self, entry: &Entry) {

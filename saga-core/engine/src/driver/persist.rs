@@ -75,12 +75,6 @@ impl RunDriver {
         shared.losses.note_commit(self.last_commit());
     }
 
-    pub(super) fn note_handoff(&self, shared: &Shared, at: Timestamp) {
-        if let Some(handoff) = self.journal.handoff(&self.run, at) {
-            shared.losses.note_handoff(handoff);
-        }
-    }
-
     /// Returns the change that accompanies the next append. No append both takes a claim and ends its run.
     fn register_change(&self) -> Option<RegisterChange> {
         self.journal.claim.as_deref().cloned().or_else(|| self.key_release())
@@ -139,7 +133,6 @@ impl RunDriver {
                 }
                 log_committed(&self.run, self.registered.definition, entries);
                 self.journal.superseded.drain(..).for_each(WrittenRegister::remove);
-                self.note_handoff(shared, at);
                 let has_entries = !self.journal.is_empty();
                 self.journal.mark_stored(&mut self.run, Some(at));
                 if has_entries {

@@ -93,17 +93,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
         let deadline = Instant::now() + grace + HANDOVER_TIME;
         let handed_over = drained(&self.worker.shared, deadline).await;
         let deadline = deadline.max(Instant::now() + MIN_LEAVE_TIME);
-        let shared = &self.worker.shared;
-        let (left, checked) = tokio::join!(
-            timeout_at(deadline, shared.store.leave(&shared.worker)),
-            timeout_at(deadline, shared.losses.check_handoffs())
-        );
-        if !matches!(checked, Ok(Ok(()))) {
-            warn!(
-                "the worker could not check for a recovery before it stopped: if one has just started, start it again"
-            );
-        }
-        let error = match left {
+        let error = match timeout_at(deadline, self.worker.shared.store.leave(&self.worker.shared.worker)).await {
             Ok(left) => left.err().map(|error| error.to_string()),
             Err(elapsed) => Some(elapsed.to_string()),
         };

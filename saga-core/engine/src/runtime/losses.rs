@@ -4,11 +4,10 @@
 //! therefore lost the last one before a pause. It looks for that one before it acts on what it has claimed. A busy
 //! worker has no pauses, and so makes no additional reads.
 
-use super::handoffs::{Handoff, Handoffs};
 use crate::sync::Mutex;
-use saga_model::recovery::{PROPAGATION, Recovery};
+use saga_model::recovery::Recovery;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Page, RegisterStore, RunFilter, Store, StoreError, WorkerId, recovery, registers};
+use saga_store::{Page, RunFilter, Store, StoreError, WorkerId, recovery, registers};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -40,7 +39,6 @@ struct State {
     suspects: Vec<Commit>,
     /// Whether the store has failed since the last verification.
     had_outage: bool,
-    handoffs: Handoffs,
 }
 
 /// One worker's knowledge of lost commits.
@@ -75,7 +73,6 @@ impl Losses {
                 seen: Instant::now(),
                 suspects: Vec::new(),
                 had_outage: false,
-                handoffs: Handoffs::default(),
             }),
             verifying: Default::default(),
         })
@@ -90,17 +87,6 @@ impl Losses {
         let follows_pause = now.duration_since(std::mem::replace(&mut state.seen, now)) >= PAUSE;
         let previous = state.latest.replace(commit).filter(|_| follows_pause && self.store.is_some());
         state.suspects.extend(previous);
-    }
-
-    /// Returns the end of the latest lost period that this worker knows of.
-    pub(crate) fn known_loss(&self) -> Option<Timestamp> {
-        self.recovery().map(|recovery| recovery.lost.until)
-    }
-
-    pub(crate) fn note_handoff(&self, handoff: Handoff) {
-        if self.store.is_some() {
-            self.state.lock().handoffs.push(handoff);
-        }
     }
 
     pub(crate) fn note_outage(&self) {
@@ -128,20 +114,18 @@ impl Losses {
         Ok(())
     }
 
-    fn store(&self) -> Option<(&dyn Store, &dyn RegisterStore)> {
-        self.store.as_deref().and_then(|store| Some((store, store.registers()?)))
-    }
-
     /// Reads the store's recovery, and starts one if a commit is gone.
     pub(crate) async fn verify(&self) -> Result<(), StoreError> {
-        let Some((store, registers)) = self.store() else { return Ok(()) };
+        let Some((store, registers)) = self.store.as_deref().and_then(|store| Some((store, store.registers()?))) else {
+            return Ok(());
+        };
         let (started, mut commits, had_outage) = {
             let state = self.state.lock();
             (Instant::now(), Vec::from_iter(state.suspects.iter().copied().chain(state.latest)), state.had_outage)
         };
         // The earliest lost commit bounds the period.
         commits.sort_by_key(|commit| commit.at);
-        let mut current = self.read_and_extend(store, registers).await?;
+        let mut current = recovery::read(registers).await?;
         for commit in &commits {
             let covers = |recovery: &&Recovery| commit.at <= recovery.lost.until;
             if current.as_ref().filter(covers).is_none()
@@ -168,48 +152,6 @@ impl Losses {
             self.has_recovery.store(true, Ordering::Release);
         }
         Ok(())
-    }
-
-    /// Checks the last handoffs of a worker that stops.
-    pub(crate) async fn check_handoffs(&self) -> Result<(), StoreError> {
-        let has_handoffs = self.state.lock().handoffs.latest().is_some();
-        match self.store().filter(|_| has_handoffs) {
-            Some((store, registers)) => self.read_and_extend(store, registers).await.map(drop),
-            None => Ok(()),
-        }
-    }
-
-    /// Reads the store's recovery, and extends its period if a handoff of this worker has missed it.
-    async fn read_and_extend(
-        &self,
-        store: &dyn Store,
-        registers: &dyn RegisterStore,
-    ) -> Result<Option<Recovery>, StoreError> {
-        let is_missed = |recovery: &Recovery| self.state.lock().handoffs.have_missed(recovery.lost.until);
-        let latest = self.state.lock().handoffs.latest();
-        let found = match recovery::read(registers).await? {
-            Some(found) if is_missed(&found) => found,
-            other => {
-                // A recovery becomes visible shortly after the end of its period.
-                if let Some(latest) = latest {
-                    self.state.lock().handoffs.forget(PROPAGATION, latest);
-                }
-                return Ok(other);
-            }
-        };
-        // With an earlier end, the other workers would miss the extension in turn.
-        let until = store.now().await?.max(found.lost.until).plus(PROPAGATION);
-        let extend = |stored: Option<&Recovery>| {
-            let mut recovery = stored.unwrap_or(&found).clone();
-            if is_missed(&recovery) {
-                recovery.lost.until = until.max(recovery.lost.until);
-            }
-            recovery
-        };
-        let extended = recovery::update(registers, extend).await?;
-        let until = extended.lost.until;
-        warn!(%until, "this worker continued restored runs before it read the recovery, so the lost period ends later");
-        Ok(Some(extended))
     }
 }
 

@@ -8,18 +8,19 @@ use super::new_run::{RunNames, prepare_run, row_of};
 use crate::authoring::Labels;
 use saga_model::decide::{ChildEffect, Command, child_effects};
 use saga_model::definition::Definition;
-use saga_model::journal::{Entry, Run};
+use saga_model::journal::{Entry, RecoveryEvent, Run};
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, InboxKind, RelatedWrite};
 
 /// Encodes an effect of `run`, which follows `definition`. A child has the tenant and the priority of its parent.
 ///
-/// `declared` returns the labels and the priority that the child's saga declares.
+/// `declared` returns the labels and the priority that the child's saga declares, and `recovery` its first events.
 pub(crate) fn related_write(
     definition: &Definition,
     run: &Run,
     effect: ChildEffect,
     declared: impl FnOnce(&DefinitionRow) -> Option<(Option<Labels>, Option<Priority>)>,
+    recovery: impl FnOnce() -> Vec<RecoveryEvent>,
     encoding: &Encoding,
 ) -> Result<RelatedWrite, String> {
     Ok(match effect {
@@ -28,9 +29,8 @@ pub(crate) fn related_write(
             let names = RunNames { run: child, tenant: run.tenant.clone(), key };
             let prepared = prepare_run(definition, row_of(definition), names, &inputs, parent, encoding, Timestamp(0))?;
             let (labels, priority) = declared(&prepared.new.definition).unwrap_or_default();
-            let prepared = prepared
-                .with_priority(run.priority().or(priority), encoding)?
-                .repeating(run.lost_period(), encoding)?;
+            let prepared =
+                prepared.with_priority(run.priority().or(priority), encoding)?.with_recovery(recovery(), encoding)?;
             RelatedWrite::Begin(Box::new(prepared.with_metadata(labels, encoding)?.new))
         }
         ChildEffect::SendToChild(child, command) => message(child, InboxKind::Parent, command, encoding)?,

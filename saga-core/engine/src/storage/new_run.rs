@@ -8,7 +8,6 @@ use saga_model::decide::RunSummary;
 use saga_model::definition::Definition;
 use saga_model::journal::{Delay, Entry, Parent, RecoveryEvent, Run};
 use saga_model::payload::Payload;
-use saga_model::recovery::LostPeriod;
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, Due, LeaseAction, NewRun};
 
@@ -62,9 +61,9 @@ impl PreparedRun {
         Ok(self)
     }
 
-    /// Records that the run may already have existed in this period, with the same keys.
-    pub(crate) fn repeating(mut self, lost: Option<LostPeriod>, encoding: &Encoding) -> Result<Self, String> {
-        lost.into_iter().try_for_each(|lost| self.add(Entry::Recovery(RecoveryEvent::Started(lost)), encoding))?;
+    /// Records whether the run may already have existed in a lost period, with the same keys.
+    pub(crate) fn with_recovery(mut self, events: Vec<RecoveryEvent>, encoding: &Encoding) -> Result<Self, String> {
+        events.into_iter().try_for_each(|event| self.add(Entry::Recovery(event), encoding))?;
         Ok(self)
     }
 

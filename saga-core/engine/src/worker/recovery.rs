@@ -4,7 +4,7 @@
 use super::with_lease_timeout;
 use crate::client::Client;
 use crate::runtime::shared::Shared;
-use saga_model::recovery::{PROPAGATION, Recovery};
+use saga_model::recovery::PROPAGATION;
 use saga_model::run::Timestamp;
 use saga_store::GaugeShare;
 use saga_store::known_server::{self, KnownServer};
@@ -41,9 +41,7 @@ async fn wake_changed_runs(shared: &Shared, client: &Client) {
     loop {
         // A worker that does not know of the recovery yet would consume the directive without checking the run.
         let is_known_to_all = |until: Timestamp| shared.clock.now() >= until.plus(PROPAGATION);
-        // A finish covers only the runs that had changed by then, and a worker may have extended the period.
-        let is_open = |recovery: &Arc<Recovery>| recovery.finished.is_none_or(|time| time < recovery.lost.until);
-        let lost = shared.losses.recovery().filter(is_open).map(|recovery| recovery.lost);
+        let lost = shared.losses.recovery().filter(|recovery| recovery.finished.is_none()).map(|open| open.lost);
         if let Some(lost) = lost.filter(|lost| woken != Some(*lost) && is_known_to_all(lost.until)) {
             match client.wake_changed_runs(lost).await {
                 Ok(()) => woken = Some(lost),

@@ -159,7 +159,7 @@ async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Bo
             let loading = async {
                 with_lease_timeout(shared, shared.losses.verify_after_pause()).await?;
                 // After a loss, another worker may have written other entries in place of the cached ones.
-                let lost = shared.losses.known_loss();
+                let lost = shared.losses.recovery().map(|recovery| recovery.lost.until);
                 let mut driver = match cached.filter(|cached| Some(cached.last_commit().at) > lost) {
                     Some(cached) => cached.reclaim(shared, &row, lease).await?,
                     None => Box::new(RunDriver::load(shared, registered, &row, lease, prefix).await?),

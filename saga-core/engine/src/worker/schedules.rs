@@ -2,10 +2,10 @@
 
 use crate::client::error::ClientError;
 use crate::client::schedules::stored::{LoadedSchedule, replace, running_versions};
-use crate::runtime::handoffs::Handoff;
 use crate::runtime::shared::Shared;
 use crate::storage::new_run::{RunNames, prepare_run};
 use saga_model::identity::scheduled_run;
+use saga_model::journal::RecoveryEvent;
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::ScheduledTime;
 use saga_model::schedule::plan::{Declaration, Plan, key};
@@ -117,8 +117,7 @@ async fn advance(
         }
         loaded => loaded?,
     };
-    let (store, known_loss) = (shared.load_store_id().await?, shared.losses.known_loss());
-    let (starts, requested) = take_runs(shared, store, name, &mut loaded, now);
+    let starts = take_runs(shared, shared.load_store_id().await?, name, &mut loaded, now);
     if let Some(why) = &loaded.plan.problem {
         // Defer to other workers only for a limited time. Otherwise two workers that both cannot start the run would
         // wait for each other.
@@ -131,12 +130,7 @@ async fn advance(
     loaded.plan.awaits_rollout &= starts.is_empty();
     let row = loaded.row(name, now)?;
     let (count, row) = (starts.len() as u64, if loaded.plan.problem.is_some() { later(row) } else { row });
-    let written = table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await;
-    // A write that has failed may have been committed.
-    if let Some(exposed_since) = requested.filter(|_| !matches!(written, Ok(false))) {
-        shared.losses.note_handoff(Handoff { known_loss, exposed_since, committed: shared.clock.now().max(now) });
-    }
-    if written? {
+    if table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await? {
         loaded.report(name);
         metrics::counter!("saga_runs_started_total", "saga" => loaded.plan.declared.saga).increment(count);
         shared.due.notify_one();
@@ -152,26 +146,23 @@ async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<boo
     Ok(running.into_iter().any(|version| version >= declared.version && !is_registered(version)))
 }
 
-/// Returns the runs to start now, and the earliest time at which one was due. An occurrence whose run cannot be prepared
-/// stays in the backlog.
+/// Returns the runs to start now. An occurrence whose run cannot be prepared stays in the backlog.
 fn take_runs(
     shared: &Shared,
     store: Option<Uuid>,
     name: &str,
     loaded: &mut LoadedSchedule,
     now: Timestamp,
-) -> (Vec<NewRun>, Option<Timestamp>) {
-    let (mut starts, mut earliest) = (Vec::new(), None);
+) -> Vec<NewRun> {
+    let mut starts = Vec::new();
     loaded.plan.problem = None;
     while starts.len() < BATCH as usize {
         let mut plan = loaded.plan.clone();
         let Some((time, backfilled)) = plan.take(loaded.open.is_some()) else { break };
         let names = [name, &plan.declared.tenant, &plan.declared.saga];
         let run = store.map_or_else(RunId::fresh, |store| scheduled_run(store, names, time.instant(), backfilled));
-        let requested = backfilled.unwrap_or(time.instant());
-        match new_run(shared, run, name, &plan.declared, time, requested, now) {
+        match new_run(shared, run, name, &plan.declared, time, backfilled.unwrap_or(time.instant()), now) {
             Ok(new) => {
-                earliest = Some(requested.min(earliest.unwrap_or(requested)));
                 plan.last_run = Some((new.tenant.clone(), new.key.clone()));
                 (loaded.plan, loaded.open) = (plan, Some(new.run));
                 starts.push(new);
@@ -182,7 +173,7 @@ fn take_runs(
             }
         }
     }
-    (starts, earliest)
+    starts
 }
 
 fn new_run(
@@ -200,10 +191,10 @@ fn new_run(
     shared.encoding.encode("the input", &mut inputs).map_err(|error| error.to_string())?;
     let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
     let names = RunNames { run, tenant: declared.tenant.clone(), key: key(name, time.instant()) };
-    let lost = shared.losses.recovery().and_then(|recovery| recovery.lost_after(requested));
+    let events = shared.losses.recovery().map(|recovery| RecoveryEvent::for_scheduled_run(&recovery, requested, now));
     Ok(prepare_run(saga.definition, saga.row.clone(), names, &inputs, None, &shared.encoding, now)?
         .with_priority(saga.priority, &shared.encoding)?
         .with_labels(saga.labels, &shared.encoding)?
-        .repeating(lost, &shared.encoding)?
+        .with_recovery(events.unwrap_or_default(), &shared.encoding)?
         .new)
 }

@@ -119,7 +119,7 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     if !open.actions.contains(&decision.action()) {
         return refused(NOT_OFFERED);
     }
-    if at.run.catch_up().zip(at.arrival_of(request)).is_some_and(|(state, arrived)| arrived < state.began) {
+    if at.run.lost_period().zip(at.arrival_of(request)).is_some_and(|(lost, arrived)| arrived < lost.until) {
         return refused(
             "the store has lost commits, and the decision may have been carried out: check, and decide again",
         );

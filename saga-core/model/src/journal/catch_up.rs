@@ -1,6 +1,6 @@
 //! The entries and the state of a run that may have lost progress. `decide::recovery` explains the rules.
 
-use crate::recovery::{Concern, LostPeriod};
+use crate::recovery::{Concern, LostPeriod, Recovery};
 use crate::run::{CallNumber, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,21 +31,38 @@ pub enum RecoveryEvent {
         /// Whether the child has only waited, and so cannot have failed either.
         was_idle: bool,
     },
+    /// The worker that started this run knew of the lost period that ends at this time. The run therefore repeats a lost
+    /// one only if the same commit has [`RecoveryEvent::Started`]. Since journal format 16.
+    StartChecked(Timestamp),
 }
 
 impl RecoveryEvent {
+    /// Returns the first events of a scheduled run that was `due` at that time, and starts `now`.
+    #[doc(hidden)]
+    pub fn for_scheduled_run(recovery: &Recovery, due: Timestamp, now: Timestamp) -> Vec<RecoveryEvent> {
+        RecoveryEvent::for_new_run(recovery.loss_to_check(now), recovery.lost_after(due))
+    }
+
+    pub(super) fn for_new_run(checked: Option<Timestamp>, inherited: Option<LostPeriod>) -> Vec<RecoveryEvent> {
+        let checked = checked.max(inherited.map(|lost| lost.until));
+        checked.map(RecoveryEvent::StartChecked).into_iter().chain(inherited.map(RecoveryEvent::Started)).collect()
+    }
+
     pub(super) fn call(self) -> Option<CallNumber> {
         match self {
             RecoveryEvent::Doubted(call)
             | RecoveryEvent::Confirmed(call)
             | RecoveryEvent::ChildCaughtUp { call, .. } => Some(call),
-            RecoveryEvent::Started(_) | RecoveryEvent::CaughtUp => None,
+            RecoveryEvent::Started(_) | RecoveryEvent::CaughtUp | RecoveryEvent::StartChecked(_) => None,
         }
     }
 
     pub(super) fn describe(self) -> String {
         match self {
             RecoveryEvent::Started(lost) => format!("may have lost progress between {} and {}", lost.since, lost.until),
+            RecoveryEvent::StartChecked(until) => {
+                format!("was started by a worker that knew of the recovery of {until}")
+            }
             RecoveryEvent::Doubted(_) => "may have been sent in the lost period".to_owned(),
             RecoveryEvent::Confirmed(_) => "found that it has not been undone".to_owned(),
             RecoveryEvent::CaughtUp | RecoveryEvent::ChildCaughtUp { .. } => {
@@ -59,8 +76,6 @@ impl RecoveryEvent {
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct CatchUp {
     pub(crate) lost: LostPeriod,
-    /// The end of the lost period, or the time at which the run recorded it if that is earlier.
-    pub(crate) began: Timestamp,
     pub(super) is_over: bool,
     /// The earliest time at which the lost execution can have come as far as this one, if it had the same values.
     pub(crate) reached: Timestamp,

@@ -35,13 +35,28 @@ impl Run {
 
     /// Returns the period in which the run may have lost progress, unless its journal has that already.
     pub(crate) fn unrecorded_loss(&self, recovery: &Recovery) -> Option<LostPeriod> {
-        // Nothing tells a new start from the repetition of a lost one, which has the same keys.
-        let may_repeat = || is_keyed_run(self.id) && recovery.finished.is_none_or(|finished| self.started <= finished);
-        let is_new = |lost: &LostPeriod| self.last_catch_up().is_none_or(|state| state.lost.until < lost.until);
+        // Only a worker that knows of the loss can tell a new start from the repetition of a lost one.
+        let may_repeat = || self.may_be_repeated() && recovery.was_unfinished_at(self.started);
+        let is_new = |lost: &LostPeriod| {
+            !self.has_checked_start(*lost) && self.last_catch_up().is_none_or(|state| state.lost.until < lost.until)
+        };
         let lost = Some(recovery.lost).filter(|lost| is_new(lost) && (self.started <= lost.until || may_repeat()))?;
         let missed = recovery.history.iter().filter(|earlier| is_new(earlier) && self.started <= earlier.until);
         let since = missed.map(|earlier| earlier.since).fold(lost.since, Timestamp::min);
         Some(LostPeriod { since: if self.may_be_repeated() { since } else { since.max(self.started) }, ..lost })
+    }
+
+    /// Returns whether a worker that knew of this loss has started the run.
+    pub(crate) fn has_checked_start(&self, lost: LostPeriod) -> bool {
+        self.rare.as_ref().is_some_and(|rare| rare.checked_loss >= Some(lost.until))
+    }
+
+    /// Returns the first events of a child, a detached run or a turn that this run starts `now`.
+    #[doc(hidden)]
+    pub fn events_for_new_run(&self, recovery: Option<&Recovery>, now: Timestamp) -> Vec<RecoveryEvent> {
+        // The worker may have read the recovery only after it decided on the start.
+        let known = recovery.filter(|recovery| self.unrecorded_loss(recovery).is_none());
+        RecoveryEvent::for_new_run(known.and_then(|recovery| recovery.loss_to_check(now)), self.lost_period())
     }
 
     /// Returns whether the run recovers from this loss, or will do so when it is next due.
@@ -53,7 +68,7 @@ impl Run {
     /// Returns whether the run has changed since the start of the lost period, and has yet to check those changes.
     #[doc(hidden)]
     pub fn has_unchecked_changes(&self, recovery: &Recovery) -> bool {
-        recovery.lost.may_have_continued(self.id, self.started, self.updated)
+        recovery.lost.may_have_continued(self.started, self.updated)
             && self.unrecorded_loss(recovery).is_some()
             && self.waits_for_parent().is_none()
     }
@@ -136,7 +151,8 @@ impl Run {
     pub(super) fn recover(&mut self, event: RecoveryEvent, at: Timestamp) -> Result<(), &'static str> {
         const NOT_RECOVERING: &str = "the run is not in recovery";
         match event {
-            RecoveryEvent::Started(lost) => self.start_catch_up(lost, at),
+            RecoveryEvent::Started(lost) => self.start_catch_up(lost),
+            RecoveryEvent::StartChecked(until) => self.rare().checked_loss = Some(until),
             RecoveryEvent::Doubted(call) => self.doubt(call, self.catch_up().ok_or(NOT_RECOVERING)?.lost, at)?,
             RecoveryEvent::Confirmed(call) => {
                 let step = self.step(call).filter(|step| step.check.running && step.output().is_some());
@@ -158,7 +174,7 @@ impl Run {
         Ok(())
     }
 
-    fn start_catch_up(&mut self, lost: LostPeriod, at: Timestamp) {
+    fn start_catch_up(&mut self, lost: LostPeriod) {
         let earlier = self.catch_up();
         let since = earlier.map_or(lost.since, |earlier| earlier.lost.since.min(lost.since));
         // A recovery with a later start has trusted some results without checking them.
@@ -168,7 +184,6 @@ impl Run {
         let mut shared_steps = self.settled_calls()[..shared_results].iter().filter_map(|call| self.step(*call));
         let state = CatchUp {
             lost: LostPeriod { since, ..lost },
-            began: at.max(lost.since).min(lost.until),
             is_over: false,
             reached: self.lost_start(lost).map_or(since, |start| start.min(lost.until).max(since)),
             shared_calls: count_shared(&self.index.call_times),

@@ -418,6 +418,8 @@ pub(super) struct Rare {
     pub(super) pauses: Vec<Pause>,
     pub(super) catch_up: Option<Box<CatchUp>>,
     pub(super) trusted_claim: Option<usize>,
+    /// The end of the latest lost period that was known when the run was started.
+    pub(super) checked_loss: Option<Timestamp>,
     /// The number of entries that do not count against the journal limit.
     pub(super) retry_entries: u64,
     pub(super) limit_extensions: u64,

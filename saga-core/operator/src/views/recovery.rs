@@ -25,7 +25,7 @@ pub struct RecoveryView {
     /// The start of the period whose commits may be lost.
     #[serde(serialize_with = "saga_model::run::as_text")]
     pub since: Timestamp,
-    /// The end of that period: the start of the recovery, or some seconds later if a worker has extended it.
+    /// The end of that period, and the start of the recovery.
     #[serde(serialize_with = "saga_model::run::as_text")]
     pub until: Timestamp,
     /// The operator or worker that started the recovery.

@@ -107,6 +107,7 @@ pub async fn delegate(cx: &mut Saga, way: u32) -> Outcome {
         wire(cx).await?;
         return Ok(());
     }
+    signal::<Go>(cx).forever().await;
     let delay = if *is_cheap(cx).await? { 3 } else { 600 };
     match way {
         0 => {
@@ -125,11 +126,12 @@ async fn the_inputs_of_a_child_or_a_detached_run_or_a_turn_are_reviewed() {
     for way in 0..3 {
         let site = Site::new();
         let work = async || work(site.builder().saga_with_children::<delegate>()).await;
-        let first = site.client().start(delegate(way)).await.unwrap().id();
+        let first = site.client().start(delegate(way)).await.unwrap();
+        first.send(Go).await.unwrap();
         lose_a_low_price(&site, work).await;
         work().await;
         assert_eq!(site.books().wires.len(), 1);
-        let review = site.reviews().await.into_iter().find(|review| review.run != first);
+        let review = site.reviews().await.into_iter().find(|review| review.run != first.id());
         assert_eq!(review.and_then(|review| review.last.code).as_deref(), Some("restored_path"));
     }
 }

@@ -1,16 +1,13 @@
 //! Workers that continue after the start of a recovery, before they have read it.
 
-use super::late::{bargain, pay_after};
-use super::site::{Outcome, Site, mail, wire, work};
+use super::late::{bargain, delegate, pay_after};
+use super::site::{Outcome, Site, wire, work};
 use crate::Go;
-use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
 use saga_core::schedule::Missed;
 use saga_core::store::{KeyPolicy, Page, RunFilter};
 use saga_core::time::minutes;
-use saga_core::{
-    Engine, EngineBuilder, Saga, Timestamp, child, continue_as_new, cron, saga, signal, sleep, start_detached,
-};
+use saga_core::{Engine, EngineBuilder, Saga, cron, saga, signal, sleep, start_detached};
 use std::time::Duration;
 
 const MOMENT: Duration = Duration::from_millis(100);
@@ -40,69 +37,31 @@ async fn stop_after(engine: Engine<Site>, time: Duration) {
     assert!(engine.stop(minutes(1)).await);
 }
 
-async fn end_of_period(site: &Site) -> Timestamp {
-    site.operator("anna").recoveries().await.unwrap()[0].until
-}
-
-#[saga(version = 1, owner = "finance", allow(busy_loop))]
-pub async fn hand_over(cx: &mut Saga, way: u32) -> Outcome {
-    if way > 2 {
-        sleep(cx, minutes(1)).await;
-        wire(cx).await?;
-        return Ok(());
-    }
-    signal::<Go>(cx).forever().await;
-    match way {
-        0 => {
-            child(cx, pay_after(1)).await?;
-        }
-        1 => {
-            start_detached(cx, pay_after(1)).await;
-        }
-        _ => return continue_as_new(cx, hand_over(3)).await,
-    }
-    Ok(())
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_child_or_a_detached_run_or_a_turn_recovers_even_if_its_worker_stops_at_once() {
-    for (way, lifetime) in (0..3).flat_map(|way| [(way, minutes(10)), (way, Duration::from_secs(2))]) {
-        let site = Site::new();
-        let builder = || site.builder().saga_with_children::<hand_over>();
-        let run = site.client().start(hand_over(way)).await.unwrap();
-        work(builder()).await;
-        let lost = async {
-            run.send(Go).await.unwrap();
-            work(builder()).await;
-        };
-        let engine = lose_unseen(&site, lost, builder()).await;
-        let first_end = end_of_period(&site).await;
-        run.send(Go).await.unwrap();
-        stop_after(engine, lifetime).await;
-        work(builder().saga::<chatter>()).await;
-        assert_eq!(site.books().wires.len(), 1, "way {way}, stopped after {lifetime:?}");
-        assert!(end_of_period(&site).await > first_end);
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn starting_the_recovery_again_covers_the_runs_of_a_dropped_worker() {
-    let site = Site::new();
-    let since = site.now();
-    let builder = || site.builder().saga_with_children::<hand_over>();
-    let run = site.client().start(hand_over(2)).await.unwrap();
+/// Loses the work for a `request`. A worker then repeats it without knowing of the recovery, and dies.
+async fn lose_and_die(site: &Site, builder: impl Fn() -> EngineBuilder<Site>, request: impl AsyncFn()) {
     let lost = async {
-        run.send(Go).await.unwrap();
+        request().await;
         work(builder()).await;
     };
-    let engine = lose_unseen(&site, lost, builder()).await;
-    run.send(Go).await.unwrap();
+    let engine = lose_unseen(site, lost, builder()).await;
+    request().await;
     tokio::time::sleep(Duration::from_secs(2)).await;
     drop(engine);
-    site.perform(OperatorAction::StartRecovery { since }).await;
     work(builder().saga::<chatter>()).await;
-    assert_eq!(site.books().wires.len(), 1);
-    assert_eq!(site.review_codes().await, ["restored_path"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_child_or_a_detached_run_or_a_turn_recovers_even_if_its_worker_dies() {
+    for way in 0..3 {
+        let site = Site::new();
+        site.books().is_cheap = true;
+        let run = site.client().start(delegate(way)).await.unwrap();
+        let builder = || site.builder().saga_with_children::<delegate>();
+        lose_and_die(&site, builder, async || assert!(run.send(Go).await.is_ok())).await;
+        assert_eq!(site.books().wires.len(), 1, "way {way}");
+        let review = site.reviews().await.into_iter().find(|review| review.run != run.id());
+        assert_eq!(review.and_then(|review| review.last.code).as_deref(), Some("restored_path"));
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -118,38 +77,19 @@ async fn a_scheduled_run_of_the_lost_period_recovers() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_new_run_that_starts_a_child_does_not_extend_the_period() {
+async fn the_runs_that_a_new_run_or_a_schedule_starts_during_a_recovery_do_not_recover() {
     let site = Site::new();
-    let engine = lose_unseen(&site, async {}, site.builder().saga_with_children::<hand_over>()).await;
-    let first_end = end_of_period(&site).await;
-    engine.start(hand_over(0)).await.unwrap().send(Go).await.unwrap();
-    stop_after(engine, minutes(10)).await;
-    assert_eq!(end_of_period(&site).await, first_end);
-    assert_eq!(site.books().wires.len(), 1);
-}
-
-#[saga(version = 1, owner = "finance")]
-pub async fn letter(cx: &mut Saga) -> Outcome {
-    mail(cx).await?;
-    Ok(())
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_decision_is_accepted_before_the_extended_period_has_ended() {
-    let site = Site::new();
-    let builder = || site.builder().saga_with_children::<hand_over>().saga::<letter>();
-    let run = site.client().start(hand_over(1)).await.unwrap();
-    let engine = lose_unseen(&site, async {}, builder()).await;
-    run.send(Go).await.unwrap();
-    tokio::time::sleep(Duration::from_secs(6)).await;
-    let letter = engine.start(letter()).await.unwrap().id();
-    tokio::time::sleep(MOMENT).await;
-    let review = site.reviews().await.into_iter().find(|review| review.run == letter).unwrap().review;
-    assert!(site.now() < end_of_period(&site).await);
-    let operator = site.operator("anna");
-    assert!(operator.decide(letter, review, Decision::MarkNotApplied, "checked", None).await.unwrap().is_accepted());
-    stop_after(engine, minutes(1)).await;
-    assert!(site.client().inspect(letter).await.unwrap().ended().is_some());
+    site.books().is_cheap = true;
+    site.lose(async {}).await;
+    for way in 0..3 {
+        site.client().start(delegate(way)).await.unwrap().send(Go).await.unwrap();
+    }
+    let time = site.now().plus(minutes(1));
+    let schedule = site.client().schedule("payroll", cron!("* * * * *", "UTC"), pay_after(1));
+    schedule.not_before(time).not_after(time).await.unwrap();
+    work(site.builder().saga_with_children::<delegate>()).await;
+    assert_eq!(site.reviews().await.len(), 0);
+    assert_eq!(site.books().wires.len(), 4);
 }
 
 #[tokio::test(start_paused = true)]
@@ -171,7 +111,7 @@ async fn a_repeated_start_with_a_derived_id_is_woken_on_another_path() {
 }
 
 #[saga(version = 1, owner = "finance")]
-pub async fn payout(cx: &mut Saga) -> Outcome {
+pub async fn slow_payout(cx: &mut Saga) -> Outcome {
     sleep(cx, Duration::from_secs(2)).await;
     signal::<Go>(cx).forever().await;
     wire(cx).await?;
@@ -180,7 +120,7 @@ pub async fn payout(cx: &mut Saga) -> Outcome {
 
 #[saga(version = 1, owner = "finance")]
 pub async fn settlement(cx: &mut Saga) -> Outcome {
-    start_detached(cx, payout()).await;
+    start_detached(cx, slow_payout()).await;
     Ok(())
 }
 
@@ -192,8 +132,8 @@ async fn the_finish_of_an_earlier_recovery_does_not_end_a_later_one() {
     let both = || site.builder().saga_with_children::<settlement>();
     let approve = async || {
         let runs = site.client().runs(RunFilter::default(), Page::first(9)).await.unwrap();
-        let run = runs.iter().find(|row| row.definition.saga == "payout").unwrap().run;
-        site.client().run::<payout>(run).await.unwrap().send(Go).await.unwrap();
+        let run = runs.iter().find(|row| row.definition.saga == "slow_payout").unwrap().run;
+        site.client().run::<slow_payout>(run).await.unwrap().send(Go).await.unwrap();
         work(both()).await;
     };
     site.client().start(settlement()).await.unwrap();
@@ -201,7 +141,7 @@ async fn the_finish_of_an_earlier_recovery_does_not_end_a_later_one() {
         work(both()).await;
         approve().await;
     };
-    let engine = lose_unseen(&site, lost, site.builder().saga::<payout>()).await;
+    let engine = lose_unseen(&site, lost, site.builder().saga::<slow_payout>()).await;
     // Another worker knows of the loss, and starts the run that the first one continues.
     stop_after(both().start().await.unwrap(), MOMENT).await;
     stop_after(engine, minutes(10)).await;

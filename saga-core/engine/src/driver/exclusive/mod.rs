@@ -173,7 +173,8 @@ impl RunDriver {
         });
         let Some((call, _)) = unwanted.filter(|_| run.ended().is_none()) else { return Ok(()) };
         for effect in child_effects(&run, &Entry::ChildRecalled { call }) {
-            let recall = family::related_write(self.registered.definition, &run, effect, |_| None, &shared.encoding);
+            let recall =
+                family::related_write(self.registered.definition, &run, effect, |_| None, Vec::new, &shared.encoding);
             if let Ok(RelatedWrite::Tell(post)) = recall {
                 let once = Some(format!("typed_sagas::recall {branch}"));
                 RunWaker::of(shared).post(InboxPost { once, ..*post }).await?;

@@ -24,7 +24,8 @@ pub(super) fn review(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
         return None;
     }
     // The run that started this one has checked the inputs only if it was recovering, and it may have ended since.
-    let has_other_inputs = state.lost.surrounds(run.started)
+    let has_other_inputs = state.lost.since < run.started
+        && !run.has_checked_start(state.lost)
         && run.is_started_by_the_engine()
         && paths::inputs_matter(at.definition, &run.inputs);
     let sagas = has_other_inputs.then_some(at.definition.name).into_iter().chain(doubtful_children(at, state));
