@@ -158,6 +158,7 @@ impl<'a> UntypedEngine<'a> {
         };
         let copy = StartCopy::of(&start, &options);
         Box::pin(async move {
+            shared.losses.verify_if_overdue().await?;
             // The block keeps the prepared run out of the future's state.
             let (handle, inputs, created) = {
                 let prepared = start.on(&client)?.prepare(options, client.encoding(), shared.clock.now())?;

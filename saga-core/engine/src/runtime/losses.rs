@@ -5,7 +5,7 @@
 //! worker has no pauses, and so makes no additional reads.
 
 use crate::sync::Mutex;
-use saga_model::recovery::Recovery;
+use saga_model::recovery::{PROPAGATION, Recovery};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Page, RunFilter, Store, StoreError, WorkerId, recovery, registers};
 use std::sync::Arc;
@@ -15,6 +15,9 @@ use tokio::time::Instant;
 
 /// No failover or restore is faster than this.
 const PAUSE: Duration = Duration::from_millis(250);
+
+/// The oldest copy of the recovery with which a worker starts or loads a run. It leaves time for the run's commit.
+const MAX_AGE: Duration = PROPAGATION.saturating_sub(Duration::from_secs(3));
 
 /// After this time, a retention job in SQL may explain a missing run. Such a job leaves no audit record.
 const MIN_RETENTION: Duration = Duration::from_secs(3_600);
@@ -32,6 +35,8 @@ pub(crate) struct Commit {
 #[derive(Debug)]
 struct State {
     recovery: Option<Arc<Recovery>>,
+    /// The time at which the recovery was read.
+    read: Instant,
     latest: Option<Commit>,
     /// The time of the latest commit or verification.
     seen: Instant,
@@ -58,7 +63,7 @@ impl Losses {
         worker: WorkerId,
         is_simulated: bool,
     ) -> Result<Losses, StoreError> {
-        let registers = registers::of(&*store).await?;
+        let (read, registers) = (Instant::now(), registers::of(&*store).await?);
         let recovery = match registers {
             Some(registers) => recovery::read(registers).await?.map(Arc::new),
             None => None,
@@ -69,6 +74,7 @@ impl Losses {
             has_recovery: recovery.is_some().into(),
             state: Mutex::new(State {
                 recovery,
+                read,
                 latest: None,
                 seen: Instant::now(),
                 suspects: Vec::new(),
@@ -98,12 +104,21 @@ impl Losses {
         self.state.lock().suspects.extend(self.store.is_some().then_some(commit));
     }
 
-    /// Calls [`Losses::verify`] if the store may have been replaced since the last commit.
+    /// Calls [`Losses::verify`] if the store may have been replaced since the last commit, or if that is overdue.
     pub(crate) async fn verify_after_pause(&self) -> Result<(), StoreError> {
+        self.verify_if(|state, now| !state.suspects.is_empty() || state.seen + PAUSE <= now).await
+    }
+
+    /// Calls [`Losses::verify`] if the regular verification is overdue.
+    pub(crate) async fn verify_if_overdue(&self) -> Result<(), StoreError> {
+        self.verify_if(|_, _| false).await
+    }
+
+    async fn verify_if(&self, condition: fn(&State, Instant) -> bool) -> Result<(), StoreError> {
         let requested = Instant::now();
         let is_needed = || {
             let state = self.state.lock();
-            !state.suspects.is_empty() || state.seen + PAUSE <= requested
+            state.read + MAX_AGE <= requested || condition(&state, requested)
         };
         if self.store.is_some() && is_needed() {
             let _turn = self.verifying.lock().await;
@@ -143,7 +158,7 @@ impl Losses {
         }
         let mut state = self.state.lock();
         state.suspects.retain(|suspect| !commits.contains(suspect));
-        state.seen = state.seen.max(started);
+        (state.seen, state.read) = (state.seen.max(started), state.read.max(started));
         state.had_outage &= !had_outage;
         // A concurrent verification may have read a later value.
         let order = |recovery: &Recovery| (recovery.lost.until, recovery.finished, recovery.trusted_sagas.len());
