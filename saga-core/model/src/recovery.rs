@@ -123,12 +123,14 @@ pub enum Concern {
     UndoKey,
     /// A lost call may have had the `once` claim.
     Claim,
+    /// A step or an undo that is unsafe to repeat was sent before the run knew of the loss.
+    Twice,
 }
 
 impl Concern {
     /// All concerns.
-    pub const ALL: [Concern; 7] =
-        [Self::Step, Self::Stop, Self::Path, Self::Undo, Self::Missing, Self::UndoKey, Self::Claim];
+    pub const ALL: [Concern; 8] =
+        [Self::Step, Self::Stop, Self::Path, Self::Undo, Self::Missing, Self::UndoKey, Self::Claim, Self::Twice];
 
     /// Returns the error code, which is stored.
     pub const fn code(self) -> &'static str {
@@ -140,6 +142,7 @@ impl Concern {
             Concern::Missing => "restored_missing",
             Concern::UndoKey => "restored_undo_key",
             Concern::Claim => "restored_once",
+            Concern::Twice => "restored_twice",
         }
     }
 

@@ -1,5 +1,6 @@
 //! The entries and the state of a run that may have lost progress. `decide::recovery` explains the rules.
 
+use super::entry_fields::Phase;
 use crate::recovery::{Concern, LostPeriod, Recovery};
 use crate::run::{CallNumber, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -88,6 +89,8 @@ pub(crate) struct CatchUp {
     pub(crate) unguarded_entries: u64,
     /// Whether the run started to unwind between the start of the lost period and the recovery.
     pub(crate) has_unguarded_unwind: bool,
+    /// The steps and undos that were sent in that time, and when.
+    pub(crate) unguarded_requests: Vec<(CallNumber, Phase, Timestamp)>,
     /// The number of results that the body had when it made its latest call.
     pub(super) used_results: usize,
     /// The number of results that are shared, or that a person has compared with the lost execution.

@@ -182,6 +182,8 @@ impl Run {
         let count_shared = |times: &[(u64, Timestamp)]| times.iter().take_while(|(_, time)| *time <= since).count();
         let shared_results = count_shared(&self.index.result_times);
         let mut shared_steps = self.settled_calls()[..shared_results].iter().filter_map(|call| self.step(*call));
+        let unreviewed = earlier.filter(|earlier| !earlier.has_dismissed(Concern::Twice));
+        let unreviewed = unreviewed.into_iter().flat_map(|earlier| earlier.unguarded_requests.iter().copied());
         let state = CatchUp {
             lost: LostPeriod { since, ..lost },
             is_over: false,
@@ -195,6 +197,8 @@ impl Run {
                 .index
                 .unwind_time
                 .is_some_and(|(_, time)| since < time && (self.held.is_none() || time < lost.until)),
+            // A doubt has replaced the times of the requests that an earlier recovery found.
+            unguarded_requests: unreviewed.chain(self.requests_after(since)).collect(),
             used_results: last.map_or(0, |last| last.used_results).max(shared_results),
             trusted_results: last.map_or(0, |last| last.trusted_results).max(shared_results),
             path_reviews: 0,
@@ -215,6 +219,15 @@ impl Run {
                 step.forget_checks();
             }
         }
+    }
+
+    /// Returns the steps and undos that were sent after this time, and when.
+    fn requests_after(&self, since: Timestamp) -> impl Iterator<Item = (CallNumber, Phase, Timestamp)> {
+        let requests = self.steps().filter(|(_, step)| step.forward.started > 0).flat_map(|(call, step)| {
+            let sent = self.last_retry(call).unwrap_or(step.intended);
+            [(call, Phase::Forward, sent)].into_iter().chain(self.undo_began(call).map(|at| (call, Phase::Undo, at)))
+        });
+        requests.filter(move |(.., sent)| *sent > since)
     }
 
     /// Gives the step an unanswered attempt that was made at some time in the lost period.

@@ -36,6 +36,7 @@ pub fn concern(code: &str) -> Option<ConcernText> {
         Concern::Undo => ("may have been undone in the lost period", Some("retry")),
         Concern::Missing => ("was probably undone in the lost period", Some("compensate")),
         Concern::UndoKey => ("may repeat an undo of the lost period", Some("retry")),
+        Concern::Twice => ("may have repeated a request of the lost period", Some("retry")),
         Concern::Claim => ("may repeat a once-only step of the lost period", Some("retry")),
     };
     Some(ConcernText { problem, batch })

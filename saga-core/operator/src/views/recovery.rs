@@ -102,6 +102,7 @@ pub(crate) fn meaning_of_retry(concern: Concern) -> &'static str {
         Concern::Undo => "You confirm that the run's effects were not undone. The run continues.",
         Concern::Missing => "The run continues without the effect that its check no longer finds.",
         Concern::UndoKey => "You confirm that the effect was not undone yet. The run sends the undo.",
+        Concern::Twice => "You confirm that no effect exists twice, or that you have corrected it. The run continues.",
         Concern::Claim => "You confirm that the service has no effect for this `once` key. The run sends the step.",
     }
 }

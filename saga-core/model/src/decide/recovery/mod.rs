@@ -6,7 +6,7 @@
 //! - it does nothing final before it knows that its effects were not undone ([`undos`]);
 //! - it neither stops nor chooses a path if the lost execution may have effects that it would not repeat ([`paths`]);
 //! - a signal that is sent again counts as on time ([`signals`]);
-//! - a person checks the choices that it made before the recovery started ([`unguarded`]).
+//! - a person checks the requests and choices that it made before the recovery started ([`unguarded`]).
 
 mod paths;
 mod reviews;
@@ -119,9 +119,12 @@ fn catch_up_unless(at: &Situation<'_>, state: &CatchUp, obstacle: impl FnOnce() 
 /// Returns whether an idempotent step has to be looked up, instead of repeated.
 pub(super) fn needs_lookup(at: &Situation<'_>, call: CallNumber, contract: &StepContract) -> bool {
     let Some(state) = at.run.catch_up().filter(|_| at.run.is_only_doubted(call)) else { return false };
-    // Without a key, the request could overwrite a later holder's work, or carry other values.
-    let is_unsafe = || at.permits.is_exclusive || paths::has_other_values(at, state);
-    reveals_an_unwind(contract) || contract.idempotency == Idempotency::Idempotent && is_unsafe()
+    reveals_an_unwind(contract) || may_overwrite(at, state, contract)
+}
+
+/// Returns whether a repeated request has no key, and could overwrite a later holder's work or carry other values.
+fn may_overwrite(at: &Situation<'_>, state: &CatchUp, contract: &StepContract) -> bool {
+    contract.idempotency == Idempotency::Idempotent && (at.permits.is_exclusive || paths::has_other_values(at, state))
 }
 
 /// Returns whether finding the step's effect shows that the lost execution did not unwind.

@@ -77,6 +77,10 @@ pub(super) fn open(
             "the undo of {steps} may have been sent since, so the service could apply it twice or ignore it. Look up \
              the effect: retry if it stands, and mark it undone if not"
         ),
+        Concern::Twice => format!(
+            "the run sent {steps}, or its undo, without knowing of that, and may have repeated a lost request. Look for \
+             a second effect, also under the same `once` or `exclusive` key. Correct it by hand, and then retry to continue"
+        ),
         Concern::Claim => format!(
             "another run may have sent {steps} with the same `once` key since. Retry if the service has no such effect. \
              Otherwise {otherwise}"

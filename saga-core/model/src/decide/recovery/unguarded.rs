@@ -1,17 +1,38 @@
-//! Reviews the choices that a run has made between the start of the lost period and its recovery.
+//! Reviews the requests and choices that a run has made between the start of the lost period and its recovery.
 //!
 //! Workers may have continued the run on the restored store in that time, without the guards of a recovery. The journal
-//! does not show where the restore was, so any entry of the period may be such a choice.
+//! does not show where the restore was, so any entry of the period may be from that time.
 
 use super::{paths, reviews};
+use crate::contract::KeyMemory;
+use crate::decide::key_expiry::is_forgotten;
 use crate::decide::{Next, Situation};
 use crate::definition::NodeSet;
-use crate::journal::{CatchUp, ChildReport, RunPhase};
+use crate::journal::{CatchUp, ChildReport, Phase, RunPhase};
 use crate::recovery::Concern;
 use crate::run::CallNumber;
 
-/// Opens one review for all those choices, if the lost execution may have made others.
+/// Opens the next review about that time, if any.
 pub(super) fn review(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
+    reviews::about(at, state, Concern::Twice, unsafe_requests(at, state)).or_else(|| review_choices(at, state))
+}
+
+/// Returns the steps whose requests or undos have done harm if the lost execution had sent them too.
+fn unsafe_requests(at: &Situation<'_>, state: &CatchUp) -> impl Iterator<Item = &'static str> {
+    state.unguarded_requests.iter().filter_map(|&(call, phase, sent)| {
+        let step = at.run.step(call).filter(|step| super::starts_in_doubt(at, &step.step))?;
+        let contract = at.definition.step(&step.step)?;
+        let has_expired =
+            KeyMemory::of(contract).is_some_and(|memory| is_forgotten(at.run, memory, state.lost.since, sent));
+        let has_values = step.inputs.bytes() != b"{}" || !step.needs.is_empty() || !step.consumes.is_empty();
+        let may_overwrite = || (has_values || at.permits.is_exclusive) && super::may_overwrite(at, state, contract);
+        let is_unsafe = || !contract.may_be_sent_again() || at.run.claim(call).is_some() || may_overwrite();
+        (has_expired || phase == Phase::Forward && is_unsafe()).then_some(contract.name)
+    })
+}
+
+/// Opens one review for all the choices, if the lost execution may have made others.
+fn review_choices(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
     let run = at.run;
     if state.path_reviews > 0 {
         return None;
