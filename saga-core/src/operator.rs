@@ -36,4 +36,4 @@ pub use saga_operator::{
     StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
 };
 pub use saga_operator::{BatchOperation, BatchPreview, BatchSelection, ItemOutcome, ItemResult, RunGroup};
-pub use saga_operator::{BreakerState, BreakerView, RecoveryView};
+pub use saga_operator::{BreakerState, BreakerView, RecoveryView, UnguardedRun};

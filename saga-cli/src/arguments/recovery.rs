@@ -17,6 +17,8 @@ pub(crate) enum RecoveryCommand {
     },
     /// Shows the lost period, the affected runs, their reviews and the next steps
     Show,
+    /// Lists the runs that may have ended, or sent a `once` step, before their workers knew of the loss
+    Unguarded,
     /// Lets a saga's `once` steps continue without reviews, if none of them repeats a key of the lost period
     Trust {
         /// The name of the saga
@@ -30,6 +32,10 @@ pub(crate) enum RecoveryCommand {
         /// an effect
         #[arg(long)]
         force: bool,
+        /// The number of runs that `saga recovery unguarded` lists. You confirm that you have compared them with the
+        /// services' records
+        #[arg(long, value_name = "COUNT", default_value_t = 0)]
+        compared: u64,
         #[command(flatten)]
         reason: ReasonArg,
     },

@@ -15,6 +15,7 @@ use serde_json::json;
 pub(super) async fn perform(arguments: &Arguments, command: &RecoveryCommand, screen: Screen) -> Result<(), Exit> {
     let (action, reason, intent, meaning) = match command {
         RecoveryCommand::Show => return show(&reader(arguments, false).await?, screen).await,
+        RecoveryCommand::Unguarded => return list_unguarded(&reader(arguments, false).await?, screen).await,
         RecoveryCommand::Start { since, reason } => {
             let intent = format!("record that the store has lost its commits since {since}");
             (OperatorAction::StartRecovery { since: *since }, reason, intent, START_RECOVERY)
@@ -23,8 +24,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &RecoveryCommand, sc
             let intent = format!("trust the `once` claims of {}", one_line(saga, 200));
             (OperatorAction::TrustClaims { saga: saga.clone() }, reason, intent, TRUST_CLAIMS)
         }
-        RecoveryCommand::Finish { force, reason } => (
-            OperatorAction::FinishRecovery { force: *force },
+        RecoveryCommand::Finish { force, compared, reason } => (
+            OperatorAction::FinishRecovery { force: *force, compared: *compared },
             reason,
             "finish the recovery".to_owned(),
             FINISH_RECOVERY,
@@ -46,6 +47,14 @@ async fn show(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     screen.one(&json!({ "recoveries": recoveries, "server_changes": changes }), || {
         let parts = Vec::from_iter(changes.iter().cloned().chain(recoveries.iter().map(describe)));
         if parts.is_empty() { "the store has had no recovery".to_owned() } else { parts.join("\n\n") }
+    })
+}
+
+async fn list_unguarded(operator: &Operator, screen: Screen) -> Result<(), Exit> {
+    let columns = ["RUN", "SAGA", "KEY", "STATE", "CREATED", "UPDATED"];
+    screen.list(&operator.unguarded_runs().await?, &columns, "no run is unguarded", |run| {
+        let (key, state) = (screen.cell(&run.key, 60), run.state.name().to_owned());
+        vec![run.run.to_string(), run.saga.clone(), key, state, run.created.to_string(), run.updated.to_string()]
     })
 }
 

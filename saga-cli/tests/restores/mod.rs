@@ -195,7 +195,7 @@ async fn only_an_admin_of_the_whole_store_starts_and_finishes_a_recovery() {
 
     // A person cannot confirm a loss that they have not seen.
     let admin = company.operator(ADMIN);
-    let plan = admin.plan(OperatorAction::FinishRecovery { force: true }).await.unwrap();
+    let plan = admin.plan(OperatorAction::FinishRecovery { force: true, compared: 0 }).await.unwrap();
     assert!(admin.start_recovery(company.client.now().await.unwrap(), "again").await.unwrap().is_accepted());
     assert!(matches!(admin.apply(&plan, "done").await.unwrap(), Err(Refusal::Stale(_))));
     // The runs have changed in the lost period, so the worker has to wake them first.

@@ -47,7 +47,7 @@ pub use views::{
     RequestState, ReviewView, RewindPreview, RewindProposal, RunPage, SearchResult, StepFacts, StepPage,
     UndeliveredPlace, details, ended_before,
 };
-pub use views::{BreakerState, BreakerView, RecoveryView};
+pub use views::{BreakerState, BreakerView, RecoveryView, UnguardedRun};
 pub use views::{Evidence, RunNames, RunView, call_name, diagram, timeline};
 pub use views::{FailingRuns, FailureCause};
 #[cfg(feature = "schedules")]

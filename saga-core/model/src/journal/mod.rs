@@ -43,6 +43,7 @@ mod takeovers;
 mod trace;
 mod unanswered;
 mod undos;
+mod unguarded;
 mod violation;
 mod waits;
 

@@ -65,14 +65,6 @@ impl Run {
         self.ended().is_none() && (self.catch_up().is_some() || self.unrecorded_loss(recovery).is_some())
     }
 
-    /// Returns whether the run has changed since the start of the lost period, and has yet to check those changes.
-    #[doc(hidden)]
-    pub fn has_unchecked_changes(&self, recovery: &Recovery) -> bool {
-        recovery.lost.may_have_continued(self.started, self.updated)
-            && self.unrecorded_loss(recovery).is_some()
-            && self.waits_for_parent().is_none()
-    }
-
     /// Returns whether another run or a schedule may have started this run.
     pub(crate) fn is_started_by_the_engine(&self) -> bool {
         self.parent.is_some() || self.previous_turn.is_some() || is_derived_run(self.id)
@@ -143,9 +135,9 @@ impl Run {
         Some(if is_original { until } else { lost.since.plus(until.since(self.started)) })
     }
 
-    /// Returns whether a person has ruled out a lost `once` claim for the run's next call.
-    pub(crate) fn trusts_next_claim(&self) -> bool {
-        self.rare.as_ref().is_some_and(|rare| rare.trusted_claim == Some(self.calls.len()))
+    /// Returns whether a person has ruled out a lost `once` claim for the call with this number.
+    pub(crate) fn trusts_claim(&self, call: usize) -> bool {
+        self.rare.as_ref().is_some_and(|rare| rare.trusted_claim == Some(call))
     }
 
     pub(super) fn recover(&mut self, event: RecoveryEvent, at: Timestamp) -> Result<(), &'static str> {
@@ -221,15 +213,6 @@ impl Run {
         }
     }
 
-    /// Returns the steps and undos that were sent after this time, and when.
-    fn requests_after(&self, since: Timestamp) -> impl Iterator<Item = (CallNumber, Phase, Timestamp)> {
-        let requests = self.steps().filter(|(_, step)| step.forward.started > 0).flat_map(|(call, step)| {
-            let sent = self.last_retry(call).unwrap_or(step.intended);
-            [(call, Phase::Forward, sent)].into_iter().chain(self.undo_began(call).map(|at| (call, Phase::Undo, at)))
-        });
-        requests.filter(move |(.., sent)| *sent > since)
-    }
-
     /// Gives the step an unanswered attempt that was made at some time in the lost period.
     fn doubt(&mut self, call: CallNumber, lost: LostPeriod, at: Timestamp) -> Result<(), &'static str> {
         let step = self.step_mut(call)?;
@@ -253,7 +236,8 @@ impl Run {
     pub fn committed(&mut self, entries: &[Entry], at: Timestamp) {
         entries.iter().for_each(|entry| self.written(entry, at));
         let (length, index) = (self.length.saturating_sub(entries.len() as u64), &mut self.index);
-        for times in [&mut index.call_times[..], &mut index.result_times[..], index.unwind_time.as_mut_slice()] {
+        let (unwind, hold) = (index.unwind_time.as_mut_slice(), index.hold_time.as_mut_slice());
+        for times in [&mut index.call_times[..], &mut index.result_times[..], unwind, hold] {
             times.iter_mut().rev().take_while(|(sequence, _)| *sequence > length).for_each(|(_, time)| *time = at);
         }
     }
@@ -263,13 +247,18 @@ impl Run {
         let written = (self.length + 1, at);
         self.index.call_times.resize(self.calls.len(), written);
         self.index.result_times.resize(self.index.settled.len(), written);
-        if matches!(entry, Entry::UnwindStarted { .. }) {
-            self.index.unwind_time = Some(written);
-        }
-        if matches!(entry, Entry::ReviewSettled { decision: Decision::Retry, .. })
-            && self.reviews.last().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Claim))
-        {
-            self.rare().trusted_claim = Some(calls);
+        match entry {
+            Entry::UnwindStarted { .. } => self.index.unwind_time = Some(written),
+            Entry::Held { .. } => self.index.hold_time = Some(written),
+            Entry::ClaimRequested { call, .. } if !self.trusts_claim(call.0 as usize) => {
+                self.rare().first_unreviewed_claim.get_or_insert(at);
+            }
+            Entry::ReviewSettled { decision: Decision::Retry, .. }
+                if self.reviews.last().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Claim)) =>
+            {
+                self.rare().trusted_claim = Some(calls);
+            }
+            _ => {}
         }
         if self.catch_up().is_none() {
             return;

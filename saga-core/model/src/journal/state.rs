@@ -47,6 +47,7 @@ pub(super) struct Index {
     pub(super) call_times: Vec<(u64, Timestamp)>,
     pub(super) result_times: Vec<(u64, Timestamp)>,
     pub(super) unwind_time: Option<(u64, Timestamp)>,
+    pub(super) hold_time: Option<(u64, Timestamp)>,
     /// Whether a call has started while another one was open.
     pub(super) has_branched: bool,
     /// The highest number in [`Run::inbox_taken`].
@@ -418,6 +419,8 @@ pub(super) struct Rare {
     pub(super) pauses: Vec<Pause>,
     pub(super) catch_up: Option<Box<CatchUp>>,
     pub(super) trusted_claim: Option<usize>,
+    /// The time of the first `once` claim that no review has preceded.
+    pub(super) first_unreviewed_claim: Option<Timestamp>,
     /// The end of the latest lost period that was known when the run was started.
     pub(super) checked_loss: Option<Timestamp>,
     /// The number of entries that do not count against the journal limit.

@@ -97,7 +97,9 @@ pub enum OperatorAction {
     /// Timeouts and `once` steps then need no review. Waiting runs still recover when they are due.
     ///
     /// Without `force`, it is refused while other restored runs are behind: they may still repeat signals or claims.
-    FinishRecovery { force: bool },
+    /// `compared` must be the number of [unguarded runs](crate::Operator::unguarded_runs), and confirms that you have
+    /// compared them with the services' records. In a recovery's first ten seconds, the action waits for their end.
+    FinishRecovery { force: bool, compared: u64 },
     /// Confirms that the store lost no commits when its server changed.
     DismissServerChange,
     /// Pauses, resumes, runs, backfills or deletes a schedule.

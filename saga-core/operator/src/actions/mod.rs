@@ -123,7 +123,7 @@ impl Operator {
                 A::SetMaintenance { breaker, duration } => whole.set_maintenance(attempt, breaker, *duration).await,
                 A::StartRecovery { since } => whole.record_loss(attempt, *since).await,
                 A::TrustClaims { saga } => whole.trust_claims(attempt, saga).await,
-                A::FinishRecovery { force } => whole.mark_recovery_finished(attempt, *force).await,
+                A::FinishRecovery { force, compared } => whole.mark_recovery_finished(attempt, *force, *compared).await,
                 A::DismissServerChange => whole.accept_server(attempt).await,
                 #[cfg(feature = "schedules")]
                 A::ChangeSchedule { name, change } => whole.update_schedule(attempt, name, *change).await,

@@ -1,12 +1,12 @@
 //! Starting and finishing the recovery of a store that has lost commits, and dismissing a change of its server.
 
-use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
+use super::attempt::{Attempt, Mode, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
 use crate::{Operator, Refusal};
-use saga_model::recovery::Recovery;
+use saga_model::recovery::{PROPAGATION, Recovery};
 use saga_model::run::Timestamp;
 use saga_store::known_server::{self, KnownServer};
-use saga_store::{Change, OperatorStateStore, Page, Refused, RunFilter, StateChange, StoredState, recovery};
+use saga_store::{Change, OperatorStateStore, Page, Refused, RunFilter, RunRow, StateChange, StoredState, recovery};
 
 fn invalid_state<T>(message: &str) -> Step<T> {
     refuse(Refusal::InvalidState(message.to_owned()))
@@ -69,10 +69,13 @@ impl Operator {
         self.write_state(attempt, StateChange::replace(&stored, &recovery)).await
     }
 
-    pub(super) async fn mark_recovery_finished(&self, attempt: &mut Attempt<'_>, force: bool) -> Step {
+    pub(super) async fn mark_recovery_finished(&self, attempt: &mut Attempt<'_>, force: bool, compared: u64) -> Step {
         let stored = self.open_recovery(attempt).await?;
         let mut recovery = stored.value.clone();
         attempt.record.detail = format!("from {} to {}", recovery.lost.since, recovery.lost.until);
+        // Until then, a worker that has not read the recovery can still continue a restored run.
+        let remaining = recovery.lost.until.plus(PROPAGATION).since(self.client.now().await?);
+        tokio::time::sleep(remaining.min(PROPAGATION)).await;
         if force {
             attempt.record.detail += ", forced";
         } else if let behind @ [_, ..] = &self.client.work_behind(&recovery).await?[..] {
@@ -84,6 +87,25 @@ impl Operator {
                  any start may be a repeated one",
                 behind.join(", ")
             ));
+        }
+        let unguarded = self.client.unguarded_runs(&*self.client.store, &recovery).await?;
+        if unguarded.len() as u64 != compared {
+            let Some(RunRow { run, .. }) = unguarded.first() else {
+                return invalid_state("no run is unguarded: leave out `--compared`");
+            };
+            let count = unguarded.len();
+            return invalid_state(&format!(
+                "some runs may have doubled an effect or left one behind before their workers knew of the loss, such \
+                 as run {run}. List them with `saga recovery unguarded`, and compare them with the services' records. \
+                 Then confirm their number with `--compared {count}`"
+            ));
+        }
+        if compared > 0 {
+            attempt.record.detail += &format!(", unguarded runs compared: {compared}");
+        }
+        // Workers wake the changed runs only until the finish. Waking them is harmless if the finish then fails.
+        if force && !matches!(attempt.mode, Mode::Plan) {
+            self.engine().wake_changed_runs(recovery.lost).await?;
         }
         recovery.finished = Some(self.client.now().await?);
         self.write_state(attempt, StateChange::replace(&stored, &recovery)).await

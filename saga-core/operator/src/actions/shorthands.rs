@@ -158,9 +158,9 @@ impl Operator {
         self.answer_to(A::StartRecovery { since }, why).await
     }
 
-    /// Performs [`OperatorAction::FinishRecovery`] without `force`.
+    /// Performs [`OperatorAction::FinishRecovery`] without `force`, for a recovery without unguarded runs.
     pub async fn finish_recovery(&self, why: &str) -> Result<Answer, ClientError> {
-        self.answer_to(A::FinishRecovery { force: false }, why).await
+        self.answer_to(A::FinishRecovery { force: false, compared: 0 }, why).await
     }
 
     /// Performs [`OperatorAction::DismissServerChange`].

@@ -1,17 +1,17 @@
-//! Finds the work that has to catch up before a recovery is finished.
+//! Finds the work that has to catch up, or to be compared with the services, before a recovery is finished.
 //!
 //! After the finish, a signal counts as new, and a missing claim as never taken. Restored runs are sources of both.
 
 use crate::client::if_readable;
 use crate::{OperatorClient, open_states};
-use saga_engine::ClientError;
+use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::State;
 use saga_model::journal::Run;
 use saga_model::recovery::Recovery;
 #[cfg(feature = "schedules")]
 use saga_model::schedule::plan::Plan;
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{ListedState, OperatorStore, RunFilter, RunPages, ScheduleRow};
+use saga_store::{ListedState, OperatorStore, RunFilter, RunPages, RunRow, ScheduleRow};
 
 const MAX_EXAMPLES: usize = 5;
 
@@ -56,6 +56,29 @@ impl OperatorClient {
             }
         }
         Ok(behind)
+    }
+
+    /// Returns the runs that may have escaped the checks of this recovery, newest first.
+    ///
+    /// A run of any age may have ended in the lost period, so this reads the row of every run.
+    pub(crate) async fn unguarded_runs(
+        &self,
+        store: &dyn OperatorStore,
+        recovery: &Recovery,
+    ) -> Result<Vec<RunRow>, ClientError> {
+        let (mut found, mut pages) = (Vec::new(), RunPages::new(RunFilter::default()));
+        while let mut rows = pages.next(store).await?
+            && !rows.is_empty()
+        {
+            rows.retain(|row| recovery.lost.may_have_continued(row.created, row.updated));
+            for rows in rows.chunks(codec::LOAD_BATCH) {
+                let runs = codec::load_many(store, self.client.encoding(), rows).await?;
+                let escaped =
+                    rows.iter().zip(runs).filter(|(_, run)| run.as_ref().is_none_or(|run| run.has_escaped(recovery)));
+                found.extend(escaped.map(|(row, _)| row.clone()));
+            }
+        }
+        Ok(found)
     }
 }
 

@@ -13,7 +13,7 @@ pub const TRUST_CLAIMS: &str = "You confirm that no call of this saga repeats a 
 
 /// The statement that a person makes by finishing a recovery.
 pub const FINISH_RECOVERY: &str = "You confirm that every signal, answer and cancel of the lost period was sent again, and \
-    that the runs which the store lacks were reconciled with the services' records.\n\
+    that the missing and the unguarded runs were reconciled with the services' records.\n\
     From now on, a missing signal counts as never sent, so a timeout can undo its run without a review. A `once` step is \
     sent if the store has no claim for it. Open reviews stay open.";
 
@@ -73,6 +73,10 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
             "Find the runs that are missing altogether, with each service's statement: `saga reconcile FILE --step STEP \
              --from {from:.10} --to {to:.10}`. Before you complete or undo an effect of no run by hand, check that no \
              open run or schedule is still going to repeat it."
+        ));
+        steps.push(format!(
+            "List the runs that may have ended before their workers knew of the loss: `{saga} recovery unguarded`. \
+             They open no review, so compare them with the services' records."
         ));
         steps.extend(recovery.skippable_times.iter().map(|times| {
             let (name, first, last) = (&times.schedule, times.first, times.last);

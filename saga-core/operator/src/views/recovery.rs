@@ -9,7 +9,8 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::known_server::{self, KnownServer};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
-    ListedState, OperatorStore, Page, ReviewQuery, RunFilter, RunQuery, StoreError, find_reviews, recovery, registers,
+    ListedState, OperatorStore, Page, ReviewQuery, RunFilter, RunQuery, RunRow, StoreError, find_reviews, recovery,
+    registers,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,6 +45,29 @@ pub struct RecoveryView {
     /// The sagas whose `once` steps open no review. They are hidden from a principal with limited access.
     pub trusted_sagas: BTreeSet<String>,
     pub(crate) skippable_times: Vec<SkippableTimes>,
+}
+
+/// A run that may have ended, or sent a `once` step, on the restored store before its worker knew of the loss. It opens
+/// no review, so a person has to compare it with the services' records.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct UnguardedRun {
+    /// The ID of the run.
+    pub run: RunId,
+    /// The name of its saga.
+    pub saga: String,
+    /// Its tenant, or an empty string.
+    pub tenant: String,
+    /// Its key.
+    pub key: String,
+    /// Its current state.
+    pub state: State,
+    /// The time of its start.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub created: Timestamp,
+    /// The time of its latest journal entry.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub updated: Timestamp,
 }
 
 /// The times that a schedule may now skip, although it ran them in the lost period.
@@ -115,10 +139,33 @@ impl Operator {
         if shards.is_empty() { vec![(None, whole.clone())] } else { shards }
     }
 
+    fn visible_part(&self, whole: Arc<dyn OperatorStore>) -> Arc<dyn OperatorStore> {
+        if self.access().is_limited() {
+            return Arc::new(LimitedStore { whole, access: self.access().clone(), actor: self.id() });
+        }
+        whole
+    }
+
+    /// Returns the principal's runs that may have escaped the checks of the latest recovery. The list is complete from
+    /// ten seconds after that has started.
+    ///
+    /// This reads a row for every run in the store.
+    pub async fn unguarded_runs(&self) -> Result<Vec<UnguardedRun>, ClientError> {
+        let mut runs = Vec::new();
+        for (_, store) in self.whole_stores() {
+            let Some(recovery) = recovery::of(&*store).await? else { continue };
+            for row in self.client.unguarded_runs(&*self.visible_part(store), &recovery).await? {
+                let RunRow { run, definition, tenant, key, state, created, updated, .. } = row;
+                runs.push(UnguardedRun { run, saga: definition.saga, tenant, key, state, created, updated });
+            }
+        }
+        Ok(runs)
+    }
+
     /// Returns the latest recovery of the store, or of each shard that has had one.
     pub async fn recoveries(&self) -> Result<Vec<RecoveryView>, ClientError> {
         let mut views = Vec::new();
-        for (shard, mut store) in self.whole_stores() {
+        for (shard, store) in self.whole_stores() {
             let Some(Recovery { lost, by, reason, finished, trusted_sagas, .. }) = recovery::of(&*store).await? else {
                 continue;
             };
@@ -139,8 +186,8 @@ impl Operator {
             if self.access().is_limited() {
                 (view.shard, view.reason) = (None, None);
                 view.trusted_sagas.clear();
-                store = Arc::new(LimitedStore { whole: store, access: self.access().clone(), actor: self.id() });
             }
+            let store = self.visible_part(store);
             view.count(&*store).await?;
             #[cfg(feature = "schedules")]
             if finished.is_none() {

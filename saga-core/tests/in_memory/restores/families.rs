@@ -136,7 +136,7 @@ async fn nothing_is_paid_for_a_booking_that_the_lost_deadline_of_a_parent_has_vo
         tokio::time::sleep(minutes(1)).await;
         assert!(!site.finish().await.is_accepted());
         if is_finished {
-            site.perform(OperatorAction::FinishRecovery { force: true }).await;
+            site.perform(OperatorAction::FinishRecovery { force: true, compared: 0 }).await;
         }
         tokio::time::sleep(minutes(1)).await;
         engine.find::<room>(&format!("{top}:0:room")).await.unwrap().unwrap().send(Go).await.unwrap();
@@ -175,7 +175,7 @@ async fn a_step_that_was_never_sent_ends_the_doubts_about_later_ones() {
     let site = Site::new();
     let run = site.client().start(letters()).await.unwrap().id();
     site.lose(async {}).await;
-    site.perform(OperatorAction::FinishRecovery { force: true }).await;
+    site.perform(OperatorAction::FinishRecovery { force: true, compared: 0 }).await;
     work(site.builder().saga::<letters>()).await;
     site.decide("restored_step", Decision::MarkNotApplied).await;
     work(site.builder().saga::<letters>()).await;

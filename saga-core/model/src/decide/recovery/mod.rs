@@ -165,7 +165,7 @@ fn guard_claim(at: &Situation<'_>, entry: &Entry) -> Option<Next> {
         _ => return None,
     };
     let is_dismissed = || match entry {
-        Entry::StepIntended { .. } => at.run.trusts_next_claim(),
+        Entry::StepIntended { .. } => at.run.trusts_claim(at.run.calls.len()),
         _ => at.run.catch_up().is_some_and(|state| state.has_dismissed(Concern::Claim)),
     };
     (at.permits.once.contains(&step.as_str()) && !is_dismissed())

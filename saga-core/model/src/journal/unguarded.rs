@@ -1,0 +1,45 @@
+//! Finds what a run may have done on a restored store before its worker knew of the loss.
+
+use super::entry_fields::Phase;
+use super::state::Run;
+use crate::recovery::Recovery;
+use crate::run::{CallNumber, Timestamp};
+
+impl Run {
+    /// Returns whether the run has changed since the start of the lost period, and has yet to check those changes.
+    #[doc(hidden)]
+    pub fn has_unchecked_changes(&self, recovery: &Recovery) -> bool {
+        recovery.lost.may_have_continued(self.started, self.updated)
+            && self.unrecorded_loss(recovery).is_some()
+            && self.waits_for_parent().is_none()
+    }
+
+    /// Returns the steps and undos that were sent after this time, and when.
+    pub(super) fn requests_after(&self, since: Timestamp) -> impl Iterator<Item = (CallNumber, Phase, Timestamp)> {
+        let requests = self.steps().filter(|(_, step)| step.forward.started > 0).flat_map(|(call, step)| {
+            let sent = self.last_retry(call).unwrap_or(step.intended);
+            [(call, Phase::Forward, sent)].into_iter().chain(self.undo_began(call).map(|at| (call, Phase::Undo, at)))
+        });
+        requests.filter(move |(.., sent)| *sent > since)
+    }
+
+    /// Returns whether the run may have done something in that time that it will never review. `decide::recovery` covers
+    /// the rest.
+    #[doc(hidden)]
+    pub fn has_escaped(&self, recovery: &Recovery) -> bool {
+        let (lost, is_unrecorded) = (recovery.lost, self.unrecorded_loss(recovery).is_some());
+        let recorded = self.last_catch_up().filter(|state| state.lost.until == lost.until);
+        if !is_unrecorded && recorded.is_none() {
+            // This run is new, but a missing run may have had its claim.
+            let claimed = self.rare.as_ref().and_then(|rare| rare.first_unreviewed_claim);
+            return claimed.is_some_and(|time| recovery.was_unfinished_at(time))
+                && !recovery.trusted_sagas.contains(&self.saga);
+        }
+        // A held child has completed. Its release changes nothing, and its recall does not revisit its path.
+        let was_held = self.index.hold_time.is_some_and(|(sequence, time)| {
+            time > lost.since && recorded.is_none_or(|state| sequence <= state.unguarded_entries)
+        });
+        let was_released = self.held.is_some() && self.cause.is_none();
+        was_held || is_unrecorded && self.ended().is_some() && !was_released && self.updated > lost.since
+    }
+}
