@@ -31,6 +31,10 @@ pub(crate) struct Loss {
     pub(crate) has_messages: bool,
     /// Whether the operator has finished the recovery.
     pub(crate) is_finished: bool,
+    /// Whether a worker has continued after the start of a recovery, without reading it.
+    pub(crate) has_unaware_worker: bool,
+    /// The runs that a recovery has listed as unguarded.
+    pub(crate) unguarded: Vec<RunId>,
 }
 
 pub(crate) struct Backups {
@@ -41,11 +45,13 @@ pub(crate) struct Backups {
     pub(crate) restores: usize,
     /// The start of the lost period, while the workers run without a recovery.
     pub(crate) unnoticed: Option<Timestamp>,
+    /// The end of that period, if the recovery has started and the workers have not read it.
+    pub(crate) unread: Option<Timestamp>,
 }
 
 impl Backups {
     pub(crate) fn of(live: MemoryStore) -> Backups {
-        Backups { live, taken: Vec::new(), messages: 0, loss: None, restores: 0, unnoticed: None }
+        Backups { live, taken: Vec::new(), messages: 0, loss: None, restores: 0, unnoticed: None, unread: None }
     }
 
     pub(crate) fn take(&mut self, clock: &VirtualClock) {

@@ -415,10 +415,10 @@ impl<'a> Driver<'a> {
             context
                 .chooser
                 .violation()
-                .or_else(|| invariants::restores::check_doubles(context, &runs))
+                .or_else(|| invariants::restores::check_doubles(context, &runs, &loss))
                 .or_else(|| invariants::restores::check_differences(context, &runs, &reviews, &loss))
                 .map_or(Ok(()), Err)?;
-            if invariants::restores::awaits_a_person(&runs, &reviews, &loss) {
+            if invariants::restores::awaits_a_person(&runs, &reviews, &loss) || !loss.unguarded.is_empty() {
                 return Ok(ScheduleEnd::Idle(Box::new(end), Vec::new()));
             }
         }

@@ -346,3 +346,20 @@ pub async fn first_come(cx: &mut Saga) -> Outcome {
 fn a_late_recovery_reviews_an_unwind() {
     assert!(prove(explore(first_come).environment(World::clone)).events["late-recovery"] > 1);
 }
+
+#[saga(version = 1, owner = "shop", allow(busy_loop))]
+pub async fn campaign(cx: &mut Saga, wave: u32) -> Outcome {
+    mail(cx).await?;
+    if wave == 1 {
+        return continue_as_new(cx, campaign(2)).await;
+    }
+    child(cx, order()).await?;
+    start_detached(cx, delayed_payout()).await;
+    Ok(())
+}
+
+#[test]
+fn each_run_in_which_an_unaware_worker_doubles_an_effect_is_named() {
+    let summary = prove(explore(|| campaign(1)).environment(World::clone).child::<order>().child::<delayed_payout>());
+    assert!(summary.events["unaware-worker"] > 5 && summary.events["read-recovery"] > 20, "{summary}");
+}

@@ -16,7 +16,7 @@ use combined::{
 use declared::wrapped::{undone_too_late, unpaid};
 use declared::{bill, bills, forgetful, mailed_bill, order, refunded, reminders, tracked, unshipped};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
-use restored::{parked, postponed, send_after, sold_out};
+use restored::{parked, postponed, send_after, send_and_wait, sold_out};
 use saga_core::simulate::{Counterexample, Summary, World, explore};
 use sagas::{
     Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, undone, waiting, waiting_payment,
@@ -75,6 +75,7 @@ const EXPLORATIONS: &[Exploration] = &[
     }),
     ("send_after", || explore(|| send_after(1)).environment(World::clone).faults(0).restores().run()),
     ("postponed", || explore(postponed).environment(World::clone).child::<send_after>().faults(0).restores().run()),
+    ("send_and_wait", || explore(send_and_wait).environment(World::clone).faults(0).restores().run()),
     ("sold_out", || explore(sold_out).environment(World::clone).faults(0).restores().run()),
     ("parked", || explore(parked).environment(World::clone).faults(0).restores().walks(100, 1).run()),
 ];

@@ -46,3 +46,11 @@ pub async fn parked(cx: &mut Saga) -> Result<(), SagaError> {
     }
     Ok(())
 }
+
+#[saga(version = 1, owner = "shop")]
+pub async fn send_and_wait(cx: &mut Saga) -> Result<(), StepError<ServiceError>> {
+    was_asked_before(cx).await.map(drop)?;
+    send(cx).await?;
+    sleep(cx, days(1)).await;
+    Ok(())
+}

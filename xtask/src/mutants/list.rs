@@ -564,4 +564,28 @@ pub(super) const MUTANTS: &[Mutant] = &[
         right: "updated > self.since",
         wrong: "updated > self.since && !MUTANT",
     },
+    Mutant {
+        name: "unchecked_start_trusted",
+        saga: "postponed",
+        breaks: "a child that an unaware worker has started does not recover",
+        file: "saga-core/model/src/journal/recovery.rs",
+        right: "|| self.may_be_repeated() &&",
+        wrong: "|| self.may_be_repeated() && !MUTANT &&",
+    },
+    Mutant {
+        name: "unguarded_step_trusted",
+        saga: "send_and_wait",
+        breaks: "a step that an unaware worker has sent opens no review",
+        file: "saga-core/model/src/journal/unguarded.rs",
+        right: "*sent > since",
+        wrong: "*sent > since && !MUTANT",
+    },
+    Mutant {
+        name: "unguarded_end_not_listed",
+        saga: "send_after",
+        breaks: "a run that an unaware worker has ended is not listed",
+        file: "saga-core/model/src/journal/unguarded.rs",
+        right: "&& !was_released",
+        wrong: "&& !was_released && !MUTANT",
+    },
 ];

@@ -68,6 +68,8 @@ pub(crate) enum Kind {
     FinishRecovery,
     TrustClaims,
     LateRecovery,
+    UnawareWorker,
+    ReadRecovery,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -124,6 +126,8 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::FinishRecovery, "finish-recovery", 0, FREE),
     (Kind::TrustClaims, "trust-claims", 0, FREE),
     (Kind::LateRecovery, "late-recovery", 0, FREE),
+    (Kind::UnawareWorker, "unaware-worker", 0, FREE),
+    (Kind::ReadRecovery, "read-recovery", 0, FREE),
 ];
 
 impl Kind {

@@ -4,11 +4,11 @@ use crate::backups::{Loss, LostCall, MAX_RESTORES};
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
-use crate::invariants::restores::differences;
+use crate::invariants::restores::{differences, doubles};
 use crate::record::Record;
 use saga_engine::{Client, ClientError};
 use saga_model::journal::Decision;
-use saga_model::recovery::{Concern, Recovery};
+use saga_model::recovery::{Concern, PROPAGATION, Recovery};
 use saga_model::run::Timestamp;
 use saga_store::backend::Operation;
 use saga_store::{NewEntry, Write, recovery};
@@ -78,25 +78,33 @@ async fn start_recovery(
     may_be_late: bool,
 ) -> Result<(), ClientError> {
     // The operator makes only truthful statements. The calls of a single, sequential run cannot swap their claims.
-    let [finish, trust, late] =
-        [Kind::FinishRecovery, Kind::TrustClaims, Kind::LateRecovery].map(|kind| Choice::Event(kind.event()));
+    let [finish, trust, late, unaware] =
+        [Kind::FinishRecovery, Kind::TrustClaims, Kind::LateRecovery, Kind::UnawareWorker]
+            .map(|kind| Choice::Event(kind.event()));
     let is_alone = context.definitions.values().all(|saga| !saga.is_endless() && saga.children().next().is_none());
     let may_trust = context.sagas.has_once() && is_alone && !context.has_branches && !context.is_scheduled;
-    let options = [(Choice::Go, true), (finish, !loss.has_messages), (trust, may_trust), (late, may_be_late)];
+    let options = [
+        (Choice::Go, true),
+        (finish, !loss.has_messages),
+        (trust, may_trust),
+        (late, may_be_late),
+        (unaware, may_be_late),
+    ];
     let options = options.into_iter().filter_map(|(choice, is_possible)| is_possible.then_some(choice));
     let statement = context.choose(None, "the store is restored".to_owned(), options.collect()).await;
     loss.is_finished = statement == Some(finish);
+    loss.has_unaware_worker |= statement == Some(unaware);
+    let until = context.backups().and_then(|mut backups| backups.unread.take()).unwrap_or_else(|| context.now());
     if let Some(mut backups) = context.backups() {
         backups.loss = Some(loss);
-        if statement == Some(late) {
+        if statement == Some(late) || statement == Some(unaware) {
             backups.unnoticed = Some(since);
             context.clock.skip(TICK);
             return Ok(());
         }
     }
     let Some(registers) = context.store.registers() else { return Ok(()) };
-    let mut started =
-        Recovery::new(recovery::read(registers).await?.as_ref(), since, context.now(), "operator", "simulated");
+    let mut started = Recovery::new(recovery::read(registers).await?.as_ref(), since, until, "operator", "simulated");
     started.finished = (statement == Some(finish)).then(|| context.now());
     started
         .trusted_sagas
@@ -107,7 +115,7 @@ async fn start_recovery(
     Ok(())
 }
 
-/// Starts the recovery that the operator has put off, and kills the workers. Returns whether there was one.
+/// Replaces the workers that know of no recovery with ones that do. Returns whether there were any.
 pub(crate) async fn start_late(context: &Context) -> bool {
     let Some(since) = context.backups().and_then(|mut backups| backups.unnoticed.take()) else { return false };
     kill_workers(context);
@@ -115,6 +123,10 @@ pub(crate) async fn start_late(context: &Context) -> bool {
     context.clock.skip(TICK);
     let start = async {
         start_recovery(context, context.loss().unwrap_or_default(), since, false).await?;
+        let unguarded = context.person().unguarded_runs().await?;
+        if let Some(loss) = context.backups().as_mut().and_then(|backups| backups.loss.as_mut()) {
+            loss.unguarded = unguarded.iter().map(|listed| listed.run).collect();
+        }
         // Simulated workers lack the task that does this.
         let Some(recovery) = recovery::of(&*context.store).await? else { return Ok(()) };
         Client::new(context.store.clone()).wake_changed_runs(recovery.lost).await
@@ -125,19 +137,43 @@ pub(crate) async fn start_late(context: &Context) -> bool {
     true
 }
 
-/// What becomes of a commit before a late recovery. The recovery starts before a run sends an effect or ends, because no
-/// saga can keep its promise without one.
+/// The fate of a commit by a worker that knows of no recovery.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Unnoticed {
     /// The commit is written, and the worker continues.
     Continues,
-    /// The recovery starts right after the commit.
+    /// The worker dies right after the commit.
     IsLast,
-    /// The recovery starts, and the commit is not written.
+    /// The worker dies, and the commit is not written.
     IsTooLate,
 }
 
 pub(crate) async fn classify(context: &Context, writes: &[Operation]) -> Unnoticed {
+    match context.loss() {
+        Some(loss) if loss.has_unaware_worker => choose_for_unaware_worker(context).await,
+        _ => classify_before_late_recovery(context, writes).await,
+    }
+}
+
+/// The recovery starts just before an unaware worker's first commit, and the worker continues for some seconds. A
+/// simulated worker reads the recovery only at its start, so [`start_late`] can store it afterwards.
+async fn choose_for_unaware_worker(context: &Context) -> Unnoticed {
+    let now = context.now();
+    let until = context.backups().map_or(now, |mut backups| *backups.unread.get_or_insert(now));
+    if now == until {
+        context.clock.skip(TICK);
+    } else if now > until.plus(PROPAGATION) {
+        return Unnoticed::IsTooLate;
+    }
+    let options = vec![Choice::Go, Choice::Event(Kind::ReadRecovery.event())];
+    match context.choose(None, "a worker commits without having read the recovery".to_owned(), options).await {
+        Some(Choice::Go) => Unnoticed::Continues,
+        _ => Unnoticed::IsLast,
+    }
+}
+
+/// A late recovery starts before a run sends an effect or ends, so it has to prevent all harm.
+async fn classify_before_late_recovery(context: &Context, writes: &[Operation]) -> Unnoticed {
     let [write] = writes else { return Unnoticed::IsTooLate };
     let Some(Write::Append(append)) = write.as_write() else { return Unnoticed::IsTooLate };
     let Some(definition) = context.definition(append.run).await else { return Unnoticed::IsTooLate };
@@ -175,7 +211,8 @@ async fn backfill(context: &Context, lost: saga_model::recovery::LostPeriod) -> 
 pub(crate) async fn dismiss_a_review(context: &Context) -> Result<bool, ClientError> {
     let Some(loss) = context.loss() else { return Ok(false) };
     let runs = context.runs().await;
-    if context.world.has_requests_in_flight() || !differences(context, &runs, &loss).is_empty() {
+    let has_doubles = doubles(context, &runs).next().is_some();
+    if context.world.has_requests_in_flight() || has_doubles || !differences(context, &runs, &loss).is_empty() {
         return Ok(false);
     }
     for run in runs.iter() {

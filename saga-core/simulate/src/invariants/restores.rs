@@ -1,9 +1,10 @@
-//! After a restore, no effect is doubled, and none is left behind or missing unless a person is told.
+//! After a restore, no effect is doubled, left behind or missing unless a person is told.
 
 use crate::backups::Loss;
 use crate::context::Context;
-use crate::runs::{Runs, signal_waits};
+use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_model::journal::{Phase, Reason};
+use saga_model::recovery::Concern;
 use saga_model::run::RunId;
 use saga_store::ReviewRow;
 
@@ -30,23 +31,35 @@ pub(crate) fn differences(context: &Context, runs: &Runs, loss: &Loss) -> Vec<(O
     unknown.chain(undone.map(|(run, _, step)| (Some(run.id), describe(&step.step)))).collect()
 }
 
-/// Finds an effect or an undo that exists twice. No review excuses that.
-pub(crate) fn check_doubles(context: &Context, runs: &Runs) -> Option<String> {
-    runs.iter().find_map(|run| {
+/// Describes an effect or an undo that exists twice, for each run that has one.
+pub(crate) fn doubles<'a>(context: &Context, runs: &'a Runs) -> impl Iterator<Item = (&'a RunSnapshot, String)> {
+    runs.iter().filter_map(|run| {
         let count = |call, phase| context.world.count(&context.world.sent_as(&run.key(call, phase)));
         let (call, step) =
             run.steps().find(|(call, _)| count(*call, Phase::Forward).max(count(*call, Phase::Undo)) > 1)?;
-        Some(format!("`{}` ({call}) or its undo took effect again after the restore", step.step))
+        Some((run, format!("`{}` ({call}) or its undo took effect again after the restore", step.step)))
     })
 }
 
-/// Finds a difference that no open run or review of its own family can still resolve.
+/// Finds an effect or an undo that exists twice. Only an unaware worker may cause one, and its run must be named.
+pub(crate) fn check_doubles(context: &Context, runs: &Runs, loss: &Loss) -> Option<String> {
+    let is_named = |run: &RunSnapshot| {
+        loss.unguarded.contains(&run.id)
+            || run.open_review().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Twice))
+    };
+    doubles(context, runs).find(|(run, _)| !(loss.has_unaware_worker && is_named(run))).map(|(_, double)| double)
+}
+
+/// Finds a difference that no open run or review of its own family can still resolve, unless its run is listed.
 pub(crate) fn check_differences(context: &Context, runs: &Runs, reviews: &[ReviewRow], loss: &Loss) -> Option<String> {
     let is_open = |id: RunId| {
         let mut family = runs.iter().filter(|run| runs.root(run.id) == runs.root(id));
         family.any(|run| run.is_open() || reviews.iter().any(|review| review.run == run.id))
     };
-    let is_excused = |run: Option<RunId>| awaits_a_person(runs, reviews, loss) && run.is_none_or(is_open);
+    let is_listed = |id: RunId| runs.lineage(id).any(|run| loss.unguarded.contains(&run.id));
+    let is_excused = |run: Option<RunId>| {
+        awaits_a_person(runs, reviews, loss) && run.is_none_or(is_open) || run.is_some_and(is_listed)
+    };
     differences(context, runs, loss).into_iter().find(|(run, _)| !is_excused(*run)).map(|(_, difference)| difference)
 }
 
