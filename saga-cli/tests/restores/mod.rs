@@ -206,6 +206,24 @@ async fn only_an_admin_of_the_whole_store_starts_and_finishes_a_recovery() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_recovery_is_finished_only_with_the_number_of_its_unguarded_runs() {
+    let company = Company::open().await;
+    let saga = |line: &str, status, part: &str| expect(&company, ADMIN, line, status, part);
+    let engine = Engine::builder(company.store.clone(), company.bank.clone()).saga::<wage>().start().await.unwrap();
+    for tenant in ["acme", "globex"] {
+        let _ = engine.start(wage()).tenant(tenant).key(format!("={tenant}")).await.unwrap().outcome().await.unwrap();
+    }
+    saga("recovery unguarded", 0, "no run is unguarded");
+    saga("recovery start --since 2020-01-01 --reason r --yes", 0, "");
+    let list = advice(&company, "unguarded");
+    saga(&format!("{list} --output csv"), 0, "'=globex");
+    assert!(!expect(&company, "sam/admin/acme/", &list, 0, "=acme").contains("globex"));
+    saga("recovery finish --reason r --yes", 3, "`--compared 2`");
+    saga("recovery finish --reason r --yes --compared 2", 0, "");
+    assert!(company.records("finish_recovery").await.pop().unwrap().deed.detail.ends_with("compared: 2"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_recovery_commands_of_the_runbook_work() {
     let company = Company::open().await;
     for line in PAGE.lines().filter_map(|line| line.trim().strip_prefix("saga recovery ")) {

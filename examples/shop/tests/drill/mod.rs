@@ -124,6 +124,9 @@ async fn settle_missing_runs(deployment: &Deployment) {
             assert!(is_reported(step, key), "{key} has no run, and was not reported");
         }
     }
+    let unguarded = operator.unguarded_runs();
+    eprintln!("unguarded runs: {}", unguarded.len());
+    assert_eq!(findings.iter().find(|found| unguarded.iter().any(|run| found.key.starts_with(run))), None);
     // The operator's corrections must not hide a doubled effect.
     assert_eq!(deployment.doubled_effects(), [""; 0]);
     let mut payments = deployment.outside.provider.ledger().payments.clone();

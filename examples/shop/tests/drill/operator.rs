@@ -51,12 +51,19 @@ impl Operator<'_> {
         self.saga(&["recovery", "show"]).unwrap()["recoveries"][0].clone()
     }
 
+    pub(super) fn unguarded_runs(&self) -> Vec<String> {
+        let runs = self.saga(&["recovery", "unguarded"]).unwrap();
+        runs.as_array().unwrap().iter().map(|run| text(&run["run"]).to_owned()).collect()
+    }
+
     pub(super) fn can_finish(&self) -> Result<(), String> {
-        self.saga(&["recovery", "finish", "--reason", "progress", "--dry-run"]).map(drop)
+        let count = self.unguarded_runs().len().to_string();
+        self.saga(&["recovery", "finish", "--compared", &count, "--reason", "progress", "--dry-run"]).map(drop)
     }
 
     pub(super) fn finish_recovery(&self) -> Result<(), String> {
-        self.saga(&["recovery", "finish", "--reason", "webhooks resent, statements reconciled"]).map(drop)
+        let (count, reason) = (self.unguarded_runs().len().to_string(), "webhooks resent, statements reconciled");
+        self.saga(&["recovery", "finish", "--compared", &count, "--reason", reason]).map(drop)
     }
 
     fn start_of_loss(&self) -> SystemTime {
@@ -155,6 +162,7 @@ impl Operator<'_> {
         match text(&review["last"]["code"]) {
             "restored_once" if holds().any(|hold| !is_own(&hold.key) && hold.state != "voided") => "compensate",
             "restored_undo" if has("voided") || has("cancelled") => "compensate",
+            "restored_twice" if holds().filter(|hold| hold.state != "voided").count() < 2 => "retry",
             "restored_missing" => "compensate",
             // The restored store has accepted a cancel for an order that was already paid.
             "restored_stop" if has("captured") => "abandon",

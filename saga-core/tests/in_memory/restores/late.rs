@@ -84,7 +84,7 @@ async fn a_repeated_step_is_confirmed_after_the_finish() {
 }
 
 /// Loses `work` while the price is low, repeats it while the price is high, and starts the recovery.
-async fn lose_a_low_price(site: &Site, work: impl AsyncFn()) {
+pub async fn lose_a_low_price(site: &Site, work: impl AsyncFn()) {
     site.books().is_cheap = true;
     site.lose_unnoticed(work(), async {
         site.books().is_cheap = false;

@@ -6,3 +6,4 @@ mod operators;
 mod runs;
 mod site;
 mod unaware;
+mod unguarded;

@@ -5,7 +5,7 @@ use super::site::{Outcome, Site, wire, work};
 use crate::Go;
 use saga_core::operator::OperatorAction;
 use saga_core::schedule::Missed;
-use saga_core::store::{KeyPolicy, Page, RunFilter};
+use saga_core::store::{KeyPolicy, Page, RunFilter, Store};
 use saga_core::time::minutes;
 use saga_core::{Engine, EngineBuilder, Saga, cron, saga, signal, sleep, start_detached};
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub async fn chatter(cx: &mut Saga) -> Outcome {
 
 /// Loses the commits of `lost`, and starts the recovery while a worker runs. That worker commits without a pause, so it
 /// reads the recovery only every five seconds.
-async fn lose_unseen(site: &Site, lost: impl Future<Output = ()>, builder: EngineBuilder<Site>) -> Engine<Site> {
+pub async fn lose_unseen(site: &Site, lost: impl Future<Output = ()>, builder: EngineBuilder<Site>) -> Engine<Site> {
     let since = site.reset_after(lost).await;
     let engine = builder.saga::<chatter>().start().await.unwrap();
     engine.start(chatter()).await.unwrap();
@@ -38,7 +38,7 @@ async fn stop_after(engine: Engine<Site>, time: Duration) {
 }
 
 /// Loses the work for a `request`. A worker then repeats it without knowing of the recovery, and dies.
-async fn lose_and_die(site: &Site, builder: impl Fn() -> EngineBuilder<Site>, request: impl AsyncFn()) {
+pub async fn lose_and_die(site: &Site, builder: impl Fn() -> EngineBuilder<Site>, request: impl AsyncFn()) {
     let lost = async {
         request().await;
         work(builder()).await;
@@ -146,5 +146,22 @@ async fn the_finish_of_an_earlier_recovery_does_not_end_a_later_one() {
     stop_after(both().start().await.unwrap(), MOMENT).await;
     stop_after(engine, minutes(10)).await;
     approve().await;
+    assert_eq!(site.books().wires.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_busy_worker_that_cannot_read_the_recovery_takes_no_more_runs() {
+    let site = Site::new();
+    let engine = lose_unseen(&site, async {}, site.builder().saga::<pay_after>()).await;
+    let (registers, name) = (site.store.registers().unwrap(), saga_store::recovery::register());
+    let (valid, damaged) = (saga_store::registers::read(registers, &name).await.unwrap(), Some("?".to_owned()));
+    assert!(registers.swap_register(&name, valid.clone(), damaged.clone()).await.unwrap());
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    site.client().start(pay_after(0)).await.unwrap();
+    assert!(engine.start(pay_after(0)).await.is_err());
+    tokio::time::sleep(Duration::from_secs(3)).await;
+    assert_eq!(site.books().wires.len(), 0);
+    assert!(registers.swap_register(&name, damaged, valid).await.unwrap());
+    stop_after(engine, minutes(10)).await;
     assert_eq!(site.books().wires.len(), 1);
 }
