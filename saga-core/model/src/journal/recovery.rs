@@ -251,7 +251,7 @@ impl Run {
             Entry::UnwindStarted { .. } => self.index.unwind_time = Some(written),
             Entry::Held { .. } => self.index.hold_time = Some(written),
             Entry::ClaimRequested { call, .. } if !self.trusts_claim(call.0 as usize) => {
-                self.rare().first_unreviewed_claim.get_or_insert(at);
+                self.rare().unreviewed_claims.push(at);
             }
             Entry::ReviewSettled { decision: Decision::Retry, .. }
                 if self.reviews.last().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Claim)) =>

@@ -419,8 +419,8 @@ pub(super) struct Rare {
     pub(super) pauses: Vec<Pause>,
     pub(super) catch_up: Option<Box<CatchUp>>,
     pub(super) trusted_claim: Option<usize>,
-    /// The time of the first `once` claim that no review has preceded.
-    pub(super) first_unreviewed_claim: Option<Timestamp>,
+    /// The time of each `once` claim that no review has preceded.
+    pub(super) unreviewed_claims: Vec<Timestamp>,
     /// The end of the latest lost period that was known when the run was started.
     pub(super) checked_loss: Option<Timestamp>,
     /// The number of entries that do not count against the journal limit.

@@ -29,11 +29,11 @@ impl Run {
     pub fn has_escaped(&self, recovery: &Recovery) -> bool {
         let (lost, is_unrecorded) = (recovery.lost, self.unrecorded_loss(recovery).is_some());
         let recorded = self.last_catch_up().filter(|state| state.lost.until == lost.until);
+        if self.has_unreviewed_claim(recovery) {
+            return true;
+        }
         if !is_unrecorded && recorded.is_none() {
-            // This run is new, but a missing run may have had its claim.
-            let claimed = self.rare.as_ref().and_then(|rare| rare.first_unreviewed_claim);
-            return claimed.is_some_and(|time| recovery.was_unfinished_at(time))
-                && !recovery.trusted_sagas.contains(&self.saga);
+            return false;
         }
         // A held child has completed. Its release changes nothing, and its recall does not revisit its path.
         let was_held = self.index.hold_time.is_some_and(|(sequence, time)| {
@@ -41,5 +41,12 @@ impl Run {
         });
         let was_released = self.held.is_some() && self.cause.is_none();
         was_held || is_unrecorded && self.ended().is_some() && !was_released && self.updated > lost.since
+    }
+
+    /// Even a run that is new or has caught up must not trust a claim, because a missing run may have had it.
+    fn has_unreviewed_claim(&self, recovery: &Recovery) -> bool {
+        let mut claims = self.rare.iter().flat_map(|rare| &rare.unreviewed_claims);
+        claims.any(|time| *time > recovery.lost.since && recovery.was_unfinished_at(*time))
+            && !recovery.trusted_sagas.contains(&self.saga)
     }
 }

@@ -1,7 +1,7 @@
 //! A person is told of each run that may have doubled an effect before its worker knew of the loss.
 
 use super::late::{bargain, journey, lose_a_low_price, order};
-use super::operators::payment;
+use super::operators::{pay, payment};
 use super::site::{Outcome, Site, book, is_cheap, payout, wire, work};
 use super::unaware::{lose_and_die, lose_unseen};
 use crate::Go;
@@ -180,4 +180,25 @@ async fn a_forced_finish_wakes_the_changed_runs() {
     force_finish(&site, 0).await.unwrap();
     work().await;
     assert_eq!(site.reviews().await.len(), 1);
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn prepayment(cx: &mut Saga) -> Outcome {
+    pay(cx, 7).await?;
+    signal::<Go>(cx).forever().await;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_open_run_is_listed_if_it_took_a_claim_at_its_start() {
+    let site = Site::new();
+    let work = || work(site.builder().saga::<prepayment>());
+    let start = async || {
+        site.client().start(prepayment()).await.unwrap();
+        work().await;
+    };
+    site.lose_unnoticed(start(), start()).await;
+    work().await;
+    assert_eq!(site.books().wires, ["7", "7"]);
+    assert_eq!(unguarded_sagas(&site).await, ["prepayment"]);
 }

@@ -87,5 +87,8 @@ pub(super) fn open(
         ),
     };
     let reason = if undo.is_none() && !is_unwinding { Reason::UnknownOutcome } else { Reason::UndoFailed };
+    // Another run may have sent the first request, before this one started.
+    let whole = at.recovery.filter(|_| concern == Concern::Twice).map_or(lost, |recovery| recovery.lost);
+    let lost = LostPeriod { since: lost.since.min(whole.since), ..lost };
     at.review(undo, reason, concern.report(lost, &message))
 }
