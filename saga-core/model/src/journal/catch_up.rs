@@ -87,6 +87,8 @@ pub(crate) struct CatchUp {
     /// The number of calls, and of journal entries, that precede the recovery.
     pub(crate) unguarded_calls: usize,
     pub(crate) unguarded_entries: u64,
+    /// The number of reviews that precede the recovery. They did not ask about its period.
+    pub(super) earlier_reviews: usize,
     /// Whether the run started to unwind between the start of the lost period and the recovery.
     pub(crate) has_unguarded_unwind: bool,
     /// The steps and undos that were sent in that time, and when.

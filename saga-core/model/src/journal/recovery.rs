@@ -184,6 +184,7 @@ impl Run {
             shared_results,
             unguarded_calls: self.calls.len(),
             unguarded_entries: self.length,
+            earlier_reviews: self.reviews.len(),
             // A held child records a loss only after its recall, however late that is.
             has_unguarded_unwind: self
                 .index
@@ -293,7 +294,10 @@ impl Run {
                 let settled = self.reviews.iter().find(|known| known.number == *review);
                 let concern = settled.and_then(|review| Concern::of(&review.last));
                 extends_deadline = concern.is_some_and(|concern| concern != Concern::Stop);
-                match concern.filter(|_| *decision == Decision::Retry) {
+                // An unwind need not ask about the same requests again.
+                let dismisses = *decision == Decision::Retry
+                    || *decision == Decision::Compensate && concern == Some(Concern::Twice);
+                match concern.filter(|_| dismisses && self.reviews.len() > state.earlier_reviews) {
                     Some(Concern::Missing) => state.confirmed.extend(self.missing_effects()),
                     Some(Concern::Path) => state.trust_path(results),
                     Some(concern) => drop(state.dismissed.insert((concern, settled.and_then(|review| review.call)))),

@@ -2,13 +2,13 @@
 
 use super::late::{bargain, journey, lose_a_low_price, order};
 use super::operators::{pay, payment};
-use super::site::{Outcome, Site, book, is_cheap, payout, wire, work};
+use super::site::{Outcome, Site, book, is_cheap, mail, payout, wire, work};
 use super::unaware::{lose_and_die, lose_unseen};
 use crate::Go;
 use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
 use saga_core::time::{days, minutes, seconds};
-use saga_core::{Saga, StepCx, child, continue_as_new, saga, signal, step};
+use saga_core::{Saga, StepCx, child, continue_as_new, saga, signal, sleep, step};
 
 async fn unguarded_sagas(site: &Site) -> Vec<String> {
     site.operator("anna").unguarded_runs().await.unwrap().into_iter().map(|run| run.saga).collect()
@@ -201,4 +201,32 @@ async fn an_open_run_is_listed_if_it_took_a_claim_at_its_start() {
     work().await;
     assert_eq!(site.books().wires, ["7", "7"]);
     assert_eq!(unguarded_sagas(&site).await, ["prepayment"]);
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn remittance(cx: &mut Saga) -> Outcome {
+    wire(cx).await?;
+    sleep(cx, minutes(5)).await;
+    mail(cx).await?;
+    signal::<Go>(cx).forever().await;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_review_from_before_a_wider_recovery_dismisses_no_other_step() {
+    let site = Site::new();
+    let work = || work(site.builder().saga::<remittance>());
+    site.client().start(remittance()).await.unwrap();
+    let (since, too_late) = (site.reset_after(work()).await, site.now().plus(minutes(1)));
+    work().await;
+    for since in [too_late, since] {
+        site.perform(OperatorAction::StartRecovery { since }).await;
+        work().await;
+    }
+    for (names_wire, decision) in [(false, Decision::Retry), (true, Decision::Compensate)] {
+        assert_eq!(site.reviews().await[0].last.message.contains("`wire`"), names_wire);
+        assert!(site.decide("restored_twice", decision).await.is_accepted());
+        work().await;
+    }
+    assert_eq!(site.reviews().await.len(), 0);
 }
