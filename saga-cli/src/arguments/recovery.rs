@@ -17,7 +17,7 @@ pub(crate) enum RecoveryCommand {
     },
     /// Shows the lost period, the affected runs, their reviews and the next steps
     Show,
-    /// Lists the runs that may have ended, or sent a `once` step, before their workers knew of the loss
+    /// Lists the runs that may have acted before their workers knew of the loss, and may never review that
     Unguarded,
     /// Lets a saga's `once` steps continue without reviews, if none of them repeats a key of the lost period
     Trust {

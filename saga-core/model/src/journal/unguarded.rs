@@ -1,6 +1,6 @@
 //! Finds what a run may have done on a restored store before its worker knew of the loss.
 
-use super::entry_fields::Phase;
+use super::entry_fields::{End, Phase};
 use super::state::Run;
 use crate::recovery::Recovery;
 use crate::run::{CallNumber, Timestamp};
@@ -23,7 +23,7 @@ impl Run {
         requests.filter(move |(.., sent)| *sent > since)
     }
 
-    /// Returns whether the run may have done something in that time that it will never review. `decide::recovery` covers
+    /// Returns whether the run may have done something in that time that it may never review. `decide::recovery` covers
     /// the rest.
     #[doc(hidden)]
     pub fn has_escaped(&self, recovery: &Recovery) -> bool {
@@ -40,7 +40,19 @@ impl Run {
             time > lost.since && recorded.is_none_or(|state| sequence <= state.unguarded_entries)
         });
         let was_released = self.held.is_some() && self.cause.is_none();
-        was_held || is_unrecorded && self.ended().is_some() && !was_released && self.updated > lost.since
+        // The review of the requests is the first of a recovery, but it needs a run that continues.
+        let is_stopped = self.paused().is_some()
+            || self.open_review().is_some()
+            || matches!(self.ended(), Some(End::Abandoned { .. }));
+        let has_unreviewed_requests = match recorded {
+            Some(state) => {
+                !state.is_over && self.reviews.len() == state.earlier_reviews && !state.unguarded_requests.is_empty()
+            }
+            None => self.requests_after(lost.since).next().is_some(),
+        };
+        was_held
+            || is_stopped && has_unreviewed_requests
+            || is_unrecorded && self.ended().is_some() && !was_released && self.updated > lost.since
     }
 
     /// Even a run that is new or has caught up must not trust a claim, because a missing run may have had it.

@@ -75,8 +75,8 @@ pub fn recovery_steps(recovery: &RecoveryView) -> Vec<String> {
              open run or schedule is still going to repeat it."
         ));
         steps.push(format!(
-            "List the runs that may have ended before their workers knew of the loss: `{saga} recovery unguarded`. \
-             They open no review, so compare them with the services' records."
+            "List the runs that may have acted before their workers knew of the loss: `{saga} recovery unguarded`. \
+             They may have no review, so compare them with the services' records."
         ));
         steps.extend(recovery.skippable_times.iter().map(|times| {
             let (name, first, last) = (&times.schedule, times.first, times.last);

@@ -47,8 +47,8 @@ pub struct RecoveryView {
     pub(crate) skippable_times: Vec<SkippableTimes>,
 }
 
-/// A run that may have ended, or sent a `once` step, on the restored store before its worker knew of the loss. It opens
-/// no review, so a person has to compare it with the services' records.
+/// A run that may have acted on the restored store before its worker knew of the loss. It may never open a review of
+/// that, so a person has to compare it with the services' records.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct UnguardedRun {

@@ -8,7 +8,7 @@ use crate::Go;
 use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
 use saga_core::time::{days, minutes, seconds};
-use saga_core::{Saga, StepCx, child, continue_as_new, saga, signal, sleep, step};
+use saga_core::{PlainFailure, Saga, StepCx, child, continue_as_new, saga, signal, sleep, step};
 
 async fn unguarded_sagas(site: &Site) -> Vec<String> {
     site.operator("anna").unguarded_runs().await.unwrap().into_iter().map(|run| run.saga).collect()
@@ -229,4 +229,34 @@ async fn a_review_from_before_a_wider_recovery_dismisses_no_other_step() {
         work().await;
     }
     assert_eq!(site.reviews().await.len(), 0);
+}
+
+#[step(no_undo, not_idempotent, unknown = review)]
+pub async fn fax(_cx: &StepCx<Site>) -> Outcome {
+    Err(PlainFailure::unknown("no answer"))
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn faxed_payout(cx: &mut Saga) -> Outcome {
+    wire(cx).await?;
+    fax(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_is_listed_if_a_pause_or_a_review_or_an_abandon_hides_its_requests() {
+    let site = Site::new();
+    let work = || work(site.builder().saga::<faxed_payout>().saga::<advance>());
+    let run = site.client().start(advance()).await.unwrap().id();
+    tokio::time::sleep(seconds(1)).await;
+    let faxed = site.client().start(faxed_payout()).await.unwrap().id();
+    site.lose_unnoticed(work(), work()).await;
+    site.perform(OperatorAction::PauseRun { run }).await;
+    work().await;
+    assert_eq!(unguarded_sagas(&site).await, ["faxed_payout", "advance"]);
+    assert!(site.operator("anna").decide(faxed, 1, Decision::Abandon, "checked", None).await.unwrap().is_accepted());
+    site.perform(OperatorAction::ResumeRun { run }).await;
+    work().await;
+    assert_eq!(unguarded_sagas(&site).await, ["faxed_payout"]);
+    assert_eq!(site.review_codes().await, ["restored_twice"]);
 }
