@@ -6,7 +6,7 @@ use super::entry_fields::{By, Look, Phase, WaitKind};
 use super::review::Decision;
 use super::state::{Attempts, CallState, RetryCause, Run, StepState, StepStatus, WaitState};
 use crate::identity::{is_derived_run, is_keyed_run};
-use crate::recovery::{Concern, LostPeriod, Recovery};
+use crate::recovery::{Concern, LostPeriod, PROPAGATION, Recovery};
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
@@ -41,7 +41,8 @@ impl Run {
             !self.has_checked_start(*lost) && self.last_catch_up().is_none_or(|state| state.lost.until < lost.until)
         };
         let lost = Some(recovery.lost).filter(|lost| is_new(lost) && (self.started <= lost.until || may_repeat()))?;
-        let missed = recovery.history.iter().filter(|earlier| is_new(earlier) && self.started <= earlier.until);
+        let earliest_start = if self.may_be_repeated() { self.started.minus(PROPAGATION) } else { self.started };
+        let missed = recovery.history.iter().filter(|earlier| is_new(earlier) && earliest_start <= earlier.until);
         let since = missed.map(|earlier| earlier.since).fold(lost.since, Timestamp::min);
         Some(LostPeriod { since: if self.may_be_repeated() { since } else { since.max(self.started) }, ..lost })
     }

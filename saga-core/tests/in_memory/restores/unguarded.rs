@@ -3,7 +3,7 @@
 use super::late::{bargain, journey, lose_a_low_price, order};
 use super::operators::{pay, payment};
 use super::site::{Outcome, Site, book, is_cheap, mail, payout, wire, work};
-use super::unaware::{lose_and_die, lose_unseen};
+use super::unaware::{chatter, lose_and_die, lose_unseen};
 use crate::Go;
 use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
@@ -259,4 +259,19 @@ async fn a_run_is_listed_if_a_pause_or_a_review_or_an_abandon_hides_its_requests
     work().await;
     assert_eq!(unguarded_sagas(&site).await, ["faxed_payout"]);
     assert_eq!(site.review_codes().await, ["restored_twice"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_second_recovery_remembers_the_runs_that_an_unaware_worker_started() {
+    let site = Site::new();
+    let builder = || site.builder().saga_with_children::<instalments>();
+    let run = site.client().start(instalments(true)).await.unwrap();
+    let engine = lose_unseen(&site, async {}, builder()).await;
+    run.send(Go).await.unwrap();
+    tokio::time::sleep(seconds(2)).await;
+    drop(engine);
+    force_finish(&site, 1).await.unwrap();
+    site.lose(tokio::time::sleep(minutes(1))).await;
+    work(builder().saga::<chatter>()).await;
+    assert_eq!(site.review_codes().await, ["restored_twice"; 2]);
 }
