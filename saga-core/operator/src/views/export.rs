@@ -19,7 +19,7 @@ pub enum KeepReason {
     Blobs,
     /// It may have blobs in payloads that this client cannot decode.
     Encoded,
-    /// An open run still needs it.
+    /// An open run or an open recovery still needs it.
     NeededByOpenRun,
 }
 

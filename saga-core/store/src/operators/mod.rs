@@ -142,6 +142,7 @@ pub trait OperatorStore: Store {
     ///
     /// - while it is open, or has an open review about a discrepancy;
     /// - while one of its ancestors or descendants is open;
+    /// - while a recovery is open, if the run may have changed in the lost period;
     /// - while an open run names it in a `uses_blobs` entry;
     /// - while a later turn is open, if this is the first turn, whose ID the start returned;
     /// - while a later turn is open, if this turn answered a request and received a message with a deduplication ID.

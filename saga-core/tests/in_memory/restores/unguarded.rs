@@ -275,3 +275,17 @@ async fn a_second_recovery_remembers_the_runs_that_an_unaware_worker_started() {
     work(builder().saga::<chatter>()).await;
     assert_eq!(site.review_codes().await, ["restored_twice"; 2]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_purge_keeps_an_unguarded_run_until_the_finish() {
+    let site = Site::new();
+    let work = || work(site.builder().saga::<order>());
+    let purge = async || site.operator("anna").purge(seconds(1), "retention").await.unwrap().unwrap();
+    let older = site.client().start(order()).await.unwrap().id();
+    work().await;
+    let run = site.client().start(order()).await.unwrap().id();
+    site.lose_unnoticed(work(), work()).await;
+    assert_eq!(purge().await, [older]);
+    force_finish(&site, 1).await.unwrap();
+    assert_eq!(purge().await, [run]);
+}

@@ -4,9 +4,10 @@ use super::{Reader, key_registers, load};
 use crate::backend::{Load, Mutation, OpenReview, Query, Transaction};
 use crate::limits::LONGEST_BATCH;
 use crate::start_keys::{KEY_POLICY_REGISTER, PurgedKey, has_key};
-use crate::{Refused, RunRow, StoreError, StoredEntry, rules};
+use crate::{Refused, RunRow, StoreError, StoredEntry, StoredState, recovery, rules};
 use saga_model::identity::is_keyed_run;
 use saga_model::journal::Reason;
+use saga_model::recovery::Recovery;
 use saga_model::run::{RunId, Timestamp};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -138,9 +139,19 @@ async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Re
     for entry in reader.rows_for::<_, StoredEntry>(&runs, Query::BlobUses).await? {
         needed.extend(String::from_utf8_lossy(&entry.body).split('"').filter_map(|text| text.parse::<RunId>().ok()));
     }
+    needed.extend(in_open_recovery(reader, ended).await?);
     needed.extend(in_open_families(reader, ended).await?);
     needed.extend(holding_answers(reader, ended, &heirs).await?);
     Ok(runs.into_iter().filter(|run| !needed.contains(run)).map(|run| (run, heirs.get(&run).copied())).collect())
+}
+
+/// Returns the runs in `ended` that an open recovery may list as unguarded.
+async fn in_open_recovery<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<RunId>, R::Error> {
+    let registers = reader.rows(Query::Registers { from: recovery::register(), limit: 1 }).await?;
+    let stored = StoredState::<Recovery>::find(registers, &recovery::register())?;
+    let Some(open) = stored.filter(|stored| stored.value.finished.is_none()) else { return Ok(Vec::new()) };
+    let changed = ended.iter().filter(|row| open.value.lost.may_have_continued(row.created, row.updated));
+    Ok(changed.map(|row| row.run).collect())
 }
 
 /// Returns the runs in `ended` that have an open ancestor or descendant. The set may also contain other runs.
