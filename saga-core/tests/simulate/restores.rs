@@ -363,3 +363,20 @@ fn each_run_in_which_an_unaware_worker_doubles_an_effect_is_named() {
     let summary = prove(explore(|| campaign(1)).environment(World::clone).child::<order>().child::<delayed_payout>());
     assert!(summary.events["unaware-worker"] > 5 && summary.events["read-recovery"] > 20, "{summary}");
 }
+
+#[saga(version = 1, owner = "shop")]
+pub async fn apology(cx: &mut Saga) -> Outcome {
+    mail(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop", after_undo = apology())]
+pub async fn polite_order(cx: &mut Saga) -> Outcome {
+    book(cx, "charge").await?;
+    Ok(())
+}
+
+#[test]
+fn a_step_that_succeeds_only_after_the_restore_does_not_hide_a_lost_after_undo() {
+    explore(polite_order).environment(World::clone).child::<apology>().replay("restored 1=refused").unwrap();
+}

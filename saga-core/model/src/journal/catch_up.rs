@@ -83,7 +83,7 @@ pub(crate) struct CatchUp {
     /// The number of calls, and of their results, from before the lost period. Both executions share those. A later one
     /// can be from after the restore, even if it precedes the recovery.
     pub(crate) shared_calls: usize,
-    pub(super) shared_results: usize,
+    pub(crate) shared_results: usize,
     /// The number of calls, and of journal entries, that precede the recovery.
     pub(crate) unguarded_calls: usize,
     pub(crate) unguarded_entries: u64,

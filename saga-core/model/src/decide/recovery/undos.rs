@@ -64,10 +64,11 @@ pub(super) fn next_check(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
 /// Returns a check or a review, unless all effects that the run relies on are known to exist.
 pub(super) fn confirm(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
     let steps = || unconfirmed(at, state).map(|(_, step, _)| step);
-    // An unwind starts the `after_undo` saga even if it has nothing to undo.
-    let has_witness =
-        state.has_pivot || state.confirmed.first().is_some_and(|call| (call.0 as usize) < state.shared_calls);
-    let after_undo = at.definition.after_undo().filter(|_| !has_witness);
+    // An unwind starts the `after_undo` saga even if it has nothing to undo. Only an effect from before the loss
+    // rules that out.
+    let shared = &at.run.settled_calls()[..state.shared_results];
+    let has_witness = || state.has_pivot || shared.iter().any(|call| state.confirmed.contains(call));
+    let after_undo = at.definition.after_undo().filter(|_| !has_witness());
     next_check(at, state)
         .or_else(|| {
             reviews::about(
