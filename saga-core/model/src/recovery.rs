@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The time after which no worker starts or loads a run without having read a change of the recovery.
+/// The time after which no worker loads a run without having read a change of the recovery.
 #[doc(hidden)]
 pub const PROPAGATION: Duration = Duration::from_secs(10);
 

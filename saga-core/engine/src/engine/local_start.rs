@@ -141,14 +141,18 @@ impl<'a> UntypedEngine<'a> {
         let is_limited = shared.settings.tenants.of(tenant).is_some();
         // Duplicates of a start share a derived ID, so none may hold a lease under it before the store has chosen one.
         let is_derived = options.key.is_some() && client.id_seed.lock().is_some();
+        let registered = shared.registry.get(definition);
+        // A recovery holds the `once` steps of new runs too. The worker reads it before it loads an enqueued run.
+        let may_miss_recovery =
+            registered.as_ref().is_some_and(|saga| !saga.once.is_empty()) && shared.losses.is_overdue();
         let must_enqueue = is_limited
+            || may_miss_recovery
             || is_derived
             || options.delay.is_some()
             || shared.is_stopping()
             || !shared.can_renew()
             || shared.paused.has(definition);
         let slot = if must_enqueue { None } else { shared.slots.acquire_for_start(&definition.saga, tenant) };
-        let registered = shared.registry.get(definition);
         if registered.is_none() {
             info!(saga = definition.saga, "this engine does not run the saga: the run waits for a worker that does");
             crate::telemetry::terminal::print_unregistered_saga(&definition.saga, start.identity.in_code());
@@ -158,7 +162,6 @@ impl<'a> UntypedEngine<'a> {
         };
         let copy = StartCopy::of(&start, &options);
         Box::pin(async move {
-            shared.losses.verify_if_overdue().await?;
             // The block keeps the prepared run out of the future's state.
             let (handle, inputs, created) = {
                 let prepared = start.on(&client)?.prepare(options, client.encoding(), shared.clock.now())?;

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 /// No failover or restore is faster than this.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// The oldest copy of the recovery with which a worker starts or loads a run. It leaves time for the run's commit.
+/// The oldest copy of the recovery with which a worker loads a run. It leaves time for the run's commit.
 const MAX_AGE: Duration = PROPAGATION.saturating_sub(Duration::from_secs(3));
 
 /// After this time, a retention job in SQL may explain a missing run. Such a job leaves no audit record.
@@ -104,21 +104,17 @@ impl Losses {
         self.state.lock().suspects.extend(self.store.is_some().then_some(commit));
     }
 
+    /// Returns whether the copy of the recovery is too old to rely on.
+    pub(crate) fn is_overdue(&self) -> bool {
+        self.store.is_some() && self.state.lock().read.elapsed() >= MAX_AGE
+    }
+
     /// Calls [`Losses::verify`] if the store may have been replaced since the last commit, or if that is overdue.
     pub(crate) async fn verify_after_pause(&self) -> Result<(), StoreError> {
-        self.verify_if(|state, now| !state.suspects.is_empty() || state.seen + PAUSE <= now).await
-    }
-
-    /// Calls [`Losses::verify`] if the regular verification is overdue.
-    pub(crate) async fn verify_if_overdue(&self) -> Result<(), StoreError> {
-        self.verify_if(|_, _| false).await
-    }
-
-    async fn verify_if(&self, condition: fn(&State, Instant) -> bool) -> Result<(), StoreError> {
         let requested = Instant::now();
         let is_needed = || {
             let state = self.state.lock();
-            state.read + MAX_AGE <= requested || condition(&state, requested)
+            state.read + MAX_AGE <= requested || !state.suspects.is_empty() || state.seen + PAUSE <= requested
         };
         if self.store.is_some() && is_needed() {
             let _turn = self.verifying.lock().await;

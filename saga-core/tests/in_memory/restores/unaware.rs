@@ -1,6 +1,7 @@
 //! Workers that continue after the start of a recovery, before they have read it.
 
 use super::late::{bargain, delegate, pay_after};
+use super::operators::payment;
 use super::site::{Outcome, Site, wire, work};
 use crate::Go;
 use saga_core::operator::OperatorAction;
@@ -152,13 +153,13 @@ async fn the_finish_of_an_earlier_recovery_does_not_end_a_later_one() {
 #[tokio::test(start_paused = true)]
 async fn a_busy_worker_that_cannot_read_the_recovery_takes_no_more_runs() {
     let site = Site::new();
-    let engine = lose_unseen(&site, async {}, site.builder().saga::<pay_after>()).await;
+    let engine = lose_unseen(&site, async {}, site.builder().saga::<pay_after>().saga::<payment>()).await;
     let (registers, name) = (site.store.registers().unwrap(), saga_store::recovery::register());
     let (valid, damaged) = (saga_store::registers::read(registers, &name).await.unwrap(), Some("?".to_owned()));
     assert!(registers.swap_register(&name, valid.clone(), damaged.clone()).await.unwrap());
     tokio::time::sleep(Duration::from_secs(10)).await;
     site.client().start(pay_after(0)).await.unwrap();
-    assert!(engine.start(pay_after(0)).await.is_err());
+    engine.start(payment(7)).await.unwrap();
     tokio::time::sleep(Duration::from_secs(3)).await;
     assert_eq!(site.books().wires.len(), 0);
     assert!(registers.swap_register(&name, damaged, valid).await.unwrap());
