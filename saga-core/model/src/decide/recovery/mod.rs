@@ -119,12 +119,12 @@ fn catch_up_unless(at: &Situation<'_>, state: &CatchUp, obstacle: impl FnOnce() 
 /// Returns whether an idempotent step has to be looked up, instead of repeated.
 pub(super) fn needs_lookup(at: &Situation<'_>, call: CallNumber, contract: &StepContract) -> bool {
     let Some(state) = at.run.catch_up().filter(|_| at.run.is_only_doubted(call)) else { return false };
-    reveals_an_unwind(contract) || may_overwrite(at, state, contract)
+    reveals_an_unwind(contract) || may_overwrite(at, contract, || paths::has_other_values(at, state))
 }
 
 /// Returns whether a repeated request has no key, and could overwrite a later holder's work or carry other values.
-fn may_overwrite(at: &Situation<'_>, state: &CatchUp, contract: &StepContract) -> bool {
-    contract.idempotency == Idempotency::Idempotent && (at.permits.is_exclusive || paths::has_other_values(at, state))
+fn may_overwrite(at: &Situation<'_>, contract: &StepContract, has_other_values: impl FnOnce() -> bool) -> bool {
+    contract.idempotency == Idempotency::Idempotent && (at.permits.is_exclusive || has_other_values())
 }
 
 /// Returns whether finding the step's effect shows that the lost execution did not unwind.

@@ -30,7 +30,7 @@ fn effects_after(at: &Situation<'_>, nodes: NodeSet, outcome: Follow) -> NodeSet
 }
 
 /// Returns whether the body may have got another value from this call in the lost execution.
-fn may_differ(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> bool {
+pub(super) fn may_differ(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> bool {
     let has_content = |value: &Payload| value.bytes() != b"null";
     match &at.run.calls[call.0 as usize] {
         CallState::Step(step) => {

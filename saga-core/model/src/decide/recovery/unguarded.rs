@@ -19,15 +19,16 @@ pub(super) fn review(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
 
 /// Returns the steps whose requests or undos have done harm if the lost execution had sent them too.
 fn unsafe_requests(at: &Situation<'_>, state: &CatchUp) -> impl Iterator<Item = &'static str> {
-    state.unguarded_requests.iter().filter_map(|&(call, phase, sent)| {
+    let has_other_values = results(at, state).any(|call| paths::may_differ(at, state, call));
+    state.unguarded_requests.iter().filter_map(move |&(call, phase, sent)| {
         let step = at.run.step(call).filter(|step| super::starts_in_doubt(at, &step.step))?;
         let contract = at.definition.step(&step.step)?;
         let has_expired =
             KeyMemory::of(contract).is_some_and(|memory| is_forgotten(at.run, memory, state.lost.since, sent));
         let has_values = step.inputs.bytes() != b"{}" || !step.needs.is_empty() || !step.consumes.is_empty();
-        let may_overwrite = || (has_values || at.permits.is_exclusive) && super::may_overwrite(at, state, contract);
-        let is_unsafe = || !contract.may_be_sent_again() || at.run.claim(call).is_some() || may_overwrite();
-        (has_expired || phase == Phase::Forward && is_unsafe()).then_some(contract.name)
+        let may_overwrite = super::may_overwrite(at, contract, || has_values && has_other_values);
+        let is_unsafe = !contract.may_be_sent_again() || at.run.claim(call).is_some() || may_overwrite;
+        (has_expired || phase == Phase::Forward && is_unsafe).then_some(contract.name)
     })
 }
 
