@@ -187,6 +187,7 @@ pub const COMMANDS: &[&str] = &[
     "breaker close bank --reason r --yes",
     "recovery start --since 2020-01-01 --reason r --yes",
     "recovery show",
+    "recovery unguarded",
     "recovery trust order --reason r --yes",
     "recovery finish --reason r --yes",
     "recovery dismiss --reason r --yes",
