@@ -25,7 +25,8 @@ pub struct Permits<'a> {
     pub claim_waits: &'a [(CallNumber, Timestamp)],
     /// Whether the saga has `exclusive` and the run does not hold its key.
     pub lacks_key: bool,
-    /// Whether the run or an ancestor may hold an `exclusive` key. It matters only to a run with an unanswered attempt.
+    /// Whether the run or an ancestor may hold an `exclusive` key. It matters only to a run that recovers or has an
+    /// unanswered attempt.
     pub is_exclusive: bool,
     /// A turn of an endless saga that holds the key, and may never release it. Set only if this run has made calls.
     pub endless_holder: Option<RunId>,

@@ -289,3 +289,21 @@ async fn a_purge_keeps_an_unguarded_run_until_the_finish() {
     force_finish(&site, 1).await.unwrap();
     assert_eq!(purge().await, [run]);
 }
+
+#[saga(version = 1, owner = "travel", exclusive(room))]
+pub async fn occupancy(cx: &mut Saga, room: u32) -> Outcome {
+    let _ = room;
+    book(cx).await?;
+    signal::<Go>(cx).within(days(1)).await.ok_or(PlainFailure::refused("no guest"))?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_without_a_key_is_reviewed_under_an_exclusive_key() {
+    let site = Site::new();
+    let work = || work(site.builder().saga::<occupancy>());
+    site.client().start(occupancy(7)).await.unwrap();
+    site.lose_unnoticed(work(), work()).await;
+    work().await;
+    assert_eq!(site.review_codes().await, ["restored_twice"]);
+}

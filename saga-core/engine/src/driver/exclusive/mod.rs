@@ -49,9 +49,9 @@ impl RunDriver {
         self.registered.exclusive.is_some() && self.key.hold != Some(Hold::Active)
     }
 
-    /// Returns whether the run has an unanswered attempt, and it or an ancestor may hold a key.
+    /// Returns whether the run recovers or has an unanswered attempt, and it or an ancestor may hold a key.
     pub(super) fn is_exclusive(&self) -> bool {
-        self.run.unanswered().next().is_some()
+        (self.run.unanswered().next().is_some() || self.run.lost_period().is_some())
             && (self.registered.exclusive.is_some()
                 || self.run.parent.is_some() && self.key.is_inherited != Some(false))
     }
