@@ -304,3 +304,22 @@ async fn a_period_that_starts_too_early_does_not_shorten_the_sleep_of_a_later_ru
     work().await;
     assert!(site.finish().await.is_accepted());
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_lost_restart_that_is_repeated_finds_its_effect() {
+    let site = Site::new();
+    let work = || work(site.builder().saga::<order>());
+    let run = site.client().start(order()).await.unwrap().id();
+    work().await;
+    site.books().is_cheap = true;
+    let restart = async || {
+        site.perform(OperatorAction::Restart { run, input: "{}".to_owned(), key: None, seen_restarts: Some(0) }).await;
+        work().await;
+    };
+    site.lose(restart()).await;
+    restart().await;
+    assert_eq!(site.books().wires.len(), 1);
+    assert!(site.decide("restored_undo", Decision::Retry).await.is_accepted());
+    work().await;
+    assert!(site.books().wires.len() == 1 && site.finish().await.is_accepted());
+}
