@@ -1,0 +1,5 @@
+//! Outages of a service, in virtual time.
+
+pub mod bank;
+mod breakers;
+mod incidents;
