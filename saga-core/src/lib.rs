@@ -55,7 +55,7 @@ pub use saga_engine::{
     ChildrenRunOn, EngineHealth, HealthProblem, Incident, IncidentCause, IncidentNotifier, Registrar,
 };
 pub use saga_macros::{Environment, Failure, Signal, part, saga, step};
-pub use saga_model::contract::{Breaker, Limit, StepPolicy};
+pub use saga_model::contract::{Breaker, Defaults, Limit, StepPolicy};
 pub use saga_model::exchange::{
     CheckResult, DecodeError, EncodeError, Failure, FailureReport, Saga, StepError, StepErrorRecord, Unanswered,
 };

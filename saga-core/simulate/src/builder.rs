@@ -444,5 +444,8 @@ impl<S: SagaType, P: Send + Sync + 'static> Registrar<P> for Explore<S, P> {
 }
 
 fn bounded_defaults(retry: Retry) -> RetryDefaults {
-    RetryDefaults::new(Retry { times: retry.times.min(MAX_ATTEMPTS), ..retry })
+    RetryDefaults::new(
+        saga_model::contract::Defaults::V0,
+        Some(Retry { times: retry.times.min(MAX_ATTEMPTS), ..retry }),
+    )
 }

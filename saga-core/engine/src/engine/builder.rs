@@ -31,7 +31,7 @@ use crate::worker::Worker;
 use crate::worker::incidents::{Grouping, IncidentNotifier};
 use crate::worker::notifier::Notifier;
 use crate::worker::notify::Notifications;
-use saga_model::contract::{Retry, RetryFlaw};
+use saga_model::contract::{Defaults, Retry, RetryFlaw};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::Definition;
 use saga_model::journal::Phase;
@@ -58,6 +58,7 @@ pub struct EngineBuilder<P> {
     overrides: Overrides,
     rejected: Option<Rejected>,
     settings: Settings,
+    has_selected_defaults: bool,
     notifier: Option<Notifications>,
     encoding: Encoding,
     random: Random,
@@ -109,11 +110,19 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
-    /// Sets the retry policy of all steps that declare none. Without it, they use [`Retry::DEFAULT`], which gives up
-    /// after 3 seconds at most. Most services want [`Retry::PATIENT`].
+    /// Selects the version of the engine's defaults. New programs should pass [`Defaults::V1`].
     ///
-    /// Undos and checks that declare no policy use it too, if it lasts longer than their own default. They still give
-    /// up after 1,000 attempts or a day of delays, so that a person learns of the effect.
+    /// Without this call, the engine uses [`Defaults::V0`], and says so in a log line when it starts.
+    pub fn defaults(mut self, defaults: Defaults) -> Self {
+        self.registry.retries = RetryDefaults::new(defaults, self.registry.retries.configured());
+        self.has_selected_defaults = true;
+        self
+    }
+
+    /// Sets the retry policy of all steps that declare none, in place of the one from [`EngineBuilder::defaults`].
+    ///
+    /// Under [`Defaults::V0`], undos and checks that declare no policy use it too, if it lasts longer than their own
+    /// default. They still give up after 1,000 attempts or a day of delays, so that a person learns of the effect.
     ///
     /// A declared policy is never replaced. The fields that `retry(max_attempts = 3)` omits come from the built-in
     /// default, not from this one.
@@ -121,7 +130,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// The policy is not stored. It applies to open runs too, and needs no new saga version. Give all engines of a
     /// store the same policy. [`EngineBuilder::start`] fails if it is invalid.
     pub fn default_retry(mut self, retry: Retry) -> Self {
-        self.registry.retries = RetryDefaults::new(retry);
+        self.registry.retries = RetryDefaults::new(self.registry.retries.version(), Some(retry));
         self
     }
 
@@ -181,6 +190,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             overrides: self.overrides,
             rejected: self.rejected,
             settings: self.settings,
+            has_selected_defaults: self.has_selected_defaults,
             notifier: self.notifier,
             encoding: self.encoding,
             random: self.random,
@@ -207,6 +217,9 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Fails if a setting or override is invalid, the store is unavailable or lacks a [`Capability`] that a saga
     /// needs, a saga's body changed without a new version, or a saga starts a child that is not registered.
     pub async fn start(self) -> Result<Engine<P>, BuildError> {
+        if !self.has_selected_defaults && !self.random.is_simulated() {
+            info!("this engine uses `Defaults::V0`; call `.defaults(Defaults::V1)` on its builder to outlast outages");
+        }
         let environment = self.environment.clone();
         let (worker, client, loops) = self.without_environment().start_worker().await?;
         Ok(Engine { worker, client, loops: Mutex::new(loops), _environment: environment })
@@ -436,6 +449,7 @@ impl<P> EngineBuilder<P> {
             overrides: Overrides::default(),
             rejected: None,
             settings: Settings::default(),
+            has_selected_defaults: false,
             notifier: None,
             encoding: Encoding::default(),
             random: Random::default(),

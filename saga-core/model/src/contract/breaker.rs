@@ -26,12 +26,19 @@ pub struct Breaker {
     pub probe_interval: Duration,
     #[doc(hidden)]
     pub max_wait: Duration,
+    declares_max_wait: bool,
 }
 
 impl Breaker {
     /// Creates a breaker. Workers and operators identify it by its name.
     pub const fn named(name: &'static str) -> Breaker {
-        Breaker { name, failure_threshold: 5, probe_interval: seconds(10), max_wait: hours(2) }
+        Breaker {
+            name,
+            failure_threshold: 5,
+            probe_interval: seconds(10),
+            max_wait: hours(2),
+            declares_max_wait: false,
+        }
     }
 
     /// Opens the breaker after this many consecutive failed attempts on one worker. The default is 5.
@@ -47,9 +54,14 @@ impl Breaker {
         Breaker { probe_interval, ..self }
     }
 
-    /// Opens a review for a call that has waited this long. The default is 2 hours.
+    /// Opens a review for a call that has waited this long. The default is a day under
+    /// [`Defaults::V1`](super::Defaults), and otherwise 2 hours.
     pub const fn max_wait(self, max_wait: Duration) -> Breaker {
-        Breaker { max_wait, ..self }
+        Breaker { max_wait, declares_max_wait: true, ..self }
+    }
+
+    pub(crate) fn declares_max_wait(self) -> bool {
+        self.declares_max_wait
     }
 
     /// Returns the longest time without a probe, while calls are waiting.

@@ -4,6 +4,7 @@
 
 mod breaker;
 mod class;
+mod defaults;
 pub mod duration;
 mod intent;
 mod key_memory;
@@ -16,6 +17,7 @@ mod wrapper;
 
 pub use breaker::Breaker;
 pub use class::{Class, Idempotency, Needs, OnUnknown, Reversibility, Verification};
+pub use defaults::Defaults;
 pub use intent::Keep;
 pub use key_memory::KeyMemory;
 pub use limit::{Limit, LimitSize};

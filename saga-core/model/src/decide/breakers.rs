@@ -99,7 +99,7 @@ pub(super) fn hold_back(at: &Situation<'_>, call: CallNumber, phase: Phase, step
     };
     let since = at.run.delayed_since(call).unwrap_or(at.now).max(outage.since);
     // An operator knows about a maintenance window.
-    let mut overdue = outage.window(since).unwrap_or(since).plus(breaker.max_wait);
+    let mut overdue = outage.window(since).unwrap_or(since).plus(at.retries.max_wait(*breaker));
     // A run that was paused or had no worker at that time could not probe, so the service may have recovered long ago.
     if [&step.forward, &step.check, &step.undo].iter().all(|attempts| attempts.again <= Some(overdue)) {
         if joined > overdue {

@@ -247,5 +247,11 @@ fn has_retry_budget(at: &Situation<'_>, call: CallNumber, step: &StepState, cont
         let doubted = at.run.catch_up().and_then(|state| state.doubted.get(&call));
         retry_at < doubted.map_or(step.intended, |(since, _)| *since).plus(within)
     });
-    at.retries.policy(contract, Phase::Forward).allows_another(step.forward.failed) && in_time
+    let is_in_doubt = step.doubt.is_some() && !contract.is_read_only();
+    let policy = if is_in_doubt || contract.retriable {
+        at.retries.policy(contract, Phase::Forward)
+    } else {
+        at.retries.policy_before_failing(contract)
+    };
+    policy.allows_another(step.forward.failed) && in_time
 }

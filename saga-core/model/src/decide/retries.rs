@@ -1,8 +1,10 @@
 //! The effective retry policies of a step: its own, or else the engine's defaults.
 
-use crate::contract::{DEFAULT_CHECKS, DEFAULT_MEMORY, Retry, StepContract, Verification};
+use crate::contract::duration::days;
+use crate::contract::{Breaker, DEFAULT_CHECKS, DEFAULT_MEMORY, Defaults, Retry, StepContract, Verification};
 use crate::journal::{Phase, Run};
 use crate::run::CallNumber;
+use std::time::Duration;
 
 /// The most attempts that an undo or a check gets without declaring them. The journal limit does not stop them.
 const MAX_UNDECLARED_ATTEMPTS: u32 = 1_000;
@@ -17,10 +19,15 @@ pub(super) fn allows_retry(run: &Run, policy: Retry, call: CallNumber, phase: Ph
     policy.allows_another(failed) && postponed < MAX_UNDECLARED_ATTEMPTS && waited < DEFAULT_MEMORY
 }
 
+/// The policy of [`Defaults::V1`] for everything that is safe to repeat. Its delays add up to almost a day.
+const LASTING: Retry = Retry::PATIENT.max_attempts(296);
+
 /// The retry policies of the steps, undos and checks that declare none.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct RetryDefaults {
-    step: Retry,
+    version: Defaults,
+    /// The policy that `default_retry` has set.
+    configured: Option<Retry>,
     undo: Retry,
     check: Retry,
 }
@@ -34,40 +41,71 @@ impl Default for RetryDefaults {
 impl RetryDefaults {
     /// The defaults of an engine that sets none.
     pub const BUILT_IN: RetryDefaults =
-        RetryDefaults { step: Retry::DEFAULT, undo: Retry::DEFAULT_UNDO, check: DEFAULT_CHECKS };
+        RetryDefaults { version: Defaults::V0, configured: None, undo: Retry::DEFAULT_UNDO, check: DEFAULT_CHECKS };
 
-    /// Creates the defaults of an engine whose steps use `step`.
+    /// Creates the defaults of an engine. `configured` is the policy of `default_retry`, which replaces that of steps.
     ///
-    /// Undos and checks use it too if it lasts longer than their built-in policy. They give up within a day, because
-    /// only then does a review tell a person about the effect.
-    pub fn new(step: Retry) -> RetryDefaults {
+    /// Under `V0`, undos and checks use it too if it lasts longer than their built-in policy. They give up within a day,
+    /// because only then does a review tell a person about the effect.
+    pub fn new(version: Defaults, configured: Option<Retry>) -> RetryDefaults {
+        if version >= Defaults::V1 {
+            return RetryDefaults { version, configured, undo: LASTING, check: LASTING };
+        }
+        let step = configured.unwrap_or(Retry::DEFAULT);
         let longest = |policy: Retry| *policy.total_delay().end();
         let mut shortened = (1..=step.times.min(MAX_UNDECLARED_ATTEMPTS)).rev().map(|times| Retry { times, ..step });
         let inherited = shortened.find(|policy| longest(*policy) <= DEFAULT_MEMORY);
         let longer = |built_in| inherited.filter(|policy| longest(*policy) > longest(built_in)).unwrap_or(built_in);
-        RetryDefaults { step, undo: longer(Retry::DEFAULT_UNDO), check: longer(DEFAULT_CHECKS) }
+        RetryDefaults { version, configured, undo: longer(Retry::DEFAULT_UNDO), check: longer(DEFAULT_CHECKS) }
+    }
+
+    /// Returns the version of the engine's defaults.
+    pub fn version(&self) -> Defaults {
+        self.version
+    }
+
+    /// Returns the policy that `default_retry` has set.
+    pub fn configured(&self) -> Option<Retry> {
+        self.configured
     }
 
     /// Returns the policy for undeclared attempts of this phase.
     pub fn of(&self, phase: Phase) -> Retry {
-        match phase {
-            Phase::Forward => self.step,
-            Phase::Undo => self.undo,
-            Phase::Check => self.check,
+        match (phase, self.configured) {
+            (Phase::Forward, Some(configured)) => configured,
+            (Phase::Forward, None) if self.version >= Defaults::V1 => LASTING,
+            (Phase::Forward, None) => Retry::DEFAULT,
+            (Phase::Undo, _) => self.undo,
+            (Phase::Check, _) => self.check,
         }
     }
 
     /// Returns the effective policy for the attempts of a step, its undo or its check.
     pub fn policy(&self, contract: &StepContract, phase: Phase) -> Retry {
-        let declared = contract.declared_retries();
-        let (policy, is_declared) = match (phase, contract.verification) {
-            (Phase::Undo, _) => (contract.undo_retry, declared.undo),
-            (Phase::Check, Some(verification)) => (verification.retry, declared.check),
-            (Phase::Check, None) => return self.policy(contract, Phase::Forward),
-            (Phase::Forward, _) => (contract.retry, declared.step),
-        };
-        // A contract that is written as a struct literal has no flags.
-        if is_declared || policy != RetryDefaults::BUILT_IN.of(phase) { policy } else { self.of(phase) }
+        if phase == Phase::Check && contract.verification.is_none() {
+            return self.policy(contract, Phase::Forward);
+        }
+        declared_policy(contract, phase).unwrap_or(self.of(phase))
+    }
+
+    /// Returns the policy of a step that has had no effect, and may return its error to the body.
+    ///
+    /// Failing is then a safe way out that needs no person, so `V1` takes it much sooner than it would open a review.
+    pub(super) fn policy_before_failing(&self, contract: &StepContract) -> Retry {
+        let is_chosen_by_user = self.configured.is_some() || declared_policy(contract, Phase::Forward).is_some();
+        if self.version >= Defaults::V1 && !is_chosen_by_user {
+            Retry::PATIENT
+        } else {
+            self.policy(contract, Phase::Forward)
+        }
+    }
+
+    /// Returns the time for which a call waits at an open breaker before a review opens.
+    pub(super) fn max_wait(&self, breaker: Breaker) -> Duration {
+        match breaker.declares_max_wait() || self.version == Defaults::V0 {
+            true => breaker.max_wait,
+            false => days(1),
+        }
     }
 
     /// Returns the contract with its effective policies.
@@ -82,30 +120,53 @@ impl RetryDefaults {
     }
 }
 
+/// Returns the policy that the step's author or `step_policy` has given to this phase.
+fn declared_policy(contract: &StepContract, phase: Phase) -> Option<Retry> {
+    let flags = contract.declared_retries();
+    let (policy, has_flag) = match phase {
+        Phase::Forward => (contract.retry, flags.step),
+        Phase::Undo => (contract.undo_retry, flags.undo),
+        Phase::Check => (contract.verification?.retry, flags.check),
+    };
+    // A contract that is written as a struct literal has no flags.
+    let is_declared = has_flag || policy != RetryDefaults::BUILT_IN.of(phase);
+    if is_declared { Some(policy) } else { None }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::contract::duration::{hours, minutes, seconds};
 
+    fn configured(step: Retry) -> RetryDefaults {
+        RetryDefaults::new(Defaults::V0, Some(step))
+    }
+
+    #[test]
+    fn the_lasting_policy_ends_within_a_day() {
+        let (shortest, longest) = LASTING.total_delay().into_inner();
+        assert!(shortest > hours(12) - minutes(1) && longest <= days(1), "{shortest:?} to {longest:?}");
+    }
+
     #[test]
     fn undos_and_checks_take_the_longer_policy() {
-        let policies = |step| [Phase::Undo, Phase::Check].map(|phase| RetryDefaults::new(step).of(phase));
+        let policies = |step| [Phase::Undo, Phase::Check].map(|phase| configured(step).of(phase));
         let short = Retry::PATIENT.max_attempts(8);
         assert_eq!(policies(Retry::ONCE), [Retry::DEFAULT_UNDO, DEFAULT_CHECKS]);
         assert_eq!(policies(short), [short, DEFAULT_CHECKS]);
         assert_eq!(policies(Retry::PATIENT), [Retry::PATIENT; 2]);
-        assert_eq!(RetryDefaults::new(Retry::DEFAULT), RetryDefaults::BUILT_IN);
+        assert_eq!(policies(Retry::DEFAULT), [Retry::DEFAULT_UNDO, DEFAULT_CHECKS]);
     }
 
     #[test]
     fn an_undo_gives_up_under_an_endless_default() {
-        let attempts = |delay| RetryDefaults::new(Retry::doubling(delay, delay)).of(Phase::Undo).times;
+        let attempts = |delay| configured(Retry::doubling(delay, delay)).of(Phase::Undo).times;
         assert_eq!((attempts(seconds(1)), attempts(hours(1))), (1_000, 25));
     }
 
     #[test]
     fn a_declared_policy_is_kept() {
-        let (defaults, plain) = (RetryDefaults::new(Retry::PATIENT), StepContract::read("ci-ab 003 0000 pay  shop"));
+        let (defaults, plain) = (configured(Retry::PATIENT), StepContract::read("ci-ab 003 0000 pay  shop"));
         let verification = Some(Verification { settle: minutes(1), retry: DEFAULT_CHECKS });
         let plain = StepContract { verification, ..plain };
         let times =

@@ -230,7 +230,7 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
     /// Sets the retry policy of the steps that declare none, as `EngineBuilder::default_retry` does.
     pub fn default_retry(mut self, retry: Retry) -> Self {
         match saga_engine::validate_retry(retry) {
-            Ok(()) => self.retries = RetryDefaults::new(retry),
+            Ok(()) => self.retries = RetryDefaults::new(self.retries.version(), Some(retry)),
             Err(error) => self.reject(error.to_string()),
         }
         self

@@ -1,0 +1,29 @@
+//! The versions of the engine's defaults.
+
+/// A version of the engine's defaults, for `EngineBuilder::defaults`.
+///
+/// A released version never changes, so an upgrade of the library keeps your program's policies. Better policies come
+/// in a new version, which you select when you are ready. Anything that you declare or configure takes precedence.
+///
+/// | | `V0` | `V1` |
+/// | --- | --- | --- |
+/// | a step that fails without an effect is retried for | 3 seconds | 1 to 2 hours, like [`Retry::PATIENT`](super::Retry::PATIENT) |
+/// | a `retriable` step, or an idempotent step in doubt | 3 seconds | 12 to 24 hours |
+/// | an undo | 25 seconds | 12 to 24 hours |
+/// | a check | 13 minutes | 12 to 24 hours |
+/// | a call waits at an open circuit breaker for | 2 hours | 24 hours |
+///
+/// The ranges come from the jitter. Under `V1`, the delay between two attempts doubles from 1 second to 5 minutes.
+/// Retries end earlier if they are no longer safe, for example because the service has forgotten the idempotency key.
+///
+/// The version is not stored. It applies to open runs too, and needs no new saga version. Give all engines of a store
+/// the same one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+#[doc(alias = "BehaviorVersion")]
+pub enum Defaults {
+    /// The policies of an engine that selects no version.
+    V0,
+    /// The recommended policies: runs outlast an outage, and a review opens only when nothing safe is left to try.
+    V1,
+}
