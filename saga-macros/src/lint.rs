@@ -46,6 +46,7 @@ lints! {
     VariesByAttempt "varies_by_attempt"
     MissingAwait "missing_await"
     CheckWithEffect "check_with_effect"
+    // Nothing reports this any more, but released programs name it in `allow(..)`.
     MissingSettle "missing_settle"
     IneffectiveRetry "ineffective_retry"
     OutsideTransaction "outside_transaction"

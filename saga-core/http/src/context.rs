@@ -40,8 +40,6 @@ impl<E> HttpContext for UndoCx<E> {
 #[derive(Debug, Clone)]
 pub(crate) struct KeyStyle {
     pub(crate) header: Option<HeaderName>,
-    /// Whether the user or a preset has named the header. The service may ignore the default.
-    pub(crate) is_declared: bool,
     pub(crate) form: KeyForm,
     pub(crate) is_quoted: bool,
     /// The item of one request, from which its key is derived.
@@ -53,7 +51,6 @@ impl Default for KeyStyle {
     fn default() -> KeyStyle {
         KeyStyle {
             header: Some(HeaderName::from_static("idempotency-key")),
-            is_declared: false,
             form: KeyForm::Long,
             is_quoted: false,
             item: None,

@@ -39,7 +39,6 @@ pub(crate) fn finish(
         }
         let is_only_doubt = is_in_doubt && attempt.possible_effects() == 1;
         let failure = if is_only_doubt { failure.into_only_doubt() } else { failure };
-        log.has_missed |= has_effect && failure.is_not_found();
         log.is_unanswered = !failure.may_be_a_decline();
         if is_only_doubt || attempt.possible_effects() == 0 { failure } else { failure.after_an_effect() }
     })

@@ -1,19 +1,18 @@
 //! Sends one request for an attempt.
 
-use crate::context::{self, KeyStyle};
+use crate::context;
 use crate::endpoint::Endpoint;
 use crate::failure::HttpFailure;
 use crate::intercept::{self, Outgoing};
 use crate::oauth::{is_token_request, is_token_response};
 use crate::response::Response;
 use crate::transport::TransportError;
-use crate::{evidence, key_guards, retries, second_key};
+use crate::{evidence, key_guards, retries};
 use bytes::Bytes;
 use http::Method;
 use http::header::CONTENT_LENGTH;
 use saga_engine::authoring::AttemptView;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// The words that mark a header's name as that of a credential.
 const CREDENTIALS: [&str; 5] = ["auth", "cookie", "key", "secret", "token"];
@@ -44,40 +43,10 @@ impl Endpoint {
             evidence::begin_write(&attempt, options.item.is_some());
         }
         let result = match request {
-            Ok(request) => self.deliver(&attempt, request, has_effect, options).await,
+            Ok(request) => self.exchange(&attempt, request, has_effect, options).await,
             Err(invalid) => Err(invalid),
         };
         evidence::finish(&attempt, has_effect, result)
-    }
-
-    /// Sends a request, and repeats it under a [second key](second_key) if its "not found" may be a replay.
-    async fn deliver(
-        &self,
-        attempt: &AttemptView<'_>,
-        request: http::Request<Bytes>,
-        has_effect: bool,
-        options: Options,
-    ) -> Result<Response, HttpFailure> {
-        let (started, key) = (Instant::now(), self.key.of(attempt, &request, options.item));
-        let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
-        if !(has_effect && attempt.repeats_early_undo()) {
-            return self.exchange(attempt, request, has_effect, key, timeout).await;
-        }
-        let mut result = self.exchange(attempt, request.clone(), has_effect, key.clone(), timeout).await;
-        if !result.as_ref().is_err_and(HttpFailure::is_not_found) {
-            return result;
-        }
-        let copies = second_key::copies(attempt, &request, &key);
-        for (copy, key) in copies.requests {
-            if result.as_ref().is_err_and(HttpFailure::is_not_found) {
-                result = self.exchange(attempt, copy, has_effect, key, timeout.saturating_sub(started.elapsed())).await;
-            }
-        }
-        if let Some(failure) = result.as_ref().err().filter(|failure| copies.may_keep_old_key && failure.is_not_found())
-        {
-            second_key::warn_of_replay(attempt, failure);
-        }
-        result
     }
 
     async fn exchange(
@@ -85,9 +54,10 @@ impl Endpoint {
         attempt: &AttemptView<'_>,
         mut request: http::Request<Bytes>,
         has_effect: bool,
-        key: KeyStyle,
-        timeout: Duration,
+        options: Options,
     ) -> Result<Response, HttpFailure> {
+        let key = self.key.of(attempt, &request, options.item);
+        let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
         if has_effect && let Some(problem) = self.key.problem(attempt, request.headers()) {
             return Err(HttpFailure::invalid_request(problem));
         }

@@ -3,8 +3,8 @@
 use crate::context::KeyStyle;
 use crate::digest::{digest, service};
 use crate::failure::HttpFailure;
-use crate::keys::{KeyOrigin, may_deduplicate};
-use crate::{retries, retry_warnings};
+use crate::keys::may_deduplicate;
+use crate::retries;
 use bytes::Bytes;
 use percent_encoding::percent_decode;
 use saga_engine::authoring::{AttemptView, KeyedWrite};
@@ -20,10 +20,6 @@ pub(crate) fn check(
     has_effect: bool,
     description: &str,
 ) -> Result<Option<Claim>, HttpFailure> {
-    if style.origin == KeyOrigin::Second {
-        // The request has just passed under its first key.
-        return Ok(None);
-    }
     // A write without a key needs no digest.
     let digest = LazyCell::new(|| digest(request));
     let text = LazyCell::new(|| text(request));
@@ -33,13 +29,6 @@ pub(crate) fn check(
             .and_then(|()| Claim::new(attempt, request, || *digest, style, description)),
         true => Ok(None),
     };
-    if has_effect && checked.is_ok() && style.origin != KeyOrigin::Chosen && may_deduplicate(attempt) {
-        if style.header.is_none() {
-            retry_warnings::check_key_in_content(attempt, request, || text.as_str(), || *digest, description);
-        } else if request.method().is_idempotent() {
-            retry_warnings::note_implicit_key(attempt, *digest, style, description);
-        }
-    }
     checked.inspect_err(|failure| {
         // No retry can help. A refused undo opens a review, but a refused step would claim that it had no effect.
         let class = if attempt.is_undo() || attempt.is_lookup() { Class::Refused } else { Class::Unknown };

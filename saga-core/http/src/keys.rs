@@ -22,8 +22,6 @@ pub enum KeyOrigin {
     Chosen,
     /// The client has derived it from the request.
     Derived,
-    /// The client repeats the previous request under a second key.
-    Second,
 }
 
 /// Derives the key that [`Request::item`](crate::Request::item) sends. A check or an undo identifies the item by
@@ -42,7 +40,7 @@ pub fn item_key(key: impl AsRef<str>, item: impl fmt::Display) -> String {
     }
 }
 
-pub(crate) fn uuid_of(text: &[u8]) -> String {
+fn uuid_of(text: &[u8]) -> String {
     uuid::Builder::from_random_bytes(wide_hash(text).to_be_bytes()).into_uuid().to_string()
 }
 

@@ -26,8 +26,6 @@ mod request;
 mod reqwest_client;
 mod response;
 mod retries;
-mod retry_warnings;
-mod second_key;
 mod status;
 pub mod transport;
 

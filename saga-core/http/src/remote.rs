@@ -140,9 +140,7 @@ impl RemoteBuilder {
     /// Declares the header from which the service reads the idempotency key. The default is `Idempotency-Key`.
     pub fn key_header(self, name: impl AsRef<str>) -> Self {
         match request::header(name.as_ref(), "") {
-            Ok((name, _)) => {
-                self.change(|endpoint| (endpoint.key.header, endpoint.key.is_declared) = (Some(name), true))
-            }
+            Ok((name, _)) => self.change(|endpoint| endpoint.key.header = Some(name)),
             Err(problem) => RemoteBuilder(self.0.and(Err(problem))),
         }
     }
@@ -180,7 +178,6 @@ impl RemoteBuilder {
         };
         builder.not_found(move |response| preset.is_not_found(response)).change(|endpoint| {
             endpoint.preset = Some(preset);
-            endpoint.key.is_declared |= preset != Preset::GraphQl;
         })
     }
 

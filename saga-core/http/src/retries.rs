@@ -4,7 +4,6 @@ use crate::context::KeyStyle;
 use crate::digest::{hash, response_digest, service_digest, target};
 use crate::failure::HttpFailure;
 use crate::keys::{KeyOrigin, may_deduplicate};
-use crate::retry_warnings::{DIFFERS, UNRECORDED, warn};
 use bytes::Bytes;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
@@ -24,9 +23,6 @@ pub(crate) fn check(
     }
     let recorded = attempt.earlier_write(service);
     let recorded_content = recorded.and_then(|write| write.content);
-    if attempt.has_gaps() && recorded_content.is_none() && (recorded.is_some() || style.header.is_some()) {
-        warn(attempt, description, UNRECORDED);
-    }
     // A step that needs no key gets only a warning.
     let earlier = recorded.filter(|_| attempt.idempotency() == Some(Idempotency::ByKey));
     let sent = earlier.and_then(|earlier| earlier.content);
@@ -55,7 +51,14 @@ pub(crate) fn check(
         if !request.method().is_idempotent() && sent.is_some_and(|sent| may_be_another(attempt, sent, own)) {
             return Err(HttpFailure::request_changed(description));
         }
-        warn(attempt, description, DIFFERS);
+        // The key names the call, because a subscriber at this level has no spans.
+        tracing::warn!(
+            target: "saga_core::http",
+            key = attempt.long_key(),
+            request = description,
+            "a retry differs from the request that has used its key, so the service may replay the earlier response \
+             instead of executing it: check that both are the same operation"
+        );
     }
     attempt.note_first_write(FirstWrite { service, header, content: Some(own) });
     Ok(())

@@ -20,7 +20,6 @@ mod protocols;
 mod provider;
 mod replaying;
 mod retry_warnings;
-mod second_keys;
 mod server;
 mod simulation;
 mod slow_requests;

@@ -424,11 +424,6 @@ async fn a_throttled_write_does_not_pass_its_key_to_the_next() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_key_that_changes_with_a_refusal_logs_a_warning() {
-    assert!(log_of(play(in_step(Work::AfterRefused), Lost("/pay"))).await.contains("whose key may be new"));
-}
-
-#[tokio::test(start_paused = true)]
 async fn a_new_token_is_no_changed_lookup() {
     assert_eq!(play(in_undo(Work::ExpiredToken), Lost("/pay")).await, "/hold /pay");
     assert_eq!(play(in_undo(Work::UnusualGrant), Lost("/pay")).await, "/hold /pay");

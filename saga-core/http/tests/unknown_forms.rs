@@ -1,6 +1,6 @@
-//! An attempt logs a warning if the journal cannot hold it to the form in which its call has sent the key.
+//! Calls whose key has left the context in a form that the journal does not know.
 
-use crate::replaying::Fault::{self, Killed, Lost, Rejected};
+use crate::replaying::Fault::{Killed, Lost, Rejected};
 use crate::replaying::{URL, log_of, play, router};
 use saga_core::http::{HttpFailure, Remote, Request, StatusCode};
 use saga_core::simulate::explore;
@@ -8,8 +8,6 @@ use saga_core::{
     CheckResult, KeyForm, PlainFailure, Saga, StepCx, StepOutput, UndoCx, child, continue_as_new, saga, step,
 };
 use serde::{Deserialize, Serialize};
-
-const WARNING: &str = "may use another form of the key";
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 enum Client {
@@ -48,73 +46,20 @@ async fn visit(cx: &mut Saga, client: Client, logs_key: bool) -> Result<(), Plai
     Err(PlainFailure::refused("cancelled"))
 }
 
-async fn warnings(client: Client, logs_key: bool, fault: Fault) -> usize {
-    let log = log_of(async { assert_eq!(play(visit(client, logs_key), fault).await, "/hold /release") }).await;
-    log.matches(WARNING).count()
-}
-
 #[tokio::test(start_paused = true)]
-async fn only_an_unknown_form_logs_a_warning() {
-    for (logs_key, fault, expected) in [
-        (false, Killed("/hold"), 1),
-        (false, Killed("/release"), 1),
-        (false, Lost("/hold"), 0),
-        (false, Lost("/release"), 0),
-        (false, Rejected("/hold", StatusCode::TOO_MANY_REQUESTS), 0),
-        (false, Rejected("/release", StatusCode::TOO_MANY_REQUESTS), 0),
-        // Both the retry and the undo could choose the wrong one of two forms.
-        (true, Lost("/hold"), 2),
-    ] {
-        assert_eq!(warnings(Client::Other, logs_key, fault).await, expected, "{logs_key} {fault:?}");
-        assert_eq!(warnings(Client::BuiltIn, logs_key, fault).await, 0, "{logs_key} {fault:?}");
-    }
-}
-
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-enum Change {
-    None,
-    ToBuiltIn,
-    ToOther,
-    /// Another client changes its form, after a write of the built-in client.
-    AfterNote(bool),
-}
-
-/// The retry runs code that a deploy has changed.
-#[step(irreversible, idempotent(key), timeout = "2m")]
-async fn pay(cx: &StepCx<Remote>, change: Change) -> Result<(), HttpFailure> {
-    let other = |form| post(cx.env(), Client::Other, "/pay", &cx.key_in(form));
-    let request = match (change, cx.attempt() == 1) {
-        (Change::ToBuiltIn, true) | (Change::ToOther, false) => other(KeyForm::Short),
-        (Change::AfterNote(was_short), is_old) => {
-            cx.env().post("/note").item("note").send(cx).await?;
-            other(if was_short == is_old { KeyForm::Short } else { KeyForm::Long })
+async fn code_that_keeps_its_forms_has_one_effect_and_asks_for_nothing() {
+    for client in [Client::BuiltIn, Client::Other] {
+        for (logs_key, fault) in [
+            (false, Killed("/hold")),
+            (false, Killed("/release")),
+            (false, Lost("/hold")),
+            (false, Lost("/release")),
+            (true, Lost("/hold")),
+        ] {
+            let run = async { assert_eq!(play(visit(client, logs_key), fault).await, "/hold /release") };
+            let log = log_of(run).await;
+            assert!(!log.contains("look for"), "{client:?} {logs_key} {fault:?}: {log}");
         }
-        _ => cx.env().post("/pay"),
-    };
-    request.send(cx).await?;
-    // A retry that only gets further than its predecessor has changed nothing.
-    let key = matches!(change, Change::None).then(|| cx.key_in(KeyForm::Uuid));
-    tracing::info!(key);
-    Ok(())
-}
-
-#[saga(version = 1, owner = "support")]
-async fn payment(cx: &mut Saga, change: Change) -> Result<(), PlainFailure> {
-    pay(cx, change).await?;
-    Ok(())
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_form_that_changes_with_its_client_logs_a_warning() {
-    for (change, fault, effects, warnings) in [
-        (Change::None, Lost("/pay"), "/pay", 0),
-        (Change::ToBuiltIn, Lost("/pay"), "/pay /pay", 1),
-        (Change::ToOther, Lost("/pay"), "/pay /pay", 1),
-        (Change::AfterNote(true), Killed("/pay"), "/note /pay /pay", 1),
-        (Change::AfterNote(false), Killed("/pay"), "/note /pay /pay", 1),
-    ] {
-        let log = log_of(async { assert_eq!(play(payment(change), fault).await, effects) }).await;
-        assert_eq!(log.matches(WARNING).count(), warnings, "{change:?}: {log}");
     }
 }
 

@@ -71,7 +71,7 @@ impl RealAttempt<'_> {
             )),
         };
         let had_no_overlap = world.end_attempt(&key);
-        let AttemptResult { outcome, returned_class, may_have_missed, .. } = match result {
+        let AttemptResult { outcome, returned_class, .. } = match result {
             Ok(result) => result,
             Err(message) => {
                 let report = FailureReport::internal(Class::Unknown, "simulated", message.clone());
@@ -108,7 +108,7 @@ impl RealAttempt<'_> {
             (Outcome::Undone, Phase::Undo) if !is_observed => world.revert_any_form(&key),
             _ => self.report(self.mistake(&link, &outcome, existed, has_output)),
         }
-        Ok(AttemptResult { may_have_missed, ..outcome.into() })
+        Ok(outcome.into())
     }
 
     fn report(&self, mistake: Option<String>) {

@@ -185,12 +185,6 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
             if let (true, false, Some(retriable)) = (no_undo, reviewed || verified, settings.get("retriable")) {
                 errors.at(retriable, messages::NO_UNDO_RETRIABLE);
             }
-            if let (Some(lookup), Some(inside)) = (settings.get("verifiable"), settings.inside("verifiable"))
-                && !inside.has("settle")
-                && !inside.mentioned("settle")
-            {
-                errors.warn(lookup.span(), messages::SETTLE_MISSING);
-            }
         }
         _ => {}
     }

@@ -32,8 +32,6 @@ pub(crate) struct Requests {
 pub struct RequestLog {
     /// The first write under each key, by the service's address and the key.
     pub writes: BTreeMap<(String, Vec<u8>), KeyedWrite>,
-    /// Without a key header: a hash of the latest write, by the service's address and the words that contain the key.
-    pub writes_with_key_in_content: BTreeMap<(String, String), u64>,
     /// A digest of the responses to `GET` and `HEAD` requests, which can tell a retry what is left to do.
     pub lookups: Option<u16>,
     /// A digest of the responses to an undo's other read-only requests, which may be searches or mere logins.
@@ -44,18 +42,12 @@ pub struct RequestLog {
     pub unread_errors: Vec<Option<FailureReport>>,
     /// Whether a write has begun while another one of the attempt may have taken effect.
     pub has_several_writes: bool,
-    /// Whether the service has answered a write with its own "not found".
-    pub has_missed: bool,
     /// The number of writes that may have taken effect, and that the service itself has not answered.
     pub unanswered_writes: u32,
     /// Whether the latest request has failed in a way that cannot be the service's decline.
     pub is_unanswered: bool,
     /// Whether the latest state of a payment shows that it can still succeed by itself.
     pub is_pending: bool,
-    /// Whether the client has warned of a write with a new key.
-    pub has_warned_of_new_key: bool,
-    /// Whether the client has warned that a "not found" may be a replay.
-    pub has_warned_of_replay: bool,
     /// Whether a write has freed its key by a transient failure. A retry will send it under that key again.
     pub has_postponed_write: bool,
     /// Whether the client has sent any request.
@@ -126,12 +118,6 @@ impl Requests {
         }
     }
 
-    /// Returns whether the attempt has sent requests, and they changed nothing or one of its writes found nothing.
-    pub(crate) fn may_have_missed(&self) -> bool {
-        let log = self.log.get().map(SharedLog::lock);
-        log.is_some_and(|log| log.has_missed || log.has_requests && self.possible_effects() == 0)
-    }
-
     fn possible_effects(&self) -> u32 {
         if self.is_lookup { 0 } else { self.possible_effects.load(Ordering::Relaxed) }
     }
@@ -158,16 +144,6 @@ impl AttemptView<'_> {
     /// Returns the long key of this attempt, without recording a use.
     pub fn long_key(&self) -> &str {
         self.key
-    }
-
-    /// Returns its long, short and UUID forms, without recording a use.
-    pub fn key_in_each_form(&self) -> [String; 3] {
-        [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].map(|form| self.target.key_in(self.key, form))
-    }
-
-    /// Returns whether the function has read the key of this attempt.
-    pub fn has_read_key(&self) -> bool {
-        self.forms.used().read != FormSet::default()
     }
 
     /// Records the forms in which the text of a request names the step's effect. Returns `false` if the service knows
@@ -204,21 +180,6 @@ impl AttemptView<'_> {
         self.forms.note_first_write(write);
     }
 
-    /// Returns whether earlier attempts may have sent writes that are not recorded.
-    pub fn has_gaps(&self) -> bool {
-        self.forms.has_gaps()
-    }
-
-    /// Records the digest of a `PUT` or `DELETE` whose key the client has chosen.
-    pub fn note_implicit_key(&self, digest: u16) {
-        self.forms.note_implicit_key(digest);
-    }
-
-    /// Returns whether such a write may be a changed version of one that an earlier attempt has sent.
-    pub fn may_have_changed(&self, digest: u16) -> bool {
-        self.forms.may_have_changed(digest)
-    }
-
     /// Records that the service has answered a write as it does while another request with its key is in progress.
     pub fn note_conflict(&self) {
         self.forms.note_conflict();
@@ -253,11 +214,6 @@ impl AttemptView<'_> {
     /// Returns whether the attempt is an undo.
     pub fn is_undo(&self) -> bool {
         self.target.is_undo
-    }
-
-    /// Returns whether an earlier attempt of this undo may have run before the step's request took effect.
-    pub fn repeats_early_undo(&self) -> bool {
-        self.is_undo() && self.forms.repeats_early_undo
     }
 
     /// Returns whether an earlier attempt has had the same key.

@@ -70,8 +70,6 @@ pub struct AttemptResult {
     pub is_explicit: bool,
     /// The class of the error that the function returned. The outcome may have a more cautious one.
     pub returned_class: Option<Class>,
-    /// Whether the attempt has sent HTTP requests, and they changed nothing or one of its writes found nothing.
-    pub may_have_missed: bool,
     /// The error value that the step, check or undo returned.
     #[cfg(feature = "testing")]
     pub error: Option<Box<dyn std::any::Any + Send + Sync>>,
@@ -98,7 +96,6 @@ impl From<Outcome> for AttemptResult {
             store_failed: None,
             is_explicit: false,
             returned_class: None,
-            may_have_missed: false,
             #[cfg(feature = "testing")]
             error: None,
         }

@@ -224,7 +224,6 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
                     if !S::CONTRACT.is_transactional() {
                         let view = cx.view();
                         view.requests.correct(&mut result.outcome, result.is_explicit, view.forms);
-                        result.may_have_missed = view.requests.may_have_missed();
                     }
                     Ok(result)
                 }

@@ -60,7 +60,7 @@ impl StartRequest {
             Ignored::default()
         };
         if origin == Origin::Cancelled {
-            warn!(%run, key, "the key of this start belongs to a cancelled run, so nothing starts: use a new key");
+            info!(%run, key, "the key of this start belongs to a cancelled run, so nothing starts");
         } else if ignored.input || ignored.start_time {
             info!(%run, key, input, start_time, "this start differs from the existing run of its key, which is kept");
         }

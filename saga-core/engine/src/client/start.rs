@@ -67,7 +67,7 @@ impl<S: SagaType> StartRun<S> {
     /// a different input or saga, the call fails with [`Refused::KeyTaken`]. To accept
     /// a different input, add [`StartRun::or_existing`].
     ///
-    /// A cancelled run keeps its key. Starting again then returns the cancelled run, logs a warning and starts nothing:
+    /// A cancelled run keeps its key. Starting again then returns the cancelled run and starts nothing:
     /// see [`Handle::was_cancelled`]. If the two calls ask for different start times, the second fails with `KeyTaken`.
     ///
     /// Purging or archiving a run frees its key, unless the store's [`KeyPolicy`](start_keys::KeyPolicy) remembers it.

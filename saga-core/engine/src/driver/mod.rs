@@ -46,7 +46,7 @@ use crate::storage::{family, metadata};
 use crate::telemetry::metrics::count_reviews;
 use crate::telemetry::{spans, terminal, trace};
 use saga_model::decide::{
-    Blocker, BodyState, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, Permits, Situation, StepTypes,
+    Blocker, BodyState, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, Permits, Situation, StepTypes, arrivals,
     child_effects, dropped_input, journal_limit, next, to_perform,
 };
 use saga_model::exchange::{DecodeError, catch_panic};
@@ -522,6 +522,15 @@ impl RunDriver {
         if entries == limit / 5 * 4 {
             metrics::counter!("saga_journals_nearly_full_total", "saga" => self.run.saga.clone()).increment(1);
             warn!(run = %self.id(), saga = self.run.saga, entries, limit, "the journal is nearly full");
+        }
+    }
+
+    /// Sets the run's status if it is suspended until a request's quiet time.
+    fn explain_late_request(&mut self, until: Option<Timestamp>) {
+        let Some(until) = until else { return };
+        if arrivals(&self.run, self.registered.definition).any(|(_, quiet_time)| quiet_time == until) {
+            let reason = format!("waits until {until}, because an unanswered request may still arrive");
+            self.journal.wait_reason = Some(reason);
         }
     }
 

@@ -12,7 +12,6 @@ use crate::key_forms::AttemptForms;
 use crate::runtime::shared::Shared;
 use crate::storage::encoding::Encoding;
 use crate::telemetry::metrics::count_store_error;
-use crate::telemetry::run_log::warn_of_slow_request;
 use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
@@ -112,7 +111,7 @@ impl RunDriver {
         let registers = shared.key_forms.clone().filter(|_| !contract.is_transactional());
         let started_at = shared.clock.now();
         let ahead = (!contract.is_transactional()).then(|| shared.write_ahead.register(self.id(), start));
-        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, started_at, registers, ahead));
+        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, registers, ahead));
         let cx = AttemptCx {
             run: self.id(),
             // The default is shared, so that runs without a tenant do not allocate.
@@ -208,14 +207,6 @@ impl RunDriver {
                     self.store_failed(shared, ended, when, outcome)?;
                 }
                 AttemptResult { outcome, commit: Some(commit), .. } => in_transactions.push((ended, outcome, commit)),
-                AttemptResult { outcome: Outcome::Undone, may_have_missed: true, .. } => {
-                    let outcome = Outcome::of_empty_undo(&self.run, ended.contract, ended.call, ended.started_at);
-                    let is_in_doubt = self.run.is_in_doubt(ended.call);
-                    if is_in_doubt && matches!(outcome, Outcome::Undone) {
-                        warn_of_slow_request(&self.run, ended.call, ended.contract);
-                    }
-                    self.record(shared, &ended, outcome)?;
-                }
                 AttemptResult { outcome, .. } => self.record(shared, &ended, outcome)?,
             }
         }

@@ -3,20 +3,17 @@
 //! The journal records the forms when an attempt ends. An attempt that is lost with its worker has no recorded end, so
 //! registers hold what its retry must know.
 
-mod warning;
 mod worker;
 mod write_ahead;
 
 pub(crate) use self::worker::WorkerForms;
 pub(crate) use self::write_ahead::{AttemptRegister, WriteAhead, WrittenRegister};
 
-use self::warning::FormWarning;
 use crate::sync::Mutex;
 use saga_model::contract::StepContract;
-use saga_model::decide::repeats_early_undo;
 use saga_model::journal::{Phase, Run};
 use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
-use saga_model::run::{CallNumber, Timestamp};
+use saga_model::run::CallNumber;
 use saga_store::StoreError;
 use std::sync::Arc;
 
@@ -40,7 +37,6 @@ pub(crate) struct AttemptForms {
     sent: FormSet,
     /// Whether the step is in doubt for another reason than a conflict.
     has_unanswered: bool,
-    pub(crate) repeats_early_undo: bool,
     choices: Mutex<Choices>,
     register: Option<(Arc<WorkerForms>, &'static str, Phase)>,
     write_ahead: Option<AttemptRegister>,
@@ -54,8 +50,6 @@ struct Choices {
     /// The first writes that the attempt's register holds.
     written_ahead: Vec<FirstWrite>,
     written_register: Option<WrittenRegister>,
-    /// Taken when it is logged.
-    warning: Option<FormWarning>,
     /// Whether all writes have ended in a conflict, so that a retry is not held to them.
     are_writes_rejected: bool,
 }
@@ -66,7 +60,6 @@ impl AttemptForms {
         call: CallNumber,
         phase: Phase,
         contract: &StepContract,
-        now: Timestamp,
         worker: Option<Arc<WorkerForms>>,
         write_ahead: Option<AttemptRegister>,
     ) -> Self {
@@ -77,21 +70,16 @@ impl AttemptForms {
         let forward = run.key_forms(call, Phase::Forward);
         let is_unrelated = earlier.conflict == Some(Conflict::Unrelated);
         // This is recorded only if the attempt's outcome is unknown, and not another conflict.
-        let conflict = (is_unrelated && phase == Phase::Forward).then_some(Conflict::Outdated);
+        let conflict = (earlier.conflict.is_some() && phase == Phase::Forward).then_some(Conflict::Outdated);
         AttemptForms {
             earlier: if is_afresh { earlier.answered() } else { earlier },
             effect: (phase != Phase::Forward).then(|| forward.all()),
             is_effect_partial: run.may_have_unrecorded_key_form(call),
             sent: if is_afresh { FormSet::default() } else { forward.sent },
             has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
-            choices: Mutex::new(Choices {
-                used: UsedForms { conflict, ..UsedForms::default() },
-                warning: (!is_afresh).then(|| FormWarning::new(run, call, phase)),
-                ..Choices::default()
-            }),
+            choices: Mutex::new(Choices { used: UsedForms { conflict, ..UsedForms::default() }, ..Choices::default() }),
             register: worker.map(|worker| (worker, contract.name, phase)),
             write_ahead,
-            repeats_early_undo: repeats_early_undo(run, call, contract, now),
         }
     }
 
@@ -108,10 +96,7 @@ impl AttemptForms {
 
     /// Returns the form to use for the step's key, or for the undo's key if `is_undo` is set.
     pub(crate) fn choose(&self, is_undo: bool, key_use: KeyUse, requested: KeyForm) -> KeyForm {
-        let Choices { used, replaced, warning, .. } = &mut *self.choices.lock();
-        if let Some(warning) = warning.take_if(|warning| warning.applies_to(is_undo, requested)) {
-            warning.log();
-        }
+        let Choices { used, replaced, .. } = &mut *self.choices.lock();
         if let Some(effect) = self.effect.filter(|_| !is_undo) {
             // The long form is only the default, whereas a shorter one is the author's choice.
             let may_be_sent = self.is_effect_partial && requested != KeyForm::Long;
@@ -126,12 +111,6 @@ impl AttemptForms {
         };
         let form = earlier.choose(requested, *taken);
         *taken = taken.with(form);
-        // The code may have moved to another client. A form that it has only read may be one for its logs, so neither
-        // use replaces the forms of the other.
-        let may_have_moved = self.has_gaps() || self.earlier.all().choose(form, used.all()) != form;
-        if let Some(warning) = warning.take_if(|_| may_have_moved && !earlier.contains(form)) {
-            warning.log();
-        }
         replaced.extend((form != requested).then_some(((key_use, requested), form)));
         form
     }
@@ -172,21 +151,6 @@ impl AttemptForms {
     pub(crate) fn note_first_write(&self, write: FirstWrite) {
         let used = &mut self.choices.lock().used;
         *used = used.union(&UsedForms { first_writes: vec![write], ..UsedForms::default() });
-    }
-
-    pub(crate) fn has_gaps(&self) -> bool {
-        self.earlier.has_gaps
-    }
-
-    pub(crate) fn may_have_changed(&self, digest: u16) -> bool {
-        let (earlier, own) = (&self.earlier.implicit, &self.choices.lock().used.implicit);
-        let has_repeated_all = !self.has_gaps() && earlier.iter().all(|sent| own.contains(sent));
-        !has_repeated_all && !earlier.contains(&digest)
-    }
-
-    pub(crate) fn note_implicit_key(&self, digest: u16) {
-        let used = &mut self.choices.lock().used;
-        *used = used.union(&UsedForms { implicit: vec![digest], ..UsedForms::default() });
     }
 
     pub(crate) fn set_writes_rejected(&self, are_rejected: bool) {

@@ -10,7 +10,7 @@ use crate::authoring::{
 };
 use crate::storage::new_run;
 use crate::sync::Mutex;
-use saga_model::contract::{Breaker, Keep, KeyMemory, RaisedTimeout, SettleWindow};
+use saga_model::contract::{Breaker, Keep, KeyMemory, QuietPeriod, RaisedTimeout};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{
@@ -451,7 +451,7 @@ impl Registry {
                 answers: saga.signals.iter().filter_map(answer).collect(),
             }),
             started: Entry::started_template(saga.definition, saga.row.version, saga.row.fingerprint),
-            settle_windows: writes.clone().map(|step| (step.name.to_owned(), SettleWindow::of(step))).collect(),
+            quiet_periods: writes.clone().map(|step| (step.name.to_owned(), QuietPeriod::of(step))).collect(),
             raised_timeouts: writes
                 .clone()
                 .map(|step| (step.name.to_owned(), RaisedTimeout { timeout: step.longest_timeout(), lowered: None }))

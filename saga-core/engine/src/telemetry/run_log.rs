@@ -3,7 +3,7 @@
 //! Events are derived from journal entries when they are committed. Each is therefore logged once: not on a replay, and
 //! not when a refused commit is repeated. Text from users is logged only as a field, on one line.
 
-use saga_model::contract::{Class, SettleWindow, StepContract};
+use saga_model::contract::Class;
 use saga_model::decide::recaller;
 use saga_model::definition::Definition;
 use saga_model::exchange::FailureReport;
@@ -52,19 +52,6 @@ pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry
 pub fn log_abandoned(run: RunId, saga: &str, by: &str) {
     let reason = one_line(&format!("abandoned by {by} while quarantined"));
     info!(%run, saga, state = "abandoned", cause = "abandoned", reason, "run ended");
-}
-
-/// Warns if only the step's timeout makes it final that a check or an undo has found no effect.
-///
-/// The journal does not show that an undo has found nothing, so its driver calls this before the commit.
-pub(crate) fn warn_of_slow_request(run: &Run, call: CallNumber, contract: &StepContract) {
-    if matches!(SettleWindow::of(contract), SettleWindow::Timeout(_)) {
-        warn!(
-            run = %run.id, saga = run.saga, step = contract.name, call = call.0,
-            "no effect was found, but a request that outlasts the step's timeout can still have one: look for it at \
-             the service, and give the step a check whose `settle` is longer than any request can take"
-        );
-    }
 }
 
 /// The log fields that explain why a run does not complete.
@@ -183,7 +170,6 @@ impl Attempt<'_> {
     fn log_check(&self, found: &Look, again_in: Option<Duration>) {
         let (run, saga, step, call, attempt) = (self.run.id, &self.run.saga, self.step(), self.call.0, self.number());
         let (next, retry_in_ms) = self.next(again_in);
-        let is_trusted = *found == Look::NotApplied;
         let found = match found {
             Look::NotApplied => "not_applied",
             Look::NotYet => "not_yet",
@@ -191,9 +177,6 @@ impl Attempt<'_> {
             Look::CannotTell => "cannot_tell",
         };
         info!(%run, saga, step, call, attempt, found, next, retry_in_ms, "check did not find the effect");
-        if is_trusted && let Some(contract) = self.definition.step(step) {
-            warn_of_slow_request(self.run, self.call, contract);
-        }
     }
 
     fn log_undo(&self, by: By) {

@@ -11,8 +11,8 @@ mod key_memory;
 mod limit;
 pub mod outline;
 mod policy;
+mod quiet_period;
 mod retry;
-mod settle_window;
 mod wrapper;
 
 pub use breaker::Breaker;
@@ -23,8 +23,8 @@ pub use key_memory::KeyMemory;
 pub use limit::{Limit, LimitSize};
 pub use outline::Names;
 pub use policy::StepPolicy;
+pub use quiet_period::{QuietPeriod, RaisedTimeout};
 pub use retry::{Retry, RetryFlaw};
-pub use settle_window::{RaisedTimeout, SettleWindow};
 
 use core::time::Duration;
 use outline::DeclaredRetries;

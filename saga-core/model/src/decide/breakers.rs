@@ -10,7 +10,6 @@ use super::undo::undo_expiry;
 use super::{Next, Situation};
 use crate::contract::{Breaker, Class, OnUnknown, Retry, StepContract};
 use crate::exchange::{BLOB_STORE_FAILED, FailureReport, KEY_MISMATCH, KEY_REUSED, UNRECORDABLE};
-use crate::journal::backoffs::NOT_SETTLED;
 use crate::journal::{BreakerHold, BreakerPass, BreakerWait, Entry, Phase, Reason, Run, StepState};
 use crate::outage::{Demand, Lane, Outage};
 use crate::run::{CallNumber, Timestamp};
@@ -41,7 +40,7 @@ pub fn verdict(outcome: &Outcome) -> Option<Result<(), &FailureReport>> {
             Some(BLOB_STORE_FAILED | KEY_MISMATCH | KEY_REUSED | UNRECORDABLE | "panicked") => None,
             // A service that throttles its clients is up, and sets the pace itself.
             Some("http_429") if matches!(outcome, Outcome::Deferred(..)) => None,
-            code if code == Some(NOT_SETTLED) || report.class == Class::Refused => Some(Ok(())),
+            _ if report.class == Class::Refused => Some(Ok(())),
             _ => Some(Err(report)),
         },
         Outcome::Done(_) | Outcome::Found(_) | Outcome::Undone => Some(Ok(())),

@@ -3,19 +3,18 @@
 //! Concurrent branches can have several open calls, and each is decided independently. An unwind or a review affects
 //! the whole run, so neither starts while an attempt is in flight.
 
-use super::changed_types::{prefers_check, risk_of_step};
+use super::changed_types::risk_of_step;
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
-use super::journal_limit::check_retry;
 use super::key_expiry::has_key_expired;
 use super::requests;
+use super::resend::{may_resend, retry_after_backoff};
 use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::unknown_outcome::{exhausted, resolve_doubt};
 use super::{
-    Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, declarations, permits, races, recovery, start,
-    unwind, waits,
+    Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, declarations, permits, races, start, unwind, waits,
 };
-use crate::contract::{Class, OnUnknown, StepContract};
+use crate::contract::{Class, StepContract};
 use crate::exchange::{FailureReport, KEY_MISMATCH, KEY_REUSED};
 use crate::journal::{Cause, Entry, Phase, Reason, RetryCause, StepState, Violation};
 use crate::run::{CallNumber, Timestamp};
@@ -183,26 +182,15 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     // A read-only step is always safe to retry, and has no effect to verify.
     let is_read_only = contract.is_read_only();
     let is_expired = has_key_expired(at, step, contract);
-    let type_risk = risk_of_step(at, call, step, contract);
-    let is_same_request = || {
-        type_risk.is_none() && !prefers_check(at, call, step, contract) && !recovery::needs_lookup(at, call, contract)
-    };
-    let may_be_sent_again = is_read_only
-        || contract.may_be_sent_again() && contract.unknown == OnUnknown::Resolve && !is_expired && is_same_request();
+    let may_be_sent_again = may_resend(at, call, step, contract);
     let retry = || start(at, call, Phase::Forward, step);
-    let retry_after_backoff = || match check_retry(at.run, step) {
-        Some(report) => {
-            let reason = if step.doubt.is_some() { Reason::UnknownOutcome } else { Reason::ForwardExhausted };
-            after_lost_request(at, call, || at.review(Some(call), reason, report))
-        }
-        None => at.not_before(forward.again, retry),
-    };
     match forward.urge {
         // The operator requested the retry while the key was still valid, but the key has expired since.
         RetryCause::Asked if is_expired => {
             return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
         }
         RetryCause::Asked => {
+            let type_risk = risk_of_step(at, call, step, contract);
             return type_risk.map_or_else(retry, |risk| at.review(Some(call), Reason::UnknownOutcome, risk));
         }
         RetryCause::Repeat if forward.lost >= CRASH_LIMIT => {
@@ -212,7 +200,9 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         RetryCause::Repeat if may_be_sent_again => return retry(),
         RetryCause::Repeat => return resolve_doubt(at, call, step, contract),
         RetryCause::Resend if at.run.is_only_doubted(call) => return retry(),
-        RetryCause::Resend if has_retry_budget(at, call, step, contract) => return retry_after_backoff(),
+        RetryCause::Resend if has_retry_budget(at, call, step, contract) => {
+            return retry_after_backoff(at, call, step, contract);
+        }
         RetryCause::Resend => return exhausted(at, call, step, contract),
         // Some of the step's writes were not sent. No retry would send them, and a check could find the others.
         RetryCause::None
@@ -230,7 +220,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         Class::Refused => false,
     };
     if should_retry {
-        retry_after_backoff()
+        retry_after_backoff(at, call, step, contract)
     } else if step.doubt.is_some() && !is_read_only {
         resolve_doubt(at, call, step, contract)
     } else if last_failure(step).is_from_the_blob_store() {

@@ -1,50 +1,41 @@
 //! Unanswered requests that can take effect after their run has moved on.
 //!
-//! A successful retry does not show that the first request has arrived. Unless the service deduplicates by key, that
-//! request can overwrite later work: the step's own undo, or the work that an `exclusive` key is meant to keep in
-//! order.
+//! Until its quiet time, such a request can overwrite later work: the step's own undo, or the work that an `exclusive`
+//! key is meant to keep in order. That work therefore waits, whichever client has sent the request.
 
 use super::{Next, Situation};
-use crate::contract::{Idempotency, StepContract};
+use crate::contract::{Idempotency, QuietPeriod, StepContract};
 use crate::definition::Definition;
 use crate::journal::{End, Entry, Phase, Run};
 use crate::run::{CallNumber, Timestamp};
 
-/// Returns the time until which an unanswered request of the run can overwrite later work.
+/// Returns the time until which an unanswered request of a settled step can overwrite later work. An open step holds up
+/// only its own branch.
 pub fn last_arrival(run: &Run, definition: &Definition) -> Option<Timestamp> {
-    let arrival = |(call, phase)| arrival(run, call, phase, definition.step(&run.step(call)?.step)?);
-    // An open step holds up only its own branch.
-    let is_settled = |(call, _): &(CallNumber, Phase)| run.step(*call).is_some_and(|step| step.settled.is_some());
-    run.unanswered().filter(is_settled).filter_map(arrival).max()
+    let is_settled = |call| run.step(call).is_some_and(|step| step.settled.is_some());
+    arrivals(run, definition).filter(|(call, _)| is_settled(*call)).map(|(_, time)| time).max()
 }
 
-fn arrival(run: &Run, call: CallNumber, phase: Phase, contract: &StepContract) -> Option<Timestamp> {
+/// Returns the calls with an unanswered request that can overwrite later work, each with its quiet time.
+pub fn arrivals(run: &Run, definition: &Definition) -> impl Iterator<Item = (CallNumber, Timestamp)> {
+    run.unanswered().filter_map(move |(call, phase)| {
+        let contract = definition.step(&run.step(call)?.step)?;
+        Some((call, arrival(run, call, phase, contract)?))
+    })
+}
+
+/// Returns the quiet time of a step or of its undo, unless its unanswered requests can no longer change anything.
+pub(super) fn arrival(run: &Run, call: CallNumber, phase: Phase, contract: &StepContract) -> Option<Timestamp> {
     let step = run.step(call)?;
-    let is_harmless = match phase {
-        Phase::Undo => contract.idempotency == Idempotency::ByKey,
-        _ if contract.is_read_only() => true,
-        // The confirmed effect is that of the unanswered request, unless a retry without a key has made it.
-        _ if step.output().is_some() => contract.idempotency != Idempotency::Idempotent || step.forward.started == 1,
-        // The service rejects the key once it is undone. A step declares `settle` if its service does not.
-        _ => {
-            contract.idempotency == Idempotency::ByKey
-                && contract.undo_is_safe_when_absent()
-                && contract.declared_settle().is_none()
-        }
+    let is_harmless = if phase == Phase::Undo {
+        contract.idempotency == Idempotency::ByKey
+    } else {
+        // A retry without a key can succeed while the first request is still on its way. In all other cases, the
+        // service drops that request as a duplicate, or it is the one whose effect was confirmed.
+        let is_retried_without_key = contract.idempotency == Idempotency::Idempotent && step.forward.started > 1;
+        contract.is_read_only() || (step.output().is_some() && !is_retried_without_key)
     };
-    run.settles_at(call, phase, contract).filter(|_| !is_harmless)
-}
-
-/// Returns the earliest time for the undo of a step, if an unanswered request of that step could arrive after it.
-pub(super) fn earliest_undo(at: &Situation<'_>, call: CallNumber, contract: &StepContract) -> Option<Timestamp> {
-    let waits = at.permits.is_exclusive || contract.declared_settle().is_some();
-    waits.then(|| arrival(at.run, call, Phase::Forward, contract))?
-}
-
-/// Returns whether the undo that starts `now` can find a late effect that its earlier attempts have missed.
-pub fn repeats_early_undo(run: &Run, call: CallNumber, contract: &StepContract, now: Timestamp) -> bool {
-    run.step(call).is_some_and(|step| step.doubt.is_some() && step.undo.started > 1)
-        && run.settles_at(call, Phase::Forward, contract).is_some_and(|settled| settled <= now)
+    if is_harmless { None } else { run.quiet_time(call, phase, QuietPeriod::of(contract)) }
 }
 
 /// Under an `exclusive` key, replaces `next` with a wait if a late request could overwrite the work that follows it.

@@ -1,18 +1,19 @@
 //! Turns the result of an attempt into entries. Computes the backoff, and decides whether "not found" is conclusive.
 
 use super::blob_store;
-use super::failures::last_failure;
-use crate::contract::{Class, Retry, StepContract};
+use crate::contract::{Class, QuietPeriod, Retry, StepContract};
 use crate::exchange::{CheckResult, FailureReport, KEY_REUSED};
-use crate::journal::backoffs::NOT_SETTLED;
 use crate::journal::{By, Entry, Look, Phase, RecoveryEvent, Run, StepState};
-use crate::key::{Conflict, UsedForms};
+use crate::key::UsedForms;
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
 /// The cap on a delay from `Failure::retry_after`. An absurd value would otherwise stall a run unnoticed.
 const MAX_REQUESTED_DELAY: Duration = Duration::from_secs(24 * 3_600);
+
+/// Takes over from a step's exhausted policy while the service reports that its request is in progress.
+const WHILE_IN_PROGRESS: Retry = Retry::PATIENT;
 
 /// The result of an attempt.
 #[derive(Debug, Clone, PartialEq)]
@@ -33,25 +34,6 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Returns the outcome of an undo that started at `started`, and succeeded because it found nothing to undo.
-    ///
-    /// Such an undo is only a lookup. If the step's request may still be in progress, the undo is repeated afterwards.
-    #[doc(hidden)]
-    pub fn of_empty_undo(run: &Run, contract: &StepContract, call: CallNumber, started: Timestamp) -> Outcome {
-        let is_in_doubt = run.is_in_doubt(call);
-        match run.settles_at(call, Phase::Forward, contract) {
-            Some(settled) if is_in_doubt && started < settled => {
-                let message = "the undo found nothing, but the step's request may still be in progress";
-                Outcome::Deferred(
-                    FailureReport::internal(Class::Transient, NOT_SETTLED, message),
-                    None,
-                    settled.since(started),
-                )
-            }
-            _ => Outcome::Undone,
-        }
-    }
-
     /// Returns the value of the `outcome` label in metrics.
     #[doc(hidden)]
     pub fn label(&self) -> &'static str {
@@ -73,7 +55,7 @@ impl Outcome {
             Outcome::Done(_) if contract.is_compensable() => used.answered(),
             Outcome::Failed(report, _) | Outcome::Deferred(report, ..) if report.class == Class::Unknown => used,
             // Such an undo may have done a part of its work.
-            _ if matches!(self.error_type(), Some(KEY_REUSED | NOT_SETTLED)) => used,
+            _ if self.error_type() == Some(KEY_REUSED) => used,
             Outcome::Interrupted => used,
             _ => UsedForms::default(),
         }
@@ -134,8 +116,12 @@ pub fn outcome(
             Entry::AttemptDeferred { call, phase, report: classify(report), error, again_in }
         }
         Outcome::Failed(report, error) => {
-            let (report, policy) = (classify(report), policy(contract, phase));
+            let report = classify(report);
             let failures = step.attempts(phase).failed + 1;
+            let mut policy = policy(contract, phase);
+            if phase == Phase::Forward && run.is_reported_in_progress(call) && !policy.allows_another(failures) {
+                policy = WHILE_IN_PROGRESS;
+            }
             let should_retry = report.class != Class::Refused && policy.allows_another(failures);
             let again_in = should_retry.then(|| policy.delay(failures, jitter));
             Entry::AttemptFailed { call, phase, report, error, again_in }
@@ -160,29 +146,20 @@ fn not_found(
     started: Timestamp,
     jitter: f64,
 ) -> Entry {
-    let settled_at = run.settles_at(call, Phase::Forward, contract).unwrap_or(started);
-    if started >= settled_at && may_outlast_its_timeout(run, call, step, contract) {
-        return Entry::Looked { call, found: Look::Pending, again_in: next_check_delay(step, contract, jitter) };
-    }
-    // The check may have looked in the wrong place.
-    if started >= settled_at && run.converted(call, Phase::Check).is_lossy {
-        return Entry::Looked { call, found: Look::CannotTell, again_in: None };
-    }
-    if started >= settled_at {
-        return Entry::Looked { call, found: Look::NotApplied, again_in: None };
-    }
-    let remaining = settled_at.since(started);
-    let again_in = Some(next_check_delay(step, contract, jitter).map_or(remaining, |delay| delay.min(remaining)));
-    Entry::Looked { call, found: Look::NotYet, again_in }
-}
-
-/// Returns whether the service has reported an unanswered request as in progress, and neither a refusal, `settle` nor an
-/// undo rules out its effect. The timeout is only a guess at how long that request takes.
-fn may_outlast_its_timeout(run: &Run, call: CallNumber, step: &StepState, contract: &StepContract) -> bool {
-    run.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
-        && last_failure(step).class != Class::Refused
-        && contract.declared_settle().is_none()
-        && !contract.undo_is_safe_when_absent()
+    let next_delay = next_check_delay(step, contract, jitter);
+    let quiet_time = run.quiet_time(call, Phase::Forward, QuietPeriod::of(contract)).unwrap_or(started);
+    let (found, again_in) = if run.is_reported_in_progress(call) {
+        (Look::Pending, next_delay)
+    } else if started < quiet_time {
+        let remaining = quiet_time.since(started);
+        (Look::NotYet, Some(next_delay.map_or(remaining, |delay| delay.min(remaining))))
+    } else if run.converted(call, Phase::Check).is_lossy {
+        // A changed type has dropped one of the step's inputs, so the check may have looked in the wrong place.
+        (Look::CannotTell, None)
+    } else {
+        (Look::NotApplied, None)
+    };
+    Entry::Looked { call, found, again_in }
 }
 
 fn next_check_delay(step: &StepState, contract: &StepContract, jitter: f64) -> Option<Duration> {

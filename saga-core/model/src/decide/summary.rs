@@ -220,7 +220,7 @@ impl RunSummary {
             Some(Phase::Check) => (Phase::Check, "is looking up"),
             Some(Phase::Undo) => (Phase::Undo, "is undoing"),
             None if step.neutralise || step.output().is_some() => (Phase::Undo, "will retry the undo of"),
-            None if step.doubt.is_some() && step.check.started > 0 => (Phase::Check, "will retry the check of"),
+            None if step.waits_for_its_check() => (Phase::Check, "will retry the check of"),
             None => (Phase::Forward, "will retry"),
         };
         let attempts = step.attempts(phase);

@@ -2,10 +2,10 @@
 
 use super::failures::{crash_loop, last_failure, undo_expired, undo_key_expired};
 use super::key_expiry::risk_of_undo;
-use super::late_requests::earliest_undo;
+use super::late_requests::arrival;
 use super::retries::allows_retry;
 use super::takeover::after_lost_request;
-use super::{CRASH_LIMIT, Next, Situation, changed_types, start};
+use super::{CRASH_LIMIT, Next, Situation, changed_types, early_undo, start};
 use crate::contract::{Class, StepContract};
 use crate::journal::{Phase, Reason, RetryCause, StepState};
 use crate::run::{CallNumber, Timestamp};
@@ -22,6 +22,9 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
     {
         return at.review(Some(call), Reason::UndoFailed, undo_expired(step, expiry));
     }
+    if let Some(report) = early_undo::report(step) {
+        return at.review(Some(call), Reason::UndoFailed, report);
+    }
     let start_undo = || match risk_of_undo(at, call, step, contract) {
         Some(risk) => {
             let last = step.undo.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone());
@@ -31,7 +34,8 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
             after_lost_request(at, call, || at.review(Some(call), Reason::UndoFailed, risk))
         }
         None => after_lost_request(at, call, || {
-            at.not_before(earliest_undo(at, call, contract), || start(at, call, Phase::Undo, step))
+            let quiet_time = arrival(at.run, call, Phase::Forward, contract);
+            at.not_before(quiet_time, || start(at, call, Phase::Undo, step))
         }),
     };
     let may_retry = allows_retry(at.run, at.retries.policy(contract, Phase::Undo), call, Phase::Undo);

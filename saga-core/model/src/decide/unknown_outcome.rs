@@ -3,6 +3,7 @@
 use super::changed_types::risk_of_step;
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
 use super::key_expiry::has_key_expired;
+use super::resend::{may_resend, retry_after_backoff};
 use super::retries::allows_retry;
 use super::takeover::after_lost_request;
 use super::undo::undo;
@@ -18,6 +19,9 @@ pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepSta
 }
 
 fn resolve(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
+    if asks_again(at, call, step, contract) {
+        return retry_after_backoff(at, call, step, contract);
+    }
     let check_requested = step.check.urge == RetryCause::Asked || step.check.started > 0 && step.check.failed > 0;
     if contract.unknown == OnUnknown::Review && !check_requested {
         return at.review(Some(call), Reason::UnknownOutcome, last_failure(step));
@@ -50,6 +54,18 @@ fn resolve(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
     }
 }
 
+/// Returns whether a retry asks for the result of a request that the service has reported as in progress.
+///
+/// For example, a database takes five minutes to create, and its run is cancelled after one. Nothing but the service's
+/// answer tells when the undo can start, so the retries go on, whatever the step's budget.
+fn asks_again(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> bool {
+    let forward = &step.forward;
+    let is_interrupted = forward.urge == RetryCause::Repeat && forward.lost < CRASH_LIMIT;
+    let is_planned = forward.again.is_some() || is_interrupted;
+    let is_check_requested = step.check.urge == RetryCause::Asked;
+    at.run.is_reported_in_progress(call) && is_planned && !is_check_requested && may_resend(at, call, step, contract)
+}
+
 fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let mut failures = [&step.check, &step.forward].into_iter().filter_map(|attempts| attempts.last.as_deref());
     if at.run.goes_forward(call)
@@ -77,10 +93,8 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
     if has_key_expired(at, step, contract) {
         return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
     }
-    if contract.undo_is_safe_when_absent() && !must_succeed {
-        // A late request could apply after its undo. A step without a check relies on the service to reject it.
-        let settled_at = contract.verification.and(at.run.settles_at(call, Phase::Forward, contract));
-        at.not_before(settled_at, || undo(at, call, step, contract))
+    if contract.undo_is_safe_when_absent() && !must_succeed && !at.run.is_reported_in_progress(call) {
+        undo(at, call, step, contract)
     } else {
         let report = step.check.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone());
         at.review(Some(call), Reason::UnknownOutcome, report)

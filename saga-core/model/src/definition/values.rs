@@ -4,7 +4,7 @@
 //! The metadata can change while the fingerprint stays the same, so a reader reloads it before rejecting any input.
 
 use super::{Lasting, Origin, Revision, StoredDefinition, SuspectedNamesake};
-use crate::contract::{KeyMemory, LimitSize, RaisedTimeout, SettleWindow};
+use crate::contract::{KeyMemory, LimitSize, QuietPeriod, RaisedTimeout};
 use crate::run::Priority;
 use crate::shape::JsonShape;
 use crate::shape::basic::BasicShape;
@@ -32,9 +32,9 @@ pub struct Values {
     /// The retention of idempotency keys, by step name.
     #[serde(default)]
     pub keys: BTreeMap<String, KeyMemory>,
-    /// The settle windows of the steps that have an effect, by name.
+    /// The quiet periods of the steps that have an effect, by name.
     #[serde(default)]
-    pub settle_windows: BTreeMap<String, SettleWindow>,
+    pub quiet_periods: BTreeMap<String, QuietPeriod>,
     /// The longest timeout under which each step with an effect may have been sent, by step name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub raised_timeouts: BTreeMap<String, RaisedTimeout>,
@@ -248,7 +248,7 @@ impl Values {
         fill(&mut values.outputs, later.outputs);
         fill(values.signals.get_or_insert_default(), later.signals.unwrap_or_default());
         fill(&mut values.keys, later.keys);
-        fill(&mut values.settle_windows, later.settle_windows);
+        fill(&mut values.quiet_periods, later.quiet_periods);
         fill(&mut values.raised_timeouts, later.raised_timeouts);
         fill(&mut values.signal_notes, later.signal_notes);
         fill(&mut values.step_notes, later.step_notes);

@@ -1,16 +1,13 @@
 //! Backoffs: the delays after failed attempts, which an operator may end.
 //!
 //! A wait that safety depends on is not a backoff. `decide` derives most of those from other times, and applies them
-//! after the backoff. The two that share [`Attempts::again`](super::Attempts::again) are excluded here: the wait of a
-//! check, and that of an undo, which has found nothing while a request may still be in progress.
+//! after the backoff. The wait of a check that has found nothing too early shares
+//! [`Attempts::again`](super::Attempts::again), and is excluded here.
 
 use super::entry_fields::Phase;
 use super::state::{RetryCause, Run};
 use crate::run::{CallNumber, Timestamp};
 use serde::{Deserialize, Serialize};
-
-/// The code of an undo that has found nothing too early.
-pub(crate) const NOT_SETTLED: &str = "not_settled";
 
 /// Identifies a backoff by the failed attempt before it. The serde names are stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,22 +30,22 @@ impl Run {
     pub(crate) fn backoff_of(&self, call: CallNumber, now: Timestamp) -> Option<Backoff> {
         let is_active = self.ended().is_none() && self.open_review().is_none() && self.paused().is_none();
         let step = self.step(call).filter(|step| is_active && step.is_unsettled() && step.running().is_none())?;
-        let phase = if step.neutralise || step.output().is_some() {
-            Phase::Undo
-        } else if step.doubt.is_some() && (step.check.look.is_some() || step.check.last.is_some()) {
-            Phase::Check
-        } else {
-            self.goes_forward(call).then_some(Phase::Forward)?
+        let backoff = |phase| {
+            let attempts = step.attempts(phase);
+            // A check that has answered has no failure.
+            let has_failed = attempts.last.is_some() && attempts.urge != RetryCause::Asked;
+            let waits = has_failed && attempts.again.is_some_and(|again| again > now);
+            waits.then_some(Backoff { call, phase, attempt: attempts.started })
         };
-        let attempts = step.attempts(phase);
-        // A check that has answered has no failure.
-        let (failure, _) = attempts.last.as_deref()?;
-        let waits = attempts.again? > now && attempts.urge != RetryCause::Asked;
-        (waits && failure.code.as_deref() != Some(NOT_SETTLED)).then_some(Backoff {
-            call,
-            phase,
-            attempt: attempts.started,
-        })
+        if step.neutralise || step.output().is_some() {
+            backoff(Phase::Undo)
+        } else if step.waits_for_its_check() {
+            backoff(Phase::Check)
+        } else if self.goes_forward(call) {
+            backoff(Phase::Forward)
+        } else {
+            None
+        }
     }
 
     pub(super) fn end_backoff(&mut self, call: CallNumber, phase: Phase, item: u64) -> Result<(), &'static str> {
@@ -67,8 +64,8 @@ mod tests {
     use crate::journal::Entry;
     use crate::run::RunId;
 
-    fn after_failed_undo(code: &str) -> Run {
-        let report = format!(r#""report":{{"class":"transient","code":"{code}","message":"m"}}"#);
+    fn after_failed_undo() -> Run {
+        let report = r#""report":{"class":"transient","code":"http_503","message":"m"}"#;
         let entries = [
             r#"{"started":{"saga":"s","version":1,"fingerprint":7,"inputs":"{}"}}"#,
             r#"{"step_intended":{"call":0,"step":"a","inputs":"{}"}}"#,
@@ -83,17 +80,11 @@ mod tests {
     }
 
     #[test]
-    fn the_wait_of_an_early_undo_is_not_a_backoff() {
-        let counts = ["http_503", NOT_SETTLED].map(|code| after_failed_undo(code).backoffs(Timestamp(1)).count());
-        assert_eq!(counts, [1, 0]);
-    }
-
-    #[test]
     fn earlier_releases_read_an_ended_backoff_and_keep_waiting() {
         let entry = Entry::BackoffEnded { call: CallNumber(0), phase: Phase::Undo, item: 1, by: "anna".to_owned() };
         let stored = entry.to_stored().unwrap();
         for (read, left) in [(Entry::from_stored(&stored), 0), (serde_json::from_slice(&stored), 1)] {
-            let (read, mut run) = (read.unwrap(), after_failed_undo("http_503"));
+            let (read, mut run) = (read.unwrap(), after_failed_undo());
             run.apply(&read, Timestamp(1)).unwrap();
             assert_eq!((read.kind(), run.has_taken(1), run.backoffs(Timestamp(1)).count()), ("dismissed", true, left));
         }

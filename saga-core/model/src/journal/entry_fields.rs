@@ -102,9 +102,9 @@ pub enum By {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Look {
-    /// Not found, and the check's `settle` time has passed. The step is therefore known not to be applied.
+    /// Not found, and the step's quiet time has passed. The step is therefore known not to be applied.
     NotApplied,
-    /// Not found, which proves nothing, because the check's `settle` time has not passed yet.
+    /// Not found, which proves nothing, because the step's quiet time has not passed yet.
     NotYet,
     /// The remote service is still processing the request.
     Pending,

@@ -3,7 +3,7 @@
 use super::amount::Amount;
 use super::catch_up::RecoveryEvent;
 use super::entry::Entry;
-use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
+use super::entry_fields::{By, End, PauseCause, Phase, WaitKind};
 use super::error::Broken;
 use super::long_failures::KEY_FORGOTTEN;
 use super::review::Review;
@@ -242,18 +242,7 @@ impl Run {
                 self.note_unanswered(*call, *phase, at, at);
             }
             Entry::Looked { call, found, again_in } => {
-                let step = self.running_mut(*call, Phase::Check)?;
-                step.check.running = false;
-                step.check.lost = 0;
-                step.check.look = Some(*found);
-                step.check.failed += 1;
-                step.check.last = None;
-                step.check.again = again_in.map(|duration| at.plus(duration));
-                if *found == Look::NotApplied {
-                    step.doubt = None;
-                    step.forward.urge = RetryCause::Resend;
-                    self.forget_postponements(*call);
-                }
+                self.looked(*call, *found, again_in.map(|duration| at.plus(duration)), at)?;
             }
             Entry::StepDone { call, output, by } => self.step_done(*call, output.clone(), *by)?,
             Entry::StepFailed { call, error } => {
@@ -445,7 +434,8 @@ impl Run {
     }
 
     fn attempt_started(&mut self, call: CallNumber, phase: Phase, attempt: u32) -> Result<(), &'static str> {
-        if phase == Phase::Forward && !self.goes_forward(call) {
+        // During an unwind, a retry can still ask for the result of a request that is in progress.
+        if phase == Phase::Forward && !self.goes_forward(call) && !self.is_in_doubt(call) {
             return Err("no forward work may begin during an unwind");
         }
         let may_confirm = phase == Phase::Check && self.catch_up().is_some();
@@ -559,7 +549,7 @@ impl Run {
         if step.status == StepStatus::Open { Ok(step) } else { Err("the step is settled") }
     }
 
-    fn running_mut(&mut self, call: CallNumber, phase: Phase) -> Result<&mut StepState, &'static str> {
+    pub(super) fn running_mut(&mut self, call: CallNumber, phase: Phase) -> Result<&mut StepState, &'static str> {
         let step = self.step_mut(call)?;
         if step.attempts(phase).running { Ok(step) } else { Err("no such attempt is running") }
     }

@@ -5,10 +5,11 @@
 
 mod accessors;
 mod amount;
-pub(crate) mod backoffs;
+mod backoffs;
 mod breaker_wait;
 mod breakers;
 mod catch_up;
+mod checks;
 mod children;
 mod conversions;
 mod decisions;

@@ -1,8 +1,9 @@
-//! Attempts with an unknown outcome, and the time for which their requests can still take effect.
+//! Attempts with an unknown outcome, and their quiet time: the time until which their requests can still take effect.
 
 use super::entry_fields::Phase;
 use super::state::{Run, UnansweredAttempt};
-use crate::contract::{SettleWindow, StepContract};
+use crate::contract::{Class, QuietPeriod};
+use crate::key::Conflict;
 use crate::run::{CallNumber, Timestamp};
 
 impl Run {
@@ -12,38 +13,46 @@ impl Run {
         self.step(call).is_some_and(|step| step.doubt.is_some())
     }
 
-    /// Returns the end of the settle window: the time until which an unanswered request of the step, or of its undo,
-    /// can still take effect. Returns `None` if every attempt was answered.
-    pub(crate) fn settles_at(&self, call: CallNumber, phase: Phase, contract: &StepContract) -> Option<Timestamp> {
-        self.window_end(call, phase, SettleWindow::of(contract))
+    /// Returns the quiet time of a step or of its undo, or `None` if every attempt was answered.
+    ///
+    /// The timeout counts from the last sign of the request, which is never before its start. For example, an attempt
+    /// that timed out after 30 seconds was still running then, so its request gets another 30 seconds.
+    pub(crate) fn quiet_time(&self, call: CallNumber, phase: Phase, period: QuietPeriod) -> Option<Timestamp> {
+        let attempt = self.rare.as_ref()?.unanswered.get(&(call, phase == Phase::Undo))?;
+        // A worker that stalls can send its request at any time until its lease ends.
+        let given_up = self.lost_lease_end(call, phase).map_or(attempt.recorded, |end| end.max(attempt.recorded));
+        let finished = given_up.max(attempt.last_seen.plus(period.timeout));
+        Some(finished.plus(period.settle))
+    }
+
+    /// Returns whether the service has answered the step's latest retry with "in progress", for example with a 409.
+    /// The request is then slower than its timeout says, so no quiet time can be trusted.
+    #[doc(hidden)]
+    pub fn is_reported_in_progress(&self, call: CallNumber) -> bool {
+        let last_failure = self.step(call).and_then(|step| step.forward.last.as_deref());
+        let is_refused = last_failure.is_some_and(|(report, _)| report.class == Class::Refused);
+        self.is_in_doubt(call)
+            && !is_refused
+            && self.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
     }
 
     /// Returns the time until which a request can change the unknown outcome of a step or of its undo.
     #[doc(hidden)]
-    pub fn in_progress_until(&self, call: CallNumber, window: SettleWindow) -> Option<Timestamp> {
+    pub fn in_progress_until(&self, call: CallNumber, period: QuietPeriod) -> Option<Timestamp> {
         let step = self.step(call).filter(|step| step.undone.is_none())?;
-        step.doubt.and(self.window_end(call, Phase::Forward, window)).max(self.window_end(call, Phase::Undo, window))
+        step.doubt.and(self.quiet_time(call, Phase::Forward, period)).max(self.quiet_time(call, Phase::Undo, period))
     }
 
     /// Like [`Run::in_progress_until`], but whatever has been concluded about the step since.
     #[doc(hidden)]
-    pub fn unanswered_until(&self, call: CallNumber, window: SettleWindow) -> Option<Timestamp> {
-        self.window_end(call, Phase::Forward, window).max(self.window_end(call, Phase::Undo, window))
+    pub fn unanswered_until(&self, call: CallNumber, period: QuietPeriod) -> Option<Timestamp> {
+        self.quiet_time(call, Phase::Forward, period).max(self.quiet_time(call, Phase::Undo, period))
     }
 
     /// Returns whether a `no_undo` step has returned an error although its effect may exist.
     #[doc(hidden)]
     pub fn has_failed_in_doubt(&self, call: CallNumber) -> bool {
         self.rare.as_ref().is_some_and(|rare| rare.failed_in_doubt.contains(&call))
-    }
-
-    fn window_end(&self, call: CallNumber, phase: Phase, window: SettleWindow) -> Option<Timestamp> {
-        let attempt = self.rare.as_ref()?.unanswered.get(&(call, phase == Phase::Undo))?;
-        let given_up = self.lost_lease_end(call, phase).map_or(attempt.recorded, |end| end.max(attempt.recorded));
-        Some(match window {
-            SettleWindow::Declared(settle) => given_up.plus(settle),
-            SettleWindow::Timeout(timeout) => given_up.max(attempt.last_seen.plus(timeout)),
-        })
     }
 
     /// Returns the steps and undos that have had an unanswered attempt.

@@ -6,9 +6,6 @@ use serde::{Deserialize, Serialize};
 /// The number of services whose first writes are kept. It bounds the size of a journal entry.
 const MAX_SERVICES: usize = 4;
 
-/// The number of `PUT` and `DELETE` requests whose digests are kept, for the same reason.
-const MAX_IMPLICIT: usize = 16;
-
 /// A set of forms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -64,8 +61,8 @@ impl FormSet {
     }
 }
 
-/// The meaning of a step's conflicts, such as 409 responses. A later variant overrides an earlier one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+/// The meaning of a step's latest conflict, such as a 409 response.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Conflict {
     /// No request was unanswered, so the conflict has another cause, such as a taken seat.
@@ -92,16 +89,13 @@ pub struct UsedForms {
     /// Whether keys for single items were derived from it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub items: bool,
-    /// The conflicts with which the service has answered its writes.
+    /// The latest conflict with which the service has answered its writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub conflict: Option<Conflict>,
     /// For each service, the first write of the latest attempt that may have taken effect there.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub first_writes: Vec<FirstWrite>,
-    /// Digests of the `PUT` and `DELETE` requests whose keys the client has chosen.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub implicit: Vec<u16>,
-    /// Whether writes may be missing from these lists: after a lost attempt or a conflict, or if a list is full.
+    /// Whether writes may be missing from that list: after a lost attempt or a conflict, or if it is full.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_gaps: bool,
 }
@@ -113,17 +107,14 @@ impl UsedForms {
         let known = self.first_writes.iter().map(|write| other.first_write(write.service).unwrap_or(*write));
         let new = other.first_writes.iter().copied().filter(|write| self.first_write(write.service).is_none());
         let mut first_writes = known.chain(new);
-        let mut implicit =
-            self.implicit.iter().chain(other.implicit.iter().filter(|digest| !self.implicit.contains(digest)));
         UsedForms {
             read: self.read.union(other.read),
             header: self.header.union(other.header),
             sent: self.sent.union(other.sent),
             items: self.items || other.items,
-            conflict: self.conflict.max(other.conflict),
+            conflict: other.conflict.or(self.conflict),
             first_writes: first_writes.by_ref().take(MAX_SERVICES).collect(),
-            implicit: implicit.by_ref().take(MAX_IMPLICIT).copied().collect(),
-            has_gaps: self.has_gaps || other.has_gaps || first_writes.next().is_some() || implicit.next().is_some(),
+            has_gaps: self.has_gaps || other.has_gaps || first_writes.next().is_some(),
         }
     }
 
@@ -135,7 +126,7 @@ impl UsedForms {
     /// Drops the parts that matter only while a request under the key is unanswered.
     #[must_use]
     pub fn answered(&self) -> UsedForms {
-        UsedForms { conflict: None, first_writes: Vec::new(), implicit: Vec::new(), has_gaps: false, ..*self }
+        UsedForms { conflict: None, first_writes: Vec::new(), has_gaps: false, ..*self }
     }
 
     /// Returns the parts that all calls of a step have in common.

@@ -68,10 +68,7 @@ mod tests {
         let stored = |services| {
             let writes = Vec::from_iter((0..services).map(write)).join(",");
             let rest = format!(r#""items":true,"conflict":"in_progress","first_writes":[{writes}]"#);
-            let implicit = serde_json::json!(Vec::from_iter(65_000..65_012 + services));
-            format!(
-                r#"{{"read":{forms},"header":{forms},"sent":{forms},{rest},"implicit":{implicit},"has_gaps":true}}"#
-            )
+            format!(r#"{{"read":{forms},"header":{forms},"sent":{forms},{rest},"has_gaps":true}}"#)
         };
         let kept = UsedForms::default().union(&serde_json::from_str(&stored(5)).unwrap());
         assert_eq!(serde_json::to_string(&kept).unwrap(), stored(4));

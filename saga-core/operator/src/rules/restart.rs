@@ -7,21 +7,22 @@ use super::family::Member;
 use crate::OperatorClient;
 use crate::client::if_readable;
 use saga_engine::{ClientError, storage::codec};
-use saga_model::contract::{DEFAULT_MEMORY, Reversibility, SettleWindow};
+use saga_model::contract::{DEFAULT_MEMORY, QuietPeriod, Reversibility};
 use saga_model::decide::State;
 use saga_model::journal::{Reason, Run};
 use saga_model::run::{CallNumber, Timestamp};
 use saga_store::{ReviewFilter, RunRow};
+use std::time::Duration;
 
 impl Member {
     /// Returns the reason to wait, if an unanswered request of this call may still take effect.
     pub(crate) fn pending_request(&self, call: CallNumber, now: Timestamp) -> Option<String> {
         let step = &self.run.step(call).filter(|_| !self.is_read_only(call))?.step;
-        // Workers of earlier releases register no windows.
-        let window = self.values.settle_windows.get(step).copied().unwrap_or(SettleWindow::Timeout(DEFAULT_MEMORY));
-        let (SettleWindow::Declared(length) | SettleWindow::Timeout(length)) = window;
-        let seconds = length.as_millis().div_ceil(1_000);
-        (self.run.unanswered_until(call, window)? > now).then(|| {
+        // Workers of earlier releases register no periods.
+        let unknown = QuietPeriod { timeout: DEFAULT_MEMORY, settle: Duration::ZERO };
+        let period = self.values.quiet_periods.get(step).copied().unwrap_or(unknown);
+        let seconds = period.length().as_millis().div_ceil(1_000);
+        (self.run.unanswered_until(call, period)? > now).then(|| {
             format!(
                 "an unanswered request of `{step}` may still take effect: try again {seconds} s after it has failed"
             )

@@ -31,7 +31,7 @@ impl Operator {
     ) -> Result<Option<String>, ClientError> {
         let Some(run) = if_readable(self.client.client.inspect(view.run).await)? else { return Ok(None) };
         let values = self.client.values(&self.client.definition_row(view.run).await?).await?.unwrap_or_default();
-        let until = values.settle_windows.get(step).and_then(|window| run.in_progress_until(call, *window));
+        let until = values.quiet_periods.get(step).and_then(|period| run.in_progress_until(call, *period));
         let now = self.client.now().await?;
         Ok(until.filter(|until| *until > now).map(|until| {
             format!(

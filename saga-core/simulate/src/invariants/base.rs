@@ -76,7 +76,9 @@ fn attempt_violation(
         return Some("the run has ended".to_owned());
     }
     match phase {
-        Phase::Forward if run.phase != RunPhase::Forward => Some("forward work after the unwind began".to_owned()),
+        Phase::Forward if run.phase != RunPhase::Forward && !run.is_reported_in_progress(cx.call) => {
+            Some("forward work after the unwind began".to_owned())
+        }
         Phase::Undo if step.consumed_by.is_some() => Some("its obligation was consumed".to_owned()),
         Phase::Undo if step.undone.is_some() => Some("the effect is already undone".to_owned()),
         Phase::Undo if contract.is_irreversible() => Some("it is irreversible".to_owned()),

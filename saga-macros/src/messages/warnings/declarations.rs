@@ -17,11 +17,6 @@ pub(crate) const MONEY_MAY_STAY: Warning = MoneyMayStay.message(
      note: an unwind neither reverses the payment nor tells anyone\n\
      help: declare the step `compensable(undo = ..)` or `irreversible`",
 );
-pub(crate) const SETTLE_MISSING: Warning = MissingSettle.message(
-    "this check has no `settle` time\n\
-     note: a request can arrive late, so an early \"not found\" proves nothing\n\
-     help: declare the maximum delay, as in `settle = \"30s\"`, or `\"0s\"` if the check is reliable immediately",
-);
 pub(crate) const DELAY_OF_ONE_ATTEMPT: Warning = IneffectiveRetry.message(
     "this delay never applies\n\
      note: with `max_attempts = 1` there is no second attempt\n\

@@ -20,7 +20,7 @@ use crate::runtime::shared::Shared;
 use crate::storage::codec;
 use crate::storage::family;
 use saga_model::decide::directive::Directive;
-use saga_model::decide::{State, child_effects, last_arrival};
+use saga_model::decide::{State, child_effects};
 use saga_model::definition::Values;
 use saga_model::journal::{Entry, Reason};
 use saga_model::run::{RunId, Timestamp};
@@ -76,16 +76,6 @@ impl RunDriver {
             Ok::<_, StoreError>(false)
         };
         self.key.is_inherited = Some(is_inherited.await.unwrap_or(true));
-    }
-
-    /// Sets the run's status if it is suspended until a late request can no longer arrive.
-    pub(super) fn explain_late_request(&mut self, until: Option<Timestamp>) {
-        if let Some(until) = until.filter(|_| self.is_exclusive())
-            && last_arrival(&self.run, self.registered.definition) == Some(until)
-        {
-            self.journal.wait_reason =
-                Some(format!("waits until {until}, because an unanswered request may still arrive"));
-        }
     }
 
     /// Returns the run as an applicant for its key, or `None` if no key can be computed from its inputs.

@@ -3,7 +3,7 @@
 //! Repeating a step proves nothing about them: a service answers with its stored response even after an undo.
 
 use super::reviews;
-use crate::contract::{KeyMemory, SettleWindow, StepContract};
+use crate::contract::{KeyMemory, QuietPeriod, StepContract};
 use crate::decide::key_expiry::is_forgotten;
 use crate::decide::retries::allows_retry;
 use crate::decide::{CRASH_LIMIT, Next, Situation, start};
@@ -48,12 +48,9 @@ pub(super) fn next_check(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
             _ => check.look.is_none() && check.last.is_none() || check.again.is_some() && may_retry(),
         };
         // A lost undo may still be in progress, and a lookup may not show a new effect yet.
-        let (window, settle) = match SettleWindow::of(contract) {
-            SettleWindow::Declared(settle) => (settle, Some(settle)),
-            SettleWindow::Timeout(timeout) => (timeout, None),
-        };
-        let visible = at.run.last_retry(call).zip(settle).map(|(sent, settle)| sent.plus(settle));
-        let earliest = check.again.max(visible).max(Some(state.lost.until.plus(window)));
+        let period = QuietPeriod::of(contract);
+        let visible = at.run.last_retry(call).map(|sent| sent.plus(period.settle));
+        let earliest = check.again.max(visible).max(Some(state.lost.until.plus(period.length())));
         // After the breaker's `max_wait`, a person confirms the effect in place of the check.
         let is_replaced = state.has_dismissed(Concern::Undo) && at.permits.open_breaker(&step.step).is_some();
         let next = (is_due && !is_replaced).then(|| at.not_before(earliest, || start(at, call, Phase::Check, step)));

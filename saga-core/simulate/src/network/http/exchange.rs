@@ -32,7 +32,7 @@ impl Exchange {
     }
 
     pub(super) fn has_derived_key(&self) -> bool {
-        !matches!(self.outgoing.key_origin, KeyOrigin::Call | KeyOrigin::Chosen)
+        self.outgoing.key_origin == KeyOrigin::Derived
     }
 
     /// Ignores a difference that the client has made, which is no mistake in the user's code. The mock still sees it.

@@ -3,7 +3,6 @@
 use super::exchange::{Exchange, excerpt, spellings};
 use super::items::has_item_key;
 use crate::network::link::Link;
-use saga_http::intercept::KeyOrigin;
 use saga_model::contract::Idempotency;
 use saga_model::journal::Phase;
 
@@ -92,8 +91,6 @@ fn comparable<'a>(link: &Link, history: &'a [Exchange], new: &'a Exchange) -> im
     let may_repeat = link.phase != Phase::Forward || link.contract.idempotency != Idempotency::NotIdempotent;
     history
         .iter()
-        // A request under a second key is the client's copy of one that has been compared.
-        .filter(move |write| [write, new].iter().all(|write| write.outgoing.key_origin != KeyOrigin::Second))
         .filter(move |write| may_repeat && write.request().uri().authority() == new.request().uri().authority())
 }
 

@@ -5,23 +5,24 @@ use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// The bound on the duration of a step's requests. Its JSON is a stored format.
+/// The durations from which a request's quiet time follows. Its JSON is a stored format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum SettleWindow {
-    /// The step's `settle`.
-    Declared(Duration),
-    /// The step's timeout, which is the only known bound without `settle`.
-    Timeout(Duration),
+pub struct QuietPeriod {
+    /// The longest time that a request can take.
+    pub timeout: Duration,
+    /// The further time that its effect can take to appear.
+    pub settle: Duration,
 }
 
-impl SettleWindow {
-    /// Returns the window of a step and of its undo.
-    pub fn of(contract: &StepContract) -> SettleWindow {
-        let longest = contract.longest_timeout();
-        // `settle` counts from the end of the attempt, which a shortened timeout brings forward.
-        let declared = |settle: Duration| SettleWindow::Declared(settle.saturating_add(longest - contract.timeout));
-        contract.declared_settle().map_or(SettleWindow::Timeout(longest), declared)
+impl QuietPeriod {
+    /// Returns the period of a step and of its undo.
+    pub fn of(contract: &StepContract) -> QuietPeriod {
+        QuietPeriod { timeout: contract.longest_timeout(), settle: contract.declared_settle().unwrap_or_default() }
+    }
+
+    /// Returns the sum of both durations.
+    pub fn length(self) -> Duration {
+        self.timeout.saturating_add(self.settle)
     }
 }
 

@@ -1,0 +1,23 @@
+//! An undo that release 0.1.3 has sent before the step's quiet time, and meant to repeat under a second key.
+//!
+//! An undo has only one key, under which the service may replay its "not found" even if the effect has appeared since.
+//! A repetition would therefore prove nothing.
+
+use crate::contract::Class;
+use crate::exchange::FailureReport;
+use crate::journal::{RetryCause, StepState};
+
+/// The code with which that release has deferred such an undo.
+const NOT_SETTLED: &str = "not_settled";
+
+/// Returns the report for a review if the step's latest undo was such an undo, and no operator has decided since.
+pub(super) fn report(step: &StepState) -> Option<FailureReport> {
+    let (last, own_error) = step.undo.last.as_deref()?;
+    let is_early = last.code.as_deref() == Some(NOT_SETTLED) && own_error.is_none();
+    if !is_early || step.undo.urge != RetryCause::None {
+        return None;
+    }
+    let message = "an earlier release sent the undo while the step's request could still be in progress, and it found \
+                   nothing: look the effect up, undo it by hand if it exists, and mark the step as undone";
+    Some(FailureReport::internal(Class::Unknown, NOT_SETTLED, message))
+}

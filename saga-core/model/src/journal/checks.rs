@@ -1,0 +1,48 @@
+//! The checks of a step in doubt, and their answers other than "applied".
+
+use super::entry_fields::{Look, Phase};
+use super::state::{RetryCause, Run, StepState};
+use crate::run::{CallNumber, Timestamp};
+
+impl Run {
+    /// Folds a `looked` entry. `again` is the time of the next check, if there is one.
+    pub(super) fn looked(
+        &mut self,
+        call: CallNumber,
+        found: Look,
+        again: Option<Timestamp>,
+        at: Timestamp,
+    ) -> Result<(), &'static str> {
+        let step = self.running_mut(call, Phase::Check)?;
+        step.check.running = false;
+        step.check.lost = 0;
+        step.check.look = Some(found);
+        step.check.failed += 1;
+        step.check.last = None;
+        step.check.again = again;
+        match found {
+            Look::NotApplied => {
+                step.doubt = None;
+                step.forward.urge = RetryCause::Resend;
+                self.forget_postponements(call);
+            }
+            // The service is still working on the request, so its quiet time starts again.
+            Look::Pending if step.doubt.is_some() => self.note_unanswered(call, Phase::Forward, at, at),
+            Look::Pending | Look::NotYet | Look::CannotTell => {}
+        }
+        Ok(())
+    }
+}
+
+impl StepState {
+    /// Returns whether the step is in doubt, and has had a check since its latest unknown outcome.
+    pub(crate) fn is_checked(&self) -> bool {
+        self.doubt.is_some() && (self.check.look.is_some() || self.check.last.is_some())
+    }
+
+    /// Returns whether the step's next attempt is another check. That is not so after a check between two retries,
+    /// because the retry has the longer backoff.
+    pub(crate) fn waits_for_its_check(&self) -> bool {
+        self.is_checked() && self.check.again >= self.forward.again
+    }
+}
