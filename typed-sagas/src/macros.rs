@@ -59,9 +59,8 @@
 /// ## `verifiable(check = g)`
 /// `g` looks up the effect and returns [`CheckResult`](crate::CheckResult). On its own, `verifiable` means that the
 /// effect may stay when the run is undone. It can also be combined with `compensable` or `irreversible`.
-/// `settle = "10s"` means that "not found" is inconclusive for 10 seconds after a lost reply; use `"0s"` if lookups are
-/// immediately consistent. The default is the step's timeout. A nested `retry(..)` sets the retry policy of the
-/// lookups.
+/// After a lost reply, "not found" is inconclusive until the step's timeout has passed. If lookups can lag,
+/// `settle = "10s"` adds 10 seconds to that. A nested `retry(..)` sets the retry policy of the lookups.
 /// ```
 /// # use typed_sagas::{CheckResult, PlainFailure, StepCx, step};
 /// #[step(verifiable(check = find, settle = "10s", retry(max_attempts = 5)), idempotent)]

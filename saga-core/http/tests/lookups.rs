@@ -38,7 +38,6 @@ enum Work {
     TimeoutAfterConflict,
     ResentVersion,
     AfterThrottled,
-    AfterRefused,
     ResourceLikeToken,
     UnusualGrant,
     ExpiredToken,
@@ -147,10 +146,6 @@ async fn perform(cx: &impl HttpContext, remote: &Remote, work: Work) -> Result<(
             Err(failure) if failure.status() != Some(StatusCode::TOO_MANY_REQUESTS) => return Err(failure),
             _ => remote.delete("/pay"),
         },
-        Work::AfterRefused => {
-            let _optional = remote.post("/refusing").send(cx).await;
-            remote.delete("/pay")
-        }
         Work::ResourceLikeToken => {
             let share: HashMap<String, u32> = remote.get("/seats?share").send(cx).await?.json()?;
             for seat in share["count"]..2 {

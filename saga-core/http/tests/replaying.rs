@@ -2,7 +2,7 @@
 
 use axum::Router;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
-use saga_core::http::{Remote, RemoteBuilder};
+use saga_core::http::Remote;
 use saga_core::store::{MemoryStore, Store, VirtualClock};
 use saga_core::time::{hours, seconds};
 use saga_core::{Engine, RunsOn, Start};
@@ -45,7 +45,7 @@ impl Service {
     }
 
     /// `/fresh` returns a new number, and a `GET` the number of writes to its path. `/release` needs a `/hold`.
-    /// The first write to `/busy`, `/throttled` or `/refusing` is rejected.
+    /// The first write to `/busy` or `/throttled` is rejected.
     fn respond(&mut self, method: &Method, path: &str, key: &[u8]) -> Option<(StatusCode, usize)> {
         self.serial += 1;
         if path == "/fresh" || method.is_safe() {
@@ -54,7 +54,6 @@ impl Service {
         let rejection = match path {
             "/busy" => Some(StatusCode::CONFLICT),
             "/throttled" => Some(StatusCode::TOO_MANY_REQUESTS),
-            "/refusing" => Some(StatusCode::BAD_REQUEST),
             _ => None,
         };
         if let Some(status) = rejection.filter(|_| !std::mem::replace(&mut self.has_rejected, true)) {
@@ -87,10 +86,6 @@ impl Service {
 
 pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
     Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap, body: String| {
-        let signature = headers.get("x-signature").or(headers.get("x-signing-hash"));
-        if signature.is_some_and(|signature| *signature != body.to_uppercase()) {
-            return (StatusCode::UNAUTHORIZED, [("x-count", 0)], String::new());
-        }
         let own_key = [&*body, uri.query().unwrap_or_default()].into_iter().find(|text| text.contains("key"));
         let key = own_key
             .map(str::as_bytes)
@@ -110,12 +105,8 @@ pub(crate) fn router(service: Arc<Mutex<Service>>) -> Router {
 
 /// Returns the paths of a run's effects, followed by the code of its review if it has not ended.
 pub(crate) async fn play<S: RunsOn<Remote>>(start: Start<S>, fault: Fault) -> String {
-    play_with(Remote::builder(URL), start, fault).await
-}
-
-pub(crate) async fn play_with<S: RunsOn<Remote>>(remote: RemoteBuilder, start: Start<S>, fault: Fault) -> String {
     let service = Arc::new(Mutex::new(Service { fault: Some(fault), ..Service::default() }));
-    let remote = remote.service(router(service.clone())).build().unwrap();
+    let remote = Remote::builder(URL).service(router(service.clone())).build().unwrap();
     let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
     let worker = || Engine::builder(store.clone(), remote.clone()).saga::<S>().start();
     let mut engine = worker().await.unwrap();

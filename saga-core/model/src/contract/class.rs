@@ -50,8 +50,8 @@ pub enum Idempotency {
 /// The timing of a step's check, which looks up whether the effect exists.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Verification {
-    /// How long after the last attempt a "not found" result is inconclusive, because the request may still arrive or
-    /// the lookup may lag. Zero stands for the default, which is the step's timeout.
+    /// How long after an unanswered attempt's timeout a "not found" result is still inconclusive, because the request or
+    /// the lookup may lag. Zero means that the step declares none.
     pub settle: Duration,
     /// The number of lookups for one unknown outcome, and the delays between them.
     pub retry: super::Retry,
