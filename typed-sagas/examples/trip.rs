@@ -1,6 +1,6 @@
 //! Books two trips. The second payment is declined, so its seat is released.
 use std::{error::Error, sync::Arc};
-use typed_sagas::{StepOutput, prelude::*};
+use typed_sagas::{Defaults, StepOutput, prelude::*};
 
 #[step(compensable(undo = release_seat), provisional, idempotent(key))]
 async fn reserve_seat(cx: &StepCx, city: &str) -> Result<u32, PlainFailure> {
@@ -41,7 +41,7 @@ async fn trip(cx: &mut Saga, booking: String, city: String, euros: u32) -> Resul
 #[typed_sagas::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     let store = Arc::new(SqliteStore::open("trips.db")?);
-    let engine = Engine::builder(store, ()).saga::<trip>().start().await?;
+    let engine = Engine::builder(store, ()).defaults(Defaults::V1).saga::<trip>().start().await?;
     for (booking, city, euros) in [("trip-1", "Lisbon", 80), ("trip-2", "Tokyo", 900)] {
         let run = engine.start(trip(booking.to_owned(), city.to_owned(), euros)).key(booking).await?;
         println!("{:?}\n", run.outcome().await?);

@@ -6,7 +6,8 @@
 #![doc = include_str!("../examples/trip.rs")]
 //! ```
 //!
-//! The [`prelude`] has most of what a typical program needs.
+//! The [`prelude`] has most of what a typical program needs. [`Defaults::V1`] selects the recommended policies, under
+//! which runs outlast an outage.
 //!
 //! # Write a saga
 //!
@@ -32,7 +33,7 @@
 //! | task | items |
 //! | --- | --- |
 //! | choose a store | [`MemoryStore`], `SqliteStore`, `PgStore`, `MySqlStore` |
-//! | start a worker | [`Engine`], [`EngineBuilder`], [`Settings`], [`BuildError`], [`macro@main`] |
+//! | start a worker | [`Engine`], [`EngineBuilder`], [`Defaults`], [`Settings`], [`BuildError`], [`macro@main`] |
 //! | register and tune a library | [`Registrar`], [`ChildrenRunOn`], [`StepPolicy`] |
 //! | start runs | [`Client`], [`Start`], [`StartRun`], [`ClientError`] |
 //! | wait for a run, signal it or cancel it | [`Handle`], [`RunId`], [`RunOutcome`], [`OutcomeOrReview`] |
