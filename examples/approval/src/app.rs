@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use typed_sagas::{
-    CancelResult, Client, Engine, Handle, RunId, Settings, SqliteStore, journal,
+    CancelResult, Client, Defaults, Engine, Handle, RunId, Settings, SqliteStore, journal,
     store::{Page, Store},
 };
 
@@ -156,7 +156,8 @@ pub async fn work(store: PathBuf, gateway: &str, lease: Duration, name: String) 
     settings.lease = lease;
     settings.renew = lease / 4;
     settings.poll = Duration::from_millis(50);
-    let engine = Engine::builder(store, gateway).saga::<approval>().settings(settings).start().await?;
+    let engine = Engine::builder(store, gateway).defaults(Defaults::V1).settings(settings);
+    let engine = engine.saga::<approval>().start().await?;
     shutdown_signal().await?;
     engine.stop(Duration::from_secs(5)).await;
     Ok(())

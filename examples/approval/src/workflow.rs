@@ -1,4 +1,6 @@
 //! The saga and its steps. The rest of the example is the gateway, a command line and a demo.
+//!
+//! The steps declare short retries and timeouts, so that the demo takes seconds. In a service, keep the defaults.
 
 use crate::gateway::wire::Lookup;
 use crate::gateway::{Gateway, GatewayError};

@@ -8,7 +8,7 @@ use saga_faults::wait_until;
 use std::ffi::OsString;
 use std::process::ExitCode;
 use typed_sagas::decide::State;
-use typed_sagas::{Engine, RunOutcome};
+use typed_sagas::{Defaults, Engine, RunOutcome};
 
 /// Runs the `saga` command on the fixture's store.
 async fn saga(office: &Office, line: &str) -> ExitCode {
@@ -77,9 +77,8 @@ mod without_ask {
 #[tokio::test]
 async fn runs_that_started_before_ask_was_added_continue() {
     let office = Office::open();
-    let old_worker =
-        Engine::builder(office.client.store().clone(), office.gateway.gateway()).saga::<without_ask::approval>();
-    let old_worker = old_worker.start().await.unwrap();
+    let old_worker = Engine::builder(office.client.store().clone(), office.gateway.gateway()).defaults(Defaults::V1);
+    let old_worker = old_worker.saga::<without_ask::approval>().start().await.unwrap();
     for id in ["tides", "ferns"] {
         let run = old_worker
             .start(without_ask::approval(submission(id), DECISION_TIMEOUT))

@@ -1,4 +1,7 @@
 //! The saga that imports one record: it creates an order, registers the customer, and notifies them.
+//!
+//! The steps declare short retries and timeouts, so that the demo's reviews open at once. Under the defaults, the runs
+//! would wait out the outages of the registry and the mail server by themselves.
 
 use crate::services::{Record, ServiceError, Services};
 use typed_sagas::{CheckResult, Done, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
@@ -29,6 +32,7 @@ pub async fn cancel_order(
     compensable(undo = deregister, needs = output),
     verifiable(check = find_registration, settle = "10ms", retry(max_attempts = 2, initial_interval = "10ms")),
     not_idempotent,
+    timeout = "3s",
     once(registration = record.tax_number),
     approval = "two",
     owner = "registrations"

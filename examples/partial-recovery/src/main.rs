@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use typed_sagas::journal::Reason;
 use typed_sagas::store::{OperatorStore, Page, ReviewFilter, RunFilter};
-use typed_sagas::{Amount, Engine, RunOutcome, Settings, SqliteStore, decide::State};
+use typed_sagas::{Amount, Defaults, Engine, RunOutcome, Settings, SqliteStore, decide::State};
 
 /// The script for the import. The first character of a line gives its kind:
 ///
@@ -81,8 +81,8 @@ async fn show(is_interactive: bool) -> ShowResult<bool> {
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(50);
     let store = Arc::new(SqliteStore::open(folder.join(STORE))?);
-    let engine = Engine::builder(store.clone(), services.clone()).saga::<import_record>().settings(settings);
-    let engine = engine.start().await?;
+    let engine = Engine::builder(store.clone(), services.clone()).defaults(Defaults::V1).settings(settings);
+    let engine = engine.saga::<import_record>().start().await?;
 
     for number in 1..=20 {
         let tax_number = if number == 9 { "10000009".to_owned() } else { format!("1000000{number:02}") };

@@ -53,7 +53,7 @@ async fn find_capture(cx: &StepCx<Payments>, hold: Done<authorize>) -> Result<Ch
 // ANCHOR_END: authorize
 
 // ANCHOR: refund
-/// Returns a part of a captured payment. We owe this money, so a failure opens a review.
+/// Returns a part of a captured payment. We owe this money, so a refusal opens a review.
 #[step(name = "payments.refund", irreversible, idempotent(key), retriable, requires(capture), timeout = TIMEOUT)]
 pub async fn refund(cx: &StepCx<Payments>, payment: &Payment, cents: i64) -> Result<(), PaymentError> {
     cx.env().0.post("/refunds").json(&json!({ "payment_id": payment.id, "cents": cents })).send(cx).await?;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use typed_sagas::http::{Remote, segment};
 use typed_sagas::simulate::explore;
-use typed_sagas::{StepOutput, prelude::*};
+use typed_sagas::{Defaults, StepOutput, prelude::*};
 
 struct Accounts(BTreeMap<&'static str, Remote>);
 
@@ -54,6 +54,7 @@ fn one_saga_serves_two_accounts() {
     let remote = |url: &str| payments::Payments::new(url, "test").unwrap().0;
     let holds = |provider: &Provider| provider.ledger().payments.iter().filter(|hold| hold.state == "held").count();
     let summary = explore(rental)
+        .defaults(Defaults::V1)
         .environment(move |_| Accounts(BTreeMap::from([("eu", remote(EU)), ("us", remote(US))])))
         .with_children()
         .mock(EU, |world| mock::router(world.state::<Providers>()[0].clone()))

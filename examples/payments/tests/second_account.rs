@@ -3,8 +3,8 @@
 use payments::mock::{self, Provider};
 use payments::{FraudCheck, Payment, PaymentError, Payments, authorize, capture, secure};
 use std::sync::Arc;
-use typed_sagas::prelude::*;
 use typed_sagas::simulate::{End, explore};
+use typed_sagas::{Defaults, prelude::*};
 
 // ANCHOR: wraps
 #[derive(Environment)]
@@ -46,6 +46,7 @@ struct Providers {
 #[test]
 fn both_accounts_are_paid_or_neither() {
     let summary = explore(|| sale("order-1".to_owned(), "visa".to_owned()))
+        .defaults(Defaults::V1)
         .environment(|_| Accounts {
             sales: Payments::new(SALES, "test").unwrap(),
             fees: Fees(Payments::new(FEES, "test").unwrap()),

@@ -3,12 +3,13 @@
 use payments::mock::{self, Provider};
 use payments::{FraudCheck, Payments, payment};
 // ANCHOR: simulation
-use typed_sagas::simulate::explore;
+use typed_sagas::{Defaults, simulate::explore};
 
 #[test]
 fn no_fault_leaves_a_hold_behind() {
     const URL: &str = "https://pay.example";
     let summary = explore(|| payment("order-1".to_owned(), "visa".to_owned(), 1500))
+        .defaults(Defaults::V1)
         .environment(|_| Payments::new(URL, "test").unwrap())
         .configure(payments::register)
         .mock(URL, |world| mock::router(world.state()))

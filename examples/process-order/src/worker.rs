@@ -8,7 +8,7 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 use typed_sagas::{
-    Engine, Settings,
+    Defaults, Engine, Settings,
     outbox::{Relay, RelaySettings},
 };
 
@@ -24,8 +24,8 @@ pub async fn run(database: &str, payments: &str, kitchen: &str, cluster: bool) -
     (settings.lease, settings.renew) = (Duration::from_secs(2), Duration::from_millis(400));
     // Each transactional step holds a connection while it runs.
     settings.concurrency = 32;
-    let engine =
-        Engine::builder(Arc::new(store.clone()), shop).settings(settings).saga::<process_order>().start().await?;
+    let engine = Engine::builder(Arc::new(store.clone()), shop).defaults(Defaults::V1).settings(settings);
+    let engine = engine.saga::<process_order>().start().await?;
     let relay = Relay::start(store, Kitchen::at(kitchen)?, RelaySettings::default());
     tokio::signal::ctrl_c().await?;
     engine.stop(Duration::from_secs(5)).await;

@@ -14,7 +14,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 use typed_sagas::prelude::*;
-use typed_sagas::{Breaker, EngineBuilder, Settings, StepPolicy};
+use typed_sagas::{Breaker, Defaults, EngineBuilder, Settings, StepPolicy};
 use typed_sagas::{console::ConsoleServer, operator::OperatorClient, postgres::PgOptions};
 
 // ANCHOR: register
@@ -24,8 +24,8 @@ const PAYMENTS: Breaker = Breaker::named("payments");
 pub fn register(builder: EngineBuilder<Services>) -> EngineBuilder<Services> {
     let with_breaker = |policy: StepPolicy| policy.breaker(PAYMENTS);
     builder
+        .defaults(Defaults::V1)
         .saga_with_children::<order>()
-        .default_retry(Retry::PATIENT)
         .step_policy::<payments::authorize>(with_breaker)
         .step_policy::<payments::capture>(with_breaker)
         .step_policy::<payments::refund>(with_breaker)

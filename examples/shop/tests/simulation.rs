@@ -7,8 +7,8 @@ use shop::db::set_status;
 use shop::order::{Parcel, order};
 use shop::shipping::Carrier;
 // ANCHOR: simulation
-use typed_sagas::prelude::*;
 use typed_sagas::simulate::{End, explore};
+use typed_sagas::{Defaults, prelude::*};
 
 const PAYMENTS: &str = "https://pay.example";
 const CARRIER: &str = "https://carrier.example";
@@ -24,6 +24,7 @@ typed_sagas::testing::without_store!(Remotes, PgStore);
 fn no_fault_leaves_money_or_a_parcel_behind() {
     let parcels = [("book", 1500), ("piano", 250_000)].map(|(item, cents)| Parcel { item: item.to_owned(), cents });
     let summary = explore(move || order("order-1".to_owned(), "visa".to_owned(), parcels.to_vec()))
+        .defaults(Defaults::V1)
         .environment(|_| Remotes {
             payments: Payments::new(PAYMENTS, "test").unwrap(),
             carrier: Carrier::new(CARRIER, "test").unwrap(),
@@ -34,7 +35,6 @@ fn no_fault_leaves_money_or_a_parcel_behind() {
         .with_children()
         .signal(FraudCheck { passed: true })
         .signal(FraudCheck { passed: false })
-        .default_retry(Retry::PATIENT)
         .check("the customer pays for what was shipped", |end| in_review(end) || is_settled(end))
         .faults(1)
         .prove();

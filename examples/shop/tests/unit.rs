@@ -7,8 +7,8 @@ use shop::order::{OrderError, Parcel, close_order, order};
 use shop::shipping::{Label, shipment};
 use std::sync::Arc;
 use typed_sagas::http::{HttpFailure, Remote};
-use typed_sagas::prelude::*;
 use typed_sagas::testing::{BodyOutcome, TestCx, body};
+use typed_sagas::{Defaults, prelude::*};
 
 #[tokio::test]
 async fn a_declined_card_is_a_refusal() {
@@ -61,7 +61,10 @@ fn the_hold_is_released_if_no_fraud_check_arrives_within_a_day() {
 
 #[test]
 fn an_outage_is_not_blamed_on_the_card() {
-    let run = body(book_and_piano()).stub(authorize, |_| Err(HttpFailure::transient("no connection").into())).run();
+    let run = body(book_and_piano())
+        .defaults(Defaults::V1)
+        .stub(authorize, |_| Err(HttpFailure::transient("no connection").into()))
+        .run();
     let (id, error) = run.inputs(close_order).remove(0);
     let closing = body(close_order(id, error)).stub(set_status, |_| Ok(())).run();
     assert_eq!(closing.inputs(set_status), [("order-1", OrderStatus::Failed)]);

@@ -14,7 +14,7 @@ use traced::propagator::OpenTelemetry;
 use tracing::{Instrument, Level};
 use tracing_subscriber::{filter::Targets, layer::SubscriberExt, util::SubscriberInitExt};
 use typed_sagas::time::{millis, seconds};
-use typed_sagas::{Client, Engine, MemoryStore, decide::State};
+use typed_sagas::{Client, Defaults, Engine, MemoryStore, decide::State};
 
 fn main() -> Result<(), Box<dyn Error>> {
     // ANCHOR: setup
@@ -40,7 +40,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 /// Runs one order, and returns its trace ID.
 async fn run_order() -> Result<String, Box<dyn Error>> {
     let store = Arc::new(MemoryStore::new());
-    let worker = || Engine::builder(store.clone(), ()).saga::<order>().saga::<payment>().start();
+    let worker = || Engine::builder(store.clone(), ()).defaults(Defaults::V1).saga::<order>().saga::<payment>().start();
     let (client, first) = (Client::new(store.clone()), worker().await?);
 
     let checkout = async { client.start(order()).key("order-17").await };

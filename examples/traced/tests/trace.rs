@@ -67,6 +67,7 @@ fn an_untraced_run_and_its_child_share_a_trace_despite_faults() {
     tracing_subscriber::registry().with(tracing_opentelemetry::layer().with_tracer(provider.tracer("test"))).init();
     typed_sagas::trace::set_propagator(traced::propagator::OpenTelemetry).unwrap();
     let summary = typed_sagas::simulate::explore(order)
+        .defaults(typed_sagas::Defaults::V1)
         .child::<payment>()
         .signal(Confirmed)
         .faults(1)

@@ -38,6 +38,7 @@ pub enum Verdict {
     compensable(undo = refund),
     not_idempotent,
     unknown = review,
+    timeout = "3s", // short for the demo: the undo of an unanswered charge waits this long
     once(payment = invoice.number),
     amount(value = cents, currency = "EUR"),
     approval(above = 100_000),

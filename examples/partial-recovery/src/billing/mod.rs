@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use typed_sagas::operator::OperatorClient;
-use typed_sagas::{Engine, Settings, SqliteStore};
+use typed_sagas::{Defaults, Engine, Settings, SqliteStore};
 
 /// The invoice numbers and their amounts in cents. The customer of i02 has complained.
 pub const INVOICES: [(&str, u64); 8] = [
@@ -50,8 +50,8 @@ impl Billing {
     pub async fn start(store: Arc<SqliteStore>, folder: &Path) -> ShowResult<Billing> {
         let (provider, mut settings) = (Provider::default(), Settings::default());
         settings.poll = Duration::from_millis(50);
-        let engine = Engine::builder(store.clone(), provider.clone()).saga::<collect>().settings(settings);
-        let engine = engine.start().await?;
+        let engine = Engine::builder(store.clone(), provider.clone()).defaults(Defaults::V1).settings(settings);
+        let engine = engine.saga::<collect>().start().await?;
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let url = format!("http://{}/webhooks/payments", listener.local_addr()?);
         tokio::spawn(axum::serve(listener, webhook::routes(&OperatorClient::new(store), SECRET)?).into_future());
