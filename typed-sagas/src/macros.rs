@@ -163,9 +163,9 @@
 /// # Retries and timeouts
 ///
 /// `retry(max_attempts, initial_interval, factor, max_interval, jitter)` retries transient failures with exponential
-/// backoff. The defaults are 5 attempts, 200 ms doubling up to 30 s, and jitter, which last 3 seconds at most. `retry =
-/// CONSTANT` names a [`Retry`](crate::Retry), such as `Retry::PATIENT`, which outlasts an outage of an hour. A step
-/// without `retry` uses the [engine's default](crate::EngineBuilder::default_retry). `timeout` limits one attempt
+/// backoff. Most steps declare none, and use the engine's [`Defaults`](crate::Defaults). The fields that a declaration
+/// omits are 5 attempts, 200 ms doubling up to 30 s, and jitter, which last 3 seconds at most.
+/// `retry = CONSTANT` names a [`Retry`](crate::Retry). `timeout` limits one attempt
 /// (default: 30 s), and `total_timeout` is the time from the first attempt until retries stop. A `retriable` step never
 /// returns `Err` to a saga: the engine retries it until it succeeds or a person decides.
 /// ```

@@ -10,7 +10,7 @@ use std::time::Duration;
 use typed_sagas::operator::OperatorClient;
 use typed_sagas::shards::ShardTable;
 use typed_sagas::store::{Page, RunFilter};
-use typed_sagas::{Client, Engine, PgOptions, Settings};
+use typed_sagas::{Client, Defaults, Engine, PgOptions, Settings};
 // ANCHOR_END: imports
 
 use typed_sagas::{RunOutcome, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step};
@@ -34,7 +34,7 @@ async fn one_cluster(url: &str, gateway: Gateway) -> Result<Engine<Gateway>, Box
     // url: postgres://saga@10.0.0.1:5432,10.0.0.2:5432,10.0.0.3:5432/orders
     let store = PgOptions::url(url).replicated().open().await?;
     let engine = Engine::builder(Arc::new(store.clone()), gateway).settings(Settings::replicated());
-    let engine = engine.saga::<payment>().start().await?;
+    let engine = engine.defaults(Defaults::V1).saga::<payment>().start().await?;
     // ANCHOR_END: open
     // ANCHOR: pool
     let mut transaction = store.pool().await?.begin().await?;
@@ -50,7 +50,7 @@ async fn two_clusters(table_json: &str, gateway: Gateway, first: &mut Replicated
     let stores = table.open(async |address| PgOptions::url(address).replicated().open().await).await?;
     let engines = stores
         .try_map(async |store| {
-            let engine = Engine::builder(Arc::new(store.clone()), gateway.clone());
+            let engine = Engine::builder(Arc::new(store.clone()), gateway.clone()).defaults(Defaults::V1);
             engine.settings(Settings::replicated()).saga::<payment>().start().await
         })
         .await?;

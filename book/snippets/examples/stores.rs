@@ -3,12 +3,12 @@
 use book_snippets::{Decision, Gateway, Publication, Submission, approval};
 use std::error::Error;
 use std::sync::Arc;
-use typed_sagas::{Client, Engine, PgOptions, PgStore, RunOutcome};
+use typed_sagas::{Client, Defaults, Engine, PgOptions, PgStore, RunOutcome};
 
 // ANCHOR: postgres
 async fn engine(url: &str, gateway: &Gateway) -> Result<Engine<Gateway>, Box<dyn Error>> {
     let store = Arc::new(PgStore::open(url).await?); // postgres://app@db.example/shop
-    Ok(Engine::builder(store, gateway.clone()).saga::<approval>().start().await?)
+    Ok(Engine::builder(store, gateway.clone()).defaults(Defaults::V1).saga::<approval>().start().await?)
 }
 
 /// Opens a store with the application's pool, in a custom schema.
