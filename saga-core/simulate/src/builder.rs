@@ -14,9 +14,8 @@ use saga_engine::authoring::{Awaits, DecodeError, RunsOn, SagaType, Signal, Star
 use saga_engine::storage::codec::encode_command;
 use saga_engine::storage::encoding::Encoding;
 use saga_engine::{ChildrenRunOn, Completion, EngineBuilder, Registrar};
-use saga_model::contract::Retry;
+use saga_model::contract::{Defaults, Retry};
 use saga_model::decide::{Command, RetryDefaults};
-use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_store::{ManualClock, OperatorStore, StoreFuture};
 use std::fmt;
@@ -302,12 +301,19 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Gives the workers this default retry policy, as `EngineBuilder::default_retry` does.
+    /// Gives the workers this version of the defaults, as `EngineBuilder::defaults` does.
     ///
-    /// If a step keeps failing, faults are injected only into its first four attempts and its last one. The policy is
-    /// cut to 100 attempts.
+    /// If a step keeps failing, faults are injected only into its first four attempts and its last one. Each default
+    /// policy is cut to 100 attempts.
+    pub fn defaults(mut self, defaults: Defaults) -> Self {
+        self.setup.defaults = Some(defaults);
+        self
+    }
+
+    /// Gives the workers this default retry policy, as `EngineBuilder::default_retry` does. It is explored like those of
+    /// [`Explore::defaults`].
     pub fn default_retry(mut self, retry: Retry) -> Self {
-        self.setup.retries = bounded_defaults(retry);
+        self.setup.default_retry = Some(retry);
         self
     }
 
@@ -430,9 +436,10 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
         others.new.insert(0, Registration::of::<S>());
         let read_outcome = |completion: Completion| completion.read::<S::Output, S::Error>().map(drop);
         let sagas = SagaSet::new(start, read_outcome, environment, others, old_start);
-        if setup.retries == RetryDefaults::BUILT_IN {
-            setup.retries = bounded_defaults(sagas.retries.of(Phase::Forward));
-        }
+        // The test's own settings take precedence over those of `configure`.
+        let defaults = setup.defaults.unwrap_or(sagas.retries.version());
+        let default_retry = setup.default_retry.or(sagas.retries.configured());
+        setup.retries = RetryDefaults::new(defaults, default_retry).cut_to(MAX_ATTEMPTS);
         Ok(Simulation::new(sagas, setup))
     }
 }
@@ -441,11 +448,4 @@ impl<S: SagaType, P: Send + Sync + 'static> Registrar<P> for Explore<S, P> {
     fn configure(self, configure: impl Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync + 'static) -> Self {
         Explore::configure(self, configure)
     }
-}
-
-fn bounded_defaults(retry: Retry) -> RetryDefaults {
-    RetryDefaults::new(
-        saga_model::contract::Defaults::V0,
-        Some(Retry { times: retry.times.min(MAX_ATTEMPTS), ..retry }),
-    )
 }

@@ -120,7 +120,7 @@ impl<'a> Fleet<'a> {
         let builder =
             (context.sagas.build_worker)(worker, generation, store, &context.world, &injector).settings(settings);
         let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
-        let builder = builder.default_retry(self.setup.retries.of(saga_model::journal::Phase::Forward));
+        let builder = builder.with_retries(self.setup.retries);
         let builder = builder.deriving_ids(context.backups.is_some());
         let engine =
             builder.simulating_events(context.has_events).with_plain_store(context.store.clone()).start().await;

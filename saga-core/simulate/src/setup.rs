@@ -29,6 +29,9 @@ pub(crate) struct Setup {
     pub(crate) lease: Duration,
     pub(crate) turns: u64,
     pub(crate) retries: saga_model::decide::RetryDefaults,
+    /// The test's own settings, from which `retries` follows when the simulation is built.
+    pub(crate) defaults: Option<saga_model::contract::Defaults>,
+    pub(crate) default_retry: Option<saga_model::contract::Retry>,
     /// The size in bytes above which payloads go to the blob store. `None` if there is no blob store.
     pub(crate) blobs_above: Option<usize>,
     pub(crate) faults: usize,

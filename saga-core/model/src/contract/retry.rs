@@ -52,11 +52,15 @@ impl Retry {
     /// A single attempt, without retries.
     pub const ONCE: Retry = Retry { times: 1, jitter: false, ..Retry::DEFAULT };
 
-    /// The default for steps: 5 attempts, 200 ms doubling up to 30 s, with jitter. It gives up after 1.5 to 3 seconds.
+    /// 5 attempts, 200 ms doubling up to 30 s, with jitter. It gives up after 1.5 to 3 seconds.
+    ///
+    /// It is the policy of steps under `Defaults::V0`, and supplies the fields that a step's `retry(..)` omits.
     pub const DEFAULT: Retry =
         Retry { times: 5, base: Duration::from_millis(200), factor: 2.0, cap: Duration::from_secs(30), jitter: true };
 
-    /// The default for undos: 8 attempts, 200 ms doubling up to 60 s, with jitter. It gives up after 13 to 25 seconds.
+    /// 8 attempts, 200 ms doubling up to 60 s, with jitter. It gives up after 13 to 25 seconds.
+    ///
+    /// It is the policy of undos under `Defaults::V0`, and supplies the fields that an undo's `retry(..)` omits.
     pub const DEFAULT_UNDO: Retry = Retry { times: 8, cap: Duration::from_secs(60), ..Retry::DEFAULT };
 
     /// A policy that outlasts an outage of an hour: 35 attempts, 1 s doubling up to 5 minutes, with jitter.

@@ -28,6 +28,7 @@ pub struct RetryDefaults {
     version: Defaults,
     /// The policy that `default_retry` has set.
     configured: Option<Retry>,
+    step: Retry,
     undo: Retry,
     check: Retry,
 }
@@ -40,8 +41,13 @@ impl Default for RetryDefaults {
 
 impl RetryDefaults {
     /// The defaults of an engine that sets none.
-    pub const BUILT_IN: RetryDefaults =
-        RetryDefaults { version: Defaults::V0, configured: None, undo: Retry::DEFAULT_UNDO, check: DEFAULT_CHECKS };
+    pub const BUILT_IN: RetryDefaults = RetryDefaults {
+        version: Defaults::V0,
+        configured: None,
+        step: Retry::DEFAULT,
+        undo: Retry::DEFAULT_UNDO,
+        check: DEFAULT_CHECKS,
+    };
 
     /// Creates the defaults of an engine. `configured` is the policy of `default_retry`, which replaces that of steps.
     ///
@@ -49,14 +55,20 @@ impl RetryDefaults {
     /// because only then does a review tell a person about the effect.
     pub fn new(version: Defaults, configured: Option<Retry>) -> RetryDefaults {
         if version >= Defaults::V1 {
-            return RetryDefaults { version, configured, undo: LASTING, check: LASTING };
+            return RetryDefaults {
+                version,
+                configured,
+                step: configured.unwrap_or(LASTING),
+                undo: LASTING,
+                check: LASTING,
+            };
         }
         let step = configured.unwrap_or(Retry::DEFAULT);
         let longest = |policy: Retry| *policy.total_delay().end();
         let mut shortened = (1..=step.times.min(MAX_UNDECLARED_ATTEMPTS)).rev().map(|times| Retry { times, ..step });
         let inherited = shortened.find(|policy| longest(*policy) <= DEFAULT_MEMORY);
         let longer = |built_in| inherited.filter(|policy| longest(*policy) > longest(built_in)).unwrap_or(built_in);
-        RetryDefaults { version, configured, undo: longer(Retry::DEFAULT_UNDO), check: longer(DEFAULT_CHECKS) }
+        RetryDefaults { version, configured, step, undo: longer(Retry::DEFAULT_UNDO), check: longer(DEFAULT_CHECKS) }
     }
 
     /// Returns the version of the engine's defaults.
@@ -71,13 +83,18 @@ impl RetryDefaults {
 
     /// Returns the policy for undeclared attempts of this phase.
     pub fn of(&self, phase: Phase) -> Retry {
-        match (phase, self.configured) {
-            (Phase::Forward, Some(configured)) => configured,
-            (Phase::Forward, None) if self.version >= Defaults::V1 => LASTING,
-            (Phase::Forward, None) => Retry::DEFAULT,
-            (Phase::Undo, _) => self.undo,
-            (Phase::Check, _) => self.check,
+        match phase {
+            Phase::Forward => self.step,
+            Phase::Undo => self.undo,
+            Phase::Check => self.check,
         }
+    }
+
+    /// Returns these defaults with at most this many attempts in each policy, for the simulator.
+    pub fn cut_to(self, attempts: u32) -> RetryDefaults {
+        let cut = |policy: Retry| policy.max_attempts(policy.times.min(attempts));
+        let defaults = RetryDefaults::new(self.version, self.configured.map(cut));
+        RetryDefaults { step: cut(defaults.step), undo: cut(defaults.undo), check: cut(defaults.check), ..defaults }
     }
 
     /// Returns the effective policy for the attempts of a step, its undo or its check.
@@ -102,10 +119,7 @@ impl RetryDefaults {
 
     /// Returns the time for which a call waits at an open breaker before a review opens.
     pub(super) fn max_wait(&self, breaker: Breaker) -> Duration {
-        match breaker.declares_max_wait() || self.version == Defaults::V0 {
-            true => breaker.max_wait,
-            false => days(1),
-        }
+        if self.version >= Defaults::V1 && !breaker.declares_max_wait() { days(1) } else { breaker.max_wait }
     }
 
     /// Returns the contract with its effective policies.

@@ -20,7 +20,7 @@ use saga_engine::authoring::{
 };
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::definition_of;
-use saga_model::contract::Retry;
+use saga_model::contract::{Defaults, Retry};
 use saga_model::decide::{Command, Outcome, RetryDefaults};
 use saga_model::definition::PartVersions;
 use saga_model::journal::{Cause, End, JOURNAL_LIMIT_CODE, Phase, Run};
@@ -225,6 +225,11 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
             self.reject("`.turns(..)` must be at least 1".to_owned());
         }
         BodyTest { turns, ..self }
+    }
+
+    /// Selects the version of the defaults, as `EngineBuilder::defaults` does.
+    pub fn defaults(self, defaults: Defaults) -> Self {
+        BodyTest { retries: RetryDefaults::new(defaults, self.retries.configured()), ..self }
     }
 
     /// Sets the retry policy of the steps that declare none, as `EngineBuilder::default_retry` does.

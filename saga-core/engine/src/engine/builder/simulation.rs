@@ -78,6 +78,12 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         (own.map(Declarations::of).collect(), registry.retries)
     }
 
+    /// Replaces the version of the defaults and the default retry policies.
+    pub fn with_retries(mut self, retries: RetryDefaults) -> Self {
+        self.registry.retries = retries;
+        self
+    }
+
     /// Sets whether a simulated worker derives IDs as a real one does.
     pub fn deriving_ids(mut self, is_enabled: bool) -> Self {
         if let Random::Deterministic { derives_ids, .. } = &mut self.random {
