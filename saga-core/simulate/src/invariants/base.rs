@@ -72,6 +72,10 @@ fn attempt_violation(
     if run.delayed_until.is_some_and(|until| intended < until) {
         return Some("the request is sent before the start delay has passed".to_owned());
     }
+    let is_in_progress = step.doubt.is_some() && context.record().faults.is_in_progress((run.id, cx.call));
+    if phase == Phase::Undo && is_in_progress {
+        return Some("it could overtake the step's request, which is still in progress".to_owned());
+    }
     if run.ended().is_some() {
         return Some("the run has ended".to_owned());
     }

@@ -6,7 +6,7 @@ use crate::reduction;
 use crate::resources::Writer;
 use saga_engine::authoring::AttemptCx;
 use saga_model::contract::duration::LONGEST;
-use saga_model::contract::{Idempotency, StepContract};
+use saga_model::contract::{Idempotency, QuietPeriod, StepContract};
 use saga_model::journal::Phase;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -144,8 +144,8 @@ pub(crate) fn late_delay(contract: &StepContract) -> Duration {
     contract.verification.map_or(LATE, |verification| verification.settle / 2)
 }
 
-/// Keeps the request of a step in progress for as long as it can be: until the attempt's timeout, or for the `settle`
-/// time if the step states that its service is faster. `arrival` starts just before that time.
+/// Keeps the request of a step in progress for as long as it can be: until the attempt's timeout plus the step's
+/// `settle`. `arrival` starts just before that time.
 pub(crate) async fn keep_in_progress(
     context: &Arc<Context>,
     contract: &StepContract,
@@ -153,11 +153,7 @@ pub(crate) async fn keep_in_progress(
     arrival: impl Future<Output = ()> + Send + 'static,
 ) {
     let elapsed = context.record().attempt_starts.get(&(cx.run, cx.call)).map(Instant::elapsed).unwrap_or_default();
-    let settle = contract.verification.filter(|verification| verification.declares_settle());
-    let left = contract
-        .longest_timeout()
-        .saturating_sub(elapsed)
-        .min(settle.map_or(LONGEST, |verification| verification.settle));
+    let left = QuietPeriod::of(contract).length().saturating_sub(elapsed).min(LONGEST);
     if left < SHORTEST_PROGRESS {
         return arrival.await;
     }
