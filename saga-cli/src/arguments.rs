@@ -260,6 +260,8 @@ pub(crate) enum RunCommand {
     Cancel(RunAction),
     /// Retries the step or undo that the run's open review is about, or ends the backoff of the run and its children
     Retry(RunAction),
+    /// Stops a retrying run and opens a review, so that you can act by hand. Succeeds only once the run has stopped
+    TakeOver(RunAction),
     /// Checks with the remote service whether the effect under review exists
     Verify(RunAction),
     /// Undoes the effect under review. First shows what would be undone and what cannot be

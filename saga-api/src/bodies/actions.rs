@@ -78,6 +78,12 @@ action! {
 }
 
 action! {
+    TakeOver, reason: Explanation,
+    /// The number of seconds to wait for the run to stop. The default is 5.
+    wait: Option<Wait>,
+}
+
+action! {
     Restart, reason: Explanation,
     /// The key of the new run. The default is the old key followed by `.restart`.
     key: Option<Name>,
@@ -151,7 +157,7 @@ pub(crate) struct ActionResult {
 }
 
 /// `planned`: nothing was changed. `proposed`: a second person must approve. `accepted`: the action is stored, and a
-/// worker will act on it. `carried_out`: a worker has carried out the decision.
+/// worker will act on it. `carried_out`: a worker has carried out the decision, or stopped the run that is taken over.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Progress {

@@ -37,6 +37,14 @@ pub(crate) fn operations() -> Vec<Operation> {
             run_actions::retry,
         ),
         Operation::post(
+            (
+                "/v1/runs/{run}/take-over",
+                "take_over_run",
+                "Stops a retrying run and opens a review. The run is stopped only if the result is `carried_out`",
+            ),
+            run_actions::take_over,
+        ),
+        Operation::post(
             ("/v1/runs/{run}/restart", "restart_run", "Restarts a failed run with its stored input, once"),
             run_actions::restart,
         ),

@@ -1,7 +1,9 @@
-//! Starting, restarting, retrying and cancelling runs, and sending them signals and requests.
+//! Starting, restarting, retrying, taking over and cancelling runs, and sending them signals and requests.
 
 use super::perform::{add_effects, perform, perform_on_latest_turn, wait_or_default};
-use crate::bodies::actions::{ActionResult, Ask, Cancel, Reply, ReplyState, Restart, Retry, Signal, Start};
+use crate::bodies::actions::{
+    ActionResult, Ask, Cancel, Progress, Reply, ReplyState, Restart, Retry, Signal, Start, TakeOver,
+};
 use crate::bodies::queries::WaitParameters;
 use crate::bodies::runs::Payload;
 use crate::bodies::scalars::Id;
@@ -9,7 +11,7 @@ use crate::call::Call;
 use crate::problem::{Kind, Problem};
 use saga_core::RunId;
 use saga_core::operator::{ActionOutcome, NewStart, OperatorAction, RequestState};
-use saga_operator::text;
+use saga_operator::{Stopped, text};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -36,6 +38,19 @@ pub(super) async fn cancel(call: Call, body: Cancel) -> Result<ActionResult, Pro
 
 pub(super) async fn retry(call: Call, body: Retry) -> Result<ActionResult, Problem> {
     let (_, (result, _)) = perform_on_latest_turn(&call, |run| OperatorAction::RetryNow { run }, body.common()).await?;
+    Ok(result)
+}
+
+pub(super) async fn take_over(call: Call, body: TakeOver) -> Result<ActionResult, Problem> {
+    let action = |run| OperatorAction::TakeOver { run };
+    let (run, (mut result, _)) = perform_on_latest_turn(&call, action, body.common()).await?;
+    if result.result == Progress::Accepted {
+        match call.operator.wait_until_stopped(run, wait_or_default(body.wait.as_ref())).await? {
+            Stopped::Yes { .. } => result.result = Progress::CarriedOut,
+            Stopped::No { why } => return Err(Problem::new(Kind::NOT_CARRIED_OUT, format!("not stopped: {why}"))),
+            _ => {}
+        }
+    }
     Ok(result)
 }
 

@@ -17,7 +17,7 @@ use serde::Serialize;
 use std::time::Duration;
 
 /// How long to wait for a worker to carry out a decision.
-const WORKER_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const WORKER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The undos that unwinding the run would perform.
 #[derive(Serialize)]

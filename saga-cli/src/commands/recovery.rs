@@ -1,6 +1,6 @@
-//! `saga run retry` and `saga run restart`.
+//! `saga run retry`, `saga run take-over` and `saga run restart`.
 
-use super::decision::decide;
+use super::decision::{WORKER_TIMEOUT, decide};
 use super::request::{Confirm, Request};
 use crate::arguments::{ReviewSelector, RunAction};
 use crate::connection::{find_review_offering, find_run};
@@ -8,7 +8,8 @@ use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Operator, OperatorAction};
-use saga_operator::text::RESTART;
+use saga_operator::Stopped;
+use saga_operator::text::{NOT_STOPPED_YET, RESTART, TAKE_OVER};
 
 /// Decides the review that offers a retry, or else ends the run's backoffs.
 pub(super) async fn retry(operator: &Operator, args: &RunAction, screen: Screen) -> Result<(), Exit> {
@@ -30,6 +31,28 @@ pub(super) async fn retry(operator: &Operator, args: &RunAction, screen: Screen)
         Err(other) => return Err(other),
     };
     request.confirmed(Confirm::Yes, "This ends its backoff and those of its children.").run(screen).await
+}
+
+/// Succeeds only if the run has stopped, so that a script cannot act by hand while the engine still retries.
+pub(super) async fn take_over(operator: &Operator, args: &RunAction, screen: Screen) -> Result<(), Exit> {
+    let run = find_run(operator, &args.run).await?;
+    let (action, intent) = (OperatorAction::TakeOver { run }, format!("take over run {run}"));
+    let request = Request::new(operator, action, &args.reason.text, intent).await?.confirmed(Confirm::Yes, TAKE_OVER);
+    if request.submit(screen, ()).await?.is_none() {
+        return Ok(());
+    }
+    let stopped = operator.wait_until_stopped(run, WORKER_TIMEOUT).await?;
+    let failure = match &stopped {
+        Stopped::Yes { review } => {
+            return screen.one(&stopped, || format!("stopped: review {review} is open. See `saga review show {run}`"));
+        }
+        Stopped::No { why } => Exit::Refused(format!("not stopped: {why}")),
+        _ => Exit::Partial(format!("accepted. {NOT_STOPPED_YET} Follow it with `saga run show {run}`")),
+    };
+    if screen.format.is_json() {
+        screen.one(&stopped, String::new)?;
+    }
+    Err(failure)
 }
 
 pub(super) async fn restart(

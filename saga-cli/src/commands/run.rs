@@ -97,6 +97,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
         }
         RunCommand::Cancel(RunAction { run, reason }) => cancel(&writer().await?, run, &reason.text, screen).await,
         RunCommand::Retry(args) => recovery::retry(&writer().await?, args, screen).await,
+        RunCommand::TakeOver(args) => recovery::take_over(&writer().await?, args, screen).await,
         RunCommand::Restart { action, new_key } => {
             recovery::restart(&writer().await?, action, new_key.clone(), screen).await
         }

@@ -87,6 +87,35 @@ async fn concurrent_api_calls_restart_a_run_once_with_its_redacted_input() {
     assert!(!company.page(ADMIN, &format!("GET /runs/{new}")).await.text.contains(IBAN));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn each_front_end_takes_over_a_run_and_reports_only_a_real_stop() {
+    let (company, engine, runs) = incident(&[], 4).await;
+    let take_over = |user, key| company.command(user, &format!("run take-over {key} --reason cash --yes"));
+    assert_eq!(take_over("vera/viewer//", "deposit-0").status, 3);
+    let stopped = take_over(ANNA, "deposit-0");
+    assert!(stopped.status == 0 && stopped.text.contains("stopped: review 1 is open"), "{stopped:?}");
+    assert_has(&company.command(ANNA, "review show deposit-0").text, "cash");
+    assert_eq!(company.records("take_over").await.last().unwrap().deed.run, Some(runs[0]));
+
+    let call = async |run, wait| {
+        let line = format!(r#"POST /v1/runs/{run}/take-over {{"reason":"cash","wait":{wait}}}"#);
+        company.call(ANNA, &line).await.json()["result"].clone()
+    };
+    assert_eq!(call(runs[1], 30).await, "carried_out");
+
+    engine.stop(Duration::from_secs(60)).await;
+    assert_eq!(call(runs[2], 0).await, "accepted");
+    let page = async || company.page(ANNA, &format!("GET /runs/{}", runs[3])).await.text;
+    assert_has(&page().await, "/take-over");
+    company.page(ANNA, &format!("POST /runs/{}/take-over why=cash", runs[3])).await;
+    assert_has(&page().await, "has not stopped yet");
+
+    let _engine = start_worker(company.store.clone(), &company.bank).await;
+    wait_until!(company.store.runs_by_id(runs.clone()).await.unwrap().iter().all(|row| row.state == State::Review));
+    assert!(!page().await.contains("take-over"));
+    assert_has(&company.page(ANNA, &format!("GET /runs/{}/reviews/1", runs[3])).await.text, "cash");
+}
+
 async fn confirm(browser: &Browser, total: &str, confirmation: &str) {
     browser.wait_for_text(total).await;
     browser.check_page(&format!("preview-{}", confirmation.replace(' ', "-"))).await;

@@ -1,8 +1,9 @@
-//! Recovering from an outage: "retry now", restarts and batches. The rules are tested in virtual time.
+//! Recovering from an outage: "retry now", "take over", restarts and batches. The rules are tested in virtual time.
 
 mod batches;
 mod follow_ups;
 mod front_ends;
+mod requested_reviews;
 mod restarts;
 mod retry_now;
 mod runbook;

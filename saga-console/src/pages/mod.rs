@@ -17,6 +17,7 @@ pub(crate) mod health;
 pub(crate) mod messages;
 pub(crate) mod overview;
 mod recovery;
+mod requested_review;
 pub(crate) mod restart;
 mod retry_now;
 pub(crate) mod review;

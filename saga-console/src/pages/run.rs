@@ -81,6 +81,7 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
                 section #actions data-live[is_open] data-length=(cancel.token) {
                     h2 { "Actions" }
                     (super::retry_now::form(context, run).await?)
+                    (super::requested_review::form(context, run, form_error.as_ref()).await?)
                     @if is_open { (open_run_actions(context, page, has_signals, is_paused, &toggle, form_error.as_ref())) }
                     (rewind)
                     (general_actions(context, page, &plan, &cancel, form_error.as_ref()))

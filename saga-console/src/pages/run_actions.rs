@@ -18,6 +18,7 @@ pub(crate) fn routes() -> Router<ConsoleState> {
         .route("/runs/{run}/pause", post(pause))
         .route("/runs/{run}/resume", post(resume))
         .route("/runs/{run}/retry", post(retry))
+        .route("/runs/{run}/take-over", post(take_over))
         .route("/runs/{run}/note", post(note))
 }
 
@@ -37,6 +38,10 @@ async fn resume(context: RequestContext, RunPath(run): RunPath, form: Fields) ->
 
 async fn retry(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     perform(&context, run, OperatorAction::RetryNow { run }, None, &form).await
+}
+
+async fn take_over(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
+    perform(&context, run, OperatorAction::TakeOver { run }, None, &form).await
 }
 
 async fn note(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {

@@ -28,7 +28,7 @@ mod views;
 
 pub use actions::{
     ActionOutcome, ActionPlan, BatchAction, Conditions, IdempotencyKey, NewStart, OperatorAction, PlanDetails,
-    Progress, Replay, Report, Restart, SeenRewind, StartWarning,
+    Progress, Replay, Report, Restart, SeenRewind, StartWarning, Stopped,
 };
 pub use actions::{BatchOperation, BatchPreview, BatchSelection, ItemOutcome, ItemResult, RunGroup};
 pub use answer::{Answer, CarriedOut, Reported};

@@ -183,7 +183,8 @@ pub enum Right {
     Look,
     /// Add notes, assign and escalate reviews.
     Arrange,
-    /// Retry or verify steps; retry messages; start, cancel, pause or resume runs; trigger schedules; dispute effects.
+    /// Retry or verify steps; retry messages; start, cancel, take over, pause or resume runs; trigger schedules; dispute
+    /// effects.
     Act,
     /// Undo effects or mark their outcome; answer or send signals; rewind runs; report effects; skip messages.
     Decide,
@@ -263,7 +264,7 @@ impl Right {
             Right::Look => "see runs, reviews, definitions and breakers",
             Right::Arrange => "add notes; assign or escalate reviews",
             Right::Act => {
-                "retry or verify steps; retry messages; start, cancel, pause or resume runs; trigger schedules; open discrepancy reviews"
+                "retry or verify steps; retry messages; start, cancel, take over, pause or resume runs; trigger schedules; open discrepancy reviews"
             }
             Right::Decide => {
                 "compensate; mark steps as applied, not applied or manually undone; answer or send signals; rewind runs; report effects; skip messages"

@@ -99,6 +99,8 @@ pub(crate) fn filter_commit_events(context: &Context, runs: &Runs, events: &mut 
         match event.kind {
             Kind::ReportApplied | Kind::ReportFailed | Kind::ReportFailedUntimed => is_unsettled,
             Kind::Rewind => run.is_some_and(|run| !run.past_pivot() && run.open_review().is_none()),
+            // Its review multiplies the schedules, so the search tries it only while the run waits.
+            Kind::RequestReview => false,
             // Without a limit, a saga pause does not affect a leased run.
             Kind::PauseSaga => context.sagas.limits().next().is_some(),
             _ => true,

@@ -52,7 +52,8 @@ impl Client {
     }
 
     /// Returns the directives in a run's inbox, with their item numbers.
-    async fn directives(&self, id: RunId) -> Result<Vec<(u64, Directive)>, ClientError> {
+    #[doc(hidden)]
+    pub async fn directives(&self, id: RunId) -> Result<Vec<(u64, Directive)>, ClientError> {
         let (mut directives, mut after) = (Vec::new(), 0);
         loop {
             let page = self.store.inbox(id, after, limits::LONGEST_BATCH).await?;

@@ -1,4 +1,4 @@
-//! Directives: inbox items that pause, resume, rewind, retry or wake a run, or that report an effect to it.
+//! Directives: inbox items that pause, resume, rewind, retry, stop or wake a run, or that report an effect to it.
 
 use crate::journal::{Backoff, PauseCause};
 use crate::outage::Demand;
@@ -68,6 +68,13 @@ pub enum Directive {
         by: String,
         /// The run's backoffs at the time of the request.
         backoffs: Vec<Backoff>,
+    },
+    /// Stops a retrying run with a review. An older worker dismisses this, and the run keeps retrying.
+    OpenReview {
+        /// The operator who takes the run over.
+        by: String,
+        /// The calls that the run was retrying at the time of the request.
+        calls: Vec<CallNumber>,
     },
     /// Delivers a remote service's report about an effect.
     Report(EffectReport),

@@ -2,7 +2,7 @@
 
 use super::directive::Directive;
 use super::rewind::{self, UndoRules};
-use super::{Command, Item, Next, Situation, answers, breakers, effect_reports, pauses, retry_now};
+use super::{Command, Item, Next, Situation, answers, breakers, effect_reports, pauses, requested_review, retry_now};
 use crate::contract::Idempotency;
 use crate::exchange::StepErrorRecord;
 use crate::journal::{
@@ -64,6 +64,7 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -
             }
         }
         Some(Directive::RetryNow { by, backoffs }) => return Some(retry_now::entries(at, item, &by, &backoffs)),
+        Some(Directive::OpenReview { by, calls }) => requested_review::dismiss_if_late(at, item, &by, &calls)?,
         Some(Directive::Report(report)) => return effect_reports::take(at, item, report),
         Some(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
         Some(Directive::Recover) => dismissed("is woken by a recovery".to_owned()),

@@ -37,6 +37,7 @@ mod preview;
 mod races;
 mod recovery;
 mod reports;
+mod requested_review;
 mod requests;
 mod resend;
 mod retries;
@@ -69,6 +70,7 @@ pub use pending::PendingRequests;
 pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
 pub use reports::ChildReports;
+pub use requested_review::retrying_calls;
 pub use requests::{check_open_call, dropped_input, recorded_answer};
 pub use retries::RetryDefaults;
 pub use step_types::{ConversionCache, StepReader, StepTypes};
@@ -206,6 +208,9 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     }
     if run.open_review().is_some() {
         return recovery::resume(at).unwrap_or(Next::Suspend { until: None });
+    }
+    if let Some(next) = requested_review::next(at) {
+        return next;
     }
     if let Some(next) = deadline::shorten(at).or_else(|| pauses::next(at)).or_else(|| recovery::catch_up(at)) {
         return next;

@@ -29,6 +29,7 @@ fn directives_are_stored_as_reserved_signals() {
             Directive::Report(report),
             r#"{"report":{"call":2,"applied":["7"],"at":null,"at_latest":null,"evidence":"e","by":"anna"}}"#,
         ),
+        (Directive::OpenReview { by: by(), calls: vec![call] }, r#"{"open_review":{"by":"anna","calls":[2]}}"#),
         (Directive::Wake, r#""wake""#),
     ] {
         let body = format!(r#"{{"signal":{{"name":"typed_sagas::directive","payload":{payload:?}}}}}"#);

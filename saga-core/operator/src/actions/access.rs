@@ -91,6 +91,7 @@ impl Operator {
             | A::PauseRun { run }
             | A::ResumeRun { run }
             | A::RetryNow { run }
+            | A::TakeOver { run }
             | A::Rewind { run, .. }
             | A::WithdrawRewind { run, .. } => self.require_own_run(*run).await,
             A::Restart { run, .. } | A::RestartWithStoredInput { run, .. } => {

@@ -35,6 +35,13 @@ pub enum OperatorAction {
     /// Ends the backoffs of a run and of its descendants, so that their failed steps, checks and undos are due now.
     /// Limits and the waits for unanswered requests still apply, and the attempts count against their retry policies.
     RetryNow { run: RunId },
+    /// Stops a run that is retrying a call or has one in doubt, so that an operator can act by hand. Once no attempt is
+    /// in flight, a worker opens a review about that call, as if its retries had run out.
+    ///
+    /// The run is stopped only when that review is open: the request is dismissed if the call has ended meanwhile, and
+    /// by workers of releases up to 0.1.3. The review is about the first of several such calls, and the others continue
+    /// after the decision. Children are not stopped, and a paused run stays paused. Batches do not decide the review.
+    TakeOver { run: RunId },
     /// Undoes the effects of the call `to` and all later calls, and repeats those calls under new keys. If two people
     /// are needed, the first request is a proposal, and the same request from an approver carries it out.
     Rewind { run: RunId, to: CallNumber, seen: SeenRewind },
@@ -158,7 +165,7 @@ impl OperatorAction {
             }
             Self::CreateBatch { action, .. } => action.right(),
             Self::StartBatch { operation, .. } => operation.right(),
-            Self::RetryNow { .. } | Self::RestartWithStoredInput { .. } => Right::Act,
+            Self::RetryNow { .. } | Self::TakeOver { .. } | Self::RestartWithStoredInput { .. } => Right::Act,
             Self::Purge { .. } | Self::Archive { .. } | Self::SetKeyPolicy(_) | Self::Export { .. } => Right::Purge,
             Self::StartRecovery { .. }
             | Self::FinishRecovery { .. }
@@ -196,6 +203,7 @@ impl OperatorAction {
             Self::CreateBatch { action, .. } => BatchOperation::from(action).verb_phrase(),
             Self::StartBatch { operation, .. } => operation.verb_phrase(),
             Self::RetryNow { .. } => decision_operation(Action::Retry),
+            Self::TakeOver { .. } => "take over runs",
             Self::RestartWithStoredInput { .. } => "restart runs",
             Self::StopBatch { .. } => "stop batches",
             Self::Purge { .. } | Self::Archive { .. } => "archive or purge ended runs",
@@ -223,6 +231,7 @@ impl OperatorAction {
             Self::Start(_)
                 | Self::Cancel { .. }
                 | Self::RetryNow { .. }
+                | Self::TakeOver { .. }
                 | Self::RestartWithStoredInput { .. }
                 | Self::Signal { .. }
                 | Self::Ask { .. }
@@ -264,6 +273,7 @@ impl OperatorAction {
                 AuditRecord { saga, ..named("start", none) }
             }
             Self::RetryNow { run } => of_run("retry_now", run, none),
+            Self::TakeOver { run } => of_run("take_over", run, none),
             Self::Restart { run, .. } | Self::RestartWithStoredInput { run, .. } => of_run("start_again", run, none),
             Self::Decide { run, review, decision, seen } => {
                 let name = decision_name(*review, decision.action());

@@ -23,8 +23,8 @@ pub struct Conditions {
     /// If an accepted request has used this key in the last 24 hours, its outcome is returned and nothing is done. A
     /// refused request does not use up its key.
     ///
-    /// Starts, restarts with the stored input, cancels, retries, signals, requests, notes and actions on reviews can
-    /// have a key.
+    /// Starts, restarts with the stored input, cancels, retries, signals, requests, notes, actions on reviews and
+    /// requests to take over a run can have a key.
     pub key: Option<IdempotencyKey>,
 }
 

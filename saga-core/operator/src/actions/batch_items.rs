@@ -64,6 +64,9 @@ impl Operator {
         if handling.is_replaced && row.is_some() && may_send(decision) {
             return refuse("it was restarted, so continuing it could do its work twice: decide it individually");
         }
+        if handling.is_taken_over && row.is_some() {
+            return refuse("an operator has taken it over, and may be doing its work by hand: decide it individually");
+        }
         if let Some(note) = handling.note {
             if is_mark(decision) || matches!(action, OperatorAction::Approve { .. }) {
                 return refuse("it or a related run has a note: read it, and decide the run individually");

@@ -40,6 +40,8 @@ pub(super) struct Handling {
     pub(super) note: Option<AuditPosition>,
     /// Whether it still goes forward, although another run has replaced it.
     pub(super) is_replaced: bool,
+    /// Whether an operator has taken over the run itself, and no individual decision has followed.
+    pub(super) is_taken_over: bool,
 }
 
 impl Interventions {
@@ -80,7 +82,7 @@ impl Interventions {
                 decided => Some((action.name(), decided.and_then(|made| made.approved.batch.and(made.proposed.batch)))),
             }
         });
-        let others = self.actions().filter(|record| matches!(record.action.as_str(), "cancel" | "note"));
+        let others = self.actions().filter(|record| matches!(record.action.as_str(), "cancel" | "note" | "take_over"));
         others.map(|record| (record.action.as_str(), record.batch)).chain(decisions)
     }
 }
@@ -121,8 +123,12 @@ impl OperatorClient {
             family.extend(ancestors.unknown.map(|id| (id, true)));
             family.extend(descendants.members.iter().map(|(_, member)| (member.run.id, false)));
         }
-        for (id, competes) in family {
-            let records = whole.records_of(id).await?;
+        for (member, competes) in family {
+            let records = whole.records_of(member).await?;
+            if member == id {
+                let mut undecided = records.iter().rev().take_while(|record| !is_decision(&record.deed));
+                found.is_taken_over = undecided.any(|record| record.deed.action == "take_over");
+            }
             found.note = found.note.max(note_since(&records, is_decision).map(position));
             found.is_replaced |= competes && RestartLink::successors(&records).next().is_some();
         }

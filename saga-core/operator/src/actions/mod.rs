@@ -30,6 +30,7 @@ mod plan;
 mod receipts;
 mod recovery;
 mod reports;
+mod requested_review;
 mod retry_now;
 mod reviews;
 mod rewind;
@@ -55,6 +56,7 @@ pub use batches::Progress;
 pub use plan::{ActionOutcome, ActionPlan, PlanDetails};
 pub use receipts::{IdempotencyKey, Replay};
 pub use reports::Report;
+pub use requested_review::Stopped;
 pub use start::Restart;
 pub use start_warnings::StartWarning;
 
@@ -86,6 +88,7 @@ impl Operator {
                 A::PauseRun { run } => whole.pause_family(attempt, *run).await,
                 A::ResumeRun { run } => whole.resume_family(attempt, *run).await,
                 A::RetryNow { run } => whole.retry_now(attempt, *run).await,
+                A::TakeOver { run } => whole.request_review(attempt, *run).await,
                 A::Rewind { run, to, seen } => whole.rewind_run(attempt, *run, *to, *seen).await,
                 A::WithdrawRewind { run, to, seen_proposal } => {
                     whole.withdraw_rewind_proposal(attempt, *run, *to, *seen_proposal).await

@@ -46,11 +46,7 @@ impl Operator {
         run: &Run,
         now: Timestamp,
     ) -> Result<Result<Backoffs, String>, ClientError> {
-        let is_active = |call| {
-            let step = run.step(call).filter(|step| step.is_unsettled());
-            step.is_some_and(|step| step.output().is_none() || step.child.is_some_and(|child| child.recalled))
-        };
-        let descendants = self.client.descendants(run, is_active).await?;
+        let descendants = self.client.active_descendants(run).await?;
         let mut family = std::iter::once(run).chain(descendants.members.iter().map(|(_, member)| &member.run));
         let mut found = Vec::from_iter(family.clone().map(|run| (run.id, Vec::from_iter(run.backoffs(now)))));
         found.retain(|(_, backoffs)| !backoffs.is_empty());

@@ -140,6 +140,15 @@ impl OperatorClient {
         Ok(found)
     }
 
+    /// Loads the children that a run waits for, to end or to undo their effects, and all their descendants.
+    pub(crate) async fn active_descendants(&self, run: &Run) -> Result<Descendants, ClientError> {
+        let is_active = |call| {
+            let step = run.step(call).filter(|step| step.is_unsettled());
+            step.is_some_and(|step| step.output().is_none() || step.child.is_some_and(|child| child.recalled))
+        };
+        self.descendants(run, is_active).await
+    }
+
     /// Returns the open turn of the endless saga that this ended turn belongs to.
     pub(crate) async fn current_turn(&self, earlier: RunId) -> Result<Option<RunId>, ClientError> {
         Ok(self.latest_turn(earlier).await?.filter(|latest| !latest.state.is_terminal()).map(|latest| latest.run))

@@ -25,10 +25,12 @@ impl RunPage {
 }
 
 impl Operator {
-    /// Returns the notes on a review and on its run, oldest first.
+    /// Returns the notes on a review and on its run, oldest first. The reason for taking the run over counts as one.
     #[doc(hidden)]
     pub async fn notes(&self, review: &ReviewView) -> Result<Vec<Recorded>, ClientError> {
         let mut notes = self.client.accepted_records(review.run, "note").await?;
+        notes.extend(self.client.accepted_records(review.run, "take_over").await?);
+        notes.sort_by_key(|note| (note.at, note.number));
         notes.retain(|note| note.deed.review.is_none_or(|number| number == review.review));
         Ok(notes)
     }

@@ -63,6 +63,7 @@ fn at_any_time(context: &Context, runs: &Runs) -> Vec<Event> {
         events.extend(pauses::options(context, runs, run));
         events.extend(rewinds::options(run));
         events.extend(retries::option(context, run));
+        events.extend(retries::review_option(run));
     }
     events
 }
@@ -160,6 +161,7 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
         Kind::Pause | Kind::Resume | Kind::Cancel | Kind::PauseSaga => pauses::perform(context, run, event.kind).await,
         Kind::Rewind => rewinds::perform(context, runs, run, event.call()).await,
         Kind::RetryNow => retries::perform(context, run).await,
+        Kind::RequestReview => retries::request_review(context, run).await,
         Kind::Mark
         | Kind::Retry
         | Kind::Verify

@@ -1,9 +1,10 @@
-//! An operator's "retry now".
+//! An operator's "retry now" and "take over".
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
 use crate::runs::RunSnapshot;
 use saga_engine::ClientError;
+use saga_model::decide::retrying_calls;
 use saga_operator::OperatorAction;
 
 /// Offers the event whenever an attempt is planned. Some of those waits are not backoffs, and must not get shorter.
@@ -15,4 +16,13 @@ pub(super) fn option(context: &Context, run: &RunSnapshot) -> Option<Event> {
 
 pub(super) async fn perform(context: &Context, run: &RunSnapshot) -> Result<(), ClientError> {
     context.person().perform(&OperatorAction::RetryNow { run: run.id }, "simulated").await.map(drop)
+}
+
+pub(super) fn review_option(run: &RunSnapshot) -> Option<Event> {
+    let is_retrying = run.is_open() && run.open_review().is_none() && !retrying_calls(run).is_empty();
+    is_retrying.then(|| run.event(Kind::RequestReview))
+}
+
+pub(super) async fn request_review(context: &Context, run: &RunSnapshot) -> Result<(), ClientError> {
+    context.person().perform(&OperatorAction::TakeOver { run: run.id }, "simulated").await.map(drop)
 }

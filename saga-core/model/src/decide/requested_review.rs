@@ -1,0 +1,124 @@
+//! The review that an operator requests by taking over a retrying run.
+//!
+//! The request stays in the inbox, where it keeps new attempts from starting, until the review can open. That review is
+//! an ordinary one, so the journal needs no entry of its own, and any worker can carry out the decision.
+
+use super::directive::Directive;
+use super::failures::last_failure;
+use super::undo::undo;
+use super::{Next, Situation};
+use crate::contract::Class;
+use crate::exchange::FailureReport;
+use crate::journal::{Entry, Phase, Reason, Run, RunPhase, StepState};
+use crate::run::CallNumber;
+
+/// Returns the calls that the run is retrying or has in doubt, starting with the one that it works on first.
+pub fn retrying_calls(run: &Run) -> Vec<CallNumber> {
+    let mut calls = Vec::new();
+    for (call, step) in run.unsettled_steps() {
+        if review_reason(run, call, step).is_some() {
+            calls.push(call);
+        }
+    }
+    if run.phase != RunPhase::Forward {
+        calls.reverse();
+    }
+    calls
+}
+
+/// Returns the reason of the review about a call, or `None` if the call is not being retried.
+fn review_reason(run: &Run, call: CallNumber, step: &StepState) -> Option<Reason> {
+    if !step.is_unsettled() || step.undone.is_some() || step.child.is_some() {
+        return None;
+    }
+    let phase_at_breaker = run.breaker_wait(call).map(|wait| wait.hold.phase);
+    let is_open = step.output().is_none();
+    let is_undoing = step.undo.last.is_some() || phase_at_breaker == Some(Phase::Undo) || is_open && step.neutralise;
+    let has_failed = step.forward.last.as_deref().is_some_and(|(report, _)| report.class != Class::Refused);
+    let reason = if is_undoing {
+        Reason::UndoFailed
+    } else if is_open && step.doubt.is_some() {
+        Reason::UnknownOutcome
+    } else if is_open && run.goes_forward(call) && (has_failed || phase_at_breaker.is_some()) {
+        Reason::ForwardExhausted
+    } else {
+        return None;
+    };
+    if run.waits_for_other_undos(call) { None } else { Some(reason) }
+}
+
+/// Returns the first of the requested calls that the run is still retrying.
+fn first_retrying<'a>(run: &'a Run, calls: &[CallNumber]) -> Option<(CallNumber, &'a StepState, Reason)> {
+    calls.iter().find_map(|&call| {
+        let step = run.step(call)?;
+        Some((call, step, review_reason(run, call, step)?))
+    })
+}
+
+/// Returns the entry that consumes a request that has come too late. Any other request is left to [`next`].
+pub(super) fn dismiss_if_late(at: &Situation<'_>, item: u64, by: &str, calls: &[CallNumber]) -> Option<Entry> {
+    let obstacle = if at.run.open_review().is_some() {
+        "a review is open already"
+    } else if first_retrying(at.run, calls).is_none() {
+        "it is no longer retrying that call"
+    } else {
+        return None;
+    };
+    Some(Entry::Dismissed { item, why: format!("{by} asked to take the run over, but {obstacle}") })
+}
+
+/// Opens the requested review, or waits until it can open. Returns `None` if there is no request.
+pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
+    // Like any other pending directive, the request lets the attempts in flight end.
+    if at.run.is_attempting() {
+        return None;
+    }
+    let (item, by, calls) = at.inbox.iter().find_map(|item| match item.directive()? {
+        Directive::OpenReview { by, calls } => Some((item.number, by, calls)),
+        _ => None,
+    })?;
+    let (call, step, reason) = first_retrying(at.run, &calls)?;
+    // A worker has died during the call, and its request may still arrive. The operator would look for the effect too
+    // early, so the review waits for the end of that worker's lease.
+    if let Some(until) = at.run.request_may_arrive_until(call).filter(|until| *until > at.now) {
+        return Some(Next::Suspend { until: Some(until) });
+    }
+    Some(match review(at, call, step, reason) {
+        Next::Write(mut entries) => {
+            entries.insert(0, Entry::Dismissed { item, why: format!("{by} takes the run over") });
+            Next::Write(entries)
+        }
+        diverged => diverged,
+    })
+}
+
+fn review(at: &Situation<'_>, call: CallNumber, step: &StepState, reason: Reason) -> Next {
+    let contract = match at.contract(step) {
+        Ok(contract) => contract,
+        Err(diverged) => return diverged,
+    };
+    // The undo may need a review anyway, for example because its window has closed during the backoff. The operator
+    // must get that warning, because a `retry` overrides it.
+    if reason == Reason::UndoFailed {
+        let usual = undo(at, call, step, contract);
+        if usual.opens_review() {
+            return usual;
+        }
+    }
+    let last = latest_failure(at.run, call, step, reason);
+    let has_no_effect_to_find = reason == Reason::UnknownOutcome && contract.is_read_only();
+    at.review(Some(call), if has_no_effect_to_find { Reason::ForwardExhausted } else { reason }, last)
+}
+
+fn latest_failure(run: &Run, call: CallNumber, step: &StepState, reason: Reason) -> FailureReport {
+    let own = match reason {
+        Reason::UndoFailed => step.undo.last.as_deref(),
+        Reason::UnknownOutcome => step.check.last.as_deref().or(step.forward.last.as_deref()),
+        _ => step.forward.last.as_deref(),
+    };
+    match (own, run.breaker_wait(call)) {
+        (Some((report, _)), _) => report.clone(),
+        (None, Some(wait)) => wait.hold.report.clone(),
+        (None, None) => last_failure(step),
+    }
+}
