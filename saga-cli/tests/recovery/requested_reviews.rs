@@ -19,7 +19,7 @@ pub async fn refund(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), 
     cx.env().act("refund", cx.undo_key(), -1).await.map(drop)
 }
 
-#[saga(version = 1, owner = "shop")]
+#[saga(version = 1, owner = "shop", deadline = "1h")]
 pub async fn sold_out(cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
     charge(cx).await?;
     Err(StepError::Failed(RemoteError::Refused))
@@ -85,7 +85,8 @@ async fn the_review_warns_of_an_undo_window_that_has_closed() {
     let outage = Outage::with_lasting_retries().await;
     outage.bank.always("refund", Act::Busy);
     let run = outage.engine.start(sold_out()).await.unwrap().id();
-    tokio::time::sleep(minutes(2)).await;
+    // A pause that begins after the deadline lasts until it is ended.
+    tokio::time::sleep(hours(2)).await;
     outage.perform(PauseRun { run }).await;
     tokio::time::sleep(hours(7)).await;
     assert_eq!(outage.take_over(run).await.last.code.as_deref(), Some("undo_too_late"));
@@ -94,14 +95,14 @@ async fn the_review_warns_of_an_undo_window_that_has_closed() {
 #[tokio::test(start_paused = true)]
 async fn a_call_that_waits_at_a_breaker_is_not_sent_when_it_closes() {
     let outage = Outage::with_lasting_retries().await;
-    outage.perform(OperatorAction::SetMaintenance { breaker: "bank".to_owned(), duration: Some(hours(1)) }).await;
+    outage.perform(OperatorAction::SetMaintenance { breaker: "bank".to_owned(), duration: Some(minutes(10)) }).await;
     let run = outage.engine.start(sold_out()).await.unwrap().id();
     let review = outage.take_over(run).await;
     assert_eq!((review.reason, review.last.code.as_deref()), (Reason::ForwardExhausted, Some("maintenance")));
-    tokio::time::sleep(hours(2)).await;
+    tokio::time::sleep(minutes(20)).await;
     assert_eq!(outage.bank.count("charge"), 0);
     outage.settle(run, Decision::Retry).await;
-    tokio::time::sleep(hours(1)).await;
+    tokio::time::sleep(minutes(10)).await;
     assert_eq!(outage.bank.count("charge"), 1);
 }
 
