@@ -77,7 +77,7 @@ async fn a_failing_undo_stops_until_it_is_handed_back() {
     assert_eq!(outage.bank.count("refund"), sent);
     outage.settle(run, Decision::Retry).await;
     tokio::time::sleep(hours(1)).await;
-    assert_eq!((outage.state(run).await, outage.bank.made("refund")), (State::Refused, 1));
+    assert_eq!((outage.state(run).await, outage.bank.count("refund")), (State::Refused, sent + 1));
 }
 
 #[tokio::test(start_paused = true)]

@@ -183,8 +183,8 @@ pub enum Right {
     Look,
     /// Add notes, assign and escalate reviews.
     Arrange,
-    /// Retry or verify steps; retry messages; start, cancel, take over, pause or resume runs; trigger schedules; dispute
-    /// effects.
+    /// Retry or verify steps; retry messages; start, cancel, take over, pause or resume runs; trigger schedules;
+    /// dispute effects.
     Act,
     /// Undo effects or mark their outcome; answer or send signals; rewind runs; report effects; skip messages.
     Decide,
