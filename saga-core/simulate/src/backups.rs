@@ -2,6 +2,7 @@
 
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Clock, MemoryStore, VirtualClock};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most restores in one execution.
 pub(crate) const MAX_RESTORES: usize = 2;
@@ -27,12 +28,18 @@ pub(crate) struct LostCall {
 #[derive(Clone, Default)]
 pub(crate) struct Loss {
     pub(crate) calls: Vec<LostCall>,
+    /// The keys of the steps and undos that had been sent.
+    pub(crate) requests: BTreeSet<String>,
     /// Whether any signal or cancel is among it.
     pub(crate) has_messages: bool,
     /// Whether the operator has finished the recovery.
     pub(crate) is_finished: bool,
     /// Whether a worker has continued after the start of a recovery, without reading it.
     pub(crate) has_unaware_worker: bool,
+    /// The keys among `requests` that this worker has sent again.
+    pub(crate) repeated: BTreeSet<String>,
+    /// The effects and undos that were doubled while this worker lived, by key, each with its count.
+    pub(crate) doubled: BTreeMap<String, u32>,
     /// The runs that a recovery has listed as unguarded.
     pub(crate) unguarded: Vec<RunId>,
 }
@@ -52,6 +59,11 @@ pub(crate) struct Backups {
 impl Backups {
     pub(crate) fn of(live: MemoryStore) -> Backups {
         Backups { live, taken: Vec::new(), messages: 0, loss: None, restores: 0, unnoticed: None, unread: None }
+    }
+
+    /// Returns the loss, while an unaware worker is running.
+    pub(crate) fn loss_of_unaware_worker(&mut self) -> Option<&mut Loss> {
+        self.loss.as_mut().filter(|loss| loss.has_unaware_worker && self.unnoticed.is_some())
     }
 
     pub(crate) fn take(&mut self, clock: &VirtualClock) {

@@ -142,10 +142,6 @@ impl Context {
 
     /// Reports a bug in a step, its undo or its check, with the step's source location.
     pub(crate) fn report_bug(&self, step: &dyn AnyStep, message: String) {
-        // A step need not cope with the requests that such a worker repeats. The other schedules test its code.
-        if self.loss().is_some_and(|loss| loss.has_unaware_worker) {
-            return;
-        }
         let location = step.place().map_or_else(String::new, |location| format!("\n  --> {location}"));
         self.chooser.report_violation(message + &location);
     }

@@ -4,7 +4,7 @@
 
 use super::choice::Choice;
 use super::context::Context;
-use super::events::{self, outages, reports};
+use super::events::{self, outages, reports, restores};
 use super::invariants::{backoff, base, keys, limits, once};
 use super::local_error;
 use super::long_retries::{EXPLORED_ATTEMPTS, MAX_ATTEMPTS};
@@ -96,6 +96,7 @@ impl FaultInjector {
         if (phase, self.generation) == (Phase::Forward, Generation::Old) {
             once::note_old_request(&context, (cx.run, cx.call), contract.name).await;
         }
+        restores::note_attempt(&context, phase, &cx.key).await;
         let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
         finish_arrivals(&context, &cx).await;
         let call = (cx.run, cx.call);

@@ -106,6 +106,7 @@ impl RealAttempt<'_> {
         match (&outcome, phase) {
             (Outcome::Done(_), Phase::Forward) if !is_observed => apply_modelled_effect(world, contract, &key),
             (Outcome::Undone, Phase::Undo) if !is_observed => world.revert_any_form(&key),
+            _ if link.is_excused() => {}
             _ => self.report(self.mistake(&link, &outcome, existed, has_output)),
         }
         Ok(outcome.into())

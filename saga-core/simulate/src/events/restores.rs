@@ -4,10 +4,11 @@ use crate::backups::{Loss, LostCall, MAX_RESTORES};
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
+use crate::invariants::base::keys_of;
 use crate::invariants::restores::{differences, doubles};
 use crate::record::Record;
 use saga_engine::{Client, ClientError};
-use saga_model::journal::Decision;
+use saga_model::journal::{Decision, Phase};
 use saga_model::recovery::{Concern, PROPAGATION, Recovery};
 use saga_model::run::Timestamp;
 use saga_store::backend::Operation;
@@ -33,6 +34,8 @@ pub(super) async fn perform(context: &Context, event: Event) -> Result<(), Clien
             if step.transactional {
                 context.world.lose(&context.world_key(run, call));
             }
+            let sent = [Phase::Forward, Phase::Undo].into_iter().filter(|phase| step.attempts(*phase).started > 0);
+            loss.requests.extend(sent.map(|phase| run.key(call, phase)));
             let (key, runs) = (context.world_key(run, call), runs.origins(run.id).collect());
             loss.calls.push(LostCall { key, step: step.step.clone(), runs });
         }
@@ -115,8 +118,37 @@ async fn start_recovery(
     Ok(())
 }
 
+/// Records the start of an attempt, if its worker is unaware.
+pub(crate) async fn note_attempt(context: &Context, phase: Phase, key: &str) {
+    // The attempt may be an undo that removes one of two effects.
+    note_doubles(context).await;
+    if let Some(loss) = context.backups().as_mut().and_then(|backups| backups.loss_of_unaware_worker())
+        && phase != Phase::Check
+        && loss.requests.contains(key)
+    {
+        loss.repeated.insert(key.to_owned());
+    }
+}
+
+/// Records the effects and undos that exist twice, if an unaware worker is running. Its requests in flight count too.
+async fn note_doubles(context: &Context) {
+    if context.backups().is_none_or(|mut backups| backups.loss_of_unaware_worker().is_none()) {
+        return;
+    }
+    let (world, runs) = (&context.world, context.runs().await);
+    let mut backups = context.backups();
+    let Some(loss) = backups.as_mut().and_then(|backups| backups.loss_of_unaware_worker()) else { return };
+    for key in runs.iter().flat_map(|run| keys_of(world, run)) {
+        let count = world.count(&key) + u32::from(world.is_in_flight(&key));
+        if count > 1 {
+            loss.doubled.insert(key, count);
+        }
+    }
+}
+
 /// Replaces the workers that know of no recovery with ones that do. Returns whether there were any.
 pub(crate) async fn start_late(context: &Context) -> bool {
+    note_doubles(context).await;
     let Some(since) = context.backups().and_then(|mut backups| backups.unnoticed.take()) else { return false };
     kill_workers(context);
     context.excuse_lost_worker();
@@ -211,7 +243,7 @@ async fn backfill(context: &Context, lost: saga_model::recovery::LostPeriod) -> 
 pub(crate) async fn dismiss_a_review(context: &Context) -> Result<bool, ClientError> {
     let Some(loss) = context.loss() else { return Ok(false) };
     let runs = context.runs().await;
-    let has_doubles = doubles(context, &runs).next().is_some();
+    let has_doubles = !doubles(context, &runs).is_empty();
     if context.world.has_requests_in_flight() || has_doubles || !differences(context, &runs, &loss).is_empty() {
         return Ok(false);
     }

@@ -100,7 +100,7 @@ fn attempt_violation(
 }
 
 /// Returns the keys of a run's steps and undos, as the world records them.
-fn keys_of(world: &World, run: &Run) -> impl Iterator<Item = String> {
+pub(crate) fn keys_of(world: &World, run: &Run) -> impl Iterator<Item = String> {
     let keys = run.steps().flat_map(|(call, _)| [effect_key(run, call), run.key(call, Phase::Undo)]);
     keys.map(|key| world.sent_as(&key))
 }

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_model::journal::{Phase, Reason};
 use saga_model::recovery::Concern;
-use saga_model::run::RunId;
+use saga_model::run::{CallNumber, RunId};
 use saga_store::ReviewRow;
 
 /// Describes each effect that the world has and the journals do not account for, or the reverse. Each comes with the
@@ -31,23 +31,43 @@ pub(crate) fn differences(context: &Context, runs: &Runs, loss: &Loss) -> Vec<(O
     unknown.chain(undone.map(|(run, _, step)| (Some(run.id), describe(&step.step)))).collect()
 }
 
-/// Describes an effect or an undo that exists twice, for each run that has one.
-pub(crate) fn doubles<'a>(context: &Context, runs: &'a Runs) -> impl Iterator<Item = (&'a RunSnapshot, String)> {
-    runs.iter().filter_map(|run| {
-        let count = |call, phase| context.world.count(&context.world.sent_as(&run.key(call, phase)));
-        let (call, step) =
-            run.steps().find(|(call, _)| count(*call, Phase::Forward).max(count(*call, Phase::Undo)) > 1)?;
-        Some((run, format!("`{}` ({call}) or its undo took effect again after the restore", step.step)))
-    })
+/// An effect or an undo that exists more than once.
+pub(crate) struct Double<'a> {
+    run: &'a RunSnapshot,
+    call: CallNumber,
+    step: &'a str,
+    /// Its key in the world.
+    key: String,
+    count: u32,
+}
+
+pub(crate) fn doubles<'a>(context: &Context, runs: &'a Runs) -> Vec<Double<'a>> {
+    let mut doubles = Vec::new();
+    for run in runs.iter() {
+        for (call, step) in run.steps() {
+            for phase in [Phase::Forward, Phase::Undo] {
+                let key = context.world.sent_as(&run.key(call, phase));
+                let count = context.world.count(&key);
+                if count > 1 {
+                    doubles.push(Double { run, call, step: &step.step, key, count });
+                }
+            }
+        }
+    }
+    doubles
 }
 
 /// Finds an effect or an undo that exists twice. Only an unaware worker may cause one, and its run must be named.
 pub(crate) fn check_doubles(context: &Context, runs: &Runs, loss: &Loss) -> Option<String> {
-    let is_named = |run: &RunSnapshot| {
-        loss.unguarded.contains(&run.id)
-            || run.open_review().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Twice))
-    };
-    doubles(context, runs).find(|(run, _)| !(loss.has_unaware_worker && is_named(run))).map(|(_, double)| double)
+    for Double { run, call, step, key, count } in doubles(context, runs) {
+        let is_from_unaware_worker = loss.doubled.get(&key).is_some_and(|recorded| count <= *recorded);
+        let is_named = loss.unguarded.contains(&run.id)
+            || run.open_review().is_some_and(|review| Concern::of(&review.last) == Some(Concern::Twice));
+        if !(is_from_unaware_worker && is_named) {
+            return Some(format!("`{step}` ({call}) or its undo took effect again after the restore"));
+        }
+    }
+    None
 }
 
 /// Finds a difference that no open run or review of its own family can still resolve, unless its run is listed.

@@ -81,6 +81,16 @@ impl Link {
         self.context.world.sent_as(&self.cx.effect_key)
     }
 
+    /// Whether an unaware worker has spoiled the comparison of this attempt with earlier requests and with the world.
+    ///
+    /// After a restore, that worker may repeat a request with other inputs, such as a later time, or double an effect.
+    /// Neither the step nor its undo has to cope with that.
+    pub(crate) fn is_excused(&self) -> bool {
+        let Some(loss) = self.context.loss() else { return false };
+        let is_repeated = self.phase != Phase::Check && loss.repeated.contains(&*self.cx.key);
+        is_repeated || loss.doubled.contains_key(&self.effect_name())
+    }
+
     pub(crate) fn writer(&self) -> Writer {
         let (step, phase) = (self.effect_name(), self.phase);
         let own = if phase == Phase::Undo { self.context.world.sent_as(&self.cx.key) } else { step.clone() };

@@ -110,7 +110,11 @@ impl HttpAttempt {
     }
 
     fn report(&self, mistake: Option<String>) {
-        mistake.into_iter().for_each(|mistake| self.link.context.report_bug(&*self.step, mistake));
+        if let Some(mistake) = mistake
+            && !self.link.is_excused()
+        {
+            self.link.context.report_bug(&*self.step, mistake);
+        }
     }
 
     /// Compares a write with the earlier ones of its call, and describes its mistake.
