@@ -48,14 +48,13 @@ impl<S, P> fmt::Debug for Explore<S, P> {
 ///
 /// Call [`Explore::prove`] or [`Explore::run`] to run it.
 pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> Explore<S> {
-    let lease = Duration::from_secs(3_600);
     Explore {
         start: untyped(start),
         saga: PhantomData,
         environment: Box::new(|_| ()),
         others: Registrations::default(),
         old_start: None,
-        setup: Setup { lease, faults: 2, turns: 2, max_schedules: 1_000_000, ..Setup::default() },
+        setup: Setup { faults: 2, turns: 2, max_schedules: 1_000_000, ..Setup::default() },
         config_error: None,
     }
 }
@@ -358,12 +357,13 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Sets the duration of a worker's lease. The default is one hour.
+    /// Sets the duration of a worker's lease. The default is that of a real worker, 15 seconds.
     ///
     /// When a worker dies, the next one takes over only after the lease expires, unless the fault is `killed`. If a
-    /// step's time limit is shorter than the lease, it has also expired by then.
+    /// step's time limit is shorter than the lease, it has also expired by then, so a long lease simulates an outage of all
+    /// workers.
     pub fn lease(mut self, lease: Duration) -> Self {
-        self.setup.lease = lease;
+        self.setup.lease = Some(lease);
         self
     }
 
@@ -414,6 +414,9 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
     }
 
     /// Runs a single schedule, such as [`Counterexample::schedule`].
+    ///
+    /// A schedule may start with a version, such as `v3`, so that those of earlier releases keep their meaning. Before
+    /// `v3`, the default [lease](Explore::lease) is one hour.
     ///
     /// # Errors
     /// Fails like [`Explore::run`]. Also fails if the schedule lists a choice that is impossible at its choice point,

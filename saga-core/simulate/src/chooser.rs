@@ -3,6 +3,7 @@
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
 use super::names::StepPath;
+use super::notation::Mode;
 use super::search::{ChoicePoint, ExploredStates};
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
@@ -52,10 +53,7 @@ pub(crate) struct Chooser {
     pub(crate) wake_driver: Arc<Notify>,
     known: Option<(ExploredStates, Budget)>,
     first_new: usize,
-    /// Whether the execution starts on the commit path of the shipped stores.
-    pub(crate) has_direct_claims: bool,
-    /// Whether the execution restores a backup. It then has no other events.
-    pub(crate) has_restore: bool,
+    pub(crate) mode: Mode,
 }
 
 impl Chooser {
@@ -68,8 +66,7 @@ impl Chooser {
             wake_driver: Arc::default(),
             known,
             first_new,
-            has_direct_claims: true,
-            has_restore: false,
+            mode: Mode::CURRENT,
         }
     }
 

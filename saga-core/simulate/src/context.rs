@@ -157,7 +157,7 @@ impl Context {
         self.record().excused_until.iter_mut().for_each(|until| *until = until.plus(extra));
         self.pace().add_outage(self.now().plus(extra));
         self.chooser.disconnect(worker, self.lease * 2 + extra);
-        // Drop the leases now. Simulated leases are so long that every step would time out before its lease expired.
+        // Drop the leases now. Under a long lease, the step would otherwise time out before its lease expired.
         self.workers().get(worker as usize - 1).into_iter().for_each(|engine| engine.lose_leases());
         self.chooser.gate(worker).await;
     }

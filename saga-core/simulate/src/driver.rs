@@ -12,6 +12,7 @@ use super::invariants;
 use super::invariants::base::{self, End};
 use super::names::{StepPath, definitions_of};
 use super::network::real_io::BlockingThreads;
+use super::notation::{Mode, Version};
 use super::other_store::OtherStore;
 use super::pace::{HORIZON, Pace};
 use super::record::Record;
@@ -82,7 +83,7 @@ impl Simulation {
         let drive = async || {
             let clock = VirtualClock::start();
             let memory = MemoryStore::with_clock(clock.clone());
-            let backups = chooser.has_restore.then(|| Backups::of(memory.clone()));
+            let backups = chooser.mode.has_restore.then(|| Backups::of(memory.clone()));
             let store: Arc<dyn OperatorStore> = match other {
                 Some(other) => {
                     other.open(clock.clone()).map_err(|error| format!("the store cannot be opened: {error}"))?
@@ -144,7 +145,10 @@ impl<'a> Driver<'a> {
         let encoding = setup.blobs_above.map_or_else(Encoding::default, blobs);
         let mut operators = OperatorClient::new(store.clone());
         operators.client.encoding = encoding.clone().lenient();
-        let record = Record { has_direct_claims: chooser.has_direct_claims, ..Record::default() };
+        let Mode { version, has_restore } = chooser.mode;
+        // The first version lacked direct claims only where they would have moved its choice points.
+        let has_direct_claims = version >= Version::V2 || has_restore || !sagas.can_use_direct_claims();
+        let record = Record { has_direct_claims, ..Record::default() };
         let context = Arc::new(Context {
             sagas: sagas.clone(),
             chooser,
@@ -156,7 +160,7 @@ impl<'a> Driver<'a> {
             folded: Mutex::default(),
             has_branches: definitions.values().any(|definition| definition.has_branches()),
             definitions,
-            lease: setup.lease,
+            lease: setup.lease.unwrap_or(version.default_lease()),
             turns: setup.turns,
             encoding,
             has_events: setup.events.is_some() && backups.is_none(),
@@ -234,7 +238,7 @@ impl<'a> Driver<'a> {
     async fn prepare(&self) -> Result<(), String> {
         let (context, Simulation { setup, adoptable, .. }) = (&*self.context, self.simulation);
         // The IDs of scheduled runs follow from the store's, and must sort in the same order in every execution.
-        if let Some(store) = context.store.registers().filter(|_| context.chooser.has_restore) {
+        if let Some(store) = context.store.registers().filter(|_| context.chooser.mode.has_restore) {
             let (name, _) = registers::new_store_id();
             let fix = async {
                 store.swap_register(name, registers::read(store, name).await?, Some(FIXED_ID.to_string())).await

@@ -10,6 +10,7 @@ use super::driver::{Execution, MAX_CHOICE_POINTS, ScheduleEnd, Simulation, faile
 use super::events::adoption::Adoptable;
 use super::invariants::base::End;
 use super::names::{StepPath, definitions_of};
+use super::notation::{Mode, Version};
 use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
 use super::restore_search;
@@ -26,13 +27,6 @@ use std::time::Instant;
 
 /// How many schedules are executed in parallel before their results are merged.
 const BATCH: usize = 64;
-
-/// The first word of a schedule whose choice points are numbered with direct claims. The schedules that users have
-/// saved from earlier releases lack it, and are numbered without them.
-const VERSION: &str = "v2";
-
-/// The first word of a schedule with a restore.
-const RESTORED: &str = "restored";
 
 impl Simulation {
     pub(crate) fn new(sagas: SagaSet, setup: Setup) -> Simulation {
@@ -77,10 +71,7 @@ impl Simulation {
                 tried.extend(&execution.tried);
                 self.note_excused(&mut summary, &execution);
                 count_events(&mut summary, &execution);
-                let end = || {
-                    let end = evaluate(&candidate.schedule, &execution);
-                    end.map_err(|found| self.add_version_if_needed(&candidate.schedule, found))
-                };
+                let end = || evaluate(&execution, || self.text_of(Mode::CURRENT, &execution));
                 // A mistake in handling a fault may leave no trace, so the execution can still reach an explored state.
                 if matches!(execution.end, ScheduleEnd::Violation(_)) {
                     end()?;
@@ -100,15 +91,14 @@ impl Simulation {
                 let strategy = Strategy::Random(self.setup.seed.wrapping_add((offset + number) as u64));
                 // An empty set of explored states prunes nothing, but enables the hashing that the state count needs.
                 let known = (!self.setup.only_walks).then(Default::default);
-                self.compare_stores(self.execute(&Schedule::default(), strategy, known), true)
+                self.compare_stores(self.execute(&Schedule::default(), strategy, known), Mode::CURRENT)
             });
             for execution in executions {
                 tried.extend(&execution.tried);
                 self.note_excused(&mut summary, &execution);
                 let states = execution.visited.iter().map(|visited| visited.state);
                 new_states.extend(states.filter(|state| !search.known.has(*state, Budget::default())));
-                count_schedule(&mut summary, &schedule_of(&execution), &execution)
-                    .map_err(|found| self.add_version(found))?;
+                count_schedule(&mut summary, &execution, || self.text_of(Mode::CURRENT, &execution))?;
             }
         }
         if self.setup.events.is_some() && self.sagas.can_use_direct_claims() {
@@ -147,7 +137,7 @@ impl Simulation {
             let executions =
                 in_parallel(batch.len(), |number| self.execute_with_restore(&batch[number], Strategy::HappyPath));
             for (schedule, execution) in batch.iter().zip(executions) {
-                count_schedule(summary, schedule, &execution).map_err(mark_as_restored)?;
+                count_schedule(summary, &execution, || self.text_of(Mode::WITH_RESTORE, &execution))?;
                 queue.extend(restore_search::extensions(schedule, &execution.visited));
             }
             self.check_count(summary.played - before)?;
@@ -158,7 +148,7 @@ impl Simulation {
             for execution in
                 in_parallel(count, |number| self.execute_with_restore(&Schedule::default(), strategy(number)))
             {
-                count_schedule(summary, &schedule_of(&execution), &execution).map_err(mark_as_restored)?;
+                count_schedule(summary, &execution, || self.text_of(Mode::WITH_RESTORE, &execution))?;
             }
         }
         Ok(())
@@ -166,32 +156,16 @@ impl Simulation {
 
     fn execute_with_restore(&self, schedule: &Schedule, strategy: Strategy) -> Execution {
         let mut chooser = Chooser::new(schedule, strategy, None);
-        chooser.has_restore = true;
+        chooser.mode = Mode::WITH_RESTORE;
         self.execute_on(None, chooser)
     }
 
     pub(crate) fn replay(&self, schedule: &str) -> Result<Summary, Box<Counterexample>> {
         let mut summary = Summary::default();
-        let restored = schedule.trim_start().strip_prefix(RESTORED);
-        let versioned = schedule.trim_start().strip_prefix(VERSION);
-        let has_direct_claims = versioned.is_some() || !self.sagas.can_use_direct_claims();
-        let schedule: Schedule =
-            restored.or(versioned).unwrap_or(schedule).parse().map_err(Counterexample::without_schedule)?;
-        let mut execution = match restored {
-            Some(_) => self.execute_with_restore(&schedule, Strategy::HappyPath),
-            None => self.compare_stores(self.repeat(None, &schedule, has_direct_claims), has_direct_claims),
-        };
-        if let ScheduleEnd::Idle(_, excused) = &execution.end
-            && let Some(name) = excused.first()
-        {
-            execution.end = ScheduleEnd::Violation(failed_check(name));
-        }
+        let (mode, schedule) = Mode::parse(schedule).map_err(Counterexample::without_schedule)?;
+        let execution = self.play(&schedule, mode);
         let points = execution.visited.len();
-        count_schedule(&mut summary, &schedule, &execution).map_err(|found| match restored {
-            Some(_) => mark_as_restored(found),
-            None if has_direct_claims => self.add_version(found),
-            None => found,
-        })?;
+        count_schedule(&mut summary, &execution, || mode.format(&schedule))?;
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
         // A choice that is never reached tests nothing. Either the saga has changed, or the choice's index is wrong.
         match schedule.0.iter().find(|(point, _)| *point >= points) {
@@ -202,45 +176,47 @@ impl Simulation {
         }
     }
 
-    fn repeat(&self, store: Option<&OtherStore>, schedule: &Schedule, has_direct_claims: bool) -> Execution {
+    /// Executes a schedule as a replay does, in which no check is excused.
+    fn play(&self, schedule: &Schedule, mode: Mode) -> Execution {
+        let mut execution = self.repeat(None, schedule, mode);
+        if !mode.has_restore {
+            execution = self.compare_stores(execution, mode);
+        }
+        if let Some(violation) = violation_in_replay(&execution) {
+            execution.end = ScheduleEnd::Violation(violation);
+        }
+        execution
+    }
+
+    fn repeat(&self, store: Option<&OtherStore>, schedule: &Schedule, mode: Mode) -> Execution {
         let mut chooser = Chooser::new(schedule, Strategy::HappyPath, None);
-        chooser.has_direct_claims = has_direct_claims;
+        chooser.mode = mode;
         self.execute_on(store, chooser)
     }
 
     fn note_excused(&self, summary: &mut Summary, execution: &Execution) {
         let ScheduleEnd::Idle(_, excused) = &execution.end else { return };
         for name in excused {
-            summary.excused.entry(name.clone()).or_insert_with(|| self.versioned(schedule_of(execution).to_string()));
+            summary.excused.entry(name.clone()).or_insert_with(|| self.text_of(Mode::CURRENT, execution));
         }
     }
 
-    fn versioned(&self, schedule: String) -> String {
-        if self.sagas.can_use_direct_claims() {
-            format!("{VERSION} {schedule}").trim_end().to_owned()
-        } else {
-            schedule
-        }
-    }
-
-    fn add_version(&self, mut found: Box<Counterexample>) -> Box<Counterexample> {
-        found.schedule = self.versioned(found.schedule);
-        found
-    }
-
-    /// Omits the version if the schedule shows the same violation without it, because users' tests compare schedules.
-    fn add_version_if_needed(&self, schedule: &Schedule, found: Box<Counterexample>) -> Box<Counterexample> {
-        let is_same =
-            || evaluate(schedule, &self.repeat(None, schedule, false)).is_err_and(|other| other.fault == found.fault);
-        if self.sagas.can_use_direct_claims() && !is_same() { self.add_version(found) } else { found }
+    /// Returns the schedule of a failed execution. It has the oldest version in which it fails in the same way, because
+    /// users' tests compare schedules.
+    fn text_of(&self, mode: Mode, execution: &Execution) -> String {
+        let schedule = schedule_of(execution);
+        let older = Version::ALL.into_iter().filter(|version| *version < mode.version);
+        let mut older = older.map(|version| Mode { version, ..mode });
+        let oldest = older.find(|older| fails_alike(execution, &self.play(&schedule, *older)));
+        oldest.unwrap_or(mode).format(&schedule)
     }
 
     /// Repeats the execution on the test's other store, if any. A different final state is a violation.
-    fn compare_stores(&self, execution: Execution, has_direct_claims: bool) -> Execution {
+    fn compare_stores(&self, execution: Execution, mode: Mode) -> Execution {
         let (Some(store), ScheduleEnd::Idle(end, _)) = (&self.setup.other_store, &execution.end) else {
             return execution;
         };
-        let other = self.repeat(Some(store), &schedule_of(&execution), has_direct_claims);
+        let other = self.repeat(Some(store), &schedule_of(&execution), mode);
         let expected = describe_end(end);
         let found = match other.end {
             ScheduleEnd::Idle(end, _) => describe_end(&end),
@@ -271,26 +247,39 @@ impl Simulation {
     }
 }
 
-fn mark_as_restored(mut found: Box<Counterexample>) -> Box<Counterexample> {
-    found.schedule = format!("{RESTORED} {}", found.schedule).trim_end().to_owned();
-    found
+/// Returns the violation of an execution, or else that of its first excused check.
+fn violation_in_replay(execution: &Execution) -> Option<String> {
+    match &execution.end {
+        ScheduleEnd::Violation(violation) => Some(violation.clone()),
+        ScheduleEnd::Idle(_, excused) => excused.first().map(|name| failed_check(name)),
+        ScheduleEnd::Pruned | ScheduleEnd::Endless => None,
+    }
+}
+
+fn fails_alike(first: &Execution, second: &Execution) -> bool {
+    let choices = |execution: &Execution| Vec::from_iter(execution.visited.iter().map(|point| point.taken));
+    match (violation_in_replay(first), violation_in_replay(second)) {
+        // A message can quote a request with a run's ID, which differs between executions.
+        (Some(one), Some(other)) => one == other || choices(first) == choices(second),
+        _ => matches!((&first.end, &second.end), (ScheduleEnd::Endless, ScheduleEnd::Endless)),
+    }
 }
 
 fn count_schedule(
     summary: &mut Summary,
-    schedule: &Schedule,
     execution: &Execution,
+    schedule: impl FnOnce() -> String,
 ) -> Result<(), Box<Counterexample>> {
     (summary.schedules, summary.played) = (summary.schedules.saturating_add(1), summary.played + 1);
     count_events(summary, execution);
-    if let Some(end) = evaluate(schedule, execution)? {
+    if let Some(end) = evaluate(execution, schedule)? {
         *summary.ends.entry(end).or_default() += 1;
     }
     Ok(())
 }
 
 /// Describes the end of an execution, or returns `None` if it was pruned. Fails with a counterexample on a violation.
-fn evaluate(schedule: &Schedule, execution: &Execution) -> Result<Option<String>, Box<Counterexample>> {
+fn evaluate(execution: &Execution, schedule: impl FnOnce() -> String) -> Result<Option<String>, Box<Counterexample>> {
     let violation = match &execution.end {
         ScheduleEnd::Idle(end, _) => return Ok(Some(describe_end(end))),
         ScheduleEnd::Pruned => return Ok(None),
@@ -300,7 +289,7 @@ fn evaluate(schedule: &Schedule, execution: &Execution) -> Result<Option<String>
              or too many iterations to explore; use an input that needs fewer"
         ),
     };
-    Err(Box::new(Counterexample::new(violation, schedule, execution.visited.clone())))
+    Err(Box::new(Counterexample::new(violation, schedule(), execution.visited.clone())))
 }
 
 fn count_events(summary: &mut Summary, execution: &Execution) {

@@ -98,8 +98,8 @@ impl<'a> Fleet<'a> {
         let store = Arc::new(SimulatedStore { context: context.clone(), worker, generation });
         let mut settings = Settings::default();
         settings.name = format!("worker-{worker}");
-        settings.lease = self.setup.lease;
-        settings.renew = self.setup.lease / 2;
+        settings.lease = context.lease;
+        settings.renew = context.lease / 2;
         settings.poll = Duration::from_secs(3_600);
         // With events, the invariants report any delay, so a run must never have to wait for a slot.
         settings.concurrency = if context.has_events { 256 } else { 4 };

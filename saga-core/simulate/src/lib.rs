@@ -30,6 +30,7 @@ mod local_error;
 mod long_retries;
 mod names;
 mod network;
+mod notation;
 mod other_store;
 mod pace;
 mod provider;

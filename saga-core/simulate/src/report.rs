@@ -1,6 +1,5 @@
 //! The results of a simulation: a summary, or a counterexample.
 
-use super::choice::Schedule;
 use super::search::ChoicePoint;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -71,12 +70,12 @@ pub struct Counterexample {
 }
 
 impl Counterexample {
-    pub(crate) fn new(fault: String, schedule: &Schedule, trace: Vec<ChoicePoint>) -> Counterexample {
-        Counterexample { fault, schedule: schedule.to_string(), trace }
+    pub(crate) fn new(fault: String, schedule: String, trace: Vec<ChoicePoint>) -> Counterexample {
+        Counterexample { fault, schedule, trace }
     }
 
     pub(crate) fn without_schedule(fault: String) -> Box<Counterexample> {
-        Box::new(Counterexample::new(fault, &Schedule::default(), Vec::new()))
+        Box::new(Counterexample::new(fault, String::new(), Vec::new()))
     }
 }
 

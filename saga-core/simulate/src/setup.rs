@@ -26,7 +26,8 @@ pub(crate) struct Setup {
     pub(crate) checks: Vec<(String, Check)>,
     pub(crate) form: Option<Form>,
     pub(crate) starter: Starter,
-    pub(crate) lease: Duration,
+    /// `None` for the default of the schedule's version.
+    pub(crate) lease: Option<Duration>,
     pub(crate) turns: u64,
     pub(crate) retries: saga_model::decide::RetryDefaults,
     /// The test's own settings, from which `retries` follows when the simulation is built.
