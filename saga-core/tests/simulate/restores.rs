@@ -8,6 +8,7 @@ use saga_core::{
     CheckResult, PlainFailure, RunsOn, Saga, StepCx, StepOutput, UndoCx, child, continue_as_new, first, join, saga,
     signal, sleep, start_detached, step,
 };
+use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -362,6 +363,107 @@ pub async fn campaign(cx: &mut Saga, wave: u32) -> Outcome {
 fn each_run_in_which_an_unaware_worker_doubles_an_effect_is_named() {
     let summary = prove(explore(|| campaign(1)).environment(World::clone).child::<order>().child::<delayed_payout>());
     assert!(summary.events["unaware-worker"] > 5 && summary.events["read-recovery"] > 20, "{summary}");
+}
+
+/// Returns the keys of the doubled effects. The bugs below depend on one, so they show only with an unaware worker.
+fn doubled(world: &World) -> Vec<String> {
+    world.keys().into_iter().filter(|key| world.times(key) > 1).collect()
+}
+
+#[step(compensable(undo = void_unless_doubled), idempotent(key))]
+pub async fn book_carelessly(cx: &StepCx<World>) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+pub async fn void_unless_doubled(cx: &UndoCx<World>, _output: StepOutput<'_, ()>) -> Outcome {
+    if doubled(cx.env()).is_empty() {
+        cx.env().revert(cx.effect_key());
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn invitation(cx: &mut Saga) -> Outcome {
+    mail(cx).await?;
+    if *is_ready(cx).await? {
+        book_carelessly(cx).await?;
+        return Err(PlainFailure::refused("sold out"));
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn late_invitation(cx: &mut Saga) -> Outcome {
+    sleep(cx, days(1)).await;
+    child(cx, invitation()).await?;
+    Ok(())
+}
+
+#[test]
+fn an_unaware_worker_does_not_excuse_a_bug_in_another_step() {
+    let family = explore(late_invitation).environment(World::clone).child::<invitation>();
+    let found = family.faults(0).restores().run().expect_err("the undo leaves its effect");
+    assert!(found.fault.starts_with("the undo of book_carelessly (2) says that it is undone"), "{found}");
+    assert!(found.schedule.contains("unaware-worker"), "{found}");
+}
+
+/// Sends a doubled mail once more, a minute later.
+#[step(no_undo, not_idempotent)]
+pub async fn mail_with_echo(cx: &StepCx<World>) -> Outcome {
+    let (world, key) = (cx.env().clone(), cx.key().to_owned());
+    world.add(&key);
+    if world.times(&key) > 1 {
+        tokio::spawn(async move {
+            tokio::time::sleep(minutes(1)).await;
+            world.add(&key);
+        });
+    }
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn newsletter(cx: &mut Saga) -> Outcome {
+    sleep(cx, days(1)).await;
+    mail_with_echo(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn an_unaware_worker_does_not_excuse_a_double_after_its_death() {
+    let found = explore(newsletter)
+        .environment(World::clone)
+        .faults(0)
+        .restores()
+        .run()
+        .expect_err("the mail is sent a third time");
+    assert_eq!(found.fault, "`mail_with_echo` (1) or its undo took effect again after the restore");
+    assert!(found.schedule.contains("unaware-worker"), "{found}");
+}
+
+#[step(irreversible, verifiable(check = find, settle = "1s"), idempotent(key))]
+pub async fn announce(cx: &StepCx<World>, status: &str) -> Outcome {
+    let is_repeat = !cx.env().apply(cx.key());
+    let first_input = cx.env().state::<OnceLock<String>>();
+    if is_repeat && first_input.get().is_some_and(|first| first != status) {
+        return Err(PlainFailure::refused("the key was used with other parameters"));
+    }
+    first_input.get_or_init(|| status.to_owned());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn status_report(cx: &mut Saga) -> Outcome {
+    sleep(cx, days(1)).await;
+    let status = if *is_ready(cx).await? { "ready" } else { "pending" };
+    announce(cx, status).await?;
+    Ok(())
+}
+
+#[test]
+fn a_step_is_not_blamed_for_a_request_that_an_unaware_worker_repeats_with_other_inputs() {
+    let summary = explore(status_report).environment(World::clone).faults(0).restores().prove();
+    assert!(summary.events["unaware-worker"] > 1, "{summary}");
 }
 
 #[saga(version = 1, owner = "shop")]
