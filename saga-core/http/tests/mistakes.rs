@@ -27,6 +27,12 @@ fn a_swallowed_error_is_found() {
 }
 
 #[test]
+fn one_fault_reveals_an_undo_that_swallows_its_error() {
+    let finding = simulation(Quirk::UndoSwallowsErrors).faults(1).run().unwrap_err();
+    assert!(finding.fault.contains("the undo of hold (0) returned `Ok` although DELETE /holds/"), "{finding}");
+}
+
+#[test]
 fn an_undo_that_misses_its_effect_is_found() {
     assert_found(Quirk::UndoSendsItsOwnKey, "with its own key");
     assert_found(Quirk::UndoSendsAnotherForm, "with a key that the step has not sent");

@@ -281,6 +281,7 @@ impl<S: SagaType, P> Explore<S, P> {
     ///
     /// One secondary fault, such as `in-progress` or `stored-error`, can outlast every retry of a correct saga. If a review
     /// is open after one, a failed check is listed in [`Summary::excused`], and fails only a [replay](Explore::replay).
+    /// The same holds in the schedules with the free refusal or cancel of [`faults(1)`](Explore::faults).
     pub fn check(mut self, name: &str, check: impl Fn(&End) -> bool + Send + Sync + 'static) -> Self {
         self.setup.checks.push((name.to_owned(), Box::new(check)));
         self
@@ -317,6 +318,10 @@ impl<S: SagaType, P> Explore<S, P> {
     }
 
     /// Sets how many faults one schedule may have. The default is 2.
+    ///
+    /// With one fault, a second search adds a free refusal or cancel before or after it, so that the fault can hit an
+    /// undo. That search has no [events](Explore::events), and does not count against [`Explore::at_most`]. Larger
+    /// numbers include its schedules. With `0`, nothing is refused or cancelled.
     pub fn faults(mut self, faults: usize) -> Self {
         self.setup.faults = faults;
         self

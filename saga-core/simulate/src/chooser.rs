@@ -54,6 +54,8 @@ pub(crate) struct Chooser {
     known: Option<(ExploredStates, Budget)>,
     first_new: usize,
     pub(crate) mode: Mode,
+    /// Whether the schedule may have a refusal or a cancel beyond the user's number of faults.
+    pub(crate) has_free_fault: bool,
 }
 
 impl Chooser {
@@ -67,6 +69,7 @@ impl Chooser {
             known,
             first_new,
             mode: Mode::CURRENT,
+            has_free_fault: false,
         }
     }
 
@@ -285,7 +288,7 @@ impl Chooser {
 
     /// Waits while the worker is frozen. Never completes if it is dead.
     pub(crate) async fn gate(&self, worker: u32) {
-        while !self.inner().dead.contains(&worker) {
+        while !self.is_dead(worker) {
             let Some(until) = self.frozen_until(worker) else { return };
             tokio::time::sleep_until(until).await;
         }
@@ -296,8 +299,12 @@ impl Chooser {
         self.inner().frozen.get(&worker).map(|(until, _)| *until).filter(|until| *until > Instant::now())
     }
 
+    pub(crate) fn is_dead(&self, worker: u32) -> bool {
+        self.inner().dead.contains(&worker)
+    }
+
     pub(crate) fn is_healthy(&self, worker: u32) -> bool {
-        self.frozen_until(worker).is_none() && !self.inner().dead.contains(&worker)
+        self.frozen_until(worker).is_none() && !self.is_dead(worker)
     }
 }
 

@@ -442,8 +442,10 @@ impl<'a> Driver<'a> {
             violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
         }
         context.chooser.violation().or(violation).map_or(Ok(()), Err)?;
-        // Users' checks rule out reviews for a number of faults, but one secondary fault can use up every retry.
-        if !reviews.is_empty() && context.chooser.has_taken(Choice::is_secondary) {
+        // Users' checks rule out reviews for a number of faults. One secondary fault can use up every retry, and a free
+        // fault exceeds that number.
+        let exceeds_faults = context.chooser.has_free_fault || context.chooser.has_taken(Choice::is_secondary);
+        if !reviews.is_empty() && exceeds_faults {
             let failed = setup.checks.iter().filter(|(_, check)| catch_panic(|| check(&end)) != Some(true));
             let excused = failed.map(|(name, _)| name.clone()).collect();
             return Ok(ScheduleEnd::Idle(Box::new(end), excused));

@@ -52,35 +52,9 @@ impl Simulation {
         if !self.setup.only_walks {
             self.check_messages_are_bounded()?;
         }
-        let mut search = Search::new(Budget { faults: self.setup.faults, events: self.setup.events.unwrap_or(0) });
         let mut tried: BTreeSet<StepPath> = BTreeSet::new();
-        // Execute the happy path alone first. If it fails, the rest is irrelevant.
-        let mut batch_size = usize::from(!self.setup.only_walks);
-        loop {
-            let batch = search.next(batch_size);
-            batch_size = BATCH;
-            if batch.is_empty() {
-                break;
-            }
-            let executions = in_parallel(batch.len(), |number| {
-                let candidate = &batch[number];
-                let known = Some((search.known.clone(), search.left(candidate)));
-                self.execute(&candidate.schedule, Strategy::HappyPath, known)
-            });
-            for (candidate, execution) in batch.iter().zip(executions) {
-                tried.extend(&execution.tried);
-                self.note_excused(&mut summary, &execution);
-                count_events(&mut summary, &execution);
-                let end = || evaluate(&execution, || self.text_of(Mode::CURRENT, &execution));
-                // A mistake in handling a fault may leave no trace, so the execution can still reach an explored state.
-                if matches!(execution.end, ScheduleEnd::Violation(_)) {
-                    end()?;
-                }
-                search.record(candidate, &execution.visited, execution.pruned_at, end)?;
-                summary.played += 1;
-                self.check_count(summary.played)?;
-            }
-        }
+        let budget = Budget::new(self.setup.faults, self.setup.events.unwrap_or(0));
+        let search = self.search(budget, &mut summary, &mut tried)?;
         (summary.ends, summary.states) = search.ends();
         summary.schedules = summary.ends.values().fold(0, |all, times| all.saturating_add(*times));
         summary.pruned = summary.schedules.saturating_sub(summary.played);
@@ -109,6 +83,9 @@ impl Simulation {
         if self.setup.has_restores {
             self.search_restores(&mut summary)?;
         }
+        if self.setup.faults == 1 && !self.setup.only_walks {
+            self.search_with_free_fault(&mut summary, &mut tried)?;
+        }
         summary.states += if self.setup.only_walks { 0 } else { new_states.len() };
         let family = definitions_of(self.sagas.definition());
         let all = family.values().copied().flat_map(Definition::steps);
@@ -117,6 +94,64 @@ impl Simulation {
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
         summary.took = started.elapsed();
         Ok(summary)
+    }
+
+    /// Executes every schedule within the budget, except those that reach an explored state.
+    fn search(
+        &self,
+        budget: Budget,
+        summary: &mut Summary,
+        tried: &mut BTreeSet<StepPath>,
+    ) -> Result<Search, Box<Counterexample>> {
+        let (mut search, has_free_fault) = (Search::new(budget), budget.faults > self.setup.faults);
+        // Execute the happy path alone first. If it fails, the rest is irrelevant.
+        let mut batch_size = usize::from(!self.setup.only_walks);
+        loop {
+            let batch = search.next(batch_size);
+            batch_size = BATCH;
+            if batch.is_empty() {
+                break;
+            }
+            let executions = in_parallel(batch.len(), |number| {
+                let candidate = &batch[number];
+                let known = Some((search.known.clone(), search.left(candidate)));
+                let mut chooser = Chooser::new(&candidate.schedule, Strategy::HappyPath, known);
+                chooser.has_free_fault = has_free_fault;
+                self.execute_on(None, chooser)
+            });
+            for (candidate, execution) in batch.iter().zip(executions) {
+                tried.extend(&execution.tried);
+                self.note_excused(summary, &execution);
+                count_events(summary, &execution);
+                let end = || evaluate(&execution, || self.text_of(Mode::CURRENT, &execution));
+                // A mistake in handling a fault may leave no trace, so the execution can still reach an explored state.
+                if matches!(execution.end, ScheduleEnd::Violation(_)) {
+                    end()?;
+                }
+                search.record(candidate, &execution.visited, execution.pruned_at, end)?;
+                summary.played += 1;
+                // A user's limit may date from a release without the free fault.
+                if !has_free_fault {
+                    self.check_count(summary.played)?;
+                }
+            }
+        }
+        Ok(search)
+    }
+
+    /// Searches again with a free refusal or cancel. Most sagas spend a single fault on starting their unwind, so no
+    /// undo would ever fail. Two faults need no such help, and their search would take several times as long.
+    ///
+    /// Users' tests compare the first finding, the ends and the counts, so this search comes last and has its own count.
+    fn search_with_free_fault(
+        &self,
+        summary: &mut Summary,
+        tried: &mut BTreeSet<StepPath>,
+    ) -> Result<(), Box<Counterexample>> {
+        let mut own = Summary { excused: std::mem::take(&mut summary.excused), ..Summary::default() };
+        self.search(Budget::WITH_FREE_FAULT, &mut own, tried)?;
+        (summary.played_with_free_fault, summary.excused) = (own.played, own.excused);
+        Ok(())
     }
 
     fn check_count(&self, played: usize) -> Result<(), Box<Counterexample>> {

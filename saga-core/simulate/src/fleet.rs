@@ -47,6 +47,12 @@ impl<'a> Fleet<'a> {
     /// Ensures that each active generation has a healthy worker, and that the run is being started.
     pub(crate) async fn ensure_workers(&mut self) -> Result<(), String> {
         let context = self.context.clone();
+        // A dead worker would try to renew its leases every few seconds, also while a run sleeps for a year.
+        for (number, (worker, _)) in (1..).zip(&self.workers) {
+            if context.chooser.is_dead(number) {
+                worker.halt();
+            }
+        }
         while let Some((number, until)) = context.chooser.take_disconnected() {
             tokio::time::sleep_until(until).await;
             self.workers[number as usize - 1].0.renew_now();

@@ -33,7 +33,6 @@ impl Version {
     pub(crate) fn default_lease(self) -> Duration {
         match self {
             Version::V1 | Version::V2 => Duration::from_secs(3_600),
-            Version::V3 if std::env::var_os("SIM_OLD_LEASE").is_some() => Duration::from_secs(3_600), // TEMP
             Version::V3 => saga_engine::Settings::default().lease,
         }
     }

@@ -15,6 +15,9 @@ pub struct Summary {
     pub played: usize,
     /// The number of schedules that were skipped because they lead to an explored state.
     pub pruned: usize,
+    /// The number of schedules that were executed with the free refusal or cancel of
+    /// [`faults(1)`](super::Explore::faults). The other counts and `ends` do not include them.
+    pub played_with_free_fault: usize,
     /// The number of distinct states. A state counts once for each remaining fault budget with which it is reached.
     pub states: usize,
     /// A description of each distinct final state, and the number of schedules that reach it.
@@ -24,8 +27,8 @@ pub struct Summary {
     /// The features that the simulation left out, although they can affect the saga in production.
     /// [`Explore::everything`](super::Explore::everything) covers most of them.
     pub skipped: Vec<&'static str>,
-    /// The [checks](super::Explore::check) that failed only while a review was open after a secondary fault, each with a
-    /// schedule to replay. Assert that it is empty if your checks must hold even then.
+    /// The [checks](super::Explore::check) that failed only while a review was open after a secondary or a free fault,
+    /// each with a schedule to replay. Assert that it is empty if your checks must hold even then.
     pub excused: BTreeMap<String, String>,
     /// The number of executed schedules with each kind of event, by the event's name.
     pub events: BTreeMap<&'static str, usize>,
@@ -43,6 +46,9 @@ impl fmt::Display for Summary {
         )?;
         for (end, times) in &self.ends {
             writeln!(f, "  {times:>6}  {end}")?;
+        }
+        if self.played_with_free_fault > 0 {
+            writeln!(f, "  also played with a free refusal or cancel: {}", self.played_with_free_fault)?;
         }
         if !self.never_ran.is_empty() {
             writeln!(f, "  never ran: {}", self.never_ran.join(", "))?;

@@ -80,7 +80,7 @@ mod tests {
         graph.add(1, Choice::StoreFails, Next::State(1));
         graph.add(2, Choice::Go, end("completed"));
         graph.add(2, Choice::DieAfter, end("completed"));
-        let faults = |faults| Budget { faults, events: 0 };
+        let faults = |faults| Budget::new(faults, 0);
         assert_eq!(graph.ends(1, faults(0)), (Ends::from([("completed".to_owned(), 2)]), 2));
         assert_eq!(graph.ends(1, faults(1)).0, Ends::from([("completed".to_owned(), 6), ("refused".to_owned(), 1)]));
     }

@@ -149,6 +149,11 @@ impl<P> Engine<P> {
         self.worker.shared.leases.lose_all();
     }
 
+    /// Ends the background tasks of a worker that has died.
+    pub fn halt(&self) {
+        self.abort_loops();
+    }
+
     /// Renews the leases now, even if the worker holds no run.
     pub fn renew_now(&self) {
         self.worker.shared.leases.taken.notify_one();

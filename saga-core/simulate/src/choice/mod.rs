@@ -90,16 +90,28 @@ pub enum Choice {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Budget {
     pub(crate) faults: usize,
+    /// The faults that are neither a refusal nor a cancel.
+    pub(crate) failures: usize,
     pub(crate) events: usize,
 }
 
 impl Budget {
+    /// One fault of any kind, and a refusal or a cancel before or after it.
+    pub(crate) const WITH_FREE_FAULT: Budget = Budget { faults: 2, failures: 1, events: 0 };
+
+    /// Returns room for this many faults of any kind, and this many events.
+    pub(crate) fn new(faults: usize, events: usize) -> Budget {
+        Budget { faults, failures: faults, events }
+    }
+
     pub(crate) fn covers(self, cost: Budget) -> bool {
-        self.faults >= cost.faults && self.events >= cost.events
+        self.faults >= cost.faults && self.failures >= cost.failures && self.events >= cost.events
     }
 
     pub(crate) fn minus(self, cost: Budget) -> Budget {
-        Budget { faults: self.faults.saturating_sub(cost.faults), events: self.events.saturating_sub(cost.events) }
+        let faults = self.faults.saturating_sub(cost.faults);
+        let failures = self.failures.saturating_sub(cost.failures).min(faults);
+        Budget { faults, failures, events: self.events.saturating_sub(cost.events) }
     }
 
     pub(crate) fn total(self) -> usize {
@@ -112,10 +124,11 @@ impl Choice {
     pub(crate) fn cost(self) -> Budget {
         match self {
             Choice::Go | Choice::Slow | Choice::Receive(_) | Choice::Nothing => Budget::default(),
-            Choice::Event(event) => Budget { faults: 0, events: usize::from(!event.is_free()) },
+            Choice::Event(event) => Budget::new(0, usize::from(!event.is_free())),
+            Choice::Refused | Choice::Cancel => Budget { faults: 1, failures: 0, events: 0 },
             // No retry policy outlasts these. Like other events, they can end in a review for any saga.
-            Choice::StoredError | Choice::StoredRefusal | Choice::KeyForgotten => Budget { faults: 1, events: 1 },
-            _ => Budget { faults: 1, events: 0 },
+            Choice::StoredError | Choice::StoredRefusal | Choice::KeyForgotten => Budget::new(1, 1),
+            _ => Budget::new(1, 0),
         }
     }
 
@@ -211,7 +224,11 @@ pub(crate) struct Schedule(pub(crate) Vec<(usize, Choice)>);
 impl Schedule {
     pub(crate) fn cost(&self) -> Budget {
         let costs = || self.0.iter().map(|(_, choice)| choice.cost());
-        Budget { faults: costs().map(|cost| cost.faults).sum(), events: costs().map(|cost| cost.events).sum() }
+        Budget {
+            faults: costs().map(|cost| cost.faults).sum(),
+            failures: costs().map(|cost| cost.failures).sum(),
+            events: costs().map(|cost| cost.events).sum(),
+        }
     }
 
     /// Returns the schedule's position in the search. Lower ranks come first.
