@@ -22,6 +22,7 @@ use sagas::{
     Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, undone, waiting, waiting_payment,
 };
 use std::process::ExitCode;
+use std::time::Duration;
 
 type ExploreResult = Result<Summary, Box<Counterexample>>;
 
@@ -59,7 +60,9 @@ const EXPLORATIONS: &[Exploration] = &[
     ("update", || explore(|| update(7)).environment(World::clone).everything().faults(1).run()),
     ("payouts", || explore(payouts).environment(World::clone).events(0).run()),
     ("funded_payout", || explore(funded_payout).environment(World::clone).everything().faults(1).run()),
-    ("rental", || explore(rental).environment(World::clone).events(0).faults(1).run()),
+    ("rental", || {
+        explore(rental).environment(World::clone).lease(Duration::from_secs(3_600)).events(0).faults(1).run()
+    }),
     ("tracked", || explore(tracked).environment(World::clone).faults(1).run()),
     ("order", || explore(order).environment(World::clone).faults(1).run()),
     ("unpaid", || stopped_by_a_review(explore(unpaid).environment(World::clone).faults(0).run())),
