@@ -16,6 +16,7 @@ mod mistakes;
 mod not_found;
 mod partial_effects;
 mod presets;
+mod production;
 mod protocols;
 mod provider;
 mod replaying;

@@ -83,7 +83,9 @@ pub(super) fn quick(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = workspace.cargo(&["test", "--tests", "--all-features", "--no-fail-fast", "--quiet"]);
     let packages = workspace.default_members.iter().filter(|name| *name != "saga-tests");
     command.args(packages.flat_map(|name| ["-p", name])).args(["--", "--test-threads", &test_threads()]);
-    command.args(["--skip", "events::", "--skip", "verdicts::"]).env(saga_programs::DISABLED, "1");
+    command
+        .args(["--skip", "events::", "--skip", "verdicts::", "--skip", "production::"])
+        .env(saga_programs::DISABLED, "1");
     // The tests that need a program are not part of this check, so they do not count as skipped.
     let count = Count { skipped: 0, ..run_libtest(command)? };
     require_at_least(workspace, MIN_QUICK_TESTS, count)

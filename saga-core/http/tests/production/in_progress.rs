@@ -1,0 +1,98 @@
+//! The engine keeps asking while the provider answers that a request is in progress, long after its timeout.
+
+use super::clients::ClientKind;
+use super::for_each;
+use super::lab::{Lab, Setup, combine, poll_seldom};
+use super::provider::{Fate, undo, write};
+use super::sagas::{Work, parent_of_database, race};
+use saga_core::journal::Reason;
+use saga_core::time::{hours, minutes, seconds};
+use saga_core::{CancelResult, Defaults};
+use tokio::time::sleep;
+
+const WITH_AND_WITHOUT_CHECK: [Work; 2] = [Work::Database, Work::CheckedDatabase];
+
+fn recognizes_in_progress(setup: &Setup) -> bool {
+    setup.client.recognizes_in_progress()
+}
+
+#[test]
+fn a_creation_that_takes_90_seconds_completes() {
+    // Under `V1`, the ordinary retries last long enough for any client.
+    let setups = Setup::each_place().filter(|setup| recognizes_in_progress(setup) || setup.defaults == Defaults::V1);
+    for_each(combine(setups, WITH_AND_WITHOUT_CHECK), async |(setup, work)| {
+        let lab = Lab::new(setup).await;
+        lab.provider.next(write("database"), Fate::Takes(seconds(90)));
+        lab.start("first", work).await;
+        lab.assert_ends_alone(minutes(10), &["database"]).await;
+        assert_eq!(lab.provider.arrivals(&undo("database")), [], "the run has given up");
+    });
+}
+
+#[test]
+fn a_cancelled_creation_is_undone_when_it_has_finished() {
+    let setups = Setup::each_place().filter(recognizes_in_progress);
+    for_each(combine(setups, WITH_AND_WITHOUT_CHECK), async |(setup, work)| {
+        let lab = Lab::new(setup).await;
+        lab.provider.next(write("database"), Fate::Takes(minutes(5)));
+        lab.start("first", work).await;
+        sleep(seconds(40)).await;
+        lab.cancel("first").await;
+        lab.assert_ends_alone(minutes(15), &[]).await;
+    });
+}
+
+#[test]
+fn a_creation_whose_parent_is_cancelled_is_undone_when_it_has_finished() {
+    for_each(Setup::each_version().filter(recognizes_in_progress), async |setup| {
+        let lab = Lab::with_own_sagas(setup, |builder| builder.saga_with_children::<parent_of_database>()).await;
+        lab.provider.next(write("database"), Fate::Takes(minutes(5)));
+        lab.start_saga("first", parent_of_database()).await;
+        sleep(seconds(40)).await;
+        assert_eq!(lab.cancel_saga::<parent_of_database>("first").await, CancelResult::Accepted);
+        lab.assert_ends_alone(minutes(15), &[]).await;
+    });
+}
+
+#[test]
+fn a_creation_that_has_lost_a_race_is_undone_when_it_has_finished() {
+    for_each(Setup::each_version().filter(recognizes_in_progress), async |setup| {
+        let lab = Lab::with_own_sagas(setup, |builder| builder.saga::<race>()).await;
+        lab.provider.next(write("database"), Fate::Takes(minutes(5)));
+        lab.start_saga("first", race()).await;
+        lab.assert_ends_alone(minutes(15), &[]).await;
+    });
+}
+
+#[test]
+fn a_cancelled_creation_that_stays_in_progress_for_an_hour_opens_a_review() {
+    let setups = Setup::each_version().filter(recognizes_in_progress);
+    for_each(combine(setups, WITH_AND_WITHOUT_CHECK), async |(setup, work)| {
+        let lab = Lab::configured(setup, poll_seldom).await;
+        lab.provider.next(write("database"), Fate::Takes(hours(48)));
+        lab.start("first", work).await;
+        sleep(seconds(50)).await;
+        lab.cancel("first").await;
+        lab.assert_keeps_trying(minutes(50)).await;
+        assert_eq!(lab.assert_opens_review(minutes(25)).await.reason, Reason::UnknownOutcome);
+    });
+}
+
+#[test]
+fn a_creation_that_outlasts_all_retries_opens_a_review_instead_of_its_undo() {
+    let setups = Setup::each_version().filter(|setup| setup.client == ClientKind::Remote);
+    for_each(combine(setups, [false, true]), async |(setup, is_cancelled)| {
+        let lab = Lab::configured(setup, poll_seldom).await;
+        lab.provider.next(write("database"), Fate::Takes(hours(48)));
+        lab.start("first", Work::CheckedDatabase).await;
+        lab.assert_keeps_trying(minutes(1)).await;
+        if is_cancelled {
+            lab.cancel("first").await;
+        }
+        lab.assert_keeps_trying(hours(1)).await;
+        // Under `V1`, the step's own retries last for up to a day.
+        let limit = if setup.defaults == Defaults::V0 { hours(2) } else { hours(24) };
+        assert_eq!(lab.assert_opens_review(limit).await.reason, Reason::UnknownOutcome);
+        assert_eq!(lab.provider.arrivals(&undo("database")), [], "an undo could overtake the request");
+    });
+}
