@@ -59,7 +59,12 @@ impl Endpoint {
             attempt.log().lock().is_pending = is_pending;
         }
         let says_not_found = not_found::has_status(response.status());
-        let is_own = self.not_found.as_ref().filter(|_| says_not_found).map(|is_own| is_own(&response));
+        let is_own = match &self.not_found {
+            _ if !says_not_found => None,
+            Some(is_own) => Some(is_own(&response)),
+            None if attempt.needs_described_not_found => Some(false),
+            None => None,
+        };
         let Some(failure) = response.to_failure(Overrides { class, is_own }) else {
             attempt.log().lock().is_unfinished = self.preset.is_some_and(|preset| preset.is_unfinished(&json));
             return Ok(response.watched(attempt, secrets));

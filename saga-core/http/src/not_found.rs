@@ -1,7 +1,8 @@
 //! Tells a service's own "not found" from that of a proxy without a route to the service.
 //!
 //! No standard marks the difference, and many services answer with an empty body or plain text. The default therefore
-//! recognizes the proxies. `RemoteBuilder::not_found` recognizes the service instead.
+//! recognizes the proxies. `RemoteBuilder::not_found` recognizes the service instead. Where a wrong guess would
+//! send a `not_idempotent` step twice, `Defaults::V1` does not guess.
 
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};

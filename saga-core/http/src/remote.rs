@@ -198,7 +198,9 @@ impl RemoteBuilder {
     /// Describes the service's own 404 and 410 responses, for example by an error code in the body. Any other response
     /// with such a status is unknown, because a proxy also answers 404 while the service is down.
     ///
-    /// The default distrusts only HTML, a text about the status or routing, and the responses of well-known proxies.
+    /// Under `Defaults::V1`, the check of a `not_idempotent` step trusts no such response until you describe it.
+    /// Elsewhere, the default distrusts only HTML, a text about the status or routing, and the responses of well-known
+    /// proxies.
     pub fn not_found(self, is_own: impl Fn(&Response) -> bool + Send + Sync + 'static) -> Self {
         self.change(|endpoint| endpoint.not_found = Some(Arc::new(is_own)))
     }

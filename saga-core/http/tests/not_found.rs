@@ -1,9 +1,14 @@
 //! Only the service's own 404 or 410 proves that something does not exist.
 
 use crate::server::{Server, class_and_code, response};
-use saga_core::http::{Class, Remote, RemoteBuilder, SendStep};
-use saga_core::testing::TestCx;
+use saga_core::http::{Class, HttpFailure, Remote, RemoteBuilder, SendStep, StatusCode};
+use saga_core::store::MemoryStore;
+use saga_core::testing::{TestCx, contract};
+use saga_core::time::{minutes, seconds};
+use saga_core::{CheckResult, Defaults, Engine, RunOutcome, Saga, StepCx, StepError, saga, step};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use tokio::time::Instant;
 
 /// Returns what `send_optional` makes of a response.
 async fn lookup(raw: &str, configure: fn(RemoteBuilder) -> RemoteBuilder) -> String {
@@ -87,4 +92,78 @@ async fn a_trusted_404_logs_one_warning_unless_it_is_described() {
     drop(logging);
     let log = std::io::read_to_string(reader).unwrap();
     assert!(log.lines().count() == 1 && log.contains("\"guessed.test\""), "{log}");
+}
+
+#[step(irreversible, not_idempotent, timeout = "1s", verifiable(check = find_wire, settle = "1s"))]
+async fn wire(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    cx.env().post("/wires").send(cx).await.map(drop)
+}
+
+#[step(irreversible, idempotent(key), verifiable(check = find_wire, settle = "1s"))]
+async fn keyed_wire(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    cx.env().post("/wires").send(cx).await.map(drop)
+}
+
+async fn find_wire(cx: &StepCx<Remote>) -> Result<CheckResult<()>, HttpFailure> {
+    let found = cx.env().get(format!("/wires/{}", cx.key())).send_optional(cx).await?;
+    Ok(if found.is_some() { CheckResult::Applied(()) } else { CheckResult::NotApplied })
+}
+
+#[saga(version = 1, owner = "finance")]
+async fn payout(cx: &mut Saga) -> Result<(), StepError<HttpFailure>> {
+    wire(cx).await?;
+    Ok(())
+}
+
+/// Returns a bank that loses its first reply, and whose gateway then answers every lookup with 404 for a minute. The
+/// counter has the number of wires.
+fn restarting_bank() -> (RemoteBuilder, Arc<AtomicU32>) {
+    let (wires, back_at) = (Arc::new(AtomicU32::new(0)), Instant::now() + minutes(1));
+    let counter = wires.clone();
+    let router = axum::Router::new().fallback(async move |method: http::Method| {
+        if method == "POST" && counter.fetch_add(1, Ordering::Relaxed) == 0 {
+            (StatusCode::GATEWAY_TIMEOUT, "")
+        } else if method == "GET" && Instant::now() < back_at {
+            (StatusCode::NOT_FOUND, r#"{"path":"/wires","status":404,"error":"Not Found"}"#)
+        } else {
+            (StatusCode::OK, "")
+        }
+    });
+    (Remote::builder("https://bank.test").service(router), wires)
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_undescribed_404_does_not_send_a_wire_again() {
+    for (defaults, expected) in [(Defaults::V0, 2), (Defaults::V1, 1)] {
+        let (bank, wires) = restarting_bank();
+        let builder = Engine::builder(Arc::new(MemoryStore::new()), bank.build().unwrap()).saga::<payout>();
+        let engine = builder.defaults(defaults).start().await.unwrap();
+        let outcome = engine.start(payout()).await.unwrap().outcome().await.unwrap();
+        assert_eq!((outcome, wires.load(Ordering::Relaxed)), (RunOutcome::Completed(()), expected), "{defaults:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_unit_test_trusts_the_same_404_as_the_engine() {
+    let test = |bank: RemoteBuilder| TestCx::new(bank.build().unwrap()).defaults(Defaults::V1);
+    let plain = test(restarting_bank().0);
+    let call = plain.call(|cx| wire(cx));
+    for failure in [call.check().await.unwrap_err(), find_wire(&call.step_cx()).await.unwrap_err()] {
+        assert_eq!(class_and_code(&failure), "Unknown http_404");
+        assert!(failure.to_string().contains("describe the service's own with `RemoteBuilder::not_found`"));
+    }
+    assert_eq!(plain.call(|cx| keyed_wire(cx)).check().await.unwrap(), CheckResult::NotApplied);
+    let described = test(restarting_bank().0.not_found(|_| true));
+    assert_eq!(described.call(|cx| wire(cx)).check().await.unwrap(), CheckResult::NotApplied);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_contract_test_asks_for_a_description() {
+    for (defaults, expected) in [(Defaults::V0, false), (Defaults::V1, true)] {
+        let (bank, wires) = restarting_bank();
+        wires.store(1, Ordering::Relaxed);
+        let test = contract(bank.build().unwrap(), |cx| wire(cx)).wait_up_to(seconds(1)).defaults(defaults);
+        let report = test.run().await.to_string();
+        assert_eq!(report.contains("RemoteBuilder::not_found"), expected, "{report}");
+    }
 }

@@ -7,7 +7,7 @@ use saga_engine::authoring::test_hooks::{self, TestAttempt};
 use saga_engine::authoring::{
     AttemptCx, Call, CheckResult, Done, FindsEnvironment, Provides, Step, StepCx, StepOutput, UndoCx,
 };
-use saga_model::contract::DEFAULT_TIMEOUT;
+use saga_model::contract::{DEFAULT_TIMEOUT, Defaults};
 use saga_model::exchange::{Exchange, Reread, Saga};
 use saga_model::journal::Phase;
 use saga_model::key::KeyTarget;
@@ -30,6 +30,7 @@ pub struct TestCx<P = ()> {
     tenant: Arc<str>,
     attempt: u32,
     time_left: Option<Duration>,
+    defaults: Defaults,
 }
 
 impl<P> fmt::Debug for TestCx<P> {
@@ -45,7 +46,13 @@ impl<P: Send + Sync + 'static> TestCx<P> {
     }
 
     pub(crate) fn shared(env: Arc<P>, run: Arc<TestRun>) -> TestCx<P> {
-        TestCx { env, run, tenant: "".into(), attempt: 1, time_left: None }
+        TestCx { env, run, tenant: "".into(), attempt: 1, time_left: None, defaults: Defaults::V0 }
+    }
+
+    /// Selects the version of the defaults, as `EngineBuilder::defaults` does. It decides which 404 a step's check
+    /// trusts.
+    pub fn defaults(self, defaults: Defaults) -> Self {
+        TestCx { defaults, ..self }
     }
 
     /// Sets the tenant. By default there is none.
@@ -95,7 +102,8 @@ impl<P: Send + Sync + 'static> TestCx<P> {
             Ok(inputs) => inputs,
             Err(error) => fail(format_args!("`{name}` cannot be called: {error}")),
         };
-        let context = self.context(self.run.next_call(), name, S::CONTRACT.timeout);
+        let mut context = self.context(self.run.next_call(), name, S::CONTRACT.timeout);
+        context.needs_described_not_found = self.defaults.needs_described_not_found(&S::CONTRACT);
         let env = self.env.clone();
         TestCall {
             request: Request {
@@ -159,6 +167,7 @@ impl<P: Send + Sync + 'static> TestCx<P> {
             undo_key: KeyTarget::undo(self.run.id, call, None).long_key(step),
             attempt: self.attempt,
             time_left: self.time_left.unwrap_or(timeout),
+            needs_described_not_found: false,
             cancellation: self.run.cancellation.clone(),
             blobs: self.run.blobs.clone(),
         }

@@ -131,6 +131,8 @@ pub struct AttemptView<'a> {
     pub(crate) target: KeyTarget,
     pub(crate) attempt: u32,
     pub(crate) time_left: Duration,
+    /// Whether the attempt is a check that trusts only a 404 or 410 that the user has described.
+    pub needs_described_not_found: bool,
     pub(crate) requests: &'a Requests,
     pub(crate) forms: &'a AttemptForms,
 }

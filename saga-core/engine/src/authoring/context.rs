@@ -159,6 +159,8 @@ pub struct AttemptCx {
     pub attempt: u32,
     /// The lease under which the attempt is made.
     pub fence: Fence,
+    /// See [`AttemptView::needs_described_not_found`].
+    pub(crate) needs_described_not_found: bool,
     pub(crate) forms: Arc<AttemptForms>,
     pub(crate) deadline: Instant,
     pub(crate) cancelled: Arc<CancelFlag>,
@@ -259,6 +261,7 @@ impl<E> UndoCx<E> {
             target,
             attempt: self.attempt.attempt,
             time_left: self.time_left(),
+            needs_described_not_found: self.attempt.needs_described_not_found,
             requests: &self.requests,
             forms: &self.attempt.forms,
         }

@@ -36,6 +36,8 @@ pub struct TestAttempt {
     pub attempt: u32,
     /// The time that the context reports as left.
     pub time_left: Duration,
+    /// Whether the check trusts only a 404 or 410 that the user has described.
+    pub needs_described_not_found: bool,
     /// The cancellation of the run.
     pub cancellation: Cancellation,
     /// The blob store of the run.
@@ -64,6 +66,7 @@ impl TestAttempt {
             effect_key: self.key(Phase::Forward).into(),
             attempt: self.attempt,
             fence: Fence { epoch: 1, deadline: deadline.into_std() },
+            needs_described_not_found: phase == Phase::Check && self.needs_described_not_found,
             forms: Arc::default(),
             deadline,
             // Cancelling does not stop an undo.

@@ -124,6 +124,8 @@ impl RunDriver {
             blobs: shared.encoding.blob_access(self.id(), contract.is_transactional()),
             fence: Fence { epoch: self.lease.fence, deadline: self.lease.until().into_std() },
             deadline: Instant::now() + failures.backoff() + contract.timeout,
+            needs_described_not_found: phase == Phase::Check
+                && shared.registry.retries.version().needs_described_not_found(contract),
             forms: forms.clone(),
             cancelled: cancelled.clone(),
             span: spans.attempt.clone(),

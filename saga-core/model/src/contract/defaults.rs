@@ -1,5 +1,7 @@
 //! The versions of the engine's defaults.
 
+use super::{Idempotency, StepContract};
+
 /// A version of the engine's defaults, for `EngineBuilder::defaults`.
 ///
 /// A released version never changes, so an upgrade of the library keeps your program's policies. Better policies come
@@ -12,6 +14,7 @@
 /// | an undo | 25 seconds | 12 to 24 hours |
 /// | a check | 13 minutes | 12 to 24 hours |
 /// | a call waits at an open circuit breaker for | 2 hours | 24 hours |
+/// | the check of a `not_idempotent` step trusts a 404 or 410 that | no known proxy sends | `not_found` or a preset describes |
 ///
 /// The ranges come from the jitter. Under `V1`, the delay between two attempts doubles from 1 second to 5 minutes.
 /// Retries end earlier if they are no longer safe, for example because the service has forgotten the idempotency key.
@@ -26,4 +29,15 @@ pub enum Defaults {
     V0,
     /// The recommended policies: runs outlast an outage, and a review opens only when nothing safe is left to try.
     V1,
+}
+
+impl Defaults {
+    /// Returns whether the step's check trusts only a 404 that the user has described.
+    ///
+    /// A gateway may answer 404 while its service restarts. If the check believed it, a wire transfer would be sent
+    /// twice. Other steps are safe to send again.
+    #[doc(hidden)]
+    pub fn needs_described_not_found(self, step: &StepContract) -> bool {
+        self >= Defaults::V1 && step.idempotency == Idempotency::NotIdempotent
+    }
 }

@@ -273,7 +273,9 @@ impl<'a> Driver<'a> {
             |stub: &Stub<'_>| stub.target.name == Some(name) && [Phase::Forward, start.phase].contains(&stub.phase);
         let is_stubbed = self.stubs.iter().any(replaces) || turn.made_up.iter().any(|(call, ..)| *call == start.call);
         let (outcome, delay) = match start.phase {
-            _ if !is_stubbed && let Some(steps) = &self.real_steps => (steps.attempt(run, start)?, Duration::ZERO),
+            _ if !is_stubbed && let Some(steps) = &self.real_steps => {
+                (steps.attempt(run, start, self.retries.version())?, Duration::ZERO)
+            }
             Phase::Undo => (Outcome::Undone, Duration::ZERO),
             phase => match self.call_stub(run, start.call, phase)? {
                 (Reply::Step(_), delay) if delay > timeout => {

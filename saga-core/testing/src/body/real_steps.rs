@@ -3,6 +3,7 @@
 use crate::attempt::{Request, TestRun};
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::test_hooks::TestAttempt;
+use saga_model::contract::Defaults;
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
 use std::sync::Arc;
@@ -22,7 +23,7 @@ impl RealSteps {
     }
 
     /// Makes one attempt. A panic, or a timeout in real time, fails the test.
-    pub(super) fn attempt(&self, run: &Run, start: AttemptStart) -> Result<Outcome, String> {
+    pub(super) fn attempt(&self, run: &Run, start: AttemptStart, defaults: Defaults) -> Result<Outcome, String> {
         let AttemptStart { call, phase, attempt } = start;
         let state = run.step(call).ok_or_else(|| format!("call {call} is not a step"))?;
         let name = &state.step;
@@ -36,6 +37,7 @@ impl RealSteps {
             undo_key: run.key(call, Phase::Undo),
             attempt,
             time_left: step.contract().timeout,
+            needs_described_not_found: defaults.needs_described_not_found(step.contract()),
             cancellation: self.test.cancellation.clone(),
             blobs: self.test.blobs.clone(),
         };

@@ -14,6 +14,7 @@ use experiments::Judgement;
 use lab::{Lab, Prepare};
 use saga_engine::authoring::{Call, FindsEnvironment, Saga, Step, StepCx};
 use saga_engine::runtime::body::catch_async_panic;
+use saga_model::contract::Defaults;
 use std::cell::RefCell;
 use std::error::Error;
 use std::fmt;
@@ -25,7 +26,7 @@ use trial::{Abort, Count, LocalFuture, Trial};
 
 const DEFAULT_WAIT: Duration = Duration::from_secs(5);
 
-type PrepareCall<'a, S> = Rc<dyn Fn(Arc<TestRun>) -> LocalFuture<'a, Result<TestCall<S>, String>> + 'a>;
+type PrepareCall<'a, S> = Rc<dyn Fn(Arc<TestRun>, Defaults) -> LocalFuture<'a, Result<TestCall<S>, String>> + 'a>;
 type CountEffects<'a, E> = Rc<dyn Fn(StepCx<E>) -> LocalFuture<'a, Result<i64, String>> + 'a>;
 
 /// Prepares a contract test of one step: `contract(sandbox, |cx| charge(cx, 500)).prove().await`.
@@ -54,17 +55,25 @@ pub fn contract_with<'a, P: Send + Sync + 'static, S: Step>(
     prepare: impl AsyncFn(TestCx<P>) -> Result<TestCall<S>, Box<dyn Error>> + 'a,
 ) -> ContractTest<'a, S> {
     let (env, prepare) = (Arc::new(env), Rc::new(prepare));
-    let prepare: PrepareCall<'a, S> = Rc::new(move |run| {
-        let (test, prepare) = (TestCx::shared(env.clone(), run), prepare.clone());
+    let prepare: PrepareCall<'a, S> = Rc::new(move |run, defaults| {
+        let (test, prepare) = (TestCx::shared(env.clone(), run).defaults(defaults), prepare.clone());
         Box::pin(async move { prepare(test).await.map_err(|error| error.to_string()) })
     });
-    ContractTest { prepare, count: None, wait: DEFAULT_WAIT, allowed: Vec::new(), allows_unobserved: false }
+    ContractTest {
+        prepare,
+        defaults: Defaults::V0,
+        count: None,
+        wait: DEFAULT_WAIT,
+        allowed: Vec::new(),
+        allows_unobserved: false,
+    }
 }
 
 /// A builder for a contract test, created by [`contract()`] or [`contract_with`].
 #[must_use = "nothing is sent until you await `prove` or `run`"]
 pub struct ContractTest<'a, S: Step> {
     prepare: PrepareCall<'a, S>,
+    defaults: Defaults,
     count: Option<CountEffects<'a, S::Env>>,
     wait: Duration,
     allowed: Vec<Experiment>,
@@ -78,6 +87,11 @@ impl<S: Step> fmt::Debug for ContractTest<'_, S> {
 }
 
 impl<'a, S: Step> ContractTest<'a, S> {
+    /// Selects the version of the defaults, as `EngineBuilder::defaults` does. It decides which 404 the check trusts.
+    pub fn defaults(self, defaults: Defaults) -> Self {
+        ContractTest { defaults, ..self }
+    }
+
     /// Sets the function that counts the live effects: `.effects(async |cx| Ok(cx.env().open_charges().await?))`.
     ///
     /// Replies alone can show a violation, but rarely its absence, so most experiments need this count. Only its
@@ -124,10 +138,10 @@ impl<'a, S: Step> ContractTest<'a, S> {
 
     /// Runs the experiments one at a time, and returns the report.
     pub async fn run(self) -> ContractReport {
-        let ContractTest { prepare, count, wait, allowed, allows_unobserved } = self;
+        let ContractTest { prepare, defaults, count, wait, allowed, allows_unobserved } = self;
         let has_count = count.is_some();
         let prepare: Prepare<'a> = Box::new(move |run| {
-            let (prepared, count) = (prepare(run), count.clone());
+            let (prepared, count) = (prepare(run, defaults), count.clone());
             Box::pin(async move {
                 // Catch a panic, so that the steps that have already run are undone.
                 let call = catch_async_panic(prepared).await.and_then(|prepared| prepared);
