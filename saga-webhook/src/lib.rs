@@ -1,4 +1,4 @@
-//! Signed webhooks in both directions. A [`Webhook`] notifies the owner of a review. A [`Receiver`] accepts a
+//! Signed webhooks in both directions. A [`Webhook`] notifies the owners of runs. A [`Receiver`] accepts a
 //! provider's reports of whether an effect exists.
 //!
 //! # Notifying people
@@ -17,7 +17,25 @@
 //! # }
 //! ```
 //!
-//! The body is JSON. It contains no payloads and no error messages (see [`Notice`]):
+//! The body is JSON. It contains no payloads and no error messages. Under `Defaults::V1`, or with
+//! `EngineBuilder::notify_by_cause`, it describes an [`Incident`]:
+//!
+//! ```json
+//! {"type":"incident.opened","timestamp":"2026-03-12T03:11:13.000000Z",
+//!  "data":{"id":"incident-..","number":1,"owner":"payments","code":"http_503","runs":212,"since":"..","link":null,
+//!          "saga":"order","step":"pay","reason":"keeps_failing","phase":"undo"}}
+//! ```
+//!
+//! The later types are `incident.updated` and `incident.ended`. The last fields of `data` depend on the cause:
+//!
+//! | cause | fields |
+//! | --- | --- |
+//! | a step or an undo keeps failing | `saga`, `step`, the `reason` `keeps_failing`, and the `phase` `forward` or `undo` |
+//! | reviews | `saga`, `step`, and their `reason` |
+//! | an open circuit breaker | `breaker` |
+//! | a recovery, or a change of server | `lost_since` and `lost_until`, or `server_changed` |
+//!
+//! A review that asks for an answer gets its own [`Notice`]. Under `Defaults::V0`, every review does:
 //!
 //! ```json
 //! {"type":"review.opened","timestamp":"2026-03-12T03:11:13.000000Z",
@@ -25,12 +43,10 @@
 //!          "code":"timed_out","reference":"ch_1","actions":["retry","escalate"]}}
 //! ```
 //!
+//! If your own notifier forwards a notice with the reason `keeps_failing`, its type is `run.keeps_failing`.
+//!
 //! A message can arrive more than once, with the same `webhook-id`. The endpoint can check its signature with
 //! [`verify`]. Each reminder has its own ID, and its number in `data.reminder`.
-//!
-//! With `EngineBuilder::notify_by_cause`, the types are `incident.opened`, `incident.updated` and `incident.ended`. Their
-//! `data` has `id`, `number`, `owner`, `code`, `runs`, `since` and `link`, as in [`Incident`], and either `breaker`, or
-//! `saga`, `step` and `reason`.
 //!
 //! For chat and paging services, choose a [`Format`]:
 //!
@@ -234,6 +250,10 @@ impl Notifier for Webhook {
 
     async fn resolve(&self, resolution: &Resolution) -> Result<(), NotifyError> {
         self.close_alert(&alert_key(resolution)).await
+    }
+
+    fn to_incident_notifier(&self) -> Option<impl IncidentNotifier + use<>> {
+        Some(self.clone())
     }
 }
 

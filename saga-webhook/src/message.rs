@@ -1,6 +1,6 @@
 //! The content of a notice about a review or an incident, whatever service it goes to.
 
-use saga_core::journal::{Action, Discrepancy, Reason};
+use saga_core::journal::{Action, Discrepancy, Phase, Reason};
 use saga_core::{Incident, IncidentCause, Notice, Timestamp};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -80,6 +80,17 @@ pub(crate) fn of_incident(incident: &Incident) -> Message<'_, Value> {
             let subject = format!("{saga} {needs} a decision for {count}{step}: {}", reason.name().replace('_', " "));
             (saga.as_str(), reason.name(), subject, "saga review list")
         }
+        IncidentCause::KeepsFailing { saga, step, phase, .. } => {
+            let reason = Reason::KeepsFailing.name();
+            (data["saga"], data["step"]) = (json!(saga), json!(step));
+            (data["reason"], data["phase"]) = (json!(reason), json!(phase));
+            let what = if *phase == Phase::Undo { "the undo of its step" } else { "its step" };
+            let subject = match ended {
+                None => format!("{saga} keeps failing at {what} {step}, and is retrying {count}"),
+                Some(_) => format!("{saga} no longer retries {what} {step}, which held up {count}"),
+            };
+            (saga.as_str(), reason, subject, "saga run list --state retrying")
+        }
         IncidentCause::Recovery { lost, .. } => {
             let (since, until) = (lost.since.to_string(), lost.until.to_string());
             let state = if ended.is_some() { "is finished, or a later one replaces it" } else { "needs an operator" };
@@ -108,7 +119,7 @@ pub(crate) fn of_incident(incident: &Incident) -> Message<'_, Value> {
 
 pub(crate) fn of_review(notice: &Notice) -> Message<'_, impl Serialize> {
     Message {
-        kind: "review.opened",
+        kind: if notice.reason == Reason::KeepsFailing { "run.keeps_failing" } else { "review.opened" },
         at: notice.opened,
         urgency: if notice.reason == Reason::AnswerWanted { Urgency::AnswerWanted } else { Urgency::Failure },
         title: title(notice),
@@ -126,6 +137,7 @@ fn title(notice: &Notice) -> String {
     let step = |prefix: &str| notice.step.as_ref().map_or_else(String::new, |step| format!("{prefix}{step}"));
     let request = match notice.reason {
         Reason::AnswerWanted => format!("waits for your answer{}", step(": ")),
+        Reason::KeepsFailing => format!("keeps failing{}, and is retrying", step(" at its step ")),
         Reason::Discrepancy if notice.code.as_deref() == Some("unreadable_signal") => "cannot read a signal".to_owned(),
         Reason::Discrepancy => format!("differs from the other side's books{}", step(" at its step ")),
         reason => format!("needs a decision{}: {}", step(" at its step "), reason.name().replace('_', " ")),
@@ -138,6 +150,10 @@ fn title(notice: &Notice) -> String {
 
 /// Returns the details that the owner needs in order to decide.
 fn lines(notice: &Notice) -> Vec<String> {
+    if notice.reason == Reason::KeepsFailing {
+        let code = notice.code.iter().map(|code| describe_code(code, false));
+        return code.chain([format!("Details: saga run show {}", notice.run)]).collect();
+    }
     let mut lines = vec![format!("Run {}, review {}", notice.run, notice.review)];
     if notice.reason == Reason::AnswerWanted {
         lines.push(format!("Asked at {}", notice.opened));

@@ -1,14 +1,17 @@
 //! Tests the requests for the start and the end of an incident.
 
 use crate::formats::capture;
-use crate::notifying::{SECRET, order};
+use crate::notifying::{Lost, SECRET, order};
 use saga_core::journal::Decision;
 use saga_core::operator::{OperatorClient, Role};
 use saga_core::store::{MemoryStore, VirtualClock};
-use saga_core::time::hours;
-use saga_core::{Engine, Incident, IncidentNotifier, Notice, Notifier, NotifyError, Timestamp};
+use saga_core::time::{hours, minutes};
+use saga_core::{
+    Defaults, Engine, Incident, IncidentNotifier, Notice, Notifier, NotifyError, PlainFailure, Saga, StepCx, Timestamp,
+    saga, step,
+};
 use saga_faults::person;
-use saga_webhook::Format;
+use saga_webhook::{Format, Webhook};
 use serde_json::Value;
 use std::sync::Arc;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
@@ -99,4 +102,59 @@ async fn a_recovery_without_reviews_gets_one_notice_and_one_at_its_end() {
     assert!(first.starts_with("operators: the store lost commits") && first.contains("saga recovery show"), "{first}");
     assert!(admin.finish_recovery("all sent").await.unwrap().is_accepted());
     assert!(only_notice().await.starts_with("Resolved for operators"));
+}
+
+#[step(irreversible, idempotent, retriable)]
+async fn mail(_cx: &StepCx) -> Result<(), PlainFailure> {
+    Err(PlainFailure::of(&Lost))
+}
+
+#[saga(version = 1, owner = "support")]
+async fn receipt(cx: &mut Saga) -> Result<(), PlainFailure> {
+    mail(cx).await?;
+    Ok(())
+}
+
+/// A user's notifier that knows nothing of incidents.
+struct Forwarding(Webhook);
+
+impl Notifier for Forwarding {
+    async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
+        self.0.notify(notice).await
+    }
+}
+
+/// Returns the body of the first request that an engine with `notify` sends about three runs that keep failing.
+async fn failing_step_request<N: Notifier>(format: Format, secret: &str, wrap: fn(Webhook) -> N) -> Value {
+    let fail = async |webhook| {
+        // Time does not advance in a runtime with a blocking task, such as the receiver's. The engine gets its own.
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
+        let work = async move {
+            let builder = Engine::builder(Arc::new(MemoryStore::new()), ()).saga::<receipt>().defaults(Defaults::V1);
+            let engine = builder.notify(wrap(webhook)).start().await.unwrap();
+            for _ in 0..3 {
+                engine.start(receipt()).await.unwrap();
+            }
+            tokio::time::sleep(minutes(10)).await;
+        };
+        std::thread::spawn(move || runtime.block_on(work)).join().unwrap();
+    };
+    capture(format, "/alerts", secret, fail).await.1
+}
+
+#[tokio::test]
+async fn a_webhook_gets_the_incident_of_a_step_that_keeps_failing() {
+    let body = failing_step_request(Format::Standard, SECRET, |webhook| webhook).await;
+    assert_eq!(body["type"], "incident.opened");
+    let fields = ["saga", "step", "reason", "phase", "code", "owner"].map(|name| &body["data"][name]);
+    assert_eq!(fields, ["receipt", "mail", "keeps_failing", "forward", "lost", "support"]);
+    let text = failing_step_request(Format::Slack, "", |webhook| webhook).await["text"].to_string();
+    assert!(text.contains("support: receipt keeps failing at its step mail, and is retrying 3 runs"), "{text}");
+}
+
+#[tokio::test]
+async fn a_forwarded_notice_about_a_failing_step_asks_for_no_decision() {
+    assert_eq!(failing_step_request(Format::Standard, SECRET, Forwarding).await["type"], "run.keeps_failing");
+    let text = failing_step_request(Format::Slack, "", Forwarding).await["text"].to_string();
+    assert!(text.contains("receipt keeps failing at its step mail") && !text.contains("review"), "{text}");
 }

@@ -40,7 +40,7 @@ struct Pager(tokio::sync::mpsc::UnboundedSender<String>);
 
 impl Notifier for Pager {
     async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
-        let text = format!("{}, {} of {}: {}", notice.owner, notice.review, notice.saga, notice.reason.name());
+        let text = format!("{}, {}: {}", notice.owner, notice.saga, notice.reason.name());
         Ok(self.0.send(text)?) // the engine retries after an error
     }
 }
@@ -71,7 +71,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(review.actions, [Action::Retry, Action::MarkUndone, Action::Escalate, Action::Abandon]);
     // ANCHOR_END: inspect
 
-    assert_eq!(pages.recv().await.as_deref(), Some("editors, 1 of order: undo_failed"));
+    assert_eq!(pages.recv().await.as_deref(), Some("editors, order: undo_failed"));
 
     // ANCHOR: decide
     engine.decide(run.id(), review.review, Decision::Retry, "anna", "the gateway is up again").await?;

@@ -60,5 +60,4 @@ pub use runtime::settings::Settings;
 pub use storage::encoding::{CodecError, PayloadCodec};
 pub use storage::new_run::PreparedRun;
 pub use worker::alerts::Resolution;
-pub use worker::incidents::{Incident, IncidentCause, IncidentNotifier};
-pub use worker::notifier::{Notifier, NotifyError};
+pub use worker::notifier::{Incident, IncidentCause, IncidentNotifier, Notifier, NotifyError};

@@ -188,6 +188,9 @@ impl ReviewRow {
 
 /// A notification for the owner of a review. It contains no payload and no error message, because those are only for
 /// people with access to the store.
+///
+/// Under `Defaults::V1`, one notice stands for all runs with the same cause. If its reason is [`Reason::KeepsFailing`],
+/// it names a run that is still being retried. That run has no review, so the notice offers no actions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Notice {
@@ -195,13 +198,14 @@ pub struct Notice {
     pub run: RunId,
     /// The name of the run's saga.
     pub saga: String,
-    /// The number of the review in the run.
+    /// The number of the review in the run. With [`Reason::KeepsFailing`], no review has this number, and it serves
+    /// only to deduplicate.
     pub review: u32,
-    /// The call under review, if any.
+    /// The call that the notice is about, if any.
     pub call: Option<CallNumber>,
-    /// The name of the step under review, if any.
+    /// The name of that call's step.
     pub step: Option<String>,
-    /// The reason for opening the review.
+    /// The reason for the notice.
     pub reason: Reason,
     /// The owner: the team or person to notify.
     pub owner: String,
@@ -211,7 +215,7 @@ pub struct Notice {
     pub reference: Option<String>,
     /// The actions that the review offers.
     pub actions: Vec<Action>,
-    /// The review's opening time.
+    /// The review's opening time, or else the time at which the engine found that the call keeps failing.
     pub opened: Timestamp,
     /// The number of this attempt to notify the owner: 1 for the first.
     pub attempt: u32,
@@ -225,6 +229,28 @@ impl Notice {
         let ReviewRow { run, saga, review, call, step, reason, owner, last, actions, opened, .. } = row;
         let FailureReport { code, reference, .. } = last;
         Notice { run, saga, review, call, step, reason, owner, code, reference, actions, opened, attempt, reminder: 0 }
+    }
+
+    /// Creates the notice for a run that is being retried. The caller adds the call and the error code.
+    #[doc(hidden)]
+    pub fn keeps_failing(run: RunId, saga: String, review: u32, owner: String, opened: Timestamp) -> Notice {
+        let (call, step, code, reference, actions) = Default::default();
+        let reason = Reason::KeepsFailing;
+        Notice {
+            run,
+            saga,
+            review,
+            call,
+            step,
+            reason,
+            owner,
+            code,
+            reference,
+            actions,
+            opened,
+            attempt: 1,
+            reminder: 0,
+        }
     }
 }
 

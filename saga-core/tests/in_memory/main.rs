@@ -5,6 +5,7 @@
 mod capabilities;
 mod custom_store;
 mod log_targets;
+mod notices;
 mod plans;
 mod restores;
 mod rewind_proposals;

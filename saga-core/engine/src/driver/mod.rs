@@ -16,6 +16,7 @@ mod checkpoint;
 mod exclusive;
 pub(crate) mod execution;
 mod inbox;
+mod incidents;
 mod journal_buffer;
 mod limits;
 mod load;

@@ -277,6 +277,7 @@ impl RunDriver {
             }
             self.write(shared, entry)?;
         }
+        self.note_if_keeps_failing(shared, ended);
         Ok(())
     }
 

@@ -14,6 +14,7 @@ use crate::client::Client;
 use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::runtime::breakers::LocalBreaker;
 use crate::runtime::crash_throttle::CrashThrottle;
+use crate::runtime::incidents::LocalIncidents;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limits::Limits;
 use crate::runtime::losses::Losses;
@@ -28,8 +29,8 @@ use crate::storage::writer::Writer;
 use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
 use crate::worker::Worker;
-use crate::worker::incidents::{Grouping, IncidentNotifier};
-use crate::worker::notifier::Notifier;
+use crate::worker::incidents::Grouping;
+use crate::worker::notifier::{IncidentNotifier, Notifier};
 use crate::worker::notify::Notifications;
 use saga_model::contract::{Defaults, Retry, RetryFlaw};
 use saga_model::decide::RetryDefaults;
@@ -134,22 +135,26 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
-    /// Sets the notifier that informs the owner of each new review.
+    /// Sets the notifier that informs the owners of reviews. Under [`Defaults::V1`], it gets one notice for each
+    /// [cause](crate::IncidentCause), and also hears of steps that keep failing.
     ///
-    /// Without a notifier, each review is logged once, and [`Client::reviews`] lists the open reviews. If only some
-    /// workers of a store have a notifier, those workers send all notifications.
+    /// Without a notifier, each review and each such step is logged once, and [`Client::reviews`] lists the open
+    /// reviews. If only some workers of a store have a notifier, those workers send all notifications.
     pub fn notify(mut self, notifier: impl Notifier) -> Self {
-        self.notifier = Some((Arc::new(notifier), None));
+        let notifier = Arc::new(notifier);
+        let grouping = Grouping::for_any(notifier.clone());
+        self.notifier = Some(Notifications { notifier, grouping, always_groups: false });
         self
     }
 
-    /// Like [`EngineBuilder::notify`], with one notice for each cause instead of each review, and one when it ends. An
-    /// open circuit breaker is such a cause too. See [`Incident`](crate::Incident).
+    /// Like [`EngineBuilder::notify`], but passes each cause as an [`Incident`](crate::Incident), which has the number
+    /// of runs and a link, and reports the end. It groups the notices under any [`Defaults`].
     ///
     /// `console` is the URL of the operator console, such as `https://shop.example/admin`, for the links in the notices.
     pub fn notify_by_cause(mut self, notifier: impl IncidentNotifier, console: Option<&str>) -> Self {
         let notifier = Arc::new(notifier);
-        self.notifier = Some((notifier.clone(), Some(Grouping::new(notifier, console))));
+        let grouping = Grouping::new(notifier.clone(), console);
+        self.notifier = Some(Notifications { notifier, grouping, always_groups: true });
         self
     }
 
@@ -283,7 +288,7 @@ impl EngineBuilder<()> {
         validate_retry(self.registry.retries.of(Phase::Forward))?;
         self.check_registry()?;
         let invalid = |setting, range| BuildError::Setting { setting, range };
-        if let Some((_, Some(grouping))) = &self.notifier {
+        if let Some(Notifications { grouping, always_groups: true, .. }) = &self.notifier {
             if !grouping.has_valid_url() {
                 return Err(invalid("the console's URL", "an http:// or https:// URL without a query or spaces"));
             }
@@ -331,6 +336,7 @@ impl EngineBuilder<()> {
         let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
+            incidents: LocalIncidents::new(self.store.clone()),
             key_forms: (!self.random.is_simulated()).then(|| WorkerForms::new(self.store.clone(), worker.clone())),
             write_ahead: WriteAhead {
                 store: self.plain_store.unwrap_or_else(|| self.store.clone()),

@@ -3,6 +3,7 @@
 use super::breakers::Breakers;
 use super::completion::{Completion, CompletionWaiters, Ending};
 use super::crash_throttle::CrashThrottle;
+use super::incidents::LocalIncidents;
 use super::key_scans::KeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
 use super::limits::Limits;
@@ -20,6 +21,7 @@ use crate::storage::writer::Writer;
 use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
 use crate::telemetry::run_log::Explanation;
+use saga_model::contract::Defaults;
 use saga_model::decide::RunSummary;
 use saga_model::definition::Definition;
 use saga_model::exchange::cut;
@@ -69,6 +71,7 @@ pub(crate) struct Shared {
     pub(crate) claims: ClaimStats,
     pub(crate) limits: Limits,
     pub(crate) breakers: Breakers,
+    pub(crate) incidents: LocalIncidents,
     pub(crate) key_scans: KeyScans,
     /// `None` in a simulation, which then reports mismatched forms as a mistake.
     pub(crate) key_forms: Option<Arc<WorkerForms>>,
@@ -107,6 +110,11 @@ impl Shared {
             return Ok(None);
         }
         Ok(Some(*self.store_id.get_or_try_init(|| registers::store_id(store)).await?))
+    }
+
+    /// Returns whether a step that keeps failing starts an incident.
+    pub(crate) fn reports_failing_steps(&self) -> bool {
+        self.registry.retries.version() >= Defaults::V1 && !self.random.is_simulated()
     }
 
     pub(crate) fn is_stopping(&self) -> bool {

@@ -19,6 +19,14 @@ pub(crate) fn print_review(owner: &str, run: RunId, reason: &str) {
     });
 }
 
+pub(crate) fn print_failing_step(saga: &str, step: &str) {
+    print_if_unlogged(|| {
+        format!(
+            "`{saga}` keeps failing at its step `{step}`, and goes on retrying: see `saga run list --state retrying`"
+        )
+    });
+}
+
 pub(crate) fn print_unregistered_saga(saga: &str, in_code: &str) {
     print_if_unlogged(|| {
         format!(

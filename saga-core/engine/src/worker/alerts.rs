@@ -18,7 +18,8 @@ const PREFIX: &str = "alert ";
 /// How long a trigger may take to have its effect, because pagers process their events asynchronously.
 const TRIGGER_DELAY: Duration = Duration::from_secs(60);
 
-/// Reports that the review of a [`Notice`] has ended. All fields except `attempt` have the values of that notice.
+/// Reports that the review of a [`Notice`] has ended, or that its calls have stopped failing. All fields except
+/// `attempt` have the values of that notice.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Resolution {

@@ -86,6 +86,9 @@ impl Worker {
             }
             #[cfg(feature = "schedules")]
             loops.push(spawn(shared, "schedules", schedules::schedule_loop(shared.clone())));
+            if shared.reports_failing_steps() {
+                loops.push(spawn(shared, "notify", incidents::failing_steps_loop(shared.clone())));
+            }
             // Only real workers look for runs whose saga is not registered. A simulation registers every saga.
             loops.push(spawn(shared, "sweep", sweep::sweep_loop(shared.clone())));
         }

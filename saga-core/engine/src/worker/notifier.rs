@@ -1,20 +1,34 @@
-//! The user's [`Notifier`], and the limits on calls to it.
+//! The user's [`Notifier`] or [`IncidentNotifier`], and the limits on calls to it.
 
 use super::alerts::Resolution;
 use crate::runtime::body::catch_async_panic;
 use crate::runtime::shared::Shared;
+use saga_model::journal::{Phase, Reason};
+use saga_model::recovery::LostPeriod;
+use saga_model::run::Timestamp;
 use saga_store::Notice;
+use serde::{Deserialize, Serialize};
 use std::pin::Pin;
 use std::time::Duration;
 
 /// The error of a [`Notifier`]. The engine logs it.
 pub type NotifyError = Box<dyn std::error::Error + Send + Sync>;
 
-/// Notifies people of new reviews. Pass it to [`EngineBuilder::notify`](crate::EngineBuilder::notify).
+/// Notifies people of runs that need their attention. Pass it to
+/// [`EngineBuilder::notify`](crate::EngineBuilder::notify).
 ///
-/// The engine calls it at least once for each new review, and again when the review is escalated to another owner. The
-/// engine retries after a crash, or if the call takes longer than [`Settings::notify_within`](crate::Settings). It
-/// skips a review that is settled before the call.
+/// Under `Defaults::V1`, the engine calls it once for each [cause](IncidentCause), with the notice of one run:
+///
+/// - For reviews, that is the newest one. If it is settled while others with its cause stay open, the notice of another
+///   follows. So does one after an hour, if more have opened.
+/// - For calls that keep failing or wait at a breaker, the notice has the reason [`Reason::KeepsFailing`].
+/// - A recovery and a change of server concern no single run. Only an [`IncidentNotifier`] hears of them.
+///
+/// Under `Defaults::V0`, the engine calls it for each new review, and again when the review is escalated to another
+/// owner.
+///
+/// Delivery is at least once: the engine retries after a crash, or if the call takes longer than
+/// [`Settings::notify_within`](crate::Settings). It skips a review that is settled before the call.
 ///
 /// ```
 /// use saga_core::{Notice, Notifier, NotifyError};
@@ -22,7 +36,7 @@ pub type NotifyError = Box<dyn std::error::Error + Send + Sync>;
 /// struct Pager;
 /// impl Notifier for Pager {
 ///     async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
-///         let text = format!("{}: {} needs a decision: {}", notice.owner, notice.saga, notice.reason.name());
+///         let text = format!("{}: {} needs attention: {}", notice.owner, notice.saga, notice.reason.name());
 ///         // Send it. To deduplicate, use the notice's `run`, `review`, `owner` and `reminder` as the key.
 ///         # drop(text);
 ///         Ok(())
@@ -40,7 +54,8 @@ pub trait Notifier: Send + Sync + 'static {
         false
     }
 
-    /// Closes the alert of a notice whose review has ended. The engine calls it only if [`Notifier::resolves`] is true.
+    /// Closes the alert of a notice whose review has ended, or whose calls have stopped failing. The engine calls it
+    /// only if [`Notifier::resolves`] is true.
     ///
     /// It is called at least once after the last attempt of each notice, even if that attempt failed. It must accept an
     /// alert that is already closed or was never raised. After an error, the engine retries with exponential backoff.
@@ -48,6 +63,114 @@ pub trait Notifier: Send + Sync + 'static {
         let _ = resolution;
         async { Ok(()) }
     }
+
+    /// Returns the notifier that gets the incidents if this one is passed to `notify` under `Defaults::V1`.
+    #[doc(hidden)]
+    fn to_incident_notifier(&self) -> Option<impl IncidentNotifier + use<Self>> {
+        None::<NoIncidents>
+    }
+}
+
+/// The type that [`Notifier::to_incident_notifier`] needs in order to return `None`.
+enum NoIncidents {}
+
+impl Notifier for NoIncidents {
+    async fn notify(&self, _notice: &Notice) -> Result<(), NotifyError> {
+        match *self {}
+    }
+}
+
+impl IncidentNotifier for NoIncidents {
+    async fn notify_incident(&self, _incident: &Incident) -> Result<(), NotifyError> {
+        match *self {}
+    }
+}
+
+/// A notice about all runs that have the same problem. Like a [`Notice`], it contains no payload and
+/// no error message.
+///
+/// An incident gets one notice when it begins, and one when it ends. If more runs join it meanwhile, it gets a
+/// further notice after an hour, or as soon as the reported reviews are settled.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Incident {
+    /// Identifies the incident in all its notices. It has only ASCII letters, digits and hyphens.
+    pub id: String,
+    /// The number of this notice within the incident, starting at 1. To deduplicate, use it together with `id`.
+    pub number: u32,
+    /// The problem that the runs share.
+    pub cause: IncidentCause,
+    /// The code of their error.
+    pub code: Option<String>,
+    /// The team or person to notify.
+    pub owner: String,
+    /// The number of affected runs, up to 10,000 if they have no review. The last notice has the highest count. It is 0
+    /// for a recovery or a change of server, where the number is unknown.
+    pub runs: u64,
+    /// The start of the incident.
+    pub since: Timestamp,
+    /// Its end, if this is its last notice.
+    pub ended: Option<Timestamp>,
+    /// The page of the console that shows it, if the engine has the console's URL.
+    pub link: Option<String>,
+}
+
+/// The cause of an [`Incident`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum IncidentCause {
+    /// Failures have opened a circuit breaker. Its runs continue by themselves when the service recovers.
+    #[non_exhaustive]
+    Breaker {
+        /// The name of the breaker.
+        name: String,
+    },
+    /// A step or its undo has been failing for three minutes or more, under [`Defaults::V1`]. The engine still retries
+    /// it, so nobody has to decide. Calls that wait at a breaker do not count.
+    ///
+    /// The error code is not part of the cause, because one outage has many. [`Incident::code`] is that of the failure
+    /// that started the incident.
+    ///
+    /// [`Defaults::V1`]: saga_model::contract::Defaults::V1
+    #[non_exhaustive]
+    KeepsFailing {
+        /// The name of the saga.
+        saga: String,
+        /// The name of the step.
+        step: String,
+        /// `Forward` or `Undo`. A check that fails or answers `Pending` counts for its step.
+        phase: Phase,
+    },
+    /// Runs wait for a person's decision.
+    #[non_exhaustive]
+    Reviews {
+        /// The name of their saga.
+        saga: String,
+        /// The step under review, if any.
+        step: Option<String>,
+        /// The reason for the reviews.
+        reason: Reason,
+    },
+    /// The store has lost commits. The incident ends when an operator finishes the recovery, or another one replaces
+    /// it.
+    #[non_exhaustive]
+    Recovery {
+        /// The period whose commits may be lost.
+        lost: LostPeriod,
+    },
+    /// The store is on another server, so it may have lost commits. No run is held. The incident ends when a recovery
+    /// starts, or an operator dismisses the change.
+    ServerChange,
+}
+
+/// A notifier for [`EngineBuilder::notify_by_cause`](crate::EngineBuilder::notify_by_cause).
+///
+/// [`Notifier::notify`] still gets the reviews that ask for an answer, and any review that the store fails to add to
+/// its incident.
+pub trait IncidentNotifier: Notifier {
+    /// Notifies `incident.owner`, at least once. After an error, the engine retries with exponential backoff.
+    fn notify_incident(&self, incident: &Incident) -> impl Future<Output = Result<(), NotifyError>> + Send;
 }
 
 pub(super) type Notifying<'a> = Pin<Box<dyn Future<Output = Result<(), NotifyError>> + Send + 'a>>;

@@ -9,6 +9,7 @@ use super::notifier::{AnyNotifier, CONCURRENCY, count_notification, failure_of, 
 use super::owners;
 use crate::client::Client;
 use crate::runtime::shared::Shared;
+use saga_model::contract::Defaults;
 use saga_model::definition::Values;
 use saga_model::journal::Reason;
 use saga_store::{Notice, Store, StoreError};
@@ -17,19 +18,26 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
-/// A notifier, and whether it gets one notice per cause.
-pub(crate) type Notifications = (Arc<dyn AnyNotifier>, Option<Grouping>);
+/// The notifier of an engine.
+pub(crate) struct Notifications {
+    pub(crate) notifier: Arc<dyn AnyNotifier>,
+    pub(crate) grouping: Grouping,
+    /// Whether it gets one notice per cause even under [`Defaults::V0`].
+    pub(crate) always_groups: bool,
+}
 
 /// Notifies owners and resolves their alerts until a stop is requested.
-pub(crate) async fn notify_loop(shared: Arc<Shared>, client: Client, (notifier, grouping): Notifications) {
+pub(crate) async fn notify_loop(shared: Arc<Shared>, client: Client, notifications: Notifications) {
+    let Notifications { notifier, grouping, always_groups } = notifications;
+    let groups = always_groups || shared.registry.retries.version() >= Defaults::V1;
     let resolves = notifier.resolves() && shared.store.registers().is_some();
     if notifier.resolves() && !resolves {
         warn!("the store has no registers, so the notifier's alerts are not resolved");
     }
     tokio::select! {
         biased;
-        () = send_loop(shared.clone(), client, notifier.clone(), resolves, grouping.is_some()) => {}
-        () = incidents::incidents_loop(&shared, grouping.as_ref()), if grouping.is_some() => {}
+        () = send_loop(shared.clone(), client, notifier.clone(), resolves, groups) => {}
+        () = incidents::incidents_loop(&shared, &grouping), if groups => {}
         () = resolve_loop(shared.clone(), notifier), if resolves => {}
     }
 }

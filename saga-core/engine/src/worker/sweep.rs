@@ -6,7 +6,7 @@ use crate::driver::{sweep_claims, sweep_keys};
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
 use saga_store::blobs::Blobs;
-use saga_store::limits;
+use saga_store::{FailureReader, limits};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const MAX_SWEEP_INTERVAL: Duration = Duration::from_secs(30);
 pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     let grace = shared.settings.missing_after;
     let (mut next_key, mut next_claim, mut next_attempt) = (None, None, None);
-    let mut limit_sweep = LimitSweep::default();
+    let (mut limit_sweep, failures) = (LimitSweep::default(), FailureReader::default());
     loop {
         let pause = (grace / 2).min(MAX_SWEEP_INTERVAL.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.random.jitter());
         tokio::select! {
@@ -49,6 +49,11 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
         }
         if let Err(error) = limit_sweep.run(&shared).await {
             warn!(%error, "could not check the queues of limits");
+        }
+        if shared.reports_failing_steps()
+            && let Err(error) = super::incidents::forget_unreported(&shared, &failures).await
+        {
+            warn!(%error, "could not remove the incidents that have ended");
         }
         if let Err(error) = saga_store::start_keys::sweep(&*shared.store).await {
             warn!(%error, "could not remove the expired keys of purged runs");

@@ -78,7 +78,7 @@ pub async fn slow(cx: &mut Saga, length: u32) -> Result<(), Failed> {
 }
 
 #[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<u8>>>);
+pub struct Log(Arc<Mutex<Vec<u8>>>);
 
 impl Write for Log {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
@@ -91,13 +91,17 @@ impl Write for Log {
 }
 
 impl Log {
-    fn record() -> (Log, tracing::subscriber::DefaultGuard) {
+    pub fn record() -> (Log, tracing::subscriber::DefaultGuard) {
         let log = Log::default();
         let writer = log.clone();
         let subscriber = tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone()).finish();
         // With only one subscriber, tracing lets a test on another thread disable a log statement for this one too.
         std::mem::forget(tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
         (log, tracing::subscriber::set_default(subscriber))
+    }
+
+    pub fn count(&self, message: &str) -> usize {
+        String::from_utf8_lossy(&self.0.lock().unwrap()).matches(message).count()
     }
 
     /// Asserts that the engine logged exactly one line for each element, with all of the element's fragments.

@@ -14,6 +14,8 @@ use super::{Idempotency, StepContract};
 /// | an undo | 25 seconds | 12 to 24 hours |
 /// | a check | 13 minutes | 12 to 24 hours |
 /// | a call waits at an open circuit breaker for | 2 hours | 24 hours |
+/// | a step, a check or an undo that has been failing for 3 minutes | causes no notice | causes one notice for all its runs, which stay `retrying` |
+/// | the notifier of `notify` gets a notice for | each review | each cause |
 /// | the check of a `not_idempotent` step trusts a 404 or 410 that | no known proxy sends | `not_found` or a preset describes |
 ///
 /// The ranges come from the jitter. Under `V1`, the delay between two attempts doubles from 1 second to 5 minutes.

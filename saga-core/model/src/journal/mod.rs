@@ -8,6 +8,7 @@ mod amount;
 mod backoffs;
 mod breaker_wait;
 mod breakers;
+mod call_failures;
 mod catch_up;
 mod checks;
 mod children;

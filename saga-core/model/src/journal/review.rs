@@ -90,7 +90,7 @@ impl Discrepancy {
     }
 }
 
-/// The reason why a review was opened.
+/// The reason why a review was opened, or why an owner is notified without one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -113,6 +113,9 @@ pub enum Reason {
     AnswerWanted,
     /// A remote service's records contradict the journal. The run may have ended.
     Discrepancy,
+    /// A step or its undo keeps failing, and the engine still retries it. Only a notice has this reason: no review is
+    /// open, and nobody has to decide.
+    KeepsFailing,
 }
 
 impl Reason {
@@ -127,7 +130,7 @@ impl Reason {
         Reason::DefinitionMissing,
     ];
 
-    /// Returns all reasons.
+    /// Returns all reasons that a review can have.
     pub fn every() -> impl Iterator<Item = Reason> {
         Reason::ALL.into_iter().chain([Reason::AnswerWanted, Reason::Discrepancy])
     }
@@ -149,6 +152,7 @@ impl Reason {
             Reason::DefinitionMissing => "definition_missing",
             Reason::AnswerWanted => "answer_wanted",
             Reason::Discrepancy => "discrepancy",
+            Reason::KeepsFailing => "keeps_failing",
         }
     }
 }

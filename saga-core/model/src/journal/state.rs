@@ -2,6 +2,7 @@
 
 use super::amount::Amount;
 use super::breaker_wait::Delayed;
+use super::call_failures::CallFailures;
 use super::catch_up::CatchUp;
 use super::entry_fields::{By, Cause, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
@@ -434,8 +435,7 @@ pub(super) struct Rare {
     pub(super) issued: BTreeSet<uuid::Uuid>,
     /// The start time of the latest forward attempt, for the calls that have had more than one.
     pub(super) retries: BTreeMap<CallNumber, Timestamp>,
-    /// The phase, the start and the latest report of each series of failures that has not ended in success.
-    pub(super) failures: BTreeMap<CallNumber, Box<(Phase, Timestamp, FailureReport)>>,
+    pub(super) failures: BTreeMap<CallNumber, Box<CallFailures>>,
     /// The calls among `failures` that are not settled.
     pub(super) retried: Sorted<CallNumber>,
     pub(super) reported_failures: Vec<ReportId>,

@@ -9,6 +9,7 @@
 //! | 1,000,004 + 10 × item | the signal with the inbox number `item` is unreadable |
 //! | 1,000,000,001 | a suspected namesake of the saga |
 //! | 1,000,000,011, 1,000,000,021 and so on | a discrepancy that recurred after its review was settled, or a changed `once` key |
+//! | from 2,000,000,000 | no review: these numbers tell apart the notices about calls that keep failing |
 //!
 //! For a discrepancy, + 1 means that only the remote service has the effect, + 2 that only the journal has it, and + 3
 //! that the amounts differ.
@@ -25,6 +26,9 @@ const NUMBERS_PER_CALL: u32 = 10;
 
 /// The base for recurrences: above the review numbers of any call, and ending in 1 so that it parses as a discrepancy.
 const RECURRENCE_BASE: u32 = 1_000 * FIRST_NON_BLOCKING + 1;
+
+/// No run has enough recurrences to reach this number. The 100 million that follow still fit into an `i32`.
+const FIRST_WITHOUT_REVIEW: u32 = 2_000_000_000;
 
 impl ReviewKind {
     /// The number of the review about a suspected namesake.
@@ -58,6 +62,16 @@ impl ReviewKind {
     /// Returns the number of the review about the changed key of a step. `index` counts the saga's `once` steps from 0.
     pub(crate) fn number_for_changed_key(index: u32) -> u32 {
         index.saturating_add(1).saturating_mul(NUMBERS_PER_CALL).saturating_add(RECURRENCE_BASE)
+    }
+
+    /// Returns a number that no review has, for a notice about the incident with this ID.
+    ///
+    /// Released notifiers drop a notice as a duplicate if they have seen its run and review number. With a constant
+    /// here, they would hear of a run's failing step, but not of its failing undo.
+    #[doc(hidden)]
+    pub fn number_without_review(incident: &str) -> u32 {
+        let hash = incident.bytes().fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
+        FIRST_WITHOUT_REVIEW + hash % 100_000_000
     }
 
     /// Returns a number for the review of a recurring discrepancy. `used` are the run's earlier discrepancy reviews.

@@ -3,30 +3,34 @@
 //! A review's own notice stays pending until its incident has been reported, so it survives a deploy that stops
 //! grouping.
 
-mod notice;
+mod failing;
+mod grouping;
 mod record;
+mod sample;
 
-pub(crate) use self::notice::Grouping;
-pub use self::notice::{Incident, IncidentCause, IncidentNotifier};
+pub(super) use self::failing::{failing_steps_loop, forget_unreported};
+pub(crate) use self::grouping::Grouping;
 
-use self::record::{Extent, PREFIX, Record, ReviewId};
-use super::notifier::{CONCURRENCY, count_notification, failure_of, poll_interval};
+use self::grouping::Recipient;
+use self::record::{Extent, PREFIX, Record, ReviewId, modify};
+use super::notifier::{CONCURRENCY, IncidentCause, count_notification, failure_of, poll_interval};
 use crate::runtime::breakers::BreakerWaiter;
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
 use saga_model::outage::Trigger;
-use saga_model::run::RunId;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::breakers::{self, OUTAGE_PREFIX, StoredBreaker};
 use saga_store::registers::{self, RegisterPage};
-use saga_store::{Notice, Page, RegisterStore, StoreError, known_server, limits, rules};
+use saga_store::{FailureReader, Notice, Page, RegisterStore, StoreError, known_server, limits, rules};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Adds a review to its incident. Returns `false` if it needs a notice of its own.
 pub(super) async fn absorb(shared: &Shared, notice: &Notice) -> bool {
-    let Some(registers) = shared.store.registers().filter(|_| notice.reason != Reason::AnswerWanted) else {
+    if notice.reason == Reason::AnswerWanted {
         return false;
-    };
+    }
+    let registers = shared.incidents.registers();
     let new = Record::of(notice.clone(), shared.clock.now());
     let added =
         match modify(registers, &new.register(), |state| state.get_or_insert_with(|| new.clone()).add(notice)).await {
@@ -38,27 +42,9 @@ pub(super) async fn absorb(shared: &Shared, notice: &Notice) -> bool {
     added.is_ok() || notice.attempt <= 2
 }
 
-/// Applies `change` to a register, again if another worker changes it first.
-async fn modify<T>(
-    store: &dyn RegisterStore,
-    name: &str,
-    change: impl Fn(&mut Option<Record>) -> T,
-) -> Result<T, StoreError> {
-    loop {
-        let (text, before) = registers::read_json::<Option<Record>>(store, name).await?;
-        let mut state = before.clone();
-        let result = change(&mut state);
-        if state == before
-            || store.swap_register(name, text, state.map(|record| serde_json::json!(record).to_string())).await?
-        {
-            return Ok(result);
-        }
-    }
-}
-
-pub(super) async fn incidents_loop(shared: &Shared, grouping: Option<&Grouping>) {
-    let Some((registers, grouping)) = shared.store.registers().zip(grouping) else { return };
-    let (incidents, mut cursor) = (Incidents { shared, registers, grouping }, None);
+pub(super) async fn incidents_loop(shared: &Shared, grouping: &Grouping) {
+    let (registers, failures) = (shared.incidents.registers(), FailureReader::default());
+    let (incidents, mut cursor) = (Incidents { shared, registers, grouping, failures }, None);
     loop {
         let is_busy = incidents.advance_page(&mut cursor).await.unwrap_or_else(|error| {
             warn!(%error, "could not read or write the incidents; the worker tries again");
@@ -76,22 +62,36 @@ struct Incidents<'a> {
     shared: &'a Shared,
     registers: &'a dyn RegisterStore,
     grouping: &'a Grouping,
+    failures: FailureReader,
 }
 
 impl Incidents<'_> {
     /// Advances one page of incidents, and returns whether there were any.
     async fn advance_page(&self, cursor: &mut Option<String>) -> Result<bool, StoreError> {
         let open_breakers = self.record_outages().await?;
-        let losses = self.record_losses().await?;
+        // A loss of commits concerns no single run, so it has no sample.
+        let sends_samples = self.grouping.sends_samples();
+        let losses = if sends_samples { Vec::new() } else { self.record_losses().await? };
+        if !registers::any_with_prefix(self.registers, PREFIX).await? {
+            return Ok(false);
+        }
         let page = RegisterPage::read(self.registers, PREFIX, cursor.as_deref()).await?;
         *cursor = page.next;
         let now = self.shared.clock.now();
-        let records = page.entries.iter().filter_map(|(_, text)| serde_json::from_str::<Record>(text).ok());
-        let mut records = Vec::from_iter(records.filter(|record| record.due <= now));
-        let witnesses = Vec::from_iter(records.iter().filter_map(|record| record.witness));
-        let ended = if witnesses.is_empty() { witnesses } else { self.shared.store.ended_reviews(witnesses).await? };
-        records
-            .retain(|record| record.needs_notice(now) || record.witness.is_none_or(|witness| ended.contains(&witness)));
+        // A later release may have written a cause that this one does not know.
+        let due = page.entries.iter().filter_map(|(_, text)| serde_json::from_str::<Record>(text).ok());
+        let mut due = Vec::from_iter(due.filter(|record| record.due <= now));
+        if sends_samples {
+            due.retain(|record| !matches!(record.cause, IncidentCause::Recovery { .. } | IncidentCause::ServerChange));
+        }
+        let watched = Vec::from_iter(due.iter().flat_map(|record| self.watched_reviews(record)));
+        let ended = if watched.is_empty() { watched } else { self.shared.store.ended_reviews(watched).await? };
+        let mut records = Vec::new();
+        for record in due {
+            if self.needs_count(&record, &ended, now).await? {
+                records.push(record);
+            }
+        }
         for records in records.chunks(CONCURRENCY) {
             let (mut counted, mut reviews) = (Vec::new(), None);
             for record in records {
@@ -102,20 +102,40 @@ impl Incidents<'_> {
                 let Some(claim) = modify(self.registers, &register, claim).await? else { continue };
                 let extent = match (&record.cause, &mut reviews) {
                     (IncidentCause::Breaker { name }, _) if open_breakers.contains(name) => {
-                        Some(self.count_waiting(name).await?)
+                        Some(self.count_waiting(record, name).await?)
                     }
                     (IncidentCause::Breaker { .. }, _) => None,
                     (cause @ (IncidentCause::Recovery { .. } | IncidentCause::ServerChange), _) => {
-                        losses.contains(cause).then_some(Extent { runs: 0, witness: None })
+                        losses.contains(cause).then(Extent::default)
+                    }
+                    (cause @ IncidentCause::KeepsFailing { .. }, _) => {
+                        failing::extent(self.shared, &self.failures, cause).await?
                     }
                     (_, Some(reviews)) => BTreeMap::remove(reviews, &register),
                     (_, reviews) => reviews.insert(self.count_reviews().await?).remove(&register),
                 };
-                counted.push(self.advance(register, claim, extent));
+                counted.push(self.advance(register, claim, extent, &ended));
             }
             try_join_all(counted).await?;
         }
         Ok(!page.entries.is_empty())
+    }
+
+    /// Returns the reviews whose end calls for a new count.
+    fn watched_reviews(&self, record: &Record) -> impl Iterator<Item = ReviewId> + use<> {
+        let sample = record.sampled_review().filter(|_| self.grouping.sends_samples());
+        record.witness.into_iter().chain(sample)
+    }
+
+    /// Returns `false` if no notice is due, and a witness shows that the cause still exists.
+    async fn needs_count(&self, record: &Record, ended: &[ReviewId], now: Timestamp) -> Result<bool, StoreError> {
+        if record.needs_notice(now) {
+            return Ok(true);
+        }
+        if let Some(run) = record.failing_witness(now) {
+            return Ok(!failing::is_still_failing(self.shared, &self.failures, &record.cause, run).await?);
+        }
+        Ok(record.witness.is_none() || self.watched_reviews(record).any(|review| ended.contains(&review)))
     }
 
     /// Starts an incident for each breaker that failures have opened. Returns all breakers that are not closed.
@@ -145,16 +165,35 @@ impl Incidents<'_> {
         Ok(causes)
     }
 
-    async fn advance(&self, register: String, claim: (u32, u32), extent: Option<Extent>) -> Result<(), StoreError> {
-        let (timeout, now) = (self.shared.settings.notify_within, self.shared.clock.now());
+    async fn advance(
+        &self,
+        register: String,
+        claim: (u32, u32),
+        extent: Option<Extent>,
+        ended: &[ReviewId],
+    ) -> Result<(), StoreError> {
+        let (timeout, now, extent) = (self.shared.settings.notify_within, self.shared.clock.now(), extent.as_ref());
+        let sends_samples = self.grouping.sends_samples();
         let advance = |state: &mut Option<Record>| {
             // After a slow count, another worker may have sent the notice.
-            state.as_ref().filter(|record| record.progress() == claim)?;
-            Record::advance(state, extent, self.grouping, timeout, now)
+            let record = state.as_mut().filter(|record| record.progress() == claim)?;
+            if sends_samples && !sample::prepare(record, extent, ended) {
+                return None;
+            }
+            let notice = Record::advance(state, extent, self.grouping, timeout, now)?;
+            let sample = if sends_samples { sample::choose(state.as_mut()?, extent, &notice) } else { None };
+            Some((notice, sample))
         };
-        let Some(notice) = modify(self.registers, &register, advance).await? else { return Ok(()) };
-        let failure = failure_of((self.grouping.send)(notice.clone()), timeout).await;
-        count_notification(failure.is_none());
+        let Some((notice, sample)) = modify(self.registers, &register, advance).await? else { return Ok(()) };
+        let failure = match (&self.grouping.recipient, sample) {
+            (Recipient::Incidents(send), _) => {
+                let failure = failure_of(send(notice.clone()), timeout).await;
+                count_notification(failure.is_none());
+                failure
+            }
+            (Recipient::Samples(notifier), Some(call)) => call.make(self.shared, &**notifier).await?,
+            (Recipient::Samples(_), None) => None,
+        };
         if let Some(error) = failure {
             warn!(
                 incident = notice.id,
@@ -167,31 +206,37 @@ impl Incidents<'_> {
         modify(self.registers, &register, |state| Record::acknowledge(state, &notice, now)).await
     }
 
-    async fn count_waiting(&self, breaker: &str) -> Result<Extent, StoreError> {
+    async fn count_waiting(&self, record: &Record, breaker: &str) -> Result<Extent, StoreError> {
         let queue = RegisterPage::read_queue(self.registers, &breakers::queue_prefix(breaker)).await?;
         let waiters = queue.entries.iter().filter_map(|(_, text)| serde_json::from_str::<BreakerWaiter>(text).ok());
         let runs = BTreeSet::from_iter(waiters.map(|waiter| waiter.run));
+        let mut retried = None;
+        if self.grouping.sends_samples() && record.sample.is_none() {
+            retried = failing::find_waiting(self.shared, &self.failures, &record.cause).await?;
+        }
         // The run that has opened the breaker may be in its backoff, and not in the queue.
-        Ok(Extent { runs: runs.len().max(1) as u64, witness: None })
+        Ok(Extent { runs: runs.len().max(1) as u64, retried, ..Extent::default() })
     }
 
     /// Returns the extent of each cause that has open reviews, by the name of its register.
     async fn count_reviews(&self) -> Result<BTreeMap<String, Extent>, StoreError> {
-        let mut causes = BTreeMap::<String, (BTreeSet<RunId>, Option<ReviewId>)>::new();
+        let mut causes = BTreeMap::<String, (BTreeSet<RunId>, Extent)>::new();
         let (mut page, mut is_full) = (Page::first(limits::LONGEST_BATCH), true);
         while is_full {
             let reviews = self.shared.store.reviews(true, page).await?;
             (is_full, page.skip) = (reviews.len() == page.limit as usize, page.skip + u64::from(page.limit));
             for row in reviews.into_iter().filter(|row| row.reason != Reason::AnswerWanted) {
                 let id @ (run, _, opened) = (row.run, row.review, row.opened);
-                let (runs, witness) = causes.entry(Record::of(Notice::of(row, 1), opened).register()).or_default();
+                let notice = Notice::of(row, 1);
+                let (runs, extent) = causes.entry(Record::of(notice.clone(), opened).register()).or_default();
                 runs.insert(run);
-                witness.get_or_insert(id);
+                extent.witness.get_or_insert(id);
+                extent.newest_review = Some(notice);
             }
         }
         Ok(causes
             .into_iter()
-            .map(|(name, (runs, witness))| (name, Extent { runs: runs.len() as u64, witness }))
+            .map(|(name, (runs, extent))| (name, Extent { runs: runs.len() as u64, ..extent }))
             .collect())
     }
 }

@@ -1,9 +1,10 @@
 //! The stored state of an incident, and the rules for its notices.
 
-use super::notice::{Grouping, Incident, IncidentCause};
+use super::grouping::Grouping;
+use crate::worker::notifier::{Incident, IncidentCause};
 use saga_model::payload::Payload;
-use saga_model::run::{RunId, Timestamp};
-use saga_store::{Notice, rules};
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::{Notice, RegisterStore, StoreError, registers, rules};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -16,16 +17,56 @@ const GATHER: Duration = Duration::from_secs(15);
 const UPDATE: Duration = Duration::from_secs(3_600);
 
 /// An incident ends once its cause has been gone for this long, so that a service that flaps causes only one.
-const QUIET: Duration = Duration::from_secs(60);
+pub(super) const QUIET: Duration = Duration::from_secs(60);
 
 /// The run, the number and the opening time of a review.
 pub(super) type ReviewId = (RunId, u32, Timestamp);
 
 /// The current extent of a cause that still exists.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Extent {
     pub(super) runs: u64,
+    /// Its oldest open review.
     pub(super) witness: Option<ReviewId>,
+    /// The notice of its newest open review.
+    pub(super) newest_review: Option<Notice>,
+    /// One of its calls, if they have no reviews.
+    pub(super) retried: Option<RetriedCall>,
+}
+
+/// A call that keeps failing, or waits at a breaker.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct RetriedCall {
+    pub(super) run: RunId,
+    pub(super) saga: String,
+    pub(super) call: Option<CallNumber>,
+    pub(super) step: Option<String>,
+}
+
+/// The subject of the [`Notice`] that has stood for an incident.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Sample {
+    Review(ReviewId),
+    Call(RetriedCall),
+}
+
+/// Applies `change` to a register, again if another worker changes it first.
+pub(super) async fn modify<T>(
+    store: &dyn RegisterStore,
+    name: &str,
+    change: impl Fn(&mut Option<Record>) -> T,
+) -> Result<T, StoreError> {
+    loop {
+        let (text, before) = registers::read_json::<Option<Record>>(store, name).await?;
+        let mut state = before.clone();
+        let result = change(&mut state);
+        if state == before
+            || store.swap_register(name, text, state.map(|record| serde_json::json!(record).to_string())).await?
+        {
+            return Ok(result);
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -36,6 +77,11 @@ pub(super) struct Record {
     since: Timestamp,
     /// Its oldest open review. While that is open, the others need no counting.
     pub(super) witness: Option<ReviewId>,
+    /// Likewise, a run that keeps failing, and the time of the count that found it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    failing_witness: Option<(RunId, Timestamp)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) sample: Option<Sample>,
     /// Until this time, a count or a notice may be in progress.
     pub(super) due: Timestamp,
     /// Whether a run has joined since the latest notice.
@@ -43,9 +89,9 @@ pub(super) struct Record {
     /// The number of the latest notice, which may not have been delivered.
     number: u32,
     /// The number of attempts to deliver that notice, until one succeeds.
-    attempts: u32,
+    pub(super) attempts: u32,
     /// The start of the latest delivery, unless the incident has since been reported as ended.
-    delivered: Option<Timestamp>,
+    pub(super) delivered: Option<Timestamp>,
     /// The time since which the cause has been gone.
     cleared: Option<Timestamp>,
     /// Whether the latest notice reports the end.
@@ -63,6 +109,8 @@ impl Record {
             owner,
             since,
             witness,
+            failing_witness: None,
+            sample: None,
             due,
             has_grown,
             number,
@@ -83,8 +131,13 @@ impl Record {
     }
 
     fn digest(&self) -> String {
-        // A breaker can open again for another step and error.
-        let details = matches!(self.cause, IncidentCause::Reviews { .. }).then_some((&self.code, &self.owner));
+        let details = match self.cause {
+            IncidentCause::Reviews { .. } => Some((&self.code, &self.owner)),
+            // One call may get a timeout, then a 502, and then a 503.
+            IncidentCause::KeepsFailing { .. } => Some((&None, &self.owner)),
+            // A breaker can open again for another step and error.
+            _ => None,
+        };
         // Unlike `json!`, this does not depend on the features of serde_json.
         Payload::from_bytes(serde_json::to_vec(&(&self.cause, details)).unwrap_or_default()).digest()
     }
@@ -112,6 +165,26 @@ impl Record {
             || self.delivered.is_none_or(|at| are_all_new(at) || self.has_grown && now.since(at) >= UPDATE)
     }
 
+    /// Returns the run that makes a count unnecessary while it keeps failing. Nothing reports the runs that join such
+    /// an incident, so they are counted again when an update may be sent.
+    pub(super) fn failing_witness(&self, now: Timestamp) -> Option<RunId> {
+        let (run, counted) = self.failing_witness?;
+        (now.since(counted) < UPDATE).then_some(run)
+    }
+
+    /// Returns the review whose notice has stood for the incident.
+    pub(super) fn sampled_review(&self) -> Option<ReviewId> {
+        match self.sample {
+            Some(Sample::Review(review)) => Some(review),
+            _ => None,
+        }
+    }
+
+    /// Returns whether a notice may have been sent.
+    pub(super) fn is_reported(&self) -> bool {
+        self.number > 0
+    }
+
     /// Returns a value that changes with each attempt to send a notice.
     pub(super) fn progress(&self) -> (u32, u32) {
         (self.number, self.attempts)
@@ -129,14 +202,18 @@ impl Record {
     /// Applies a count, and returns the notice to send, if any. `extent` is `None` if the cause is gone.
     pub(super) fn advance(
         state: &mut Option<Record>,
-        extent: Option<Extent>,
+        extent: Option<&Extent>,
         grouping: &Grouping,
         timeout: Duration,
         now: Timestamp,
     ) -> Option<Incident> {
-        state.take_if(|record| extent.is_none() && record.number == 0);
+        state.take_if(|record| extent.is_none() && !record.is_reported());
         let record = state.as_mut()?;
         record.witness = extent.and_then(|extent| extent.witness);
+        record.failing_witness = match (&record.cause, extent.and_then(|extent| extent.retried.as_ref())) {
+            (IncidentCause::KeepsFailing { .. }, Some(retried)) => Some((retried.run, now)),
+            _ => None,
+        };
         if let Some(extent) = extent {
             record.confirm();
             record.has_grown |= extent.runs > record.most_runs;

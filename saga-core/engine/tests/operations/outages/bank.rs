@@ -30,7 +30,7 @@ pub struct Books {
 }
 
 impl Bank {
-    async fn call(&self, operation: &'static str, key: &str) -> Result<(), PlainFailure> {
+    pub async fn call(&self, operation: &'static str, key: &str) -> Result<(), PlainFailure> {
         self.0.lock().unwrap().requests.push((operation, Instant::now()));
         tokio::time::sleep(millis(20)).await;
         let mut books = self.0.lock().unwrap();

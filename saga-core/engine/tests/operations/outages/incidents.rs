@@ -12,13 +12,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::time::sleep;
 
 #[derive(Clone, Default)]
-struct Pager(Arc<Mutex<Inbox>>);
+pub struct Pager(Arc<Mutex<Inbox>>);
 
 #[derive(Default)]
-struct Inbox {
+pub struct Inbox {
     is_down: bool,
     notices: usize,
-    incidents: Vec<Incident>,
+    pub incidents: Vec<Incident>,
 }
 
 impl Notifier for Pager {
@@ -39,12 +39,12 @@ impl IncidentNotifier for Pager {
 }
 
 impl Pager {
-    fn inbox(&self) -> MutexGuard<'_, Inbox> {
+    pub fn inbox(&self) -> MutexGuard<'_, Inbox> {
         self.0.lock().unwrap()
     }
 
     /// Returns the number and the count of each notice, and whether it reports the end.
-    fn seen(&self) -> Vec<(u32, u64, bool)> {
+    pub fn seen(&self) -> Vec<(u32, u64, bool)> {
         self.inbox().incidents.iter().map(|notice| (notice.number, notice.runs, notice.ended.is_some())).collect()
     }
 

@@ -3,3 +3,5 @@
 pub mod bank;
 mod breakers;
 mod incidents;
+mod keeps_failing;
+mod samples;
