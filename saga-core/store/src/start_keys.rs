@@ -25,7 +25,13 @@ const SEED: &str = "run-id-seed";
 /// Upper case sorts before all other registers, so a page of those never continues into millions of digests.
 const PURGED_PREFIX: &str = "PURGED-KEY ";
 
-/// The way in which a store treats the keys of starts. By default, a purge frees a key, and run IDs are random.
+/// The time for which a store remembers purged keys under `Defaults::V1`. It covers a job that runs once a year.
+const DEFAULT_REMEMBER_FOR: Duration = Duration::from_secs(400 * 86_400);
+
+/// The way in which a store treats the keys of starts. Without a policy, a purge frees a key, and run IDs are random.
+///
+/// An engine with `Defaults::V1` gives such a store a policy that remembers keys for 400 days. It never changes a
+/// policy that an operator has set.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -57,7 +63,7 @@ pub struct StoredKeyPolicy {
     /// The policy.
     #[serde(flatten)]
     pub policy: KeyPolicy,
-    /// The time at which an operator set it.
+    /// The time at which an operator set it. `None` if no operator did.
     pub at: Option<Timestamp>,
 }
 
@@ -172,6 +178,23 @@ pub fn run_id(seed: Option<Uuid>, tenant: &str, saga: &str, key: Option<&str>) -
 pub async fn create_seed(store: &dyn RegisterStore) -> Result<(), StoreError> {
     let seed = identity::run_id_seed(registers::store_id(store).await?);
     store.swap_register(SEED, None, Some(seed.to_string())).await.map(drop)
+}
+
+/// Makes one shard remember purged keys, unless it has a policy. Returns `false` if it cannot enforce any.
+pub async fn set_default_policy(shard: &dyn Store) -> Result<bool, StoreError> {
+    let Some(table) = shard.registers() else { return Ok(false) };
+    if !shard.supports(Capability::KeyPolicy).await? {
+        return Ok(false);
+    }
+    let current = registers::read(table, KEY_POLICY_REGISTER).await?;
+    // After a restore has lost the policy, the purge of a run with a derived ID writes an empty one. Nobody chose that.
+    if current.as_deref().is_none_or(|text| text == "{}") {
+        let policy = KeyPolicy::default().remember_for(DEFAULT_REMEMBER_FOR);
+        let stored = serde_json::json!(StoredKeyPolicy { policy, at: None }).to_string();
+        // If the swap fails, an operator or another engine has just set a policy.
+        table.swap_register(KEY_POLICY_REGISTER, current, Some(stored)).await?;
+    }
+    Ok(true)
 }
 
 /// Deletes the expired digests of one page. The page starts at a random digest, so workers need not coordinate.

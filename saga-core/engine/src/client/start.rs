@@ -70,7 +70,8 @@ impl<S: SagaType> StartRun<S> {
     /// A cancelled run keeps its key. Starting again then returns the cancelled run and starts nothing:
     /// see [`Handle::was_cancelled`]. If the two calls ask for different start times, the second fails with `KeyTaken`.
     ///
-    /// Purging or archiving a run frees its key, unless the store's [`KeyPolicy`](start_keys::KeyPolicy) remembers it.
+    /// Under `Defaults::V1`, the key stays taken for 400 days after its run is purged or archived: see
+    /// [`KeyPolicy`](start_keys::KeyPolicy).
     /// The call then fails with [`Refused::KeyPurged`].
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.options.key = Some(key.into());

@@ -37,7 +37,7 @@ use saga_model::decide::RetryDefaults;
 use saga_model::definition::Definition;
 use saga_model::journal::Phase;
 use saga_store::blobs::Blobs;
-use saga_store::{Capability, Store, WorkerId, limits, rules};
+use saga_store::{Capability, Store, WorkerId, limits, rules, start_keys};
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -283,6 +283,19 @@ impl EngineBuilder<()> {
         Ok(worker)
     }
 
+    /// Gives a store without a key policy that of [`Defaults::V1`]. Each shard has its own engine, and its own policy.
+    async fn remember_purged_keys(&self) -> Result<(), BuildError> {
+        if self.registry.retries.version() < Defaults::V1 || self.random.is_simulated() {
+            return Ok(());
+        }
+        if !start_keys::set_default_policy(&*self.store).await? {
+            warn!(
+                "this store cannot remember the keys of purged runs: a start that is repeated after a purge runs again"
+            );
+        }
+        Ok(())
+    }
+
     async fn check_and_spawn(mut self) -> Result<Started, BuildError> {
         validate_settings(&self.settings)?;
         validate_retry(self.registry.retries.of(Phase::Forward))?;
@@ -322,6 +335,7 @@ impl EngineBuilder<()> {
                 );
             }
         }
+        self.remember_purged_keys().await?;
         let now = self.store.now().await?;
         let paused = PausedSagas::default();
         paused.replace(self.store.paused().await?);

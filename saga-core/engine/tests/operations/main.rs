@@ -3,6 +3,7 @@
 
 mod gauges;
 mod health;
+mod key_policy;
 mod logs;
 mod long_outages;
 mod outages;

@@ -16,13 +16,14 @@ use super::{Idempotency, StepContract};
 /// | a call waits at an open circuit breaker for | 2 hours | 24 hours |
 /// | a step, a check or an undo that has been failing for 3 minutes | causes no notice | causes one notice for all its runs, which stay `retrying` |
 /// | the notifier of `notify` gets a notice for | each review | each cause |
+/// | after a purge, a run's key is | free | taken for 400 days, unless an operator has set the store's key policy |
 /// | the check of a `not_idempotent` step trusts a 404 or 410 that | no known proxy sends | `not_found` or a preset describes |
 ///
 /// The ranges come from the jitter. Under `V1`, the delay between two attempts doubles from 1 second to 5 minutes.
 /// Retries end earlier if they are no longer safe, for example because the service has forgotten the idempotency key.
 ///
 /// The version is not stored. It applies to open runs too, and needs no new saga version. Give all engines of a store
-/// the same one.
+/// the same one. The key policy belongs to the store, so it stays if you go back to `V0`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 #[doc(alias = "BehaviorVersion")]
