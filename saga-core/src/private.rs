@@ -14,7 +14,19 @@ pub use saga_engine::telemetry::terminal::speak_up;
 pub use saga_macros::checked_cron;
 pub use saga_model::contract::Keep;
 pub use saga_model::definition::{PartSummary, Revealed, notes, outline};
+pub use saga_model::exchange::Basis;
 pub use saga_model::shape::{JsonShape, ShapeOf};
+
+/// Returns the `HttpFailure` that `error` is. The engine cannot name that type, because the HTTP client depends on it.
+pub fn http_failure(error: &(dyn std::error::Error + 'static)) -> Option<crate::PlainFailure> {
+    #[cfg(feature = "http")]
+    if let Some(failure) = error.downcast_ref::<crate::http::HttpFailure>() {
+        return Some(crate::PlainFailure::of(failure));
+    }
+    #[cfg(not(feature = "http"))]
+    let _ = error;
+    None
+}
 
 /// Re-exports of traits and functions without the derive macros and marker types that share their names, so that
 /// `typed-sagas` can document each item separately.

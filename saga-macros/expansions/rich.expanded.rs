@@ -54,10 +54,18 @@ impl ::saga_core::Step for pay {
             .with_declared_retries(true, true, false)
             .with_consumed(&[<reserve as ::saga_core::Step>::OUTLINE])
     };
+    const DOWNCAST: ::saga_core::__private::generated::Downcast = ::saga_core::__private::http_failure;
     type Env = Bank;
     type Lookup = ::saga_core::__private::ProvidedEnvironment;
     type Output = Payment;
-    type Error = BankError;
+    type Error = ::saga_core::__private::generated::StoredError<
+        BankError,
+        {
+            #[allow(unused_imports)]
+            use ::saga_core::__private::generated::IsNot as _;
+            <::saga_core::__private::generated::Is<BankError>>::DYNAMIC_ERROR
+        },
+    >;
     const OUTLINE: &'static str = ::core::concat!(
         "ok!ri 003 0021 pay card lines slot total ", ::core::module_path!()
     );

@@ -4,10 +4,18 @@ pub enum look {}
 #[diagnostic::do_not_recommend]
 impl ::saga_core::__private::generated::Compensable for look {}
 impl ::saga_core::Step for look {
+    const DOWNCAST: ::saga_core::__private::generated::Downcast = ::saga_core::__private::http_failure;
     type Env = Gateway;
     type Lookup = ::saga_core::__private::ProvidedEnvironment;
     type Output = bool;
-    type Error = Refused;
+    type Error = ::saga_core::__private::generated::StoredError<
+        Refused,
+        {
+            #[allow(unused_imports)]
+            use ::saga_core::__private::generated::IsNot as _;
+            <::saga_core::__private::generated::Is<Refused>>::DYNAMIC_ERROR
+        },
+    >;
     const OUTLINE: &'static str = ::core::concat!(
         "ri-sq 004 0000 look  ", ::core::module_path!()
     );

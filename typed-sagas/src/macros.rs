@@ -374,6 +374,14 @@ pub use saga_macros::typed_part as part;
 /// | `retry_after = field` | the minimum delay before the next attempt: a `Duration` or an `Option<Duration>` |
 /// | `allow(overridden_class)` | turns off the named warning, for a variant or for the whole type |
 /// | `crate = path` | on the type: the path of the library |
+///
+/// In a step with an effect, a `transient` or `refused` variant that wraps another error counts as unknown, because
+/// that error may have followed the effect. A variant wraps an error if it is `#[error(transparent)]`, or has a
+/// `#[from]` or `#[source]` field or one named `source`. The exception is a wrapped `Failure` that itself rules out the
+/// effect.
+///
+/// To report a decline, match on the SDK's error and return a `refused` variant without those attributes. It can still
+/// hold that error: `Declined(CardError)`.
 /// ```
 /// use serde::{Deserialize, Serialize};
 /// use typed_sagas::Failure;

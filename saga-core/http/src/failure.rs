@@ -5,7 +5,7 @@ use crate::{encoding, grpc, not_found, status};
 use http::{HeaderMap, StatusCode};
 use saga_engine::authoring::{PlainFailure, Unstored};
 use saga_model::contract::Class;
-use saga_model::exchange::{Failure, KEY_MISMATCH, KEY_REUSED};
+use saga_model::exchange::{Basis, Failure, KEY_MISMATCH, KEY_REUSED};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -42,8 +42,9 @@ const INVALID_REQUEST: &str = "invalid_request";
 /// attempt may have had an effect, every failure is unknown. Use
 /// [`RemoteBuilder::classify`](crate::RemoteBuilder::classify) to override the class of a response.
 ///
-/// A step can return this type, convert it to a [`PlainFailure`] with `?`, or wrap it in a variant with
-/// `#[failure(inner)]`.
+/// The class is kept if a step returns this type, converts it with `?` to a [`PlainFailure`] or an `anyhow::Error`, or
+/// wraps it in a variant with `#[failure(inner)]`. The client knows nothing of a write through an SDK, so convert the
+/// failure of a request that follows such a write with `or_unknown()`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{}", .0.message)]
 pub struct HttpFailure(Box<Details>);
@@ -337,8 +338,8 @@ impl Failure for HttpFailure {
         self.0.retry_after
     }
 
-    fn __is_explicit(&self) -> bool {
-        self.0.explicit.0
+    fn __basis(&self) -> Basis {
+        if self.0.explicit.0 { Basis::Answer } else { Basis::Declared }
     }
 }
 

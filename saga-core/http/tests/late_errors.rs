@@ -243,3 +243,52 @@ async fn the_latest_state_of_a_payment_counts() {
         assert_eq!(call.has_possible_effect(), expected, "{created}, then {found}");
     }
 }
+
+#[step(irreversible, not_idempotent, unknown = review)]
+async fn boxed(cx: &StepCx<Remote>, path: &str) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+    cx.env().post(path).send(cx).await?;
+    Err(sqlx_core::Error::PoolTimedOut.into())
+}
+
+#[step(irreversible, not_idempotent, unknown = review)]
+async fn plain(cx: &StepCx<Remote>, path: &str) -> Result<(), PlainFailure> {
+    if !path.is_empty() {
+        cx.env().post(path).send(cx).await?;
+    }
+    Err(sqlx_core::Error::PoolTimedOut.into())
+}
+
+#[tokio::test]
+async fn the_proof_of_the_client_survives_a_conversion_and_a_database_error_is_no_proof() {
+    let bank = Router::new().fallback(async |uri: http::Uri| uri.path()[1..].parse::<StatusCode>().unwrap());
+    let test = TestCx::new(Remote::builder("https://bank.test").service(bank).build().unwrap());
+    for (path, is_in_doubt) in [("/402", false), ("/429", false), ("/500", true), ("/200", true)] {
+        let (boxed, plain) = (test.call(|cx| boxed(cx, path)), test.call(|cx| plain(cx, path)));
+        assert_eq!(boxed.run().await.unwrap_err().code(), plain.run().await.unwrap_err().code(), "{path}");
+        assert_eq!([boxed.has_possible_effect(), plain.has_possible_effect()], [is_in_doubt; 2], "{path}");
+    }
+    let call = test.call(|cx| plain(cx, ""));
+    call.run().await.unwrap_err();
+    assert!(call.has_possible_effect());
+}
+
+#[step(irreversible, not_idempotent, unknown = review)]
+async fn wire(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    cx.env().post("/wires").send(cx).await.map(drop)
+}
+
+#[saga(version = 1, owner = "treasury")]
+async fn payout(cx: &mut Saga) -> Result<(), PlainFailure> {
+    wire(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_simulated_local_error_does_not_repeat_the_request() {
+    let summary = explore(payout)
+        .environment(|_| Remote::new("https://bank.test").unwrap())
+        .mock("https://bank.test", |_| Router::new().fallback(async || {}))
+        .replay("v2 1=local-error")
+        .unwrap_or_else(|finding| panic!("{finding}"));
+    assert_eq!(Vec::from_iter(summary.ends.keys()), ["review (unknown_outcome), there: wire"]);
+}

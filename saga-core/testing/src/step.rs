@@ -239,7 +239,7 @@ impl<S: Step> TestCall<S> {
 
     /// Returns whether an attempt of the step succeeded or left its outcome unknown, and no undo has succeeded since.
     ///
-    /// The class of an error does not tell: after a successful request, only an explicit refusal rules out an effect.
+    /// The class of an error does not tell: a converted error, such as that of `or_transient()`, counts as unknown.
     pub fn has_possible_effect(&self) -> bool {
         self.run.ledger().effects.iter().any(|effect| effect.request.context.call == self.request.context.call)
     }

@@ -1,7 +1,14 @@
-//! Converting other errors to a `PlainFailure` with an explicit class.
+//! Errors of other crates: how they are converted, and that a converted error never rules out a step's effect.
 
 use anyhow::Context;
-use saga_core::{Classify, PlainFailure, StepCx, step};
+use saga_core::contract::Class;
+use saga_core::store::{MemoryStore, Page, VirtualClock};
+use saga_core::testing::{BodyOutcome, TestCx, body};
+use saga_core::{
+    CheckResult, Classify, Engine, Failure, PlainFailure, Saga, StepCx, StepError, StepOutput, UndoCx, saga, step,
+};
+use serde::{Deserialize, Serialize};
+use std::sync::{Arc, Mutex};
 
 async fn fetch_price(item: &str) -> anyhow::Result<u64> {
     item.parse().context("reading the reply").context("fetching the price")
@@ -28,4 +35,290 @@ fn strings_and_boxed_errors_convert() {
     let boxed: Box<dyn std::error::Error + Send + Sync> = "gone".into();
     assert_eq!(Err::<(), _>(boxed).or_refused(), Err::<(), _>("gone").or_refused());
     assert!(Err::<(), _>("x".repeat(9_000)).or_unknown().unwrap_err().to_string().len() <= 2_048);
+}
+
+#[derive(Debug, Clone, thiserror::Error, Serialize, Deserialize)]
+pub enum SdkError {
+    #[error("declined: {0}")]
+    CardDeclined(String),
+    #[error("the request timed out")]
+    TimedOut,
+}
+
+/// A vendor's SDK, whose calls the engine does not see.
+#[derive(Clone, Default)]
+pub struct Sdk {
+    calls: Arc<Mutex<Vec<&'static str>>>,
+    error: Option<SdkError>,
+}
+
+impl Sdk {
+    async fn call(&self, name: &'static str) -> Result<(), SdkError> {
+        self.calls.lock().unwrap().push(name);
+        self.error.clone().map_or(Ok(()), Err)
+    }
+
+    async fn charge(&self, _key: &str, _cents: u64) -> Result<String, SdkError> {
+        self.call("charge").await.map(|()| "ch_1".to_owned())
+    }
+
+    async fn refund(&self, _key: &str) -> Result<(), SdkError> {
+        self.calls.lock().unwrap().push("refund");
+        Ok(())
+    }
+}
+
+async fn save_receipt(_id: &str) -> std::io::Result<()> {
+    Err(std::io::Error::other("the pool timed out"))
+}
+
+// ANCHOR: sdk
+#[step(compensable(undo = refund), idempotent(key))]
+pub async fn charge(cx: &StepCx<Sdk>, cents: u64) -> anyhow::Result<String> {
+    let id = match cx.env().charge(cx.key(), cents).await {
+        Err(SdkError::CardDeclined(reason)) => return Err(PlainFailure::refused(reason).into()),
+        other => other?, // any other error is unknown
+    };
+    save_receipt(&id).await?; // and so is this one
+    Ok(id)
+}
+
+async fn refund(cx: &UndoCx<Sdk>) -> anyhow::Result<()> {
+    Ok(cx.env().refund(cx.effect_key()).await?)
+}
+// ANCHOR_END: sdk
+
+#[saga(version = 1, owner = "shop")]
+pub async fn checkout(cx: &mut Saga) -> Result<(), StepError<PlainFailure>> {
+    charge(cx, 100).await?;
+    Ok(())
+}
+
+/// Runs a saga, and returns the SDK's calls, followed by the reason of the review if one opens.
+macro_rules! play {
+    ($saga:ident($($input:expr)?), $sdk:expr, $env:expr) => {{
+        let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
+        let engine = Engine::builder(store, $env).saga::<$saga>().start().await.unwrap();
+        drop(engine.start($saga($($input)?)).await.unwrap().outcome_or_review().await.unwrap());
+        let reviews = engine.reviews(Page::first(9)).await.unwrap();
+        let mut calls = $sdk.calls.lock().unwrap().clone();
+        calls.extend(reviews.iter().map(|review| review.reason.name()));
+        calls.join(" ")
+    }};
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_that_returns_anyhow_is_undone_after_any_error_but_a_decline() {
+    let undone = "charge charge charge charge charge refund";
+    let declined = SdkError::CardDeclined("no funds".to_owned());
+    for (error, expected) in [(None, undone), (Some(SdkError::TimedOut), undone), (Some(declined), "charge")] {
+        let sdk = Sdk { error, ..Sdk::default() };
+        assert_eq!(play!(checkout(), sdk, sdk.clone()), expected);
+    }
+}
+
+#[derive(Debug, Clone, thiserror::Error, Serialize, Deserialize, Failure)]
+pub enum PayError {
+    #[failure(transient)]
+    #[error("not connected")]
+    NotConnected,
+    #[failure(refused)]
+    #[error("declined: {0}")]
+    Declined(SdkError),
+    #[failure(refused)]
+    #[error("the SDK failed")]
+    From(#[from] SdkError),
+    #[failure(transient)]
+    #[error("the SDK failed")]
+    Source { source: Box<SdkError> },
+    #[failure(transient)]
+    #[error(transparent)]
+    Transparent(SdkError),
+    #[failure(transient, allow(overridden_class))]
+    #[error("overridden")]
+    Overridden(#[source] PlainFailure),
+    #[failure(inner)]
+    #[error(transparent)]
+    Plain(#[from] PlainFailure),
+}
+
+/// The SDK, and the error that follows a call to it.
+pub struct Shop(Sdk, PayError);
+
+impl Shop {
+    async fn fail_after(&self, call: &'static str) -> Result<(), PayError> {
+        self.0.call(call).await?;
+        Err(self.1.clone())
+    }
+}
+
+#[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 2))]
+pub async fn wire(cx: &StepCx<Shop>) -> Result<(), PayError> {
+    cx.env().fail_after("wire").await
+}
+
+#[step(compensable(undo = release), idempotent, retry(max_attempts = 2))]
+pub async fn hold(cx: &StepCx<Shop>) -> Result<(), PayError> {
+    cx.env().fail_after("hold").await
+}
+
+async fn release(cx: &UndoCx<Shop>) -> Result<(), SharedError> {
+    Ok(cx.env().0.call("release").await?)
+}
+
+#[step(read_only, idempotent, retry(max_attempts = 2))]
+pub async fn look(cx: &StepCx<Shop>) -> Result<(), PayError> {
+    cx.env().fail_after("look").await
+}
+
+#[step(compensable(undo = unbook, retry(max_attempts = 2)), idempotent)]
+pub async fn book(_cx: &StepCx<Shop>) -> Result<(), PayError> {
+    Ok(())
+}
+
+async fn unbook(cx: &UndoCx<Shop>) -> Result<(), PayError> {
+    cx.env().fail_after("unbook").await
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn order(cx: &mut Saga, step: String) -> Result<(), PlainFailure> {
+    if step == "wire" {
+        wire(cx).await?;
+    } else if step == "hold" {
+        hold(cx).await?;
+    } else if step == "look" {
+        look(cx).await?;
+    } else {
+        book(cx).await?;
+        return Err(PlainFailure::refused("sold out"));
+    }
+    Ok(())
+}
+
+async fn play(step: &str, error: &PayError) -> String {
+    let sdk = Sdk::default();
+    play!(order(step.to_owned()), sdk, Shop(sdk.clone(), error.clone()))
+}
+
+fn converted_transient() -> PayError {
+    Err::<(), _>("the pool timed out").or_transient().unwrap_err().into()
+}
+
+fn converted_refusal() -> PayError {
+    Err::<(), _>("the receipt is too long").or_refused().unwrap_err().into()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_converted_error_neither_repeats_a_wire_nor_leaves_a_hold() {
+    for error in [
+        converted_transient(),
+        converted_refusal(),
+        PayError::From(SdkError::TimedOut),
+        PayError::Source { source: Box::new(SdkError::TimedOut) },
+        PayError::Transparent(SdkError::TimedOut),
+        PayError::Overridden(PlainFailure::unknown("no reply")),
+        PayError::Overridden(Err::<(), _>("the pool timed out").or_transient().unwrap_err()),
+        PlainFailure::from(StepError::Failed("another run failed")).into(),
+    ] {
+        assert_eq!(play("wire", &error).await, "wire unknown_outcome", "{error:?}");
+        assert_eq!(play("hold", &error).await, "hold hold release", "{error:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_explicit_statement_rules_out_the_effect() {
+    for (error, expected) in [
+        (PayError::NotConnected, "wire wire"),
+        (PlainFailure::transient("not connected").into(), "wire wire"),
+        (PayError::Overridden(PlainFailure::refused("too many requests")), "wire wire"),
+        (PayError::Declined(SdkError::CardDeclined("no funds".to_owned())), "wire"),
+        (PlainFailure::refused("no funds").into(), "wire"),
+    ] {
+        assert_eq!(play("wire", &error).await, expected, "{error:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_converted_refusal_is_final_in_a_lookup_and_in_an_undo() {
+    assert_eq!(play("look", &converted_refusal()).await, "look");
+    assert_eq!(play("book", &converted_refusal()).await, "unbook undo_refused");
+    assert_eq!(play("book", &converted_transient()).await, "unbook unbook undo_failed");
+}
+
+#[tokio::test]
+async fn a_unit_test_classifies_as_the_engine_does() {
+    for (error, is_in_doubt) in [(converted_transient(), true), (PayError::NotConnected, false)] {
+        let call = TestCx::new(Shop(Sdk::default(), error)).call(wire);
+        call.run().await.unwrap_err();
+        assert_eq!(call.has_possible_effect(), is_in_doubt);
+    }
+}
+
+#[test]
+fn a_stub_is_classified_as_the_engine_does() {
+    for (error, is_in_review) in [(converted_refusal(), true), (PlainFailure::refused("no funds").into(), false)] {
+        let run = body(order("wire".to_owned())).returns::<wire>(Err(error)).run();
+        assert_eq!(matches!(run.outcome, BodyOutcome::InReview(_)), is_in_review);
+    }
+}
+
+type SharedError = Box<dyn std::error::Error + Send + Sync>;
+type Fallible<T> = anyhow::Result<T>;
+
+/// Makes the error that the functions below return.
+pub struct Failing(fn() -> anyhow::Error);
+
+#[step(compensable(undo = retract), verifiable(check = find), idempotent)]
+pub async fn publish(cx: &StepCx<Failing>) -> Fallible<()> {
+    Err(cx.env().0())
+}
+
+async fn find(cx: &StepCx<Failing>) -> anyhow::Result<CheckResult<()>> {
+    Err(cx.env().0())
+}
+
+async fn retract(cx: &UndoCx<Failing>) -> Result<(), anyhow::Error> {
+    Err(cx.env().0())
+}
+
+#[step(wraps = publish)]
+pub async fn republish(cx: &StepCx<Failing>) -> anyhow::Result<()>;
+
+#[tokio::test]
+async fn only_the_outermost_failure_of_an_anyhow_error_keeps_its_class() {
+    let cases: [(fn() -> anyhow::Error, _); 4] = [
+        (|| PlainFailure::refused("no").into(), PlainFailure::refused("no")),
+        (|| PlainFailure::transient("busy").into(), PlainFailure::transient("busy")),
+        (|| anyhow::Error::new(PlainFailure::refused("no")).context("saving"), PlainFailure::unknown("saving: no")),
+        (|| PayError::NotConnected.into(), PlainFailure::unknown("not connected")),
+    ];
+    for (error, expected) in cases {
+        let call = TestCx::new(Failing(error)).call(republish);
+        assert_eq!(call.run().await.unwrap_err(), expected);
+        assert_eq!(call.has_possible_effect(), expected.class() == Class::Unknown);
+        assert_eq!(call.check().await.unwrap_err(), expected);
+        assert_eq!(call.undo(StepOutput::Unknown).await.unwrap_err(), expected);
+    }
+}
+
+#[step(irreversible, idempotent)]
+pub async fn count(_cx: &StepCx, text: &str) -> Result<u64, SharedError> {
+    let number = text.parse::<u64>()?;
+    if number == 0 {
+        return Err(PlainFailure::refused("empty").into());
+    }
+    Err(converted_refusal_of(number).into())
+}
+
+fn converted_refusal_of(number: u64) -> PlainFailure {
+    Err::<(), _>(format!("{number} is too large")).or_refused().unwrap_err()
+}
+
+#[tokio::test]
+async fn a_boxed_error_is_unknown_unless_it_is_an_explicit_failure() {
+    for (text, is_in_doubt) in [("x", true), ("0", false), ("7", true)] {
+        let call = TestCx::new(()).call(|cx| count(cx, text));
+        call.run().await.unwrap_err();
+        assert_eq!(call.has_possible_effect(), is_in_doubt, "{text}");
+    }
 }

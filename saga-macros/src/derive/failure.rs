@@ -38,7 +38,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let name = &input.ident;
     let (generics, types, clause) = input.generics.split_for_impl();
     let (mut classes, mut codes, mut references, mut waits) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    let (mut allows, mut explicit) = (Vec::new(), Vec::new());
+    let (mut allows, mut bases) = (Vec::new(), Vec::new());
     for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("failure")) {
         // Errors in other entries are reported when those entries are parsed.
         let _ = attribute.parse_nested_meta(|meta| match meta.path.is_ident("allow") {
@@ -60,11 +60,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         match declared.class.unwrap_or_else(|| Class::Fixed(format_ident!("Unknown"))) {
             Class::Fixed(class) => {
                 classes.push(quote!(#path { .. } => #krate::contract::Class::#class,));
-                // `Error::source` does not reveal the inner error of an `#[error(transparent)]` variant.
-                if class == "Refused" {
-                    let has_no_source = !fields.iter().any(is_source);
-                    explicit.push(quote!(#path { .. } => #has_no_source,));
-                }
+                bases.push(basis(&krate, &path, &class, attributes, fields));
                 if input.generics.params.is_empty() {
                     let marked = fields.iter().find(|field| is_marked(field, "from") || is_marked(field, "source"));
                     let wrapped = marked.map(|field| unboxed(&field.ty).unwrap_or_else(|| field.ty.clone()));
@@ -77,7 +73,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 let boxed = field(fields, &member).and_then(|field| unboxed(&field.ty)).map(|_| quote!(&**));
                 let inner = |method: TokenStream| quote!(#path { #member: inner, .. } => #krate::Failure::#method(#boxed inner),);
                 classes.push(inner(quote!(class)));
-                explicit.push(inner(quote!(__is_explicit)));
+                bases.push(inner(quote!(__basis)));
                 if declared.code.is_none() {
                     codes.push(inner(quote!(code)));
                 }
@@ -139,11 +135,10 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let code = optional_method(quote!(code), quote!(&str), &codes);
     let reference = optional_method(quote!(reference), quote!(::std::string::String), &references);
     let retry_after = optional_method(quote!(retry_after), quote!(::core::time::Duration), &waits);
-    let is_explicit = (!explicit.is_empty()).then(|| {
+    let basis = (!bases.is_empty()).then(|| {
         quote! {
-            #[allow(unreachable_patterns)]
-            fn __is_explicit(&self) -> bool {
-                match self { #(#explicit)* _ => false }
+            fn __basis(&self) -> #krate::__private::Basis {
+                match self { #(#bases)* }
             }
         }
     });
@@ -155,9 +150,37 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
             #code
             #reference
             #retry_after
-            #is_explicit
+            #basis
         }
     }
+}
+
+/// Generates the arm of `Failure::__basis` for a variant that has its own class.
+fn basis(
+    krate: &TokenStream,
+    path: &TokenStream,
+    class: &Ident,
+    attributes: &[Attribute],
+    fields: &Fields,
+) -> TokenStream {
+    // The trait's default asks `Error::source`, which does not reveal the inner error of a transparent variant.
+    let wraps_an_error = fields.iter().any(is_source) || attributes.iter().any(is_transparent);
+    match inner(fields) {
+        Some(member) if wraps_an_error => {
+            let boxed = field(fields, &member).and_then(|field| unboxed(&field.ty)).map(|_| quote!(&**));
+            quote!(#path { #member: inner, .. } => {
+                #[allow(unused_imports)]
+                use #krate::__private::generated::Foreign as _;
+                #krate::__private::generated::Wrapped(#boxed inner).basis()
+            })
+        }
+        _ if class == "Refused" => quote!(#path { .. } => #krate::__private::Basis::Answer,),
+        _ => quote!(#path { .. } => #krate::__private::Basis::Declared,),
+    }
+}
+
+fn is_transparent(attribute: &Attribute) -> bool {
+    attribute.path().is_ident("error") && attribute.parse_args::<Ident>().is_ok_and(|name| name == "transparent")
 }
 
 /// Generates the variant that holds the variable `__unanswered`.

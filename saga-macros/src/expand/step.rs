@@ -2,12 +2,13 @@
 
 use super::text::option;
 use super::{hooks, inputs, text, wrapper};
+use crate::check::is;
 use crate::constant::Number;
 use crate::model::{Borrowed, Evidence, Passed, StepModel, arguments, krate_span};
 use crate::parse::{Attributes, Settings};
 use crate::source;
 use crate::syntax::{is_one_of, type_ident};
-use proc_macro2::{Ident, Span, TokenStream};
+use proc_macro2::{Ident, Punct, Spacing, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{FnArg, Path, Type};
@@ -52,6 +53,7 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let (function, stands_for, traits) =
         (wrapper::checked_function(step), wrapper::constant(step), wrapper::traits(step));
     let functions = [wrapper::delegation(step), Some(run(step, forms)), undo(step, forms), check(step, forms)];
+    let error = stored_error(krate, error);
     let compensable = (step.settings.has("compensable") || step.settings.has("read_only")).then(|| {
         quote!(#(#everywhere)* #[diagnostic::do_not_recommend] impl #krate::__private::generated::Compensable for #name {})
     });
@@ -63,6 +65,7 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
             #contract
             #extras
             #stands_for
+            const DOWNCAST: #krate::__private::generated::Downcast = #krate::__private::http_failure;
             type Env = #environment;
             type Lookup = #krate::__private::#lookup;
             type Output = #output;
@@ -73,6 +76,20 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
             }
         }
     }
+}
+
+/// Generates `Step::Error`: `PlainFailure` for `anyhow::Error` or a boxed error, and otherwise the type itself. Only
+/// the compiler can tell which it is, because the name may be an alias.
+fn stored_error(krate: &Path, error: &Type) -> TokenStream {
+    // Each constant costs compile time, and most steps return one of the library's types.
+    if type_ident(error).is_some_and(|name| is_one_of(name, &["PlainFailure", "HttpFailure"])) {
+        return error.to_token_stream();
+    }
+    let is_dynamic = is(krate, error, &quote!(DYNAMIC_ERROR));
+    let (krate, mut end) = (krate_span(krate, error.span()), Punct::new('>', Spacing::Alone));
+    // An error that is not a `Failure` is reported from the first token to the last.
+    end.set_span(error.to_token_stream().into_iter().last().map_or_else(|| error.span(), |last| last.span()));
+    quote_spanned!(error.span()=> #krate::__private::generated::StoredError<#error, #is_dynamic #end)
 }
 
 /// Generates the call that passes the step's own function to the attempt.

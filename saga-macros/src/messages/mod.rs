@@ -171,10 +171,8 @@ pub(crate) const STEP_LIFETIMES: &str = "a step cannot have lifetime parameters\
 pub(crate) const RECEIVER: &str =
     "a method cannot be a step\nhelp: write a free function, and get the fields of `self` from `cx.env()`";
 pub(crate) const SAGA_RECEIVER: &str = "a method cannot be a saga\nhelp: write a free function, and pass the fields of `self` as parameters, or access them in the steps";
-pub(crate) const STEP_ERROR_WITHOUT_A_TYPE: &str = "a step's error is stored in the journal, but this type cannot be \
-     stored\nhelp: define your own error with `#[derive(Debug, thiserror::Error, Failure, Serialize, Deserialize)]`, or \
-     return `PlainFailure` and convert with `.or_unknown()?`, `.or_transient()?` or `.or_refused()?` from the trait \
-     `Classify`";
+pub(crate) const STEP_ERROR_NOT_THREAD_SAFE: &str =
+    "a step's error must be thread-safe\nhelp: write `Box<dyn std::error::Error + Send + Sync>`";
 pub(crate) const SAGA_ERROR_WITHOUT_A_TYPE: &str = "a saga's error is stored in the journal, but this type cannot be \
      stored\nhelp: return `PlainFailure`, or define your own error with `#[derive(Debug, thiserror::Error, Serialize, \
      Deserialize)]` and a variant `#[from] StepError<..>` for each error type of its steps";

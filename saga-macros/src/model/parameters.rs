@@ -4,7 +4,7 @@ use super::conditional;
 use crate::errors::Errors;
 use crate::messages;
 use crate::source;
-use crate::syntax::{Nodes, is_capitalized, is_one_of, type_ident};
+use crate::syntax::{Nodes, is_capitalized, is_one_of, mentions, type_ident};
 use crate::table::Place;
 use syn::spanned::Spanned;
 use syn::visit::Visit;
@@ -212,6 +212,14 @@ fn is_type_erased(error: &Type) -> bool {
     boxed || matches!(names.as_slice(), ["anyhow", "Error"] | ["eyre" | "color_eyre", "Report" | "Result"])
 }
 
+/// Returns whether the type is like `Box<dyn Error>`, without `+ Send + Sync`.
+fn is_boxed_without_send_or_sync(error: &Type) -> bool {
+    let Some(Type::TraitObject(object)) = arguments(error, "Box").and_then(|mut inner| inner.pop()) else {
+        return false;
+    };
+    !mentions(&object, "Send") || !mentions(&object, "Sync")
+}
+
 /// Returns whether the type is the `Error` or `Result` of anyhow or eyre. It is recognized by its path, or by the
 /// imports of the module that contains `function`.
 fn is_from_anyhow(ty: &Type, name: &str, function: &Ident) -> bool {
@@ -263,10 +271,7 @@ pub(super) fn result_types(
     place: Place,
     errors: &mut Errors,
 ) -> Option<(Type, Type)> {
-    let (missing, type_erased) = match place {
-        Place::Saga => (messages::SAGA_RESULT, messages::SAGA_ERROR_WITHOUT_A_TYPE),
-        _ => (messages::STEP_RESULT, messages::STEP_ERROR_WITHOUT_A_TYPE),
-    };
+    let missing = if place == Place::Saga { messages::SAGA_RESULT } else { messages::STEP_RESULT };
     let Some((output, error)) = result(&signature.output, krate) else {
         match &signature.output {
             ReturnType::Default => errors.at(&signature.ident, missing),
@@ -274,13 +279,17 @@ pub(super) fn result_types(
         }
         return None;
     };
-    if is_type_erased(&error) || is_from_anyhow(&error, "Error", &signature.ident) {
-        errors.at(&error, type_erased);
+    if place != Place::Saga {
+        if is_boxed_without_send_or_sync(&error) {
+            errors.at(&error, messages::STEP_ERROR_NOT_THREAD_SAFE);
+        }
+    } else if is_type_erased(&error) || is_from_anyhow(&error, "Error", &signature.ident) {
+        errors.at(&error, messages::SAGA_ERROR_WITHOUT_A_TYPE);
     } else if let ReturnType::Type(_, ty) = &signature.output
         && arguments(ty, "Result").is_some_and(|types| types.len() == 1)
         && is_from_anyhow(ty, "Result", &signature.ident)
     {
-        errors.at(ty, type_erased);
+        errors.at(ty, messages::SAGA_ERROR_WITHOUT_A_TYPE);
     }
     if let Some([inner]) = arguments(&error, "StepError").as_deref()
         && place == Place::Step

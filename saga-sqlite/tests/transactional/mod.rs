@@ -1,5 +1,6 @@
 //! Transactional steps commit their effect with their outcome, so they apply exactly once even if workers are killed.
 
+mod boxed_errors;
 mod simulated;
 
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, StepCx, StepError, join, saga, step};

@@ -60,6 +60,7 @@ const OUR_TRAITS: &[&str] = &[
     "has no undo",
     "has the wrong number of parameters",
     "cannot convert the error of this call",
+    "ClassifiedError` is not satisfied",
     "a step cannot call another step",
     "a wrapper returns the same types",
     "this would wait for ever",

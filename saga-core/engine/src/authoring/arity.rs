@@ -65,7 +65,7 @@ macro_rules! undo {
     ($name:ident ($($input:ident: $Input:ident),*) for $act:pat => $cx:ident, $Recorded:ty = $made:expr $(, $Form:ident: $bound:path)?) => {
         #[doc(hidden)]
         #[allow(clippy::too_many_arguments, missing_docs, reason = "as many as the user's function has")]
-        pub fn $name<$($Input: Input<'a>,)* Cx: UndoContext<'a, S::Env>, $($Form: $bound,)? Function, Error: Failure>(
+        pub fn $name<$($Input: Input<'a>,)* Cx: UndoContext<'a, S::Env>, $($Form: $bound,)? Function, Error: ReturnedError<ErrorForm>, ErrorForm>(
             self,
             function: impl FnOnce(Cx $(, $Input::Given)*, $Recorded) -> Function
             $(, $input: $Input)*
@@ -74,7 +74,7 @@ macro_rules! undo {
             Function: Future<Output = Result<(), Error>> + Send + 'a,
         {
             match self.act {
-                $act => self.found(|_inputs| Ok(adapt_undo(function(Cx::of($cx) $(, $input.read(_inputs)?)*, $made)))),
+                $act => self.found(|_inputs| Ok(adapt_undo::<S, _, _>(function(Cx::of($cx) $(, $input.read(_inputs)?)*, $made)))),
                 Operation::Read => self.found(|_inputs| {
                     $($input.read(_inputs)?;)*
                     Ok(None)
@@ -90,7 +90,7 @@ macro_rules! check {
     ($name:ident ($($input:ident: $Input:ident),*)) => {
         #[doc(hidden)]
         #[allow(clippy::too_many_arguments, missing_docs, reason = "as many as the user's function has")]
-        pub fn $name<$($Input: Input<'a>,)* Cx: CheckContext<'a, S::Env>, Function, Error: Failure>(
+        pub fn $name<$($Input: Input<'a>,)* Cx: CheckContext<'a, S::Env>, Function, Error: ReturnedError<ErrorForm>, ErrorForm>(
             self,
             function: impl FnOnce(Cx $(, $Input::Given)*) -> Function
             $(, $input: $Input)*
@@ -100,7 +100,7 @@ macro_rules! check {
         {
             match self.act {
                 Operation::Check(cx) => {
-                    self.found(|_inputs| Ok(adapt_check::<S, _>(function(Cx::of(cx) $(, $input.read(_inputs)?)*))))
+                    self.found(|_inputs| Ok(adapt_check::<S, _, _>(function(Cx::of(cx) $(, $input.read(_inputs)?)*))))
                 }
                 Operation::Read => self.found(|_inputs| {
                     $($input.read(_inputs)?;)*

@@ -4,7 +4,8 @@ use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{CheckResult, FailureReport, cut};
+use saga_model::exchange::{Basis, CheckResult, FailureReport, cut};
+use saga_model::journal::Phase;
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget};
 use saga_store::StoreError;
 use std::collections::BTreeMap;
@@ -81,8 +82,9 @@ impl SharedLog {
 }
 
 impl Requests {
-    /// Corrects an outcome that claims more than the attempt's requests prove.
-    pub(crate) fn correct(&self, outcome: &mut Outcome, mut is_explicit: bool, forms: &AttemptForms) {
+    /// Corrects an outcome that claims more than its error and the attempt's requests prove.
+    pub(crate) fn correct(&self, outcome: &mut Outcome, basis: Basis, phase: Phase, forms: &AttemptForms) {
+        let mut is_explicit = basis == Basis::Answer;
         // The conflict of another client shows only in the code that `HttpFailure::from_response` gives it.
         if let Outcome::Failed(FailureReport { class: Class::Unknown, code: Some(code), .. }, _) = outcome
             && matches!(code.as_str(), "http_409" | "http_423")
@@ -108,13 +110,21 @@ impl Requests {
                 *outcome = Outcome::Found(CheckResult::Pending);
             }
         }
-        if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome
-            && report.class != Class::Unknown
-            && !is_explicit
-            && self.possible_effects() > 0
-        {
+        let (Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) = outcome else { return };
+        if self.is_lookup || report.class == Class::Unknown {
+            return;
+        }
+        if self.possible_effects() > 0 && !is_explicit {
             report.class = Class::Unknown;
             report.message = cut(&format!("{}; a request of this attempt may have taken effect", report.message));
+        } else if basis == Basis::Converted {
+            // A step calls an SDK, and then fails to save the receipt. The engine has not seen that call.
+            // A refused undo stays refused: it opens a review at once, and its effect is not taken for undone.
+            let opens_review = phase == Phase::Undo && report.class == Class::Refused;
+            if !opens_review {
+                report.class = Class::Unknown;
+            }
+            report.message = cut(&format!("{}; this attempt may have taken effect before that error", report.message));
         }
     }
 

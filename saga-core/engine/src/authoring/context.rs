@@ -307,7 +307,8 @@ impl<E> UndoCx<E> {
         self.read_key_in(self.attempt.target(), &self.attempt.key, form)
     }
 
-    /// Declares that this attempt may have had an effect from here on. See [`StepCx::mark_possible_effect`].
+    /// See [`StepCx::mark_possible_effect`].
+    #[doc(hidden)]
     pub fn mark_possible_effect(&self) {
         self.view().add_possible_effect();
     }
@@ -443,12 +444,8 @@ impl<E> StepCx<E> {
         self.undo.effect_key_in(form)
     }
 
-    /// Declares that this attempt may have had an effect from here on. Call it as soon as a write through an SDK, a
-    /// queue or a database has succeeded. The HTTP client for steps does so by itself.
-    ///
-    /// A later error then counts as unknown, unless it is an explicit refusal: `PlainFailure::refused`,
-    /// `HttpFailure::refused`, or a `refused` variant of your own that has no source. The call does nothing in a check,
-    /// a `read_only` step or a transactional step.
+    /// Makes every later error of this attempt unknown, except an explicit refusal. Released programs call it.
+    #[doc(hidden)]
     pub fn mark_possible_effect(&self) {
         self.undo.mark_possible_effect();
     }

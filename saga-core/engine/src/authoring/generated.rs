@@ -19,6 +19,7 @@ use std::marker::PhantomData;
 pub use super::definition::PartOn;
 pub use super::part_call::{PartCall, pack_stub, part_call, unpack_stub};
 pub use super::probes::{IsACell, IsNotACell, ProbeOfValue, never, output_of, probe};
+pub use super::returned_error::{Downcast, Foreign, StoredError, Wrapped};
 pub use super::saga_type::Versions;
 pub use super::signature::{complete_check, complete_undo};
 pub use super::wrapper::{Callee, IsAFunction, IsAStep, StandsFor, inherited_extras};
@@ -91,6 +92,7 @@ pub struct Is<T>(PhantomData<fn() -> T>);
 /// The defaults for types that lack a property.
 pub trait IsNot {
     const FAILURE: bool = false;
+    const DYNAMIC_ERROR: bool = false;
     const REQUEST: bool = false;
     const READS_A_VALUE: bool = false;
     const MATCHED_SIZE: usize = 0;
@@ -100,6 +102,10 @@ impl<T> IsNot for Is<T> {}
 
 impl<T: Failure> Is<T> {
     pub const FAILURE: bool = true;
+}
+
+impl<T: std::ops::Deref<Target = dyn std::error::Error + Send + Sync>> Is<T> {
+    pub const DYNAMIC_ERROR: bool = true;
 }
 
 impl<T: Matching> Is<T> {

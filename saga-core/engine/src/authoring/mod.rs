@@ -25,6 +25,7 @@ mod plain_failure;
 mod probes;
 mod race;
 pub mod requests;
+mod returned_error;
 mod saga_inputs;
 mod saga_type;
 mod signals;

@@ -4,8 +4,9 @@
 mod sql;
 
 use saga_model::contract::Class;
-use saga_model::exchange::{Failure, FailureReport, StepError};
+use saga_model::exchange::{Basis, Failure, FailureReport, StepError};
 use serde::{Deserialize, Serialize};
+use std::convert::Infallible;
 use std::error::Error;
 use std::fmt;
 use std::time::Duration;
@@ -33,7 +34,15 @@ use std::time::Duration;
 /// A saga can return it too: `?` converts any step's error, and the body can fail with
 /// `Err(PlainFailure::refused(".."))`.
 ///
-/// [`Classify`] converts any other error. With the feature `sqlx`, `?` converts a `sqlx::Error`.
+/// # Other errors
+///
+/// To use `?` on any error, let the step, check or undo return `anyhow::Result<T>` or
+/// `Result<T, Box<dyn Error + Send + Sync>>`. The saga then gets a `PlainFailure` with the messages of the error and
+/// its causes, and the class is unknown. Only a `PlainFailure` or `HttpFailure` to which no context was added keeps its
+/// class, so a decline is `Err(PlainFailure::refused("..").into())`.
+///
+/// In a function that returns `PlainFailure`, [`Classify`] converts any error. With the feature `sqlx`, `?` converts a
+/// `sqlx::Error`.
 ///
 /// For more detail, define an enum and derive [`Failure`]. The compiler then requires a class for each variant.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -44,9 +53,8 @@ pub struct PlainFailure {
     message: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     retry_after: Option<Duration>,
-    /// Whether the step's author chose the class, knowing the responses to its requests.
     #[serde(skip)]
-    explicit: Unstored<bool>,
+    basis: Unstored<Basis>,
     #[serde(skip)]
     origin: Unstored<Option<Box<Origin>>>,
 }
@@ -83,6 +91,8 @@ impl fmt::Debug for PlainFailure {
 impl PlainFailure {
     /// Creates an error for an attempt that had no effect and may succeed later. The engine retries the step according
     /// to its retry policy.
+    ///
+    /// The engine takes your word, unless the HTTP client for steps has sent a request that may have taken effect.
     pub fn transient(message: impl Into<String>) -> PlainFailure {
         PlainFailure::new(Class::Transient, message.into())
     }
@@ -91,7 +101,7 @@ impl PlainFailure {
     ///
     /// The engine trusts it even after a successful request, so use it for a decline inside a `200 OK`.
     pub fn refused(message: impl Into<String>) -> PlainFailure {
-        PlainFailure { explicit: Unstored(true), ..PlainFailure::new(Class::Refused, message.into()) }
+        PlainFailure { basis: Unstored(Basis::Answer), ..PlainFailure::new(Class::Refused, message.into()) }
     }
 
     /// Creates an error for an attempt that may have had an effect. The step's contract determines what happens next.
@@ -107,21 +117,50 @@ impl PlainFailure {
     /// Copies everything that the engine reads from another failure.
     #[doc(hidden)]
     pub fn of(failure: &impl Failure) -> PlainFailure {
-        let (retry_after, explicit) = (failure.retry_after(), Unstored(failure.__is_explicit()));
+        let (retry_after, basis) = (failure.retry_after(), Unstored(failure.__basis()));
         let origin = Origin { code: failure.code().map(str::to_owned), reference: failure.reference() };
         let origin = Unstored(Some(Box::new(origin)));
-        PlainFailure { class: failure.class(), message: failure.to_string(), retry_after, explicit, origin }
+        PlainFailure { class: failure.class(), message: failure.to_string(), retry_after, basis, origin }
     }
 
     fn new(class: Class, message: String) -> PlainFailure {
-        PlainFailure { class, message, retry_after: None, explicit: Unstored(false), origin: Unstored(None) }
+        PlainFailure { class, message, retry_after: None, basis: Unstored(Basis::Declared), origin: Unstored(None) }
+    }
+
+    /// Creates an error whose class describes only the operation that failed.
+    fn converted(class: Class, message: String) -> PlainFailure {
+        PlainFailure { basis: Unstored(Basis::Converted), ..PlainFailure::new(class, message) }
     }
 }
 
 /// Lets a saga that returns `PlainFailure` use `?` on any step. The class is `Refused`, as the step left no effect.
 impl<E: fmt::Display> From<StepError<E>> for PlainFailure {
     fn from(error: StepError<E>) -> PlainFailure {
-        PlainFailure::refused(error.to_string())
+        PlainFailure::converted(Class::Refused, error.to_string())
+    }
+}
+
+/// Exists for its label, which is the only part of the compiler's message about `?` that a library can change.
+#[diagnostic::on_unimplemented(
+    label = "add `.or_unknown()` before `?` (from the trait `Classify`), or let the step return `anyhow::Result<T>`"
+)]
+pub trait ClassifiedError {
+    /// Converts the error.
+    fn into_failure(self) -> PlainFailure;
+}
+
+/// Without any implementation, the compiler would advise the user to add one.
+#[diagnostic::do_not_recommend]
+impl ClassifiedError for Infallible {
+    fn into_failure(self) -> PlainFailure {
+        match self {}
+    }
+}
+
+#[doc(hidden)]
+impl<E: ClassifiedError> From<E> for PlainFailure {
+    fn from(error: E) -> PlainFailure {
+        error.into_failure()
     }
 }
 
@@ -144,8 +183,8 @@ impl Failure for PlainFailure {
         self.retry_after
     }
 
-    fn __is_explicit(&self) -> bool {
-        self.explicit.0
+    fn __basis(&self) -> Basis {
+        self.basis.0
     }
 }
 
@@ -154,7 +193,10 @@ impl Failure for PlainFailure {
 /// It accepts any thread-safe error, including `anyhow::Error`, `eyre::Report` and `String`. The message lists the
 /// error and all its causes, up to 2 KiB. It is stored and shown to operators, so it must not contain secrets.
 ///
-/// After a request that [may have taken effect](super::StepCx::mark_possible_effect), every class counts as unknown.
+/// **In a step with an effect, all three count as unknown**, because the error may have followed the effect. To rule
+/// out the effect, return [`PlainFailure::transient`] or [`PlainFailure::refused`]. The class that you choose here
+/// applies in a check, a `read_only` step and a transactional step. In an undo, `or_refused` opens a review without a
+/// retry.
 ///
 /// ```
 /// use saga_core::{Classify, PlainFailure, StepCx, step};
@@ -166,10 +208,10 @@ impl Failure for PlainFailure {
 /// }
 /// ```
 pub trait Classify<T> {
-    /// Declares that the attempt had no effect, and may succeed later. See [`PlainFailure::transient`].
+    /// Declares that the operation that failed may succeed later.
     fn or_transient(self) -> Result<T, PlainFailure>;
 
-    /// Declares that the attempt had no effect, and is not worth retrying. See [`PlainFailure::refused`].
+    /// Declares that the operation that failed is not worth retrying.
     fn or_refused(self) -> Result<T, PlainFailure>;
 
     /// Declares that the attempt may have had an effect. This is the safe choice if you are not sure. See
@@ -179,11 +221,11 @@ pub trait Classify<T> {
 
 impl<T, E: Into<Box<dyn Error + Send + Sync>>> Classify<T> for Result<T, E> {
     fn or_transient(self) -> Result<T, PlainFailure> {
-        self.map_err(|error| PlainFailure::transient(FailureReport::message_of(&*error.into())))
+        self.map_err(|error| PlainFailure::converted(Class::Transient, FailureReport::message_of(&*error.into())))
     }
 
     fn or_refused(self) -> Result<T, PlainFailure> {
-        self.map_err(|error| PlainFailure::new(Class::Refused, FailureReport::message_of(&*error.into())))
+        self.map_err(|error| PlainFailure::converted(Class::Refused, FailureReport::message_of(&*error.into())))
     }
 
     fn or_unknown(self) -> Result<T, PlainFailure> {

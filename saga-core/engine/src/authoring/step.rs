@@ -5,11 +5,12 @@
 use super::arity::{by_number_of_inputs, check, offer, undo};
 use super::context::{CheckContext, StepCx, UndoContext, UndoOutput};
 use super::inputs::{Input, InputReader};
+use super::returned_error::{Downcast, IntoFailure, ReturnedError};
 use saga_model::contract::{Class, StepContract, StepName};
 use saga_model::decide::Outcome;
 use saga_model::definition::outline::Chain;
 pub use saga_model::exchange::UNRECORDABLE;
-use saga_model::exchange::{CheckResult, DecodeError, Failure, FailureReport, catch_panic};
+use saga_model::exchange::{Basis, CheckResult, DecodeError, Failure, FailureReport, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_store::{Append, Refused, StoreFuture, Written};
@@ -34,6 +35,9 @@ pub trait Step: Sized + 'static {
     /// The step itself, and then the steps that it wraps.
     #[doc(hidden)]
     const STANDS_FOR: Chain<StepName> = Chain { here: &[Self::CONTRACT.id()], rest: None };
+    /// Recognizes an `HttpFailure` inside an `anyhow::Error` or a `Box`.
+    #[doc(hidden)]
+    const DOWNCAST: Downcast = |_| None;
     /// The environment that the step needs.
     type Env: Send + Sync + 'static;
     /// Finds `Env` in the engine's environment.
@@ -41,7 +45,8 @@ pub trait Step: Sized + 'static {
     type Lookup: 'static;
     /// The value that the step returns on success.
     type Output: Journaled + Send + Sync + 'static;
-    /// The error that the step returns on failure.
+    /// The error that the step returns on failure. It is `PlainFailure` if the function returns `anyhow::Result` or a
+    /// boxed error.
     type Error: Failure;
 
     /// Passes the step's function, check and undo to `attempt`, which picks the one that its operation needs.
@@ -66,8 +71,10 @@ pub struct AttemptResult {
     pub commit: Option<Commit>,
     /// Set if the failure was the store's and not the step's.
     pub store_failed: Option<StoreFailure>,
-    /// Whether the error's class holds even after a request that may have taken effect.
-    pub is_explicit: bool,
+    /// What the class of the returned error is based on.
+    pub basis: Basis,
+    /// Whether the engine has seen a request of the attempt that may have taken effect.
+    pub has_seen_write: bool,
     /// The class of the error that the function returned. The outcome may have a more cautious one.
     pub returned_class: Option<Class>,
     /// The error value that the step, check or undo returned.
@@ -79,7 +86,7 @@ impl AttemptResult {
     /// Records the error that the function returned. A unit test gets the value back with its own type.
     pub(super) fn with_error<E: Failure>(self, error: E) -> Self {
         AttemptResult {
-            is_explicit: error.__is_explicit(),
+            basis: error.__basis(),
             returned_class: Some(error.class()),
             #[cfg(feature = "testing")]
             error: Some(Box::new(error)),
@@ -94,7 +101,8 @@ impl From<Outcome> for AttemptResult {
             outcome,
             commit: None,
             store_failed: None,
-            is_explicit: false,
+            basis: Basis::Declared,
+            has_seen_write: false,
             returned_class: None,
             #[cfg(feature = "testing")]
             error: None,
@@ -111,18 +119,21 @@ pub enum StoreFailure {
     Within,
 }
 
-pub(crate) fn adapt_step<'a, S: Step>(
-    attempt: impl Future<Output = Result<S::Output, S::Error>> + Send + 'a,
+pub(crate) fn adapt_step<'a, S: Step, E: IntoFailure<S::Error, Form>, Form>(
+    attempt: impl Future<Output = Result<S::Output, E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         Ok(AttemptResult::from(match attempt.await {
             Ok(output) => serialize_output(&output, Outcome::Done),
-            Err(error) => return Ok(AttemptResult::from(step_failed(&error)).with_error(error)),
+            Err(error) => {
+                let error = error.into_failure(S::DOWNCAST);
+                return Ok(AttemptResult::from(step_failed(&error)).with_error(error));
+            }
         }))
     }))
 }
 
-pub(crate) fn adapt_check<'a, S: Step, E: Failure>(
+pub(crate) fn adapt_check<'a, S: Step, E: ReturnedError<Form>, Form>(
     attempt: impl Future<Output = Result<CheckResult<S::Output>, E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
@@ -133,18 +144,24 @@ pub(crate) fn adapt_check<'a, S: Step, E: Failure>(
             Ok(CheckResult::NotApplied) => Outcome::Found(CheckResult::NotApplied),
             Ok(CheckResult::Pending) => Outcome::Found(CheckResult::Pending),
             Ok(CheckResult::CannotTell) => Outcome::Found(CheckResult::CannotTell),
-            Err(error) => return Ok(AttemptResult::from(failed(&error, None)).with_error(error)),
+            Err(error) => {
+                let error = error.stored(S::DOWNCAST);
+                return Ok(AttemptResult::from(failed(&error, None)).with_error(error));
+            }
         }))
     }))
 }
 
-pub(crate) fn adapt_undo<'a, E: Failure>(
+pub(crate) fn adapt_undo<'a, S: Step, E: ReturnedError<Form>, Form>(
     attempt: impl Future<Output = Result<(), E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         Ok(AttemptResult::from(match attempt.await {
             Ok(()) => Outcome::Undone,
-            Err(error) => return Ok(AttemptResult::from(failed(&error, None)).with_error(error)),
+            Err(error) => {
+                let error = error.stored(S::DOWNCAST);
+                return Ok(AttemptResult::from(failed(&error, None)).with_error(error));
+            }
         }))
     }))
 }
@@ -234,7 +251,8 @@ impl<'a, S: Step> Attempt<'a, S> {
 impl<'a, S: Step> Attempt<'a, S> {
     by_number_of_inputs! {
         offer! run0 run1 run2 run3 run4 run5 run6 run7 run8 run9 run10 run11 run12
-        for Operation::Run(cx) => cx, answers<> Result<S::Output, S::Error>, adapt_step::<S>
+        for Operation::Run(cx) => cx,
+        answers<Error: IntoFailure<S::Error, ErrorForm>, ErrorForm: Sized> Result<S::Output, Error>, adapt_step::<S, _, _>
     }
     by_number_of_inputs! {
         check! check0 check1 check2 check3 check4 check5 check6 check7 check8 check9 check10 check11 check12

@@ -223,7 +223,8 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
                     // The outcome of a transactional step is that of its transaction.
                     if !S::CONTRACT.is_transactional() {
                         let view = cx.view();
-                        view.requests.correct(&mut result.outcome, result.is_explicit, view.forms);
+                        result.has_seen_write = view.possible_effects() > 0;
+                        view.requests.correct(&mut result.outcome, result.basis, phase, view.forms);
                     }
                     Ok(result)
                 }

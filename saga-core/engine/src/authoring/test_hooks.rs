@@ -2,10 +2,12 @@
 //!
 //! They are free functions, so that the public types get no methods that production code could call.
 
+use super::attempt_view::Requests;
 use super::step_table::{AnyStep, AttemptInput, Projection, StepTable};
 use super::{
     AttemptCx, Call, CancelFlag, Done, Fence, InputReader, RunsOn, SagaType, Start, Step, StepCx, UndoCx, UndoReason,
 };
+use crate::key_forms::AttemptForms;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::Outcome;
 use saga_model::exchange::Failure;
@@ -163,9 +165,13 @@ pub fn attempt_input(inputs: Payload, evidence: Vec<(CallNumber, Payload)>, made
     AttemptInput { inputs, evidence, made }
 }
 
-/// Returns the outcome of an attempt that returned `error`.
-pub fn step_failed<E: Failure>(error: &E) -> Outcome {
-    super::step::step_failed(error)
+/// Returns the outcome of an attempt of `S` that sent no HTTP request and returned `error`.
+pub fn step_failed<S: Step>(error: &S::Error) -> Outcome {
+    let mut outcome = super::step::step_failed(error);
+    if !S::CONTRACT.is_transactional() && !S::CONTRACT.is_read_only() {
+        Requests::default().correct(&mut outcome, error.__basis(), Phase::Forward, &AttemptForms::default());
+    }
+    outcome
 }
 
 /// Returns the name and the inputs of the `after_undo` saga that an undone run starts, if `S` declares one.

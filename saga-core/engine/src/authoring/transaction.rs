@@ -3,8 +3,9 @@
 //! An attempt yields either an outcome with a pending commit, or a failure that left no effect.
 
 use super::arity::{by_number_of_inputs, offer};
+use super::returned_error::{IntoFailure, ReturnedError};
 use super::step::{AttemptEnd, AttemptResult, Commit, Operation, OperationFuture, UNRECORDABLE, failed, step_failed};
-use super::{Attempt, DecodeError, Failure, FailureReport, Input, Step, StepCx, StoreFailure};
+use super::{Attempt, DecodeError, FailureReport, Input, Step, StepCx, StoreFailure};
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
 use saga_model::payload::Payload;
@@ -92,11 +93,12 @@ where
 /// The result of a step's function, with its transaction. Used by generated code.
 pub type Worked<T, R> = Result<(Open<T>, R), NoTransaction>;
 
-fn adapt_transactional_step<'a, S: Step, T: Send + 'static>(
-    attempt: impl Future<Output = Worked<T, Result<S::Output, S::Error>>> + Send + 'a,
+fn adapt_transactional_step<'a, S: Step, T: Send + 'static, E: IntoFailure<S::Error, Form>, Form>(
+    attempt: impl Future<Output = Worked<T, Result<S::Output, E>>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        match attempt.await {
+        let worked = with_failure(attempt.await, |error| error.into_failure(S::DOWNCAST));
+        match worked {
             Ok((open, Ok(output))) => match Payload::round_tripped(&output) {
                 Ok(output) => Ok(with_commit(open, Outcome::Done(output))),
                 Err(error) => {
@@ -110,16 +112,23 @@ fn adapt_transactional_step<'a, S: Step, T: Send + 'static>(
     }))
 }
 
-fn adapt_transactional_undo<'a, T: Send + 'static, E: Failure>(
+fn adapt_transactional_undo<'a, S: Step, T: Send + 'static, E: ReturnedError<Form>, Form>(
     attempt: impl Future<Output = Worked<T, Result<(), E>>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        match attempt.await {
+        let worked = with_failure(attempt.await, |error| error.stored(S::DOWNCAST));
+        match worked {
             Ok((open, Ok(()))) => Ok(with_commit(open, Outcome::Undone)),
             Ok((open, Err(error))) => Ok(roll_back(open, failed(&error, None)).await.with_error(error)),
             Err(cause) => no_transaction(cause),
         }
     }))
+}
+
+/// Converts the function's error.
+fn with_failure<T, O, E, F>(worked: Worked<T, Result<O, E>>, convert: impl FnOnce(E) -> F) -> Worked<T, Result<O, F>> {
+    let (open, result) = worked?;
+    Ok((open, result.map_err(convert)))
 }
 
 /// Rolls back a failed attempt. If the rollback fails, the failure is attributed to the store instead of the step.
@@ -156,18 +165,22 @@ impl<T: Send + 'static> Transaction for T {}
 impl<'a, S: Step> Attempt<'a, S> {
     by_number_of_inputs! {
         offer! work0 work1 work2 work3 work4 work5 work6 work7 work8 work9 work10 work11 work12
-        for Operation::Run(cx) => cx, answers<T: Transaction> Worked<T, Result<S::Output, S::Error>>, adapt_transactional_step::<S, _>
+        for Operation::Run(cx) => cx,
+        answers<T: Transaction, Error: IntoFailure<S::Error, ErrorForm>, ErrorForm: Sized> Worked<T, Result<S::Output, Error>>,
+        adapt_transactional_step::<S, _, _, _>
     }
     by_number_of_inputs! {
         offer! undo_work0 undo_work1 undo_work2 undo_work3 undo_work4 undo_work5 undo_work6 undo_work7 undo_work8 undo_work9 undo_work10
         undo_work11 undo_work12
         for Operation::Undo(cx, made) => cx made: Option<&'a S::Output>,
-        answers<T: Transaction, Error: Failure> Worked<T, Result<(), Error>>, adapt_transactional_undo
+        answers<T: Transaction, Error: ReturnedError<ErrorForm>, ErrorForm: Sized> Worked<T, Result<(), Error>>,
+        adapt_transactional_undo::<S, _, _, _>
     }
     by_number_of_inputs! {
         offer! undo_made_work0 undo_made_work1 undo_made_work2 undo_made_work3 undo_made_work4 undo_made_work5 undo_made_work6 undo_made_work7
         undo_made_work8 undo_made_work9 undo_made_work10 undo_made_work11 undo_made_work12
         for Operation::Undo(cx, Some(made)) => cx made: &'a S::Output,
-        answers<T: Transaction, Error: Failure> Worked<T, Result<(), Error>>, adapt_transactional_undo
+        answers<T: Transaction, Error: ReturnedError<ErrorForm>, ErrorForm: Sized> Worked<T, Result<(), Error>>,
+        adapt_transactional_undo::<S, _, _, _>
     }
 }

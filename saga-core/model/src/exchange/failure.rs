@@ -30,12 +30,14 @@ pub const KEY_MISMATCH: &str = "key_mismatch";
 /// The error type of a step, which states whether the effect may exist. Use `#[derive(Failure)]`, with
 /// `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]` on every variant.
 ///
-/// After a request that may have taken effect, the engine trusts only an explicit refusal. A `transient` error, or a
-/// `refused` error with a source, then counts as `unknown`.
+/// In a step with an effect, a variant that wraps another error counts as `unknown` whatever its class, because that
+/// error may have followed the effect. A variant wraps an error if it is `#[error(transparent)]` or has a `#[from]` or
+/// `#[source]` field. If you implement this trait by hand, the same holds for every value that has a `source()`. To
+/// report a decline, return a `refused` variant that wraps nothing. Its fields can still hold the SDK's details.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not say what its failures prove",
     label = "add `#[derive(typed_sagas::Failure)]` to it and mark every variant `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]`",
-    note = "if `{Self}` is not your own type, take `PlainFailure` and write `.or_unknown()?`, `.or_transient()?` or `.or_refused()?` (from the trait `Classify`), or keep its text in a variant of your own error, marked `transient`, `refused` or `unknown`"
+    note = "if `{Self}` is not your own type, return `anyhow::Result<T>` or `Result<T, Box<dyn Error + Send + Sync>>`, in which `?` accepts any error"
 )]
 pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
     /// Returns the class: whether the effect may exist, and whether a retry can help.
@@ -59,12 +61,28 @@ pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
         None
     }
 
-    /// Returns whether the class holds even after a request that may have taken effect, as it does for a decline inside
-    /// a `200 OK`. The class of an error that wraps another one describes only the operation that failed.
+    /// Returns what the class is based on.
     #[doc(hidden)]
-    fn __is_explicit(&self) -> bool {
-        self.class() == Class::Refused && self.source().is_none()
+    fn __basis(&self) -> Basis {
+        match (self.source(), self.class()) {
+            (Some(_), _) => Basis::Converted,
+            (None, Class::Refused) => Basis::Answer,
+            (None, _) => Basis::Declared,
+        }
     }
+}
+
+/// What the class of a failure is based on. This determines whether the failure can rule out an effect.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Basis {
+    /// The class describes only the operation that failed, such as saving a receipt. It never rules out the effect.
+    Converted,
+    /// The step's author or the HTTP client states the class. It holds unless a request may have taken effect.
+    #[default]
+    Declared,
+    /// The step's author has read the service's answer, such as a decline inside a `200 OK`. The class holds even after
+    /// that request.
+    Answer,
 }
 
 /// A failure as it is stored for operators. It never contains a payload.

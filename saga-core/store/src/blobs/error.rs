@@ -2,10 +2,12 @@
 
 use crate::StoreError;
 use saga_model::contract::Class;
-use saga_model::exchange::{BLOB_STORE_FAILED, Failure};
+use saga_model::exchange::{BLOB_STORE_FAILED, Basis, Failure};
 use serde::{Deserialize, Serialize};
 
 /// An error reading or writing a blob. Use it as a step's error, or wrap it in one with `#[failure(inner)]`.
+///
+/// In a step with an effect it counts as unknown, because it may have followed the effect.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum BlobError {
@@ -52,5 +54,9 @@ impl Failure for BlobError {
 
     fn code(&self) -> Option<&str> {
         self.is_store_failure().then_some(BLOB_STORE_FAILED)
+    }
+
+    fn __basis(&self) -> Basis {
+        Basis::Converted
     }
 }

@@ -138,7 +138,7 @@ pub enum Reply {
 pub(super) fn step_reply<S: Step>(result: Result<S::Output, S::Error>) -> Result<Reply, String> {
     Ok(Reply::Step(match result {
         Ok(output) => Outcome::Done(Payload::round_tripped(&output).map_err(|error| error.to_string())?),
-        Err(error) => test_hooks::step_failed(&error),
+        Err(error) => test_hooks::step_failed::<S>(&error),
     }))
 }
 

@@ -18,10 +18,9 @@ use std::io;
 /// | refused | a constraint, a trigger or the column's type rejects the data |
 /// | unknown | anything else, such as a lost connection, a cancelled statement, `RowNotFound` or a row that cannot be decoded |
 ///
-/// If the attempt has already committed something, a later failure must not claim that there is no effect. Use one
-/// transaction, or call [`mark_possible_effect`](crate::authoring::StepCx::mark_possible_effect) after the first write.
-/// The HTTP client does that by itself. Use [`or_unknown`](super::Classify::or_unknown) for a
-/// statement that can fail halfway, such as a procedure that commits or a write to a table without transactions.
+/// The class applies in a check, a `read_only` step and a transactional step. **In any other step, the error counts as
+/// unknown**, because the statement may have followed the step's effect. To rule out the effect, inspect the error and
+/// return [`PlainFailure::refused`] or [`PlainFailure::transient`].
 ///
 /// The message has the database's text and error code, but never the connection options.
 impl From<Error> for PlainFailure {
@@ -33,7 +32,7 @@ impl From<Error> for PlainFailure {
 /// Classifies an error that you still need: `PlainFailure::from(&error).class()`.
 impl From<&Error> for PlainFailure {
     fn from(error: &Error) -> PlainFailure {
-        PlainFailure::new(class(error), message(error))
+        PlainFailure::converted(class(error), message(error))
     }
 }
 
