@@ -197,8 +197,8 @@ impl FaultInjector {
             }
             Choice::Stopped => self.stop(phase, cx, input).await,
             Choice::LocalError => {
-                self.deliver(phase, cx.clone(), input.clone(), false).await?;
-                failure(local_error::class(cx, input).await?, local_error::MESSAGE)
+                let real = self.deliver(phase, cx.clone(), input.clone(), false).await?;
+                failure(local_error::class(real, cx, input).await?, local_error::MESSAGE)
             }
             Choice::StoredError => {
                 if phase == Phase::Forward {

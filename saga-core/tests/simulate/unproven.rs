@@ -132,6 +132,24 @@ fn a_local_error_after_a_request_does_not_repeat_it() {
     assert_eq!(ends, ["review (unknown_outcome), there: wire"]);
 }
 
+#[step(compensable(undo = void), idempotent(key), retry(max_attempts = 1))]
+pub async fn reserve(cx: &StepCx<World>) -> Result<(), PlainFailure> {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn reservation(cx: &mut Saga) -> Result<(), PlainFailure> {
+    reserve(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_local_error_in_the_last_attempt_leaves_no_effect() {
+    let ends = ends_after("local-error", |schedule| explore(reservation).environment(World::clone).replay(schedule));
+    assert_eq!(ends, ["refused, there: nothing"]);
+}
+
 #[step(irreversible, idempotent)]
 pub async fn write_balance(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())

@@ -260,8 +260,16 @@ pub(super) const MUTANTS: &[Mutant] = &[
         wrong: "if !MUTANT {\n self.note_unanswered(*call, *phase, at, at);\n }",
     },
     Mutant {
+        name: "converted_error_proves_absence",
+        saga: "booking",
+        breaks: "a converted error after an SDK's call counts as proof that nothing happened",
+        file: "saga-core/engine/src/authoring/attempt_view.rs",
+        right: "basis == Basis::Converted",
+        wrong: "basis == Basis::Converted && !MUTANT",
+    },
+    Mutant {
         name: "local_error_proves_absence",
-        saga: "undone",
+        saga: "letter",
         breaks: "a transient error after a request counts as proof that nothing happened",
         file: "saga-core/engine/src/authoring/attempt_view.rs",
         right: "&& !is_explicit",
