@@ -3,7 +3,8 @@
 use crate::endpoint::Endpoint;
 use crate::failure::{HttpFailure, Overrides};
 use crate::response::Response;
-use crate::{intercept, not_found, status};
+use crate::{findings, intercept, not_found, status};
+use http::Uri;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Class;
 use saga_model::exchange::{Failure, FailureReport};
@@ -18,6 +19,7 @@ pub(crate) fn begin_write(attempt: &AttemptView<'_>, is_item: bool) {
     let mut log = attempt.log().lock();
     log.has_several_writes |= attempt.possible_effects() > 0;
     log.unanswered_writes += 1;
+    log.findings.search = None;
     attempt.add_possible_effect();
 }
 
@@ -48,13 +50,15 @@ impl Endpoint {
     pub(crate) fn classify(
         &self,
         attempt: &AttemptView<'_>,
+        uri: &Uri,
         response: Response,
         has_effect: bool,
         secrets: &[String],
     ) -> Result<Response, HttpFailure> {
         let json: Value = self.preset.and_then(|_| response.json().ok()).unwrap_or_default();
         let class = self.classifier.as_ref().and_then(|classify| classify(&response));
-        let class = class.or_else(|| self.preset?.classify(&response, &json, has_effect));
+        let write = self.preset.filter(|_| has_effect).map(|preset| preset.operation(uri));
+        let class = class.or_else(|| self.preset?.classify(response.status(), &json, write));
         if let Some(is_pending) = self.preset.and_then(|preset| preset.is_pending(&json)) {
             attempt.log().lock().is_pending = is_pending;
         }
@@ -66,7 +70,9 @@ impl Endpoint {
             None => None,
         };
         let Some(failure) = response.to_failure(Overrides { class, is_own }) else {
-            attempt.log().lock().is_unfinished = self.preset.is_some_and(|preset| preset.is_unfinished(&json));
+            if let Some(preset) = self.preset.filter(|_| !has_effect) {
+                findings::note(attempt, preset, uri, &response, &json);
+            }
             return Ok(response.watched(attempt, secrets));
         };
         let failure = failure.redacted(secrets);

@@ -71,11 +71,13 @@ impl Endpoint {
             |request| Outgoing { request, has_effect, key_header: self.key.header.clone(), key_origin: key.origin };
         context::add_headers(request.headers_mut(), attempt, has_effect.then_some(&key), timeout);
         // The query string is left out, because it may contain secrets.
-        let uri = request.uri();
-        let description = format!("{} {}{}", request.method(), address(uri), uri.path());
-        let claim = key_guards::check(attempt, &request, &key, has_effect, &description).inspect_err(|failure| {
-            simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
-        })?;
+        let uri = request.uri().clone();
+        let description = format!("{} {}{}", request.method(), address(&uri), uri.path());
+        let claim = key_guards::check(attempt, &request, &key, self.preset, has_effect, &description).inspect_err(
+            |failure| {
+                simulator.iter().for_each(|simulator| simulator.withheld(outgoing(request.clone()), failure));
+            },
+        )?;
         // A login matters only to later writes, which a check or a `read_only` step does not have.
         let may_be_login = !has_effect && !attempt.is_lookup();
         let (is_safe, asks_for_token) = (request.method().is_safe(), may_be_login && is_token_request(&request));
@@ -93,7 +95,7 @@ impl Endpoint {
                 if !has_effect {
                     retries::note_lookup(attempt, is_safe, &description, (!is_login).then_some(&response));
                 }
-                self.classify(attempt, Response::new(description, response), has_effect, &secrets)
+                self.classify(attempt, &uri, Response::new(description, response), has_effect, &secrets)
             }
             Err(error) => Err(HttpFailure::of_transport(&description, error).redacted(&secrets)),
         };

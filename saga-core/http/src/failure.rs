@@ -5,7 +5,7 @@ use crate::{encoding, grpc, not_found, status};
 use http::{HeaderMap, StatusCode};
 use saga_engine::authoring::{PlainFailure, Unstored};
 use saga_model::contract::Class;
-use saga_model::exchange::{Basis, Failure, KEY_MISMATCH, KEY_REUSED};
+use saga_model::exchange::{Basis, Failure, KEY_FORGOTTEN, KEY_MISMATCH, KEY_REUSED};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -36,6 +36,7 @@ const INVALID_REQUEST: &str = "invalid_request";
 /// | the response cannot be read, or is larger than 16 MiB | unknown | `unreadable_response` |
 /// | a different write has used the key | unknown | `key_reused` |
 /// | the service has seen the key only in another form or header | unknown | `key_mismatch` |
+/// | a [preset](crate::Preset) knows that the key has expired | unknown | `key_forgotten` |
 /// | the request cannot be built | refused | `invalid_request` |
 ///
 /// A 429 or 503 response sets [`Failure::retry_after`] from its `Retry-After` header. If an earlier request of the same
@@ -274,6 +275,14 @@ impl HttpFailure {
              header. Restore the key and retry, or look for the effect at the service and mark the step"
         );
         HttpFailure::new(Class::Unknown, Some(KEY_MISMATCH), message)
+    }
+
+    pub(crate) fn key_forgotten(request: &str) -> HttpFailure {
+        let message = format!(
+            "{request} was not sent, because an earlier attempt may have taken effect, and the service no longer keeps \
+             its idempotency key"
+        );
+        HttpFailure::new(Class::Unknown, Some(KEY_FORGOTTEN), message)
     }
 
     /// Removes these texts from the message, which is logged.

@@ -4,6 +4,7 @@ use crate::context::KeyStyle;
 use crate::digest::{digest, service};
 use crate::failure::HttpFailure;
 use crate::keys::may_deduplicate;
+use crate::preset::Preset;
 use crate::retries;
 use bytes::Bytes;
 use percent_encoding::percent_decode;
@@ -17,6 +18,7 @@ pub(crate) fn check(
     attempt: &AttemptView<'_>,
     request: &http::Request<Bytes>,
     style: &KeyStyle,
+    preset: Option<Preset>,
     has_effect: bool,
     description: &str,
 ) -> Result<Option<Claim>, HttpFailure> {
@@ -25,15 +27,29 @@ pub(crate) fn check(
     let text = LazyCell::new(|| text(request));
     let checked = match attempt.note_request(|| text.as_str(), has_effect) {
         false => Err(HttpFailure::key_mismatch(description)),
+        true if has_effect && is_forgotten(attempt, request, preset) => Err(HttpFailure::key_forgotten(description)),
         true if has_effect => retries::check(attempt, request, || *digest, style, description)
             .and_then(|()| Claim::new(attempt, request, || *digest, style, description)),
         true => Ok(None),
     };
+    if let Some(preset) = preset.filter(|_| has_effect && checked.is_ok()) {
+        attempt.note_operation(preset.operation(request.uri()));
+    }
     checked.inspect_err(|failure| {
         // No retry can help. A refused undo opens a review, but a refused step would claim that it had no effect.
         let class = if attempt.is_undo() || attempt.is_lookup() { Class::Refused } else { Class::Unknown };
         attempt.log().lock().misuse.get_or_insert(FailureReport { class, ..FailureReport::of(failure) });
     })
+}
+
+/// Returns whether the service may have forgotten the key by the time that this retry arrives.
+fn is_forgotten(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, preset: Option<Preset>) -> bool {
+    let ttl = preset.and_then(|preset| preset.key_ttl(request.method(), request.uri()));
+    match (attempt.undeclared_key_age(), ttl) {
+        // The first attempt of an undo has an age of zero, and repeats nothing.
+        (Some(age), Some(ttl)) => attempt.is_retry() && age.saturating_add(attempt.time_left()) > ttl,
+        _ => false,
+    }
 }
 
 /// Returns everything in which a request can name a key.

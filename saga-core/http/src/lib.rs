@@ -13,6 +13,7 @@ mod endpoint;
 mod evidence;
 mod exchange;
 mod failure;
+mod findings;
 mod grpc;
 pub mod intercept;
 mod key_guards;

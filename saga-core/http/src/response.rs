@@ -83,11 +83,6 @@ impl Response {
         self.request.split([' ', '/']).nth(1).unwrap_or_default()
     }
 
-    /// Returns the last segment of the request's path.
-    pub(crate) fn last_segment(&self) -> &str {
-        self.request.trim_end_matches('/').rsplit('/').next().unwrap_or_default()
-    }
-
     pub(crate) fn to_failure(&self, overrides: Overrides) -> Option<HttpFailure> {
         HttpFailure::classified(overrides, &self.request, self.status(), self.headers(), self.bytes())
     }

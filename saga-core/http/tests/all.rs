@@ -15,6 +15,7 @@ mod lookups;
 mod mistakes;
 mod not_found;
 mod partial_effects;
+mod preset_checks;
 mod presets;
 mod production;
 mod protocols;

@@ -26,6 +26,7 @@ async fn assert_results(preset: Preset, rows: &[(&str, u16, Value, &str)]) {
 async fn stripe_completes_only_a_paid_order() {
     let object = |kind: &str, status: &str| json!({ "object": kind, "status": status });
     let intent = |status| object("payment_intent", status);
+    let pending_refund = |reason: &str| json!({ "object": "refund", "status": "pending", "pending_reason": reason });
     let rows = [
         ("POST /payment_intents", 200, intent("succeeded"), "Ok"),
         ("POST /payment_intents", 200, intent("requires_capture"), "Ok"),
@@ -37,7 +38,13 @@ async fn stripe_completes_only_a_paid_order() {
         ("POST /payment_intents/1/cancel", 200, intent("succeeded"), "Unknown"),
         ("GET /payment_intents/1", 200, intent("processing"), "Ok"),
         ("POST /refunds", 200, object("refund", "succeeded"), "Ok"),
-        ("POST /refunds", 200, object("refund", "pending"), "Unknown"),
+        ("POST /refunds", 200, object("refund", "pending"), "Ok"),
+        ("POST /refunds", 200, pending_refund("processing"), "Ok"),
+        ("POST /refunds", 200, pending_refund("charge_pending"), "Ok"),
+        ("POST /refunds", 200, pending_refund("insufficient_funds"), "Unknown"),
+        ("POST /refunds", 200, pending_refund("a_new_reason"), "Unknown"),
+        ("POST /refunds", 200, object("refund", "requires_action"), "Unknown"),
+        ("POST /charges", 200, object("charge", "pending"), "Unknown"),
         ("POST /refunds", 200, object("refund", "failed"), "Refused"),
         ("POST /payouts", 200, object("payout", "pending"), "Ok"),
         ("POST /invoices/1/pay", 200, object("invoice", "open"), "Unknown"),
@@ -54,7 +61,7 @@ async fn stripe_completes_only_a_paid_order() {
 #[tokio::test]
 async fn adyen_completes_only_an_authorised_payment() {
     let payment = |code: &str, expected| ("POST /payments", 200, json!({ "resultCode": code }), expected);
-    let open = ["Error", "RedirectShopper", "Pending", "Received", "PartiallyAuthorised"];
+    let open = ["Error", "RedirectShopper", "Pending", "Received", "PartiallyAuthorised", "Success"];
     assert_results(Preset::Adyen, &open.map(|code| payment(code, "Unknown"))).await;
     let rows = [
         payment("Authorised", "Ok"),
@@ -62,6 +69,16 @@ async fn adyen_completes_only_an_authorised_payment() {
         payment("Cancelled", "Refused"),
         ("POST /cancels", 201, json!({ "status": "received" }), "Ok"),
         ("POST /cancels", 202, json!({ "status": "received" }), "Unknown"),
+        ("POST /payments/details", 200, json!({ "resultCode": "Received" }), "Unknown"),
+        ("POST /payments/1/amountUpdates", 201, json!({ "status": "authorised" }), "Ok"),
+        ("POST /payments/1/amountUpdates", 201, json!({ "status": "refused" }), "Refused"),
+        ("POST /orders", 200, json!({ "resultCode": "Success" }), "Ok"),
+        ("POST /orders/cancel", 200, json!({ "resultCode": "Received" }), "Ok"),
+        ("POST /donations", 200, json!({ "status": "completed" }), "Ok"),
+        ("POST /donations", 200, json!({ "status": "pending" }), "Unknown"),
+        ("POST /paymentLinks", 201, json!({ "status": "active" }), "Ok"),
+        ("POST /paypal/updateOrder", 200, json!({ "status": "success" }), "Ok"),
+        ("POST /paypal/updateOrder", 200, json!({ "status": "error" }), "Unknown"),
         ("POST /cancels", 200, json!({}), "Unknown"),
         ("POST /cancels", 404, json!({}), "Unknown"),
     ];
@@ -77,6 +94,7 @@ async fn paypal_looks_at_each_payment_of_an_order() {
     let capture = |payments: &[&str], expected| {
         ("POST /orders/1/capture", 201, order("COMPLETED", "captures", payments), expected)
     };
+    let echeck = json!({ "status": "PENDING", "status_details": { "reason": "ECHECK" } });
     let issue = |issue: &str| json!({ "details": [{ "issue": issue }] });
     let rows = [
         capture(&["COMPLETED"], "Ok"),
@@ -88,6 +106,9 @@ async fn paypal_looks_at_each_payment_of_an_order() {
         ("POST /orders", 201, order("CREATED", "", &[]), "Ok"),
         ("POST /orders", 200, order("PAYER_ACTION_REQUIRED", "", &[]), "Unknown"),
         ("POST /captures/1/refund", 201, json!({ "status": "FAILED" }), "Refused"),
+        ("POST /captures/1/refund", 201, echeck.clone(), "Ok"),
+        ("POST /captures/1/refund", 201, json!({ "status": "PENDING" }), "Unknown"),
+        ("POST /authorizations/1/capture", 201, echeck, "Unknown"),
         ("POST /authorizations/1/void", 200, json!({ "status": "VOIDED" }), "Ok"),
         ("POST /authorizations/1/void", 204, Value::Null, "Ok"),
         ("POST /orders/1/capture", 422, issue("ORDER_ALREADY_CAPTURED"), "Unknown"),
@@ -105,6 +126,12 @@ async fn graphql_needs_data_without_errors() {
         ("POST /", 200, json!({ "data": { "pay": { "orderCancelUserErrors": [{}] } } }), "Unknown"),
         ("POST /", 200, json!({ "data": { "pay": { "userErrors": [{}] } } }), "Unknown"),
         ("POST /", 200, json!({ "data": { "pay": null } }), "Unknown"),
+        ("POST /", 200, json!({ "data": { "pay": { "errors": ["no"] } } }), "Unknown"),
+        ("POST /", 200, json!({ "data": { "pay": { "errors": { "code": "NO" } } } }), "Unknown"),
+        ("POST /", 200, json!({ "data": { "pay": { "errors": [], "userErrors": null } } }), "Ok"),
+        ("POST /", 200, json!({ "data": { "hold": true, "pay": false } }), "Unknown"),
+        ("POST /", 200, json!({ "data": { "pay": true } }), "Ok"),
+        ("GET /", 200, json!({ "data": { "isPaid": false, "import": { "errors": ["line 3"] } } }), "Ok"),
         ("POST /", 200, json!({ "errors": throttled }), "Transient"),
         ("POST /", 200, json!({ "data": null, "errors": throttled }), "Unknown"),
         ("GET /", 200, json!({ "data": { "payment": null } }), "Ok"),

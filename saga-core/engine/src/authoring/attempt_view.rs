@@ -1,12 +1,13 @@
 //! The parts of an attempt's context that a client library needs, independent of the environment's type.
 
+use super::findings::Findings;
 use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
 use saga_model::exchange::{Basis, CheckResult, FailureReport, cut};
 use saga_model::journal::Phase;
-use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget};
+use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget, Operation};
 use saga_store::StoreError;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -55,8 +56,8 @@ pub struct RequestLog {
     pub has_requests: bool,
     /// Whether any of them was not for an OAuth token.
     pub has_more_than_logins: bool,
-    /// Whether the latest response shows an unfinished payment. A check cannot take that for its effect.
-    pub is_unfinished: bool,
+    /// What a preset has read from the responses to lookups.
+    pub findings: Findings,
     /// A 404 or 410 that is not the service's own. It completes no undo, and is no answer to a check.
     pub foreign_not_found: Option<FailureReport>,
 }
@@ -106,9 +107,7 @@ impl Requests {
                 *outcome = Outcome::Failed(report, value);
                 return;
             }
-            if log.is_unfinished && matches!(outcome, Outcome::Found(CheckResult::Applied(_))) {
-                *outcome = Outcome::Found(CheckResult::Pending);
-            }
+            log.findings.correct(outcome);
         }
         let (Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) = outcome else { return };
         if self.is_lookup || report.class == Class::Unknown {
@@ -170,6 +169,32 @@ impl AttemptView<'_> {
         let forms = [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].into_iter();
         let named = forms.filter(|form| text.contains(&effect.key_in(self.effect_key, *form)));
         self.forms.send(named.fold(FormSet::default(), FormSet::with))
+    }
+
+    /// Returns the forms of the step's key, also in its undo, without recording a use.
+    pub fn effect_key_in_each_form(&self) -> [String; 3] {
+        let effect = KeyTarget { is_undo: false, ..self.target };
+        [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].map(|form| effect.key_in(self.effect_key, form))
+    }
+
+    /// Records the kind of a write, before it is sent.
+    pub fn note_operation(&self, operation: Operation) {
+        self.forms.note_operation(operation);
+    }
+
+    /// Returns the kinds of the writes of earlier attempts. A check gets those of its step.
+    pub fn operations(&self) -> Vec<Operation> {
+        self.forms.earlier_operations()
+    }
+
+    /// Returns the time from the start of the step to that of this attempt.
+    pub fn step_age(&self) -> Duration {
+        self.forms.step_age
+    }
+
+    /// Returns the age of a key on which this retry relies, unless the step declares how long the service keeps it.
+    pub fn undeclared_key_age(&self) -> Option<Duration> {
+        self.forms.undeclared_key_age
     }
 
     /// Records that the effect consists of items, each with its own key.

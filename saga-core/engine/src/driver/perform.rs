@@ -111,7 +111,7 @@ impl RunDriver {
         let registers = shared.key_forms.clone().filter(|_| !contract.is_transactional());
         let started_at = shared.clock.now();
         let ahead = (!contract.is_transactional()).then(|| shared.write_ahead.register(self.id(), start));
-        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, registers, ahead));
+        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, started_at, registers, ahead));
         let cx = AttemptCx {
             run: self.id(),
             // The default is shared, so that runs without a tenant do not allocate.

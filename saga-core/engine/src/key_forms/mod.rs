@@ -11,11 +11,13 @@ pub(crate) use self::write_ahead::{AttemptRegister, WriteAhead, WrittenRegister}
 
 use crate::sync::Mutex;
 use saga_model::contract::StepContract;
+use saga_model::decide::undeclared_key_age;
 use saga_model::journal::{Phase, Run};
-use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, UsedForms};
-use saga_model::run::CallNumber;
+use saga_model::key::{Conflict, FirstWrite, FormSet, KeyForm, Operation, UsedForms};
+use saga_model::run::{CallNumber, Timestamp};
 use saga_store::StoreError;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The way in which a key leaves its context.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +40,8 @@ pub(crate) struct AttemptForms {
     /// Whether the step is in doubt for another reason than a conflict.
     has_unanswered: bool,
     choices: Mutex<Choices>,
+    pub(crate) step_age: Duration,
+    pub(crate) undeclared_key_age: Option<Duration>,
     register: Option<(Arc<WorkerForms>, &'static str, Phase)>,
     write_ahead: Option<AttemptRegister>,
 }
@@ -60,6 +64,7 @@ impl AttemptForms {
         call: CallNumber,
         phase: Phase,
         contract: &StepContract,
+        now: Timestamp,
         worker: Option<Arc<WorkerForms>>,
         write_ahead: Option<AttemptRegister>,
     ) -> Self {
@@ -78,6 +83,8 @@ impl AttemptForms {
             sent: if is_afresh { FormSet::default() } else { forward.sent },
             has_unanswered: is_in_doubt && (!is_unrelated || run.step(call).is_some_and(|step| step.forward.lost > 0)),
             choices: Mutex::new(Choices { used: UsedForms { conflict, ..UsedForms::default() }, ..Choices::default() }),
+            step_age: run.step(call).map_or(Duration::ZERO, |step| now.since(step.intended)),
+            undeclared_key_age: undeclared_key_age(run, call, phase, contract, now),
             register: worker.map(|worker| (worker, contract.name, phase)),
             write_ahead,
         }
@@ -138,6 +145,14 @@ impl AttemptForms {
 
     pub(crate) fn note_item(&self) {
         self.choices.lock().used.items = true;
+    }
+
+    pub(crate) fn note_operation(&self, operation: Operation) {
+        self.choices.lock().used.operations.insert(operation);
+    }
+
+    pub(crate) fn earlier_operations(&self) -> Vec<Operation> {
+        self.earlier.operations.iter().copied().collect()
     }
 
     pub(crate) fn earlier_write(&self, service: u32) -> Option<FirstWrite> {

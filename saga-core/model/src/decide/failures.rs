@@ -2,8 +2,7 @@
 
 use super::Situation;
 use crate::contract::Class;
-use crate::exchange::{FailureReport, StepErrorRecord};
-use crate::journal::long_failures::KEY_FORGOTTEN;
+use crate::exchange::{FailureReport, KEY_FORGOTTEN, StepErrorRecord};
 use crate::journal::{Phase, StepState};
 use crate::run::Timestamp;
 

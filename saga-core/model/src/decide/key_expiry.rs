@@ -2,8 +2,10 @@
 
 use super::Situation;
 use crate::contract::{KeyMemory, StepContract};
-use crate::journal::{RulesVersion, Run, StepState};
+use crate::exchange::KEY_FORGOTTEN;
+use crate::journal::{Phase, RulesVersion, Run, StepState};
 use crate::run::{CallNumber, Timestamp};
+use std::time::Duration;
 
 /// Returns whether the step is in doubt and the remote service may have forgotten the idempotency key. The service
 /// would then treat a retry as a new request, and an undo would find nothing.
@@ -13,7 +15,30 @@ pub(super) fn has_key_expired(at: &Situation<'_>, step: &StepState, contract: &S
 
 /// Returns whether the step is in doubt and its key may have expired. The time counts from the step's intent.
 pub fn is_key_expired(run: &Run, step: &StepState, memory: KeyMemory, now: Timestamp) -> bool {
-    step.doubt.is_some() && is_forgotten(run, memory, step.intended, now)
+    // A preset may know of a shorter retention than the default, and has then withheld the latest retry.
+    let was_withheld =
+        step.forward.last.as_deref().is_some_and(|(last, _)| last.code.as_deref() == Some(KEY_FORGOTTEN));
+    step.doubt.is_some() && (was_withheld || is_forgotten(run, memory, step.intended, now))
+}
+
+/// Returns for how long the service must have kept the key of a step in doubt, or of its undo, to recognize a retry.
+/// Returns `None` if the retry does not rely on the key, or if the step declares a `ttl`.
+pub fn undeclared_key_age(
+    run: &Run,
+    call: CallNumber,
+    phase: Phase,
+    contract: &StepContract,
+    now: Timestamp,
+) -> Option<Duration> {
+    if KeyMemory::of(contract).is_none() || contract.remembered().is_some() {
+        return None;
+    }
+    let first_sent = match phase {
+        Phase::Forward => run.step(call).filter(|step| step.doubt.is_some())?.intended,
+        Phase::Undo => run.undo_in_doubt_since(call)?,
+        Phase::Check => return None,
+    };
+    Some(now.since(first_sent))
 }
 
 /// Describes the harm that an undo could do now, unless a review has already warned about it.

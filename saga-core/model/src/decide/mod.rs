@@ -62,7 +62,7 @@ pub use children::{child_effects, recaller};
 pub use command::{ChildEffect, Command, Item};
 pub use inbox::left;
 pub use journal_limit::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, journal_limit};
-pub use key_expiry::is_key_expired;
+pub use key_expiry::{is_key_expired, undeclared_key_age};
 pub use late_items::{LateItem, survive_late_item};
 pub use late_requests::{arrivals, last_arrival};
 pub use outcome::{Outcome, outcome};

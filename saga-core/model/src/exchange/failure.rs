@@ -27,6 +27,9 @@ pub const KEY_REUSED: &str = "key_reused";
 /// The code of a failure that is caused by naming an effect by another key, form or header than the service has seen.
 pub const KEY_MISMATCH: &str = "key_mismatch";
 
+/// The code of a review, or of a withheld request, whose cause is that the remote service may have forgotten a key.
+pub const KEY_FORGOTTEN: &str = "key_forgotten";
+
 /// The error type of a step, which states whether the effect may exist. Use `#[derive(Failure)]`, with
 /// `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]` on every variant.
 ///

@@ -5,7 +5,6 @@ use super::catch_up::RecoveryEvent;
 use super::entry::Entry;
 use super::entry_fields::{By, End, PauseCause, Phase, WaitKind};
 use super::error::Broken;
-use super::long_failures::KEY_FORGOTTEN;
 use super::review::Review;
 use super::rules_version::RulesVersion;
 use super::shared_inputs::LargePayloads;
@@ -15,6 +14,7 @@ use super::state::{
 };
 use crate::contract::Class;
 use crate::exchange::FailureReport;
+use crate::exchange::KEY_FORGOTTEN;
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 

@@ -5,9 +5,6 @@ use super::state::{Postponements, Run};
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
-/// The failure code of a review that warns that the remote service may have forgotten a key.
-pub(crate) const KEY_FORGOTTEN: &str = "key_forgotten";
-
 impl Run {
     /// Returns how often the remote service has postponed an undo or a check, and the sum of the delays that are over.
     pub(crate) fn postponements(&self, call: CallNumber, phase: Phase) -> (u32, Duration) {

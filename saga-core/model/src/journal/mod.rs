@@ -28,7 +28,7 @@ mod keys;
 mod label;
 mod leftovers;
 mod length;
-pub(crate) mod long_failures;
+mod long_failures;
 mod once;
 mod pauses;
 mod payloads;

@@ -4,6 +4,7 @@
 
 mod call_id;
 mod first_write;
+mod operation;
 mod pattern;
 mod short;
 #[cfg(test)]
@@ -12,6 +13,7 @@ mod used;
 
 pub use call_id::CallId;
 pub use first_write::{FirstWrite, WriteContent};
+pub use operation::Operation;
 pub use pattern::RunIdPattern;
 pub use used::{Conflict, FormSet, UsedForms};
 

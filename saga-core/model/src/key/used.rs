@@ -1,7 +1,8 @@
 //! The forms in which a key was used. A call keeps them, because a service treats another form as another key.
 
-use super::{FirstWrite, KeyForm};
+use super::{FirstWrite, KeyForm, Operation};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// The number of services whose first writes are kept. It bounds the size of a journal entry.
 const MAX_SERVICES: usize = 4;
@@ -98,6 +99,9 @@ pub struct UsedForms {
     /// Whether writes may be missing from that list: after a lost attempt or a conflict, or if it is full.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_gaps: bool,
+    /// The kinds of its writes through a preset.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub operations: BTreeSet<Operation>,
 }
 
 impl UsedForms {
@@ -115,6 +119,7 @@ impl UsedForms {
             conflict: other.conflict.or(self.conflict),
             first_writes: first_writes.by_ref().take(MAX_SERVICES).collect(),
             has_gaps: self.has_gaps || other.has_gaps || first_writes.next().is_some(),
+            operations: &self.operations | &other.operations,
         }
     }
 
@@ -126,7 +131,7 @@ impl UsedForms {
     /// Drops the parts that matter only while a request under the key is unanswered.
     #[must_use]
     pub fn answered(&self) -> UsedForms {
-        UsedForms { conflict: None, first_writes: Vec::new(), has_gaps: false, ..*self }
+        UsedForms { conflict: None, first_writes: Vec::new(), has_gaps: false, ..self.clone() }
     }
 
     /// Returns the parts that all calls of a step have in common.

@@ -1,0 +1,82 @@
+//! What a preset has read from the lookups of one attempt, and the results that this rules out.
+
+use saga_model::contract::Class;
+use saga_model::decide::Outcome;
+use saga_model::exchange::{CheckResult, FailureReport};
+use std::time::Duration;
+
+/// How far a payment has got.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum PaymentState {
+    /// It has failed for good.
+    Declined,
+    /// It is neither a listed success nor a listed decline.
+    Unfinished,
+    /// It has succeeded, or needs nothing more from anyone.
+    Succeeded,
+}
+
+/// The payment in the response to a lookup.
+#[derive(Debug, Clone, Copy)]
+pub struct SeenPayment {
+    /// Its state.
+    pub state: PaymentState,
+    /// Whether the step's key identifies it.
+    pub is_own: bool,
+    /// Whether the service is still processing it, so that the step can take effect without another request.
+    pub may_yet_apply: bool,
+}
+
+/// A search that has not found the effect, in an index that lags behind the writes.
+#[derive(Debug, Clone, Copy)]
+pub struct LaggingSearch {
+    /// Whether the step is more recent than the longest lag that the service documents.
+    pub may_catch_up: bool,
+}
+
+/// The findings of one attempt.
+#[derive(Debug, Default)]
+pub struct Findings {
+    payment: Option<SeenPayment>,
+    /// Such a search, unless a write or a reliable lookup has followed it.
+    pub search: Option<LaggingSearch>,
+}
+
+impl Findings {
+    /// Records a payment. It replaces an earlier one, unless only that one has the step's key.
+    pub fn note(&mut self, mut payment: SeenPayment) {
+        match self.payment {
+            Some(earlier) if earlier.is_own && !payment.is_own => return,
+            // A check may find its payment on one page, and only declined ones on the next. Either could be the effect.
+            Some(earlier) if earlier.is_own == payment.is_own && earlier.state != PaymentState::Declined => {
+                payment.state = payment.state.max(PaymentState::Unfinished);
+            }
+            _ => {}
+        }
+        self.payment = Some(payment);
+    }
+
+    /// Corrects the result of a check or an undo that claims more than its lookups show.
+    pub(super) fn correct(&self, outcome: &mut Outcome) {
+        if let (Outcome::Found(result), Some(payment)) = (&mut *outcome, self.payment) {
+            match (&*result, payment.state) {
+                (CheckResult::Applied(_), PaymentState::Declined) => *result = CheckResult::NotApplied,
+                (CheckResult::Applied(_), PaymentState::Unfinished) => *result = CheckResult::Pending,
+                (CheckResult::NotApplied, _) if payment.may_yet_apply => *result = CheckResult::Pending,
+                _ => {}
+            }
+        }
+        let claims_absence = matches!(outcome, Outcome::Undone | Outcome::Found(CheckResult::NotApplied));
+        if let Some(search) = self.search.filter(|_| claims_absence) {
+            let message = "a search has not found the effect, which proves nothing because its index can lag: look in \
+                           a list instead";
+            let report = FailureReport::internal(Class::Unknown, "search_may_lag", message);
+            *outcome = if search.may_catch_up {
+                // A deferred attempt gets the usual backoff, but does not count against the retry policy.
+                Outcome::Deferred(report, None, Duration::ZERO)
+            } else {
+                Outcome::Failed(report, None)
+            };
+        }
+    }
+}
