@@ -68,6 +68,7 @@
 //!
 //! [Standard Webhooks]: https://www.standardwebhooks.com
 
+mod adyen;
 mod backoff;
 mod format;
 mod in_flight;

@@ -1,7 +1,7 @@
-//! Verifies the signature and the timestamp of incoming requests, for Stripe's scheme and for Standard Webhooks.
+//! Verifies the signatures of incoming requests, for Stripe, Adyen and Standard Webhooks.
 
-use crate::WebhookError;
 use crate::signature::{self, TOLERANCE, epoch_seconds, mac, matches_any};
+use crate::{WebhookError, adyen};
 use hmac::Mac;
 use std::fmt;
 use std::time::{Duration, SystemTime};
@@ -16,6 +16,7 @@ const SVIX: [&str; 3] = ["svix-id", "svix-timestamp", "svix-signature"];
 enum Scheme {
     Stripe,
     Standard,
+    Adyen,
 }
 
 /// A provider's signature scheme and secrets.
@@ -47,6 +48,9 @@ pub enum SignatureError {
         /// The expected form of its value.
         expected: &'static str,
     },
+    /// The scheme signs inside the body, and the body does not have the expected form.
+    #[error("the body is malformed: expected JSON with `notificationItems`, each with an `hmacSignature`")]
+    Body,
     /// No signature matches.
     #[error("no signature matches: check the secret, and that the body is not modified in transit")]
     Mismatch,
@@ -81,6 +85,21 @@ impl Signatures {
         Signatures::new(Scheme::Standard, secrets, signature::key)
     }
 
+    /// Uses the scheme of Adyen's standard webhooks, in their JSON format. Each item in the body must have a valid
+    /// `hmacSignature`. Each secret is an HMAC key in hexadecimal.
+    ///
+    /// Adyen signs only `pspReference`, `originalReference`, `merchantAccountCode`, `merchantReference`, `amount`,
+    /// `eventCode` and `success`, so do not rely on other fields. It signs no time, so the tolerance has no effect.
+    ///
+    /// # Errors
+    /// Returns an error if there is no secret, or one is malformed.
+    pub fn adyen(secrets: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Signatures, WebhookError> {
+        Signatures::new(Scheme::Adyen, secrets, |secret| match hex::decode(secret) {
+            Ok(key) if key.len() >= 16 => Ok(key),
+            _ => Err(WebhookError::Key("must be an HMAC key of Adyen, not an API key: 32 or more hexadecimal digits")),
+        })
+    }
+
     fn new(
         scheme: Scheme,
         secrets: impl IntoIterator<Item = impl AsRef<str>>,
@@ -104,7 +123,7 @@ impl Signatures {
     /// arrived.
     ///
     /// # Errors
-    /// Returns an error if a header is missing or malformed, no signature matches, or the timestamp is outside the
+    /// Returns an error if a header or Adyen's body is malformed, no signature matches, or the timestamp is outside the
     /// tolerance.
     pub fn check<'a>(
         &self,
@@ -113,6 +132,7 @@ impl Signatures {
         now: SystemTime,
     ) -> Result<(), SignatureError> {
         let (prefix, at, given) = match self.scheme {
+            Scheme::Adyen => return adyen::check(&self.keys, body),
             Scheme::Stripe => {
                 let parts = header(STRIPE).unwrap_or_default().split(',').map(str::trim);
                 let malformed = SignatureError::Header { name: STRIPE, expected: "t=<seconds>,v1=<hex>" };
@@ -141,7 +161,8 @@ impl Signatures {
     }
 
     /// Returns the headers with which the provider would send `body`, with one signature for each secret. Use it to
-    /// simulate the provider in tests. Stripe's scheme ignores `id`.
+    /// simulate the provider in tests. Stripe's scheme ignores `id`. Adyen's has no headers, and needs
+    /// [`sign_body`](Self::sign_body).
     pub fn sign(&self, id: &str, body: &[u8], now: SystemTime) -> Vec<(&'static str, String)> {
         let (at, keys) = (epoch_seconds(now), self.keys.iter());
         match self.scheme {
@@ -150,7 +171,18 @@ impl Signatures {
                 vec![(STRIPE, format!("t={at},v1={}", signed.collect::<Vec<String>>().join(",v1=")))]
             }
             Scheme::Standard => signature::headers(keys, id, at, body),
+            Scheme::Adyen => Vec::new(),
         }
+    }
+
+    /// Returns `body` as the provider would send it, for tests. Adyen's scheme signs each item with the first secret.
+    /// The other schemes leave the body unchanged.
+    pub fn sign_body(&self, body: &[u8]) -> Vec<u8> {
+        let signed = match (self.scheme, self.keys.first()) {
+            (Scheme::Adyen, Some(key)) => adyen::sign(key, body),
+            _ => None,
+        };
+        signed.unwrap_or_else(|| body.to_vec())
     }
 }
 

@@ -1,6 +1,7 @@
 //! All webhook tests in one binary, so that the shared code is compiled and linked only once.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
+mod adyen;
 mod alerts;
 mod backoff;
 mod formats;
