@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
-use typed_sagas::http::{Class, HttpContext, HttpFailure, Remote, RemoteBuilder, Request, Response, item_key};
+use typed_sagas::http::{Class, HttpContext, HttpFailure, Preset, Remote, RemoteBuilder, Request, Response, item_key};
 use typed_sagas::testing::TestCx;
 use typed_sagas::{StepOutput, prelude::*};
 
@@ -21,6 +21,26 @@ fn venue(url: &str) -> RemoteBuilder {
         .classify(|response| (response.status() == StatusCode::ACCEPTED).then_some(Class::Unknown))
 }
 // ANCHOR_END: settings
+
+// ANCHOR: union
+fn shop(url: &str) -> RemoteBuilder {
+    Remote::builder(url).preset(Preset::GraphQl).classify(|response| {
+        let body: Value = response.json().ok()?;
+        // Each mutation selects `... on ErrorResult { errorCode }`.
+        let has_failed = body["data"].as_object()?.values().any(|result| result["errorCode"].is_string());
+        has_failed.then_some(Class::Unknown)
+    })
+}
+// ANCHOR_END: union
+
+#[tokio::test]
+async fn an_error_in_a_union_fails_the_request() {
+    for (result, is_ok) in [(json!({ "errorCode": "NOT_REFUNDABLE" }), false), (json!({ "id": "1" }), true)] {
+        let api = Router::new().fallback(async move || Json(json!({ "data": { "refundOrder": result } })));
+        let remote = shop("https://shop.example").service(api).build().unwrap();
+        assert_eq!(remote.post("/graphql").send(&TestCx::new(()).undo_cx::<()>()).await.is_ok(), is_ok);
+    }
+}
 
 // ANCHOR: items
 #[step(compensable(undo = release), idempotent(key))]
