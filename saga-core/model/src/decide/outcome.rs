@@ -146,12 +146,13 @@ fn not_found(
     started: Timestamp,
     jitter: f64,
 ) -> Entry {
-    let next_delay = next_check_delay(step, contract, jitter);
     let quiet_time = run.quiet_time(call, Phase::Forward, QuietPeriod::of(contract)).unwrap_or(started);
     let (found, again_in) = if run.is_reported_in_progress(call) {
-        (Look::Pending, next_delay)
+        // Only the answer to a retry can show that such a request has ended.
+        (Look::CannotTell, None)
     } else if started < quiet_time {
         let remaining = quiet_time.since(started);
+        let next_delay = next_check_delay(step, contract, jitter);
         (Look::NotYet, Some(next_delay.map_or(remaining, |delay| delay.min(remaining))))
     } else if run.converted(call, Phase::Check).is_lossy {
         // A changed type has dropped one of the step's inputs, so the check may have looked in the wrong place.
