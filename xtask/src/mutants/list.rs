@@ -280,8 +280,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "letter",
         breaks: "a step is sent again as soon as its check has found nothing",
         file: "saga-core/model/src/decide/forward.rs",
-        right: "=> return retry_after_backoff(at, call, step, contract),",
-        wrong: "=> return if MUTANT { retry() } else { retry_after_backoff(at, call, step, contract) },",
+        right: "return retry_after_backoff(at, call, step, contract);",
+        wrong: "return if MUTANT { retry() } else { retry_after_backoff(at, call, step, contract) };",
     },
     Mutant {
         name: "consumed_pivot_forgotten",
