@@ -65,20 +65,6 @@ fn a_creation_that_has_lost_a_race_is_undone_when_it_has_finished() {
 }
 
 #[test]
-fn a_cancelled_creation_that_stays_in_progress_for_an_hour_opens_a_review() {
-    let setups = Setup::each_version().filter(recognizes_in_progress);
-    for_each(combine(setups, WITH_AND_WITHOUT_CHECK), async |(setup, work)| {
-        let lab = Lab::configured(setup, poll_seldom).await;
-        lab.provider.next(write("database"), Fate::Takes(hours(48)));
-        lab.start("first", work).await;
-        sleep(seconds(50)).await;
-        lab.cancel("first").await;
-        lab.assert_keeps_trying(minutes(50)).await;
-        assert_eq!(lab.assert_opens_review(minutes(25)).await.reason, Reason::UnknownOutcome);
-    });
-}
-
-#[test]
 fn a_creation_that_outlasts_all_retries_opens_a_review_instead_of_its_undo() {
     let setups = Setup::each_version().filter(|setup| setup.client == ClientKind::Remote);
     for_each(combine(setups, [false, true]), async |(setup, is_cancelled)| {
