@@ -119,7 +119,8 @@ impl Log {
 }
 
 async fn start(store: &MemoryStore) -> Engine {
-    let builder = Engine::builder(Arc::new(store.clone()), ()).saga::<order>().saga::<slow>();
+    let builder = Engine::builder(Arc::new(store.clone()), ()).defaults(saga_core::Defaults::V0);
+    let builder = builder.saga::<order>().saga::<slow>();
     builder.saga::<payment>().saga::<checkout>().saga::<seating>().saga::<seated_checkout>().start().await.unwrap()
 }
 
