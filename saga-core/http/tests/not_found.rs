@@ -147,14 +147,14 @@ async fn an_undescribed_404_does_not_send_a_wire_again() {
 async fn a_unit_test_trusts_the_same_404_as_the_engine() {
     let test = |bank: RemoteBuilder| TestCx::new(bank.build().unwrap()).defaults(Defaults::V1);
     let plain = test(restarting_bank().0);
-    let call = plain.call(|cx| wire(cx));
+    let call = plain.call(wire);
     for failure in [call.check().await.unwrap_err(), find_wire(&call.step_cx()).await.unwrap_err()] {
         assert_eq!(class_and_code(&failure), "Unknown http_404");
         assert!(failure.to_string().contains("describe the service's own with `RemoteBuilder::not_found`"));
     }
-    assert_eq!(plain.call(|cx| keyed_wire(cx)).check().await.unwrap(), CheckResult::NotApplied);
+    assert_eq!(plain.call(keyed_wire).check().await.unwrap(), CheckResult::NotApplied);
     let described = test(restarting_bank().0.not_found(|_| true));
-    assert_eq!(described.call(|cx| wire(cx)).check().await.unwrap(), CheckResult::NotApplied);
+    assert_eq!(described.call(wire).check().await.unwrap(), CheckResult::NotApplied);
 }
 
 #[tokio::test(start_paused = true)]
@@ -162,7 +162,7 @@ async fn a_contract_test_asks_for_a_description() {
     for (defaults, expected) in [(Defaults::V0, false), (Defaults::V1, true)] {
         let (bank, wires) = restarting_bank();
         wires.store(1, Ordering::Relaxed);
-        let test = contract(bank.build().unwrap(), |cx| wire(cx)).wait_up_to(seconds(1)).defaults(defaults);
+        let test = contract(bank.build().unwrap(), wire).wait_up_to(seconds(1)).defaults(defaults);
         let report = test.run().await.to_string();
         assert_eq!(report.contains("RemoteBuilder::not_found"), expected, "{report}");
     }
