@@ -118,12 +118,17 @@ pub fn outcome(
         Outcome::Failed(report, error) => {
             let report = classify(report);
             let failures = step.attempts(phase).failed + 1;
-            let mut policy = policy(contract, phase);
-            if phase == Phase::Forward && run.is_reported_in_progress(call) && !policy.allows_another(failures) {
-                policy = WHILE_IN_PROGRESS;
-            }
-            let should_retry = report.class != Class::Refused && policy.allows_another(failures);
-            let again_in = should_retry.then(|| policy.delay(failures, jitter));
+            let policy = policy(contract, phase);
+            let is_in_progress = phase == Phase::Forward && run.is_reported_in_progress(call);
+            let again_in = if report.class == Class::Refused {
+                None
+            } else if policy.allows_another(failures) {
+                Some(policy.delay(failures, jitter))
+            } else if is_in_progress && WHILE_IN_PROGRESS.allows_another(failures) {
+                Some(policy.delay(failures, jitter).max(WHILE_IN_PROGRESS.delay(failures, jitter)))
+            } else {
+                None
+            };
             Entry::AttemptFailed { call, phase, report, error, again_in }
         }
     }]
