@@ -19,7 +19,7 @@ async fn it_ends_the_backoffs_of_steps_and_undos_also_in_a_child() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn it_repeats_a_failed_check_but_keeps_the_settle_window() {
+async fn it_repeats_a_failed_check_but_keeps_the_quiet_time() {
     let outage = Outage::new().await;
     outage.bank.script("book", &[Act::Late(Duration::from_secs(900))]);
     outage.bank.looks("book", &[Look::Busy, Look::Truth]);

@@ -220,7 +220,10 @@ impl RunSummary {
             Some(Phase::Check) => (Phase::Check, "is looking up"),
             Some(Phase::Undo) => (Phase::Undo, "is undoing"),
             None if step.neutralise || step.output().is_some() => (Phase::Undo, "will retry the undo of"),
-            None if step.waits_for_its_check() => (Phase::Check, "will retry the check of"),
+            // After a check between two retries, the next attempt is the retry, which has the longer backoff.
+            None if step.is_checked() && step.check.again >= step.forward.again => {
+                (Phase::Check, "will retry the check of")
+            }
             None => (Phase::Forward, "will retry"),
         };
         let attempts = step.attempts(phase);

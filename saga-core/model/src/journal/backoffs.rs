@@ -39,7 +39,7 @@ impl Run {
         };
         if step.neutralise || step.output().is_some() {
             backoff(Phase::Undo)
-        } else if step.waits_for_its_check() {
+        } else if step.is_checked() && step.check.again > Some(now) {
             backoff(Phase::Check)
         } else if self.goes_forward(call) {
             backoff(Phase::Forward)

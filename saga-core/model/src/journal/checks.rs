@@ -39,10 +39,4 @@ impl StepState {
     pub(crate) fn is_checked(&self) -> bool {
         self.doubt.is_some() && (self.check.look.is_some() || self.check.last.is_some())
     }
-
-    /// Returns whether the step's next attempt is another check. That is not so after a check between two retries,
-    /// because the retry has the longer backoff.
-    pub(crate) fn waits_for_its_check(&self) -> bool {
-        self.is_checked() && self.check.again >= self.forward.again
-    }
 }
