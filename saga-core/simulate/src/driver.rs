@@ -365,7 +365,13 @@ impl<'a> Driver<'a> {
         let mut all = true;
         // Only after a restore does anybody decide a review.
         let is_restored = self.context.loss().is_some();
-        let is_active = |row: &&RunRow| row.state != State::Review || is_restored && row.quarantined.is_none();
+        // A worker may freeze while a cancel settles the run's review, and commit that when it resumes.
+        let has_frozen = self.context.chooser.has_frozen_a_worker();
+        let is_active = |row: &&RunRow| {
+            row.state != State::Review
+                || (is_restored && row.quarantined.is_none())
+                || (has_frozen && row.worker.is_some())
+        };
         for row in rows.iter().filter(|row| !row.state.is_terminal()).filter(is_active) {
             if row.worker.is_some() {
                 return false;

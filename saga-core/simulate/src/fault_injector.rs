@@ -8,7 +8,9 @@ use super::events::{self, outages, reports, restores};
 use super::invariants::{backoff, base, keys, limits, once};
 use super::local_error;
 use super::long_retries::{EXPLORED_ATTEMPTS, MAX_ATTEMPTS};
-use super::network::link::{arrive_late, finish_arrivals, keep_in_progress, late_delay, may_be_late};
+use super::network::link::{
+    arrive_before_next_attempt, arrive_late, finish_arrivals, keep_in_progress, late_delay, may_be_late,
+};
 use super::provider::StoredError;
 use super::real_step::{Outside, RealAttempt, apply_modelled_effect};
 use super::record::{Generation, Killed};
@@ -185,10 +187,9 @@ impl FaultInjector {
                 failure(Class::Unknown, "the reply was lost")
             }
             Choice::Late => {
-                let key = context.world.sent_as(&cx.effect_key);
-                arrive_late(context, late_delay(contract), key, async move {
-                    drop(self.deliver(phase, cx, input, false).await)
-                });
+                let late_cx = cx.clone();
+                let arrival = async move { drop(self.deliver(phase, late_cx, input, false).await) };
+                arrive_before_next_attempt(&context, contract, &cx, late_delay(contract), arrival);
                 failure(Class::Unknown, "the request is delayed")
             }
             Choice::InProgress => {
@@ -378,12 +379,18 @@ impl FaultInjector {
     }
 
     /// Returns the code and environment for an attempt. Some tests keep a service's state in the environment, which a
-    /// new worker loses. A secondary fault would blame their check for that, so a call then keeps its environment.
+    /// new worker loses. A secondary or a free fault would blame their check for that, so a call then keeps its
+    /// environment.
     fn sender(&self, cx: &AttemptCx) -> Arc<dyn AnyStep> {
         let mut senders = self.first_senders.lock().unwrap_or_else(PoisonError::into_inner);
         let call = (cx.run, cx.call, self.contract().name);
         let first = senders[self.generation as usize].entry(call).or_insert_with(|| self.step.clone());
-        if self.context.chooser.has_taken(Choice::is_secondary) { first.clone() } else { self.step.clone() }
+        let chooser = &self.context.chooser;
+        if chooser.has_free_fault || chooser.has_taken(Choice::is_secondary) {
+            first.clone()
+        } else {
+            self.step.clone()
+        }
     }
 
     fn real(&self, phase: Phase) -> RealAttempt<'_> {

@@ -169,9 +169,20 @@ pub(crate) async fn keep_in_progress(
     }
     let margin = (left / 10).min(Duration::from_secs(1));
     context.record().faults.slow.push(((cx.run, cx.call), Instant::now() + left - margin));
+    arrive_before_next_attempt(context, contract, cx, left - margin, arrival);
+}
+
+/// Like [`arrive_late`], but the call's next attempt waits while `arrival` runs: see [`finish_arrivals`].
+pub(crate) fn arrive_before_next_attempt(
+    context: &Arc<Context>,
+    contract: &StepContract,
+    cx: &AttemptCx,
+    delay: Duration,
+    arrival: impl Future<Output = ()> + Send + 'static,
+) {
     let (running, timeout) = (Arc::<tokio::sync::Mutex<()>>::default(), contract.timeout.min(LONGEST));
     context.record().faults.arrivals.push(((cx.run, cx.call), running.clone()));
-    arrive_late(context.clone(), left - margin, context.world.sent_as(&cx.effect_key), async move {
+    arrive_late(context.clone(), delay, context.world.sent_as(&cx.effect_key), async move {
         let _running = running.lock().await;
         let _ = tokio::time::timeout(timeout, arrival).await;
     });
