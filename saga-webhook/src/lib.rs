@@ -78,11 +78,13 @@ mod receiver;
 mod route;
 mod scheme;
 mod signature;
+mod signature_error;
 
 pub use format::Format;
 pub use receiver::{LARGEST_BODY, Receipt, Receiver};
-pub use scheme::{SignatureError, Signatures};
+pub use scheme::Signatures;
 pub use signature::{TOLERANCE, verify};
+pub use signature_error::SignatureError;
 
 use backoff::Backoff;
 use format::{Post, Recipient};
