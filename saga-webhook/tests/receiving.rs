@@ -33,7 +33,7 @@ pub struct Lost;
 /// While a test holds the write lock, requests to the provider stay in flight.
 type Gate = Arc<RwLock<()>>;
 
-#[step(compensable(undo = refund), not_idempotent, unknown = review, approval = "two")]
+#[step(compensable(undo = refund), not_idempotent, unknown = review, approval = "two", timeout = "5s")]
 pub async fn charge(cx: &StepCx<Gate>, is_answered: bool) -> Result<String, Lost> {
     drop(cx.env().read().await);
     if is_answered { Ok("ch_1".to_owned()) } else { Err(Lost) }

@@ -7,7 +7,7 @@ use typed_sagas::{
     Failure, Saga, StepCx, StepError, StepOutput, UndoCx, contract::Class, decide::State, saga, step, undo,
 };
 
-#[step(compensable(undo = cancel_first), idempotent(key), retry(max_attempts = 2, initial_interval = "1ms"))]
+#[step(compensable(undo = cancel_first), idempotent(key), retry(max_attempts = 2, initial_interval = "1ms"), timeout = "1s")]
 pub async fn first_choice(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("first_choice", cx.key()).await
 }

@@ -23,7 +23,7 @@ pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 }
 
 /// Not idempotent, but verifiable.
-#[step(irreversible, verifiable(check = find, settle = "0s"), not_idempotent, retry(max_attempts = 3, initial_interval = "1ms"))]
+#[step(irreversible, verifiable(check = find), not_idempotent, retry(max_attempts = 3, initial_interval = "1ms"), timeout = "100ms")]
 pub async fn charge(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("send", cx.key()).await
 }
@@ -115,7 +115,9 @@ async fn check_row(saga: &str, (acts, sent, state): Row) -> Result<(), Box<dyn E
         "print" => run_scripted(printing(), script).await?,
         _ => run_scripted(notifying(), script).await?,
     };
-    let requests: Vec<&str> = run.sent.into_iter().filter(|operation| *operation != "pivot").collect();
+    let mut requests: Vec<&str> = run.sent.into_iter().filter(|operation| *operation != "pivot").collect();
+    // A check that finds nothing before the quiet time is repeated.
+    requests.dedup_by(|next, previous| *next == "find" && *previous == "find");
     assert_eq!((requests.as_slice(), run.status.state.name()), (sent, state), "{saga} {script:?}");
     if state == "refused" {
         assert!(run.effects.is_empty(), "{saga} {script:?} left {:?}", run.effects);

@@ -60,7 +60,7 @@ async fn opens_a_review<S: RunsOn<Remote>>(remote: RemoteBuilder, start: Start<S
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_undo_that_finds_nothing_is_repeated_once_the_request_cannot_arrive() {
+async fn an_undo_waits_until_the_request_cannot_arrive() {
     static IS_RELEASED: AtomicBool = AtomicBool::new(false);
     let started = Instant::now();
     let slow = remote(move |method| match method {
@@ -103,7 +103,8 @@ async fn an_empty_lookup_does_not_overrule_a_service_that_reports_a_request_in_p
         ([504, 409, 409], "", true),
         ([423, 504, 409], "", true),
         ([409, 429, 409], "", false),
-        ([504, 423, 504], "", true),
+        // Only the latest answer counts. After another 504, the quiet time applies.
+        ([504, 423, 504], "", false),
         ([504, 422, 422], r#"{"errorCode":"704"}"#, true),
         ([504, 400, 400], r#"{"__type":"TransactionInProgressException"}"#, true),
         ([504, 422, 422], PAYPAL, true),

@@ -162,7 +162,7 @@ fn a_conflict_after_an_unanswered_request_opens_a_review() {
 }
 
 #[test]
-fn an_undo_that_finds_nothing_too_early_is_repeated() {
+fn an_undo_waits_for_a_request_in_progress() {
     let setup = || simulation(Case::Seats(1)).check("no seat stays", |end| held(end) == 0);
     assert_eq!(ends(&setup, &["in-progress"]), ["refused, there: nothing"]);
 }
@@ -187,8 +187,9 @@ fn a_request_that_the_client_withholds_is_a_mistake() {
 }
 
 #[test]
-fn a_refusal_after_a_gateway_timeout_is_undone_and_reported() {
+fn a_refusal_after_a_gateway_timeout_is_reported() {
     let found = simulation(Case::Hasty).replay("v2 5=gateway-timeout").unwrap_err();
     assert!(found.fault.contains("POST /0 may have taken effect"), "{found}");
-    assert!(found.to_string().contains("commits undone of hold_or_refuse"), "{found}");
+    // The schedule ends while the undo waits for the quiet time.
+    assert!(!found.to_string().contains("step_failed"), "{found}");
 }

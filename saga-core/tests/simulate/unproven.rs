@@ -255,11 +255,24 @@ fn a_slow_step_finishes_its_request_in_progress() {
     assert_eq!(ends, ["completed, there: engrave"]);
 }
 
+#[step(irreversible, not_idempotent, unknown = review)]
+pub async fn etch(cx: &StepCx<World>) -> Result<(), PlainFailure> {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn etching(cx: &mut Saga) -> Result<(), PlainFailure> {
+    etch(cx).await?;
+    Ok(())
+}
+
 #[test]
 fn a_review_after_a_secondary_fault_excuses_a_users_check() {
     let setup = || {
-        let setup = explore(engraving).environment(World::clone).check("at most one", |end| end.world.keys().len() < 2);
-        setup.check("no review", |end| end.review.is_none())
+        let setup = explore(etching).environment(World::clone).check("at most one", |end| end.world.keys().len() < 2);
+        // Only the secondary fault `in-progress` has this message.
+        setup.check("no review", |end| end.review.iter().all(|review| !review.last.message.contains("in progress")))
     };
     let summary = setup().prove();
     assert_eq!(Vec::from_iter(summary.excused.keys()), ["no review"]);

@@ -86,6 +86,8 @@ async fn a_payment_after_its_undo_opens_one_review_that_outlives_the_run() {
         assert_done(carl.approve(run.id(), review, at, "", None).await.unwrap());
     };
     decide_together(doubt.review, Decision::Compensate).await;
+    // The undo waits for the charge's timeout.
+    tokio::time::sleep(seconds(3_600)).await;
     assert!(matches!(outcome!(run), RunOutcome::Refused(_)));
 
     let first = report(&harness, Report::applied::<charge>(&key, &7)).await;

@@ -42,7 +42,8 @@ async fn no_attempt_starts_after_the_limit() {
         let outcome = engine.start(booking()).await.unwrap().outcome().await.unwrap();
         assert!(matches!(outcome, RunOutcome::Refused(_)), "{act:?}: {outcome:?}");
         assert_eq!((remote.count("book"), remote.count("unbook")), (attempts, undos), "{act:?}: attempts and undos");
-        assert!(started.elapsed() < seconds(135), "{act:?}: the run waited for an attempt that could not start");
+        // The undo waits for one more timeout. The next attempt would be due after 140 seconds at the earliest.
+        assert!(started.elapsed() < seconds(137), "{act:?}: the run waited for an attempt that could not start");
     }
 }
 

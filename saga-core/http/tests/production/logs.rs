@@ -10,7 +10,13 @@ use tracing_subscriber::filter::filter_fn;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 
 /// The beginnings of the warnings that only report an event. Reviews are counted in the store.
-const REPORTS: [&str; 4] = ["attempt failed", "took over a run", "a circuit breaker has opened", "a review was opened"];
+const REPORTS: [&str; 5] = [
+    "attempt failed",
+    "a step keeps failing",
+    "took over a run",
+    "a circuit breaker has opened",
+    "a review was opened",
+];
 
 /// The number of lines with each level and message.
 type Counts = BTreeMap<(Level, String), usize>;

@@ -374,7 +374,7 @@ fn the_undo_of_a_repeated_request_waits_for_the_dead_workers_lease() {
     // The journal alone holds the undo back, also on a later worker.
     assert_eq!(decision(&run, definition, Timestamp(0), None), Next::Suspend { until: Some(LEASE_END) });
     assert!(RunSummary::of(&run).why.unwrap().ends_with("request for undo_output may still arrive"));
-    let settled = LEASE_END.plus(definition.step("undo_output").unwrap().declared_settle().unwrap());
+    let settled = Timestamp(0).plus(crate::contract::QuietPeriod::of(definition.step("undo_output").unwrap()).length());
     assert_eq!(decision(&run, definition, LEASE_END, None), Next::Suspend { until: Some(settled) });
     assert!(matches!(next_entry(&run, definition, settled), Entry::AttemptStarted { phase: Phase::Undo, .. }));
 }
@@ -398,4 +398,21 @@ fn a_reported_failure_of_the_repeat_does_not_cover_a_dead_workers_request() {
     };
     assert_eq!(verdict(Timestamp(1)), effect_reports::Verdict::Inconclusive);
     assert_eq!(verdict(Timestamp(LEASE_END.0 + 1)), effect_reports::Verdict::Settles);
+}
+
+#[test]
+fn an_early_undo_of_an_earlier_release_opens_a_review() {
+    let (_, definition) = world();
+    for (code, opens_review) in [("not_settled", true), ("http_503", false)] {
+        let report = format!(r#""report":{{"class":"transient","code":"{code}","message":"m"}}"#);
+        let run = run_of(&[
+            STARTED,
+            &intent_of("undo_by_key"),
+            r#"{"attempt_lost":{"call":0,"phase":"forward"}}"#,
+            r#"{"attempt_started":{"call":0,"phase":"undo","attempt":1}}"#,
+            &format!(r#"{{"attempt_deferred":{{"call":0,"phase":"undo",{report},"again_in":900}}}}"#),
+        ]);
+        let entry = next_entry(&run, definition, Timestamp(0).plus(Duration::from_secs(60)));
+        assert_eq!(matches!(entry, Entry::ReviewOpened { .. }), opens_review, "{entry:?}");
+    }
 }

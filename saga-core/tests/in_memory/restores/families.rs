@@ -140,7 +140,8 @@ async fn nothing_is_paid_for_a_booking_that_the_lost_deadline_of_a_parent_has_vo
         }
         tokio::time::sleep(minutes(1)).await;
         engine.find::<room>(&format!("{top}:0:room")).await.unwrap().unwrap().send(Go).await.unwrap();
-        tokio::time::sleep(minutes(1)).await;
+        // The check of the booking waits for its timeout, because a lost undo may still be in progress.
+        tokio::time::sleep(minutes(15)).await;
         site.decide("restored_missing", Decision::Compensate).await;
         assert!(site.books().wires.is_empty());
     }

@@ -15,11 +15,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "If a step's outcome is unknown, the engine repeats its check until the request can no longer take \
                     effect, and calls the undo only then. If the step has no check, the engine calls the undo \
                     directly. The remote service must then reject a request that arrives after its undo.",
-        tests: &[here![
-            late_effect_is_found_and_undone,
-            lost_request_needs_no_undo,
-            undo_that_arrives_first_blocks_the_late_effect
-        ]],
+        tests: &[here![late_effect_is_found_and_undone, lost_request_needs_no_undo, undo_waits_for_the_late_effect]],
         needs: None,
     },
     Fault {
@@ -78,20 +74,17 @@ pub(crate) fn lost_request_needs_no_undo() {
     });
 }
 
-/// apache/servicecomb-pack#346: the step has no check. `book` declares that its undo is safe even if the effect does
-/// not exist. The fake remote service makes this true by rejecting a request that arrives after its undo. A real
-/// service can do the same with `Participant`.
+/// apache/servicecomb-pack#346: the step has no check, so its undo must not overtake its requests.
 #[test]
-pub(crate) fn undo_that_arrives_first_blocks_the_late_effect() {
+pub(crate) fn undo_waits_for_the_late_effect() {
     on_all_stores(|store, remote| async move {
         remote.always("book", Act::Late(Duration::from_millis(1_000)));
         let _workers = store.workers(&remote, common_sagas).await;
         let run = store.client().start(published(item())).await.unwrap();
         let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Lost));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!(remote.count("unbook"), 1);
-        tokio::time::sleep(Duration::from_millis(1_200)).await;
-        assert_eq!(remote.made("book"), 0, "the request arrived after its undo");
+        assert_eq!((remote.made("book"), remote.count("unbook")), (1, 1));
+        assert!(remote.effects().is_empty(), "{:?}", remote.effects());
     });
 }
 

@@ -340,8 +340,9 @@ async fn working_lookups_do_not_hide_failing_writes() {
     let engine = site.worker().await;
     site.books().fault = Some(("deposit", PlainFailure::unknown("no reply")));
     engine.start(saving()).await.unwrap();
-    sleep(seconds(6)).await;
-    assert_eq!((site.requests("find"), site.registers("breaker ").await), (4, 1));
+    // Each deposit is looked up until its quiet time, which is 30 seconds later.
+    sleep(seconds(127)).await;
+    assert_eq!((site.requests("deposit"), site.registers("breaker ").await), (5, 1));
 }
 
 #[tokio::test(start_paused = true)]

@@ -5,7 +5,7 @@ use crate::steps::*;
 use saga_core::{Saga, StepCx, UndoCx, saga, step};
 
 /// Creates the tag with this step's key on it, unless the tag exists.
-#[step(compensable(undo = delete_own), idempotent, retry(max_attempts = 2, initial_interval = "1ms"))]
+#[step(compensable(undo = delete_own), idempotent, retry(max_attempts = 2, initial_interval = "1ms"), timeout = "2s")]
 pub async fn ensure(cx: &StepCx<FakeRemote>, tag: &str) -> Result<u64, RemoteError> {
     if cx.env().value(tag).is_none() {
         cx.env().change(tag, None, cx.key())?;

@@ -18,7 +18,8 @@ step_with_undo! {
 }
 
 step_with_undo! {
-    flag(), compensable(undo = unflag), verifiable(check = find, settle = "2s"), idempotent, retry(max_attempts = 2, initial_interval = "1ms")
+    flag(), compensable(undo = unflag), verifiable(check = find, settle = "1s"), idempotent, retry(max_attempts = 2, initial_interval = "1ms"),
+    timeout = "2s"
 }
 
 #[step(irreversible, verifiable(check = find), idempotent(key), retry(max_attempts = 1), timeout = "2s")]
