@@ -1,6 +1,6 @@
 //! Restored parents, children and turns.
 
-use super::site::{Outcome, Site, book, is_cheap, mail, payout, wire, work};
+use super::site::{Outcome, Site, book, book_quickly, is_cheap, mail, payout, wire, work};
 use crate::Go;
 use saga_core::journal::Decision;
 use saga_core::operator::OperatorAction;
@@ -112,24 +112,28 @@ async fn a_child_without_effects_does_not_assume_that_it_never_completed() {
 }
 
 #[saga(version = 1, owner = "travel")]
-pub async fn room(cx: &mut Saga) -> Outcome {
-    book(cx).await?;
+pub async fn room(cx: &mut Saga, is_slow: bool) -> Outcome {
+    if is_slow {
+        book(cx).await?;
+    } else {
+        book_quickly(cx).await?;
+    }
     signal::<Go>(cx).forever().await;
     child(cx, purchase(true)).await?;
     Ok(())
 }
 
 #[saga(version = 1, owner = "travel", deadline = "15m")]
-pub async fn trip(cx: &mut Saga) -> Outcome {
-    child(cx, room()).await?;
+pub async fn trip(cx: &mut Saga, is_slow: bool) -> Outcome {
+    child(cx, room(is_slow)).await?;
     Ok(())
 }
 
 #[tokio::test(start_paused = true)]
 async fn nothing_is_paid_for_a_booking_that_the_lost_deadline_of_a_parent_has_voided() {
-    for is_finished in [false, true] {
+    for (is_slow, is_finished) in [(false, false), (false, true), (true, false), (true, true)] {
         let site = Site::new();
-        let top = site.client().start(trip()).await.unwrap().id();
+        let top = site.client().start(trip(is_slow)).await.unwrap().id();
         work(site.builder().saga_with_children::<trip>()).await;
         site.lose(work(site.builder().saga_with_children::<trip>())).await;
         let engine = site.builder().saga_with_children::<trip>().start().await.unwrap();
@@ -140,9 +144,17 @@ async fn nothing_is_paid_for_a_booking_that_the_lost_deadline_of_a_parent_has_vo
         }
         tokio::time::sleep(minutes(1)).await;
         engine.find::<room>(&format!("{top}:0:room")).await.unwrap().unwrap().send(Go).await.unwrap();
-        // The check of the booking waits for its timeout, because a lost undo may still be in progress.
-        tokio::time::sleep(minutes(15)).await;
-        site.decide("restored_missing", Decision::Compensate).await;
+        if is_slow {
+            // The check of a slow booking waits 15 minutes for a lost undo, so the deadline can pass first.
+            tokio::time::sleep(minutes(60)).await;
+            let has_ended = site.client().inspect(top).await.unwrap().ended().is_some();
+            let expected: &[&str] = if is_finished { &[] } else { &["restored_stop"] };
+            assert_eq!(site.review_codes().await, expected);
+            assert_eq!(has_ended, is_finished);
+        } else {
+            tokio::time::sleep(minutes(1)).await;
+            site.decide("restored_missing", Decision::Compensate).await;
+        }
         assert!(site.books().wires.is_empty());
     }
 }

@@ -137,6 +137,12 @@ pub async fn book(_cx: &StepCx<Site>) -> Outcome {
     Ok(())
 }
 
+/// Like [`book`], with the default timeout. After a restore, its check waits only that long for a lost undo.
+#[step(compensable(undo = void), verifiable(check = find_booking, settle = "1s", detects_undo), idempotent)]
+pub async fn book_quickly(_cx: &StepCx<Site>) -> Outcome {
+    Ok(())
+}
+
 async fn void(cx: &UndoCx<Site>) -> Outcome {
     cx.env().books().is_voided = true;
     Ok(())
