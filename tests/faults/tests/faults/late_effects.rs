@@ -13,8 +13,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "A booking is undone before it exists. The undo fails on the missing record, and the booking appears \
                   later and remains.",
         behaviour: "If a step's outcome is unknown, the engine repeats its check until the request can no longer take \
-                    effect, and calls the undo only then. If the step has no check, the engine calls the undo \
-                    directly. The remote service must then reject a request that arrives after its undo.",
+                    effect, and calls the undo only then. If the step has no check, its undo waits for the same \
+                    time.",
         tests: &[here![late_effect_is_found_and_undone, lost_request_needs_no_undo, undo_waits_for_the_late_effect]],
         needs: None,
     },
