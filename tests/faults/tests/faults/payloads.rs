@@ -279,7 +279,7 @@ pub(crate) fn failure_with_a_huge_message_is_stored() {
     });
 }
 
-#[step(compensable(undo = unemit), idempotent, retry(max_attempts = 2, initial_interval = "1ms"), timeout = "20s")]
+#[step(compensable(undo = unemit), idempotent, retry(max_attempts = 2, initial_interval = "1ms"), timeout = "5s")]
 pub async fn emit(cx: &StepCx<FakeRemote>, length: usize) -> Result<String, RemoteError> {
     cx.env().note("emit");
     Ok("x".repeat(length))
