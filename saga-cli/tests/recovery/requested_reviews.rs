@@ -3,7 +3,7 @@
 use super::*;
 use saga_core::journal::{Action, Reason, Review};
 use saga_core::operator::OperatorAction::{PauseRun, ResumeRun, RetryNow, TakeOver};
-use saga_core::time::{days, hours, minutes};
+use saga_core::time::{days, hours, minutes, seconds};
 use saga_core::{Breaker, Defaults, Saga, StepCx, StepError, UndoCx, saga, step};
 use saga_faults::{Act, Look, RemoteError};
 use saga_operator::Stopped;
@@ -81,6 +81,20 @@ async fn a_failing_undo_stops_until_it_is_handed_back() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_unanswered_undo_stops_only_once_it_can_no_longer_take_effect() {
+    let outage = Outage::with_lasting_retries().await;
+    outage.bank.always("refund", Act::LoseReply);
+    let run = outage.engine.start(sold_out()).await.unwrap().id();
+    tokio::time::sleep(seconds(5)).await;
+    outage.anna.perform(&TakeOver { run }, "refunding by hand").await.unwrap().unwrap();
+    let sent = outage.bank.count("refund");
+    tokio::time::sleep(seconds(20)).await;
+    assert_eq!(outage.stopped(run).await, Stopped::NotYet);
+    tokio::time::sleep(seconds(20)).await;
+    assert_eq!((outage.stopped(run).await, outage.bank.count("refund")), (Stopped::Yes { review: 1 }, sent));
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_review_warns_of_an_undo_window_that_has_closed() {
     let outage = Outage::with_lasting_retries().await;
     outage.bank.always("refund", Act::Busy);
@@ -107,12 +121,17 @@ async fn a_call_that_waits_at_a_breaker_is_not_sent_when_it_closes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_call_in_doubt_is_offered_no_unsafe_retry() {
+async fn a_call_in_doubt_stops_at_its_quiet_time_and_is_offered_no_unsafe_retry() {
     let outage = Outage::new().await;
     outage.bank.script("book", &[Act::LoseReply]);
     outage.bank.looks("book", &[Look::Busy, Look::Truth]);
     let run = outage.engine.start(rental()).await.unwrap().id();
-    let review = outage.take_over(run).await;
+    assert_eq!(outage.perform(TakeOver { run }).await, "");
+    // The booking can appear until its `settle` of 20 minutes has passed.
+    tokio::time::sleep(minutes(18)).await;
+    assert_eq!(outage.stopped(run).await, Stopped::NotYet);
+    tokio::time::sleep(minutes(2)).await;
+    let review = outage.open_review(run).await.expect("a review is open");
     assert_eq!((review.reason, review.last.message.as_str()), (Reason::UnknownOutcome, "busy"));
     assert!(!review.actions.contains(&Action::Retry), "{review:?}");
     outage.settle(run, Decision::Verify).await;

@@ -7,7 +7,7 @@ use super::directive::Directive;
 use super::failures::last_failure;
 use super::undo::undo;
 use super::{Next, Situation};
-use crate::contract::Class;
+use crate::contract::{Class, QuietPeriod, StepContract};
 use crate::exchange::FailureReport;
 use crate::journal::{Entry, Phase, Reason, Run, RunPhase, StepState};
 use crate::run::CallNumber;
@@ -78,25 +78,26 @@ pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
         _ => None,
     })?;
     let (call, step, reason) = first_retrying(at.run, &calls)?;
-    // A worker has died during the call, and its request may still arrive. The operator would look for the effect too
-    // early, so the review waits for the end of that worker's lease.
-    if let Some(until) = at.run.request_may_arrive_until(call).filter(|until| *until > at.now) {
-        return Some(Next::Suspend { until: Some(until) });
+    let contract = match at.contract(step) {
+        Ok(contract) => contract,
+        Err(diverged) => return Some(diverged),
+    };
+    // A refund has timed out, and the operator sends it by hand as soon as the review is open. The engine's request
+    // could still take effect then, so the review waits for its quiet time.
+    let quiet_time = at.run.in_progress_until(call, QuietPeriod::of(contract));
+    if quiet_time.is_some_and(|until| until > at.now) {
+        return Some(Next::Suspend { until: quiet_time });
     }
-    Some(match review(at, call, step, reason) {
+    Some(match review(at, call, step, contract, reason) {
         Next::Write(mut entries) => {
             entries.insert(0, Entry::Dismissed { item, why: format!("{by} takes the run over") });
             Next::Write(entries)
         }
-        diverged => diverged,
+        other => other,
     })
 }
 
-fn review(at: &Situation<'_>, call: CallNumber, step: &StepState, reason: Reason) -> Next {
-    let contract = match at.contract(step) {
-        Ok(contract) => contract,
-        Err(diverged) => return diverged,
-    };
+fn review(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract, reason: Reason) -> Next {
     // The undo may need a review anyway, for example because its window has closed during the backoff. The operator
     // must get that warning, because a `retry` overrides it.
     if reason == Reason::UndoFailed {

@@ -32,7 +32,7 @@ pub enum Stopped {
         /// The explanation for the operator.
         why: String,
     },
-    /// The request is in the inbox. The run may still send an attempt, or have one in flight.
+    /// The request is in the inbox. An attempt may still start, be in flight, or take effect late.
     NotYet,
 }
 

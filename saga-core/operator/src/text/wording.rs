@@ -259,8 +259,9 @@ pub fn audit_action(record: &AuditRecord) -> String {
 pub const TAKE_OVER: &str =
     "An attempt in flight ends first, and may succeed. Act by hand only once the review is open.";
 
-/// The warning about a request to take over a run that no worker has carried out yet.
-pub const NOT_STOPPED_YET: &str = "The run has not stopped yet: act by hand only once its review is open.";
+/// The warning about a request to take over a run whose review is not open yet.
+pub const NOT_STOPPED_YET: &str =
+    "The run has not stopped yet, or a request can still take effect. Act by hand only once its review is open.";
 
 /// Like [`stall_reason`], but falls back to the run's last error.
 pub fn stall_or_error(status: &Status) -> Option<String> {
