@@ -181,12 +181,11 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     let forward = &step.forward;
     // A read-only step is always safe to retry, and has no effect to verify.
     let is_read_only = contract.is_read_only();
-    let is_expired = has_key_expired(at, step, contract);
     let may_be_sent_again = may_resend(at, call, step, contract);
     let retry = || start(at, call, Phase::Forward, step);
     match forward.urge {
         // The operator requested the retry while the key was still valid, but the key has expired since.
-        RetryCause::Asked if is_expired => {
+        RetryCause::Asked if has_key_expired(at, step, contract) => {
             return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
         }
         RetryCause::Asked => {
