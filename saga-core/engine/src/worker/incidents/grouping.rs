@@ -1,6 +1,7 @@
 //! The recipient of incidents, and their links to the console.
 
-use crate::worker::notifier::{AnyNotifier, Incident, IncidentCause, IncidentNotifier, Notifier, Notifying};
+use super::recipient::Recipient;
+use crate::worker::notifier::{Incident, IncidentCause, IncidentNotifier, Notifier, Notifying};
 use saga_store::ListedState;
 use std::sync::Arc;
 
@@ -8,12 +9,6 @@ use std::sync::Arc;
 pub(crate) struct Grouping {
     pub(super) recipient: Recipient,
     console: Option<String>,
-}
-
-pub(super) enum Recipient {
-    Incidents(Box<dyn Fn(Incident) -> Notifying<'static> + Send + Sync>),
-    /// A notifier that takes only notices about single runs. It gets a sample of each incident.
-    Samples(Arc<dyn AnyNotifier>),
 }
 
 impl Grouping {
@@ -32,10 +27,6 @@ impl Grouping {
             Some(incidents) => Grouping::new(Arc::new(incidents), None),
             None => Grouping { recipient: Recipient::Samples(notifier), console: None },
         }
-    }
-
-    pub(super) fn sends_samples(&self) -> bool {
-        matches!(self.recipient, Recipient::Samples(_))
     }
 
     pub(crate) fn has_valid_url(&self) -> bool {

@@ -5,15 +5,15 @@
 
 mod failing;
 mod grouping;
+mod recipient;
 mod record;
 mod sample;
 
 pub(super) use self::failing::{failing_steps_loop, forget_unreported};
 pub(crate) use self::grouping::Grouping;
 
-use self::grouping::Recipient;
 use self::record::{Extent, PREFIX, Record, ReviewId, modify};
-use super::notifier::{CONCURRENCY, IncidentCause, count_notification, failure_of, poll_interval};
+use super::notifier::{CONCURRENCY, IncidentCause, poll_interval};
 use crate::runtime::breakers::BreakerWaiter;
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::shared::Shared;
@@ -69,9 +69,10 @@ impl Incidents<'_> {
     /// Advances one page of incidents, and returns whether there were any.
     async fn advance_page(&self, cursor: &mut Option<String>) -> Result<bool, StoreError> {
         let open_breakers = self.record_outages().await?;
-        // A loss of commits concerns no single run, so it has no sample.
-        let sends_samples = self.grouping.sends_samples();
-        let losses = if sends_samples { Vec::new() } else { self.record_losses().await? };
+        let recipient = &self.grouping.recipient;
+        // A loss of commits concerns no single run.
+        let skips_losses = recipient.needs_a_run();
+        let losses = if skips_losses { Vec::new() } else { self.record_losses().await? };
         if !registers::any_with_prefix(self.registers, PREFIX).await? {
             return Ok(false);
         }
@@ -81,10 +82,10 @@ impl Incidents<'_> {
         // A later release may have written a cause that this one does not know.
         let due = page.entries.iter().filter_map(|(_, text)| serde_json::from_str::<Record>(text).ok());
         let mut due = Vec::from_iter(due.filter(|record| record.due <= now));
-        if sends_samples {
+        if skips_losses {
             due.retain(|record| !matches!(record.cause, IncidentCause::Recovery { .. } | IncidentCause::ServerChange));
         }
-        let watched = Vec::from_iter(due.iter().flat_map(|record| self.watched_reviews(record)));
+        let watched = Vec::from_iter(due.iter().flat_map(|record| recipient.watched_reviews(record)));
         let ended = if watched.is_empty() { watched } else { self.shared.store.ended_reviews(watched).await? };
         let mut records = Vec::new();
         for record in due {
@@ -121,12 +122,6 @@ impl Incidents<'_> {
         Ok(!page.entries.is_empty())
     }
 
-    /// Returns the reviews whose end calls for a new count.
-    fn watched_reviews(&self, record: &Record) -> impl Iterator<Item = ReviewId> + use<> {
-        let sample = record.sampled_review().filter(|_| self.grouping.sends_samples());
-        record.witness.into_iter().chain(sample)
-    }
-
     /// Returns `false` if no notice is due, and a witness shows that the cause still exists.
     async fn needs_count(&self, record: &Record, ended: &[ReviewId], now: Timestamp) -> Result<bool, StoreError> {
         if record.needs_notice(now) {
@@ -135,7 +130,8 @@ impl Incidents<'_> {
         if let Some(run) = record.failing_witness(now) {
             return Ok(!failing::is_still_failing(self.shared, &self.failures, &record.cause, run).await?);
         }
-        Ok(record.witness.is_none() || self.watched_reviews(record).any(|review| ended.contains(&review)))
+        let mut watched = self.grouping.recipient.watched_reviews(record);
+        Ok(record.witness.is_none() || watched.any(|review| ended.contains(&review)))
     }
 
     /// Starts an incident for each breaker that failures have opened. Returns all breakers that are not closed.
@@ -173,28 +169,20 @@ impl Incidents<'_> {
         ended: &[ReviewId],
     ) -> Result<(), StoreError> {
         let (timeout, now, extent) = (self.shared.settings.notify_within, self.shared.clock.now(), extent.as_ref());
-        let sends_samples = self.grouping.sends_samples();
+        let recipient = &self.grouping.recipient;
         let advance = |state: &mut Option<Record>| {
             // After a slow count, another worker may have sent the notice.
             let record = state.as_mut().filter(|record| record.progress() == claim)?;
-            if sends_samples && !sample::prepare(record, extent, ended) {
+            if !recipient.prepare(record, extent, ended) {
                 return None;
             }
-            let notice = Record::advance(state, extent, self.grouping, timeout, now)?;
-            let sample = if sends_samples { sample::choose(state.as_mut()?, extent, &notice) } else { None };
-            Some((notice, sample))
+            let notice = Record::advance(state, extent, timeout, now)?;
+            let delivery = recipient.delivery(state.as_mut()?, extent, &notice);
+            Some((notice, delivery))
         };
-        let Some((notice, sample)) = modify(self.registers, &register, advance).await? else { return Ok(()) };
-        let failure = match (&self.grouping.recipient, sample) {
-            (Recipient::Incidents(send), _) => {
-                let failure = failure_of(send(notice.clone()), timeout).await;
-                count_notification(failure.is_none());
-                failure
-            }
-            (Recipient::Samples(notifier), Some(call)) => call.make(self.shared, &**notifier).await?,
-            (Recipient::Samples(_), None) => None,
-        };
-        if let Some(error) = failure {
+        let Some((mut notice, delivery)) = modify(self.registers, &register, advance).await? else { return Ok(()) };
+        notice.link = self.grouping.link(&notice.cause, notice.code.as_deref(), &notice.owner);
+        if let Some(error) = delivery.make(self.shared, &notice).await? {
             warn!(
                 incident = notice.id,
                 owner = notice.owner,
@@ -211,7 +199,7 @@ impl Incidents<'_> {
         let waiters = queue.entries.iter().filter_map(|(_, text)| serde_json::from_str::<BreakerWaiter>(text).ok());
         let runs = BTreeSet::from_iter(waiters.map(|waiter| waiter.run));
         let mut retried = None;
-        if self.grouping.sends_samples() && record.sample.is_none() {
+        if self.grouping.recipient.needs_a_run() && record.sample.is_none() {
             retried = failing::find_waiting(self.shared, &self.failures, &record.cause).await?;
         }
         // The run that has opened the breaker may be in its backoff, and not in the queue.

@@ -1,6 +1,5 @@
 //! The stored state of an incident, and the rules for its notices.
 
-use super::grouping::Grouping;
 use crate::worker::notifier::{Incident, IncidentCause};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -199,11 +198,10 @@ impl Record {
         is_due
     }
 
-    /// Applies a count, and returns the notice to send, if any. `extent` is `None` if the cause is gone.
+    /// Applies a count, and returns the notice to send, if any, without its link. `extent` is `None` if the cause is gone.
     pub(super) fn advance(
         state: &mut Option<Record>,
         extent: Option<&Extent>,
-        grouping: &Grouping,
         timeout: Duration,
         now: Timestamp,
     ) -> Option<Incident> {
@@ -231,8 +229,7 @@ impl Record {
         (record.attempts, record.has_grown) = (record.attempts + 1, false);
         record.due = rules::notify_again(now, timeout, record.attempts);
         let Record { cause, code, owner, since, number, cleared: ended, most_runs, .. } = record.clone();
-        let (id, link) =
-            (format!("incident-{:.16}-{}", record.digest(), since.0), grouping.link(&cause, code.as_deref(), &owner));
+        let id = format!("incident-{:.16}-{}", record.digest(), since.0);
         Some(Incident {
             id,
             number,
@@ -242,7 +239,7 @@ impl Record {
             runs: extent.map_or(most_runs, |extent| extent.runs),
             since,
             ended,
-            link,
+            link: None,
         })
     }
 

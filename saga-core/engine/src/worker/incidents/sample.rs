@@ -20,7 +20,7 @@ pub(super) enum SampleCall {
     Resolve(Resolution),
 }
 
-/// Prepares a record for a count, and returns whether it can advance. `ended` are reviews that are no longer open.
+/// Returns whether the incident has a sample, and makes a notice due if its sampled review is among the `ended`.
 pub(super) fn prepare(record: &mut Record, extent: Option<&Extent>, ended: &[ReviewId]) -> bool {
     let Some(extent) = extent else { return true };
     // The owner has settled the only review that they were told of, and would not look for the others.
