@@ -317,7 +317,8 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
     if step.undone.is_some() {
         let message = "the journal records the effect as undone, but it exists: the step's request arrived after the \
                        undo, and the remote service accepted it. Make the service refuse the key after an undo, or \
-                       declare a check with a `settle` window";
+                       raise the step's `timeout`: after an unknown outcome, the undo waits for that time plus \
+                       `settle`";
         return (count > 0).then(|| message.to_owned());
     }
     let is_blocked = needs_person || end.run.paused().is_some() || waits_for_a_recall(end);

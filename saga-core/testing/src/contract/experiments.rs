@@ -82,7 +82,7 @@ fn exemption(experiment: Experiment, contract: &StepContract) -> Option<&'static
             "with `unknown = review`, a person decides about a lost request"
         }
         RequestAfterUndo if has_settle(contract) => {
-            "the undo waits for `settle`, which must exceed the delay of any request"
+            "the undo waits for `timeout` plus `settle`, which no request may outlast"
         }
         _ => return None,
     })
@@ -406,8 +406,9 @@ impl Lab<'_> {
         self.let_settle(&trial).await;
         let before = trial.count().await?;
         let reply = trial.try_send(&trial.request).await?;
-        let advice = "declare `verifiable(check = .., settle = ..)` with a `settle` that exceeds the delay of any \
-                      request, or make the service reject a key after its undo";
+        let advice = "make the service reject a key after its undo; otherwise, the undo's wait must outlast any \
+                      request: raise `timeout` if needed and `.allow(..)` this experiment, or extend the wait with \
+                      `verifiable(check = .., settle = ..)`";
         self.judge_late_request(&trial, before, &reply, advice).await
     }
 
