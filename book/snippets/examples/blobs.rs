@@ -36,7 +36,7 @@ mod tests {
     use object_store::local::LocalFileSystem;
     use std::sync::Arc;
     use typed_sagas::blobs::{Blobs, ObjectBlobs};
-    use typed_sagas::{Engine, RunOutcome, SqliteStore, simulate::explore};
+    use typed_sagas::{Defaults, Engine, RunOutcome, SqliteStore, simulate::explore};
 
     #[tokio::test]
     async fn an_export_streams_through_each_blob_store() -> Result<(), Box<dyn std::error::Error>> {
@@ -50,8 +50,8 @@ mod tests {
         // ANCHOR_END: stores
         for blobs in [in_a_table, in_objects] {
             // ANCHOR: engine
-            let engine =
-                Engine::builder(Arc::new(store.clone()), ()).saga::<monthly_export>().blobs(blobs).start().await?;
+            let engine = Engine::builder(Arc::new(store.clone()), ()).defaults(Defaults::V1);
+            let engine = engine.saga::<monthly_export>().blobs(blobs).start().await?;
             // ANCHOR_END: engine
             let outcome = engine.start(monthly_export(50_000)).await?.outcome().await?;
             let RunOutcome::Completed((file, 50_000)) = outcome else { panic!("{outcome:?}") };

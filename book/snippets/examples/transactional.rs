@@ -5,7 +5,7 @@ use std::error::Error;
 use std::path::Path;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, Failure, RunOutcome, Saga, SqliteStore, SqliteTransaction, StepCx, StepError, saga,
+    Defaults, Engine, Failure, RunOutcome, Saga, SqliteStore, SqliteTransaction, StepCx, StepError, saga,
     sqlite::rusqlite::{self, params},
     step,
 };
@@ -61,7 +61,7 @@ pub async fn order(cx: &mut Saga, first: String, second: String) -> Result<u32, 
 // ANCHOR: engine
 async fn engine(path: &Path) -> Result<Engine<SqliteStore>, Box<dyn Error>> {
     let store = SqliteStore::open(path)?;
-    Ok(Engine::builder(Arc::new(store.clone()), store).saga::<order>().start().await?)
+    Ok(Engine::builder(Arc::new(store.clone()), store).defaults(Defaults::V1).saga::<order>().start().await?)
 }
 // ANCHOR_END: engine
 

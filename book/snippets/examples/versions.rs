@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    BuildError, Engine, Saga, Signal, StepCx, StepError,
+    BuildError, Defaults, Engine, Saga, Signal, StepCx, StepError,
     decide::State,
     saga, signal, step,
     store::MemoryStore,
@@ -86,7 +86,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert!(newer.stop(millis(100)).await);
 
     // ANCHOR: both
-    let both = Engine::builder(store, gateway.clone()).settings(settings());
+    let both = Engine::builder(store, gateway.clone()).defaults(Defaults::V1).settings(settings());
     let both = both.saga::<v1::issue>().saga::<v2::issue>().start().await?;
     let _ = both.run::<v1::issue>(run.id()).await?.outcome().await?;
     assert_eq!(gateway.sent(), ["publish"]); // the open run kept its original body

@@ -67,7 +67,7 @@ mod tests {
     use book_snippets::settings;
     use std::{error::Error, sync::Arc};
     use typed_sagas::{
-        Engine, Handle, RunOutcome, SagaType,
+        Defaults, Engine, Handle, RunOutcome, SagaType,
         decide::State,
         simulate::explore,
         store::{ManualClock, MemoryStore},
@@ -106,7 +106,7 @@ mod tests {
         // ANCHOR: clock
         let clock = ManualClock::at("2026-01-30T12:00:00.000000Z".parse().unwrap());
         let store = Arc::new(MemoryStore::with_clock(clock.clone()));
-        let engine = Engine::builder(store, gateway.clone()).saga::<offer>().saga::<statement>();
+        let engine = Engine::builder(store, gateway.clone()).defaults(Defaults::V1).saga::<offer>().saga::<statement>();
         let engine = engine.settings(settings()).start().await?;
 
         let run = engine.start(statement()).await?;
