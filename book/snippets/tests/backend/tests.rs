@@ -10,7 +10,7 @@ use typed_sagas::store::backend::{Kernel, UNREADABLE_RETRY};
 use typed_sagas::store::conformance::requests::{definition, new_run};
 use typed_sagas::store::conformance::{self, Fresh};
 use typed_sagas::store::{Claim, ManualClock, Page, Refused, Store, SystemClock, WorkerId, Write, Written};
-use typed_sagas::{StepOutput, prelude::*};
+use typed_sagas::{Defaults, StepOutput, prelude::*};
 
 // ANCHOR: suite
 #[tokio::test(flavor = "multi_thread")]
@@ -55,7 +55,7 @@ async fn a_run_continues_after_the_file_is_reopened() -> Result<(), Box<dyn Erro
     let start = async || -> Result<Engine<Gateway>, Box<dyn Error>> {
         // ANCHOR: engine
         let store = Kernel::new(FileBackend::open(folder.path().join("sagas.db"), SystemClock)?);
-        let engine = Engine::builder(Arc::new(store), gateway.clone()).saga::<order>();
+        let engine = Engine::builder(Arc::new(store), gateway.clone()).defaults(Defaults::V1).saga::<order>();
         // ANCHOR_END: engine
         Ok(engine.settings(settings()).start().await?)
     };
