@@ -194,8 +194,8 @@ pub fn cut(text: &str) -> String {
 pub enum CheckResult<T> {
     /// The effect exists, and this is its output.
     Applied(T),
-    /// The effect does not exist. The engine trusts this only after the settle time that the step declares, because a
-    /// late request may still arrive.
+    /// The effect does not exist. The engine trusts this only after the step's `timeout` and `settle` have passed,
+    /// because a late request may still arrive.
     NotApplied,
     /// The remote service is still processing the request.
     Pending,

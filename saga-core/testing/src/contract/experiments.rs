@@ -222,7 +222,7 @@ impl Lab<'_> {
         let output = trial.send().await?;
         let (settle, mut missed, mut found_after) = (trial.settle(), false, Duration::ZERO);
         let is_final = |found: &CheckResult<Payload>, elapsed: Duration| {
-            // The engine trusts "not applied" from a check that starts after `settle`.
+            // The request has ended, so only `settle` remains of its quiet time.
             missed |= *found == CheckResult::NotApplied && (elapsed >= settle || !has_settle(trial.contract()));
             found_after = elapsed;
             matches!(found, CheckResult::Applied(_) | CheckResult::CannotTell)
@@ -330,7 +330,8 @@ impl Lab<'_> {
     async fn undo_after_lost_reply(&mut self) -> Judged {
         let trial = self.trial().await?;
         let needs_output = !self.contract.undo_is_safe_when_absent();
-        // The engine waits only for `settle`. Waiting for the count would hide an undo whose own lookup lags.
+        // Once a request has ended, the engine allows only for `settle`. Waiting for the count would hide an undo whose
+        // own lookup lags.
         let is_hurried = !needs_output && self.count_works && self.lags();
         let (output, is_counted) = match is_hurried {
             true => (trial.send().await?, true),

@@ -36,7 +36,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "linuxfoundation/lfx-self-serve PR #1409; wormforce/sustech-cli#6",
         symptom: "After a timeout the remote service is queried once and returns `not found`. The request commits \
                   afterwards.",
-        behaviour: "`Not found` proves nothing during the settle window, so the check repeats until the window ends.",
+        behaviour: "`Not found` proves nothing before the quiet time, so the check repeats until then.",
         tests: &[here![not_found_is_not_trusted_during_the_settle_window]],
         needs: None,
     },
