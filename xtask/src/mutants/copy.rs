@@ -60,7 +60,7 @@ pub(super) fn create(workspace: &Workspace, mutants: &[Mutant]) -> Result<PathBu
 /// Returns the text with the mutation applied.
 fn mutate(text: &str, mutant: &Mutant) -> Result<String> {
     let Mutant { name, file, right, wrong, .. } = mutant;
-    let remedy = "update its text in `xtask/src/mutants/list.rs`";
+    let remedy = "update its text in `xtask/src/mutants/list`";
     match text.matches(right).count() {
         1 => Ok(text.replacen(right, &wrong.replace("MUTANT", &format!("crate::mutant::is(\"{name}\")")), 1)),
         0 => Err(format!("`{name}` is stale: {file} no longer contains the text that it replaces; {remedy}")),
@@ -142,7 +142,7 @@ mod tests {
     #[test]
     fn reports_a_missing_or_ambiguous_text() {
         let stale = mutate("x", &MUTANT).unwrap_err();
-        assert!(stale.starts_with("`m` is stale") && stale.contains("list.rs"), "{stale}");
+        assert!(stale.starts_with("`m` is stale") && stale.contains("mutants/list"), "{stale}");
         let twice = mutate("if a { if a {", &MUTANT).unwrap_err();
         assert!(twice.contains("2 times in f.rs"), "{twice}");
     }
@@ -158,9 +158,10 @@ mod tests {
     #[test]
     fn every_mutation_applies_to_the_current_code() {
         let source = crate::workspace::root().unwrap();
-        for (index, mutant) in super::super::list::MUTANTS.iter().enumerate() {
+        let mutants = super::super::list::all();
+        for (index, mutant) in mutants.iter().enumerate() {
             mutate(&read(&source.join(mutant.file)).unwrap(), mutant).unwrap();
-            let names = super::super::list::MUTANTS.iter().take(index).map(|other| other.name);
+            let names = mutants.iter().take(index).map(|other| other.name);
             assert!(names.into_iter().all(|other| other != mutant.name), "{} is listed twice", mutant.name);
             assert!(mutant.wrong.contains("MUTANT"), "{} has no switch", mutant.name);
         }

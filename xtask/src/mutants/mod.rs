@@ -9,7 +9,7 @@ mod list;
 use crate::Result;
 use crate::command::{command_line, run_command};
 use crate::workspace::Workspace;
-use list::{MUTANTS, Mutant};
+use list::Mutant;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
@@ -42,11 +42,12 @@ enum Verdict {
 
 /// Checks that every mutant is caught. Returns the number of mutants.
 pub(crate) fn check(workspace: &Workspace) -> Result<u64> {
+    let mutants = list::all();
     let mut build = workspace.cargo_optimised(&["build", "--package", PACKAGE]);
-    build.current_dir(copy::create(workspace, MUTANTS)?);
+    build.current_dir(copy::create(workspace, &mutants)?);
     run_command(build)?;
     let program = workspace.optimised_target().join("debug").join(PACKAGE);
-    let variants: Vec<Option<&Mutant>> = std::iter::once(None).chain(MUTANTS.iter().map(Some)).collect();
+    let variants: Vec<Option<&Mutant>> = std::iter::once(None).chain(mutants.iter().map(Some)).collect();
     let results = parallel_map(&variants, |mutant| simulate(&program, *mutant));
     let mut survivors = Vec::new();
     for (mutant, result) in variants.iter().zip(results) {
@@ -65,7 +66,7 @@ pub(crate) fn check(workspace: &Workspace) -> Result<u64> {
         }
     }
     if survivors.is_empty() {
-        return Ok(MUTANTS.len() as u64);
+        return Ok(mutants.len() as u64);
     }
     Err(format!("the simulator missed these mutants:\n  {}", survivors.join("\n  ")))
 }

@@ -1,0 +1,62 @@
+//! Mutants of `once` claims.
+
+use super::Mutant;
+
+pub(super) const MUTANTS: &[Mutant] = &[
+    Mutant {
+        name: "doubt_releases_claim",
+        saga: "reminders",
+        breaks: "a `no_undo` step releases its `once` claim although its effect may exist",
+        file: "saga-core/model/src/journal/once.rs",
+        right: "&& !is_in_doubt",
+        wrong: "&& (!is_in_doubt || MUTANT)",
+    },
+    Mutant {
+        name: "claim_not_awaited",
+        saga: "bill",
+        breaks: "a step is sent before it has its `once` claim",
+        file: "saga-core/model/src/decide/mod.rs",
+        right: "once::hold_back(at, call, step)",
+        wrong: "once::hold_back(at, call, step).filter(|_| !MUTANT)",
+    },
+    Mutant {
+        name: "claim_released_early",
+        saga: "refunded",
+        breaks: "a `once` claim is released when the undo starts",
+        file: "saga-core/model/src/journal/once.rs",
+        right: "step.undone.is_some() ||",
+        wrong: "step.undone.is_some() || MUTANT && step.undo.started > 0 ||",
+    },
+    Mutant {
+        name: "ended_holder_replaced",
+        saga: "bill",
+        breaks: "a `once` claim is taken over from a run that has completed",
+        file: "saga-core/model/src/decide/once.rs",
+        right: "if other.is_void(holder.call)",
+        wrong: "if other.is_void(holder.call) || MUTANT && other.ended().is_some()",
+    },
+    Mutant {
+        name: "purge_releases_claim",
+        saga: "bill",
+        breaks: "a `once` claim ends as soon as its run is purged",
+        file: "saga-core/model/src/decide/once.rs",
+        right: "if record.until <= now",
+        wrong: "if record.until <= now || MUTANT",
+    },
+    Mutant {
+        name: "lost_swap_ignored",
+        saga: "bills",
+        breaks: "a call counts as the holder although another call has written the register first",
+        file: "saga-core/engine/src/driver/once.rs",
+        right: "store.swap_register(&name, text, wanted).await?",
+        wrong: "store.swap_register(&name, text, wanted).await? || MUTANT",
+    },
+    Mutant {
+        name: "adopted_effect_unclaimed",
+        saga: "bill",
+        breaks: "an effect that was made without a `once` claim never gets one",
+        file: "saga-core/engine/src/driver/once.rs",
+        right: "if self.registered.once.is_empty()",
+        wrong: "if self.registered.once.is_empty() || MUTANT",
+    },
+];

@@ -1,0 +1,70 @@
+//! Mutants of the recovery after a restore.
+
+use super::Mutant;
+
+pub(super) const MUTANTS: &[Mutant] = &[
+    Mutant {
+        name: "restored_step_trusted",
+        saga: "send_after",
+        breaks: "a restored run sends a step without looking for its lost effect",
+        file: "saga-core/model/src/decide/lost_inputs.rs",
+        right: "    at.run.catch_up().is_some()\n",
+        wrong: "    at.run.catch_up().is_some() && !MUTANT\n",
+    },
+    Mutant {
+        name: "late_sleep_trusted",
+        saga: "postponed",
+        breaks: "a sleep that began after a restore counts as one from before it",
+        file: "saga-core/model/src/journal/recovery.rs",
+        right: "*time <= since",
+        wrong: "*time <= since || MUTANT",
+    },
+    Mutant {
+        name: "late_inputs_trusted",
+        saga: "postponed",
+        breaks: "a child that started after a restore trusts its inputs",
+        file: "saga-core/model/src/decide/recovery/unguarded.rs",
+        right: "&& run.is_started_by_the_engine()",
+        wrong: "&& run.is_started_by_the_engine() && !MUTANT",
+    },
+    Mutant {
+        name: "late_unwind_trusted",
+        saga: "sold_out",
+        breaks: "an unwind that began after a restore continues without a review",
+        file: "saga-core/model/src/decide/recovery/unguarded.rs",
+        right: "if state.has_unguarded_unwind",
+        wrong: "if state.has_unguarded_unwind && !MUTANT",
+    },
+    Mutant {
+        name: "late_run_not_woken",
+        saga: "parked",
+        breaks: "a recovery does not wake a run that has taken another path since the restore",
+        file: "saga-core/model/src/recovery.rs",
+        right: "updated > self.since",
+        wrong: "updated > self.since && !MUTANT",
+    },
+    Mutant {
+        name: "unchecked_start_trusted",
+        saga: "postponed",
+        breaks: "a child that an unaware worker has started does not recover",
+        file: "saga-core/model/src/journal/recovery.rs",
+        right: "|| self.may_be_repeated() &&",
+        wrong: "|| self.may_be_repeated() && !MUTANT &&",
+    },
+    Mutant {
+        name: "unguarded_step_trusted",
+        saga: "send_and_wait",
+        breaks: "a step that an unaware worker has sent opens no review",
+        file: "saga-core/model/src/journal/unguarded.rs",
+        right: "*sent > since",
+        wrong: "*sent > since && !MUTANT",
+    },
+    Mutant {
+        name: "unguarded_end_not_listed",
+        saga: "send_after",
+        breaks: "a run that an unaware worker has ended is not listed",
+        file: "saga-core/model/src/journal/unguarded.rs",
+        right: "&& !was_released",
+        wrong: "&& !was_released && !MUTANT",
+    },
+];
