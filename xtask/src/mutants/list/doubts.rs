@@ -38,7 +38,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "not_found_is_not_there",
         saga: "undone",
-        breaks: "a lookup that finds nothing is trusted before the settle window ends",
+        breaks: "a lookup that finds nothing is trusted before the quiet time",
         file: "saga-core/model/src/decide/outcome.rs",
         right: "} else if started < quiet_time {",
         wrong: "} else if started < quiet_time && !MUTANT {",
@@ -66,6 +66,22 @@ pub(super) const MUTANTS: &[Mutant] = &[
         file: "saga-core/model/src/journal/unanswered.rs",
         right: "attempt.last_seen.plus(period.timeout)",
         wrong: "if MUTANT { given_up } else { attempt.last_seen.plus(period.timeout) }",
+    },
+    Mutant {
+        name: "settle_replaces_timeout",
+        saga: "letter",
+        breaks: "with a short `settle`, an empty lookup is trusted while the request is within its timeout",
+        file: "saga-core/model/src/journal/unanswered.rs",
+        right: "let finished = ",
+        wrong: "if MUTANT && !period.settle.is_zero() {\n return Some(given_up.plus(period.settle));\n }\n let finished = ",
+    },
+    Mutant {
+        name: "settle_ignored",
+        saga: "letter",
+        breaks: "an empty lookup is trusted as soon as the timeout has passed, although the step declares `settle`",
+        file: "saga-core/model/src/journal/unanswered.rs",
+        right: "Some(finished.plus(period.settle))",
+        wrong: "Some(if MUTANT { finished } else { finished.plus(period.settle) })",
     },
     Mutant {
         name: "stop_ends_the_request",
