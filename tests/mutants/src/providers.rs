@@ -19,8 +19,14 @@ pub async fn booking(cx: &mut Saga) -> Result<u64, SagaError> {
     Ok(*book(cx).await?)
 }
 
-/// Its backoff is longer than its `settle` window. The engine sees its request, as it sees those of the HTTP client.
-#[step(irreversible, verifiable(check = find_sent, settle = "1s"), not_idempotent, retry(max_attempts = 2, initial_interval = "20s"))]
+/// Its backoff outlasts its quiet time. The engine sees its request, as it sees those of the HTTP client.
+#[step(
+    irreversible,
+    verifiable(check = find_sent, settle = "1s"),
+    not_idempotent,
+    timeout = "5s",
+    retry(max_attempts = 2, initial_interval = "20s")
+)]
 pub async fn post(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.mark_possible_effect();
     cx.env().add(cx.key());
