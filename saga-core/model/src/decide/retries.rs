@@ -23,6 +23,9 @@ pub(super) fn allows_retry(run: &Run, policy: Retry, call: CallNumber, phase: Ph
 const LASTING: Retry = Retry::PATIENT.max_attempts(296);
 
 /// The retry policies of the steps, undos and checks that declare none.
+///
+/// The policies follow from `version` and `configured`. They are stored because every attempt needs them, and
+/// deriving one under `V0` can sum the delays of a thousand policies.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct RetryDefaults {
     version: Defaults,
@@ -50,25 +53,15 @@ impl RetryDefaults {
     };
 
     /// Creates the defaults of an engine. `configured` is the policy of `default_retry`, which replaces that of steps.
-    ///
-    /// Under `V0`, undos and checks use it too if it lasts longer than their built-in policy. They give up within a day,
-    /// because only then does a review tell a person about the effect.
     pub fn new(version: Defaults, configured: Option<Retry>) -> RetryDefaults {
         if version >= Defaults::V1 {
-            return RetryDefaults {
-                version,
-                configured,
-                step: configured.unwrap_or(LASTING),
-                undo: LASTING,
-                check: LASTING,
-            };
+            let step = configured.unwrap_or(LASTING);
+            RetryDefaults { version, configured, step, undo: LASTING, check: LASTING }
+        } else {
+            let step = configured.unwrap_or(Retry::DEFAULT);
+            let (undo, check) = (longer_of(step, Retry::DEFAULT_UNDO), longer_of(step, DEFAULT_CHECKS));
+            RetryDefaults { version, configured, step, undo, check }
         }
-        let step = configured.unwrap_or(Retry::DEFAULT);
-        let longest = |policy: Retry| *policy.total_delay().end();
-        let mut shortened = (1..=step.times.min(MAX_UNDECLARED_ATTEMPTS)).rev().map(|times| Retry { times, ..step });
-        let inherited = shortened.find(|policy| longest(*policy) <= DEFAULT_MEMORY);
-        let longer = |built_in| inherited.filter(|policy| longest(*policy) > longest(built_in)).unwrap_or(built_in);
-        RetryDefaults { version, configured, step, undo: longer(Retry::DEFAULT_UNDO), check: longer(DEFAULT_CHECKS) }
     }
 
     /// Returns the version of the engine's defaults.
@@ -131,6 +124,18 @@ impl RetryDefaults {
             verification: contract.verification.map(check),
             ..*contract
         }
+    }
+}
+
+/// Returns the policy of undos or checks under `V0`: that of steps if it lasts longer than `built_in`.
+///
+/// It gives up within a day, because only then does a review tell a person about the effect.
+fn longer_of(step: Retry, built_in: Retry) -> Retry {
+    let longest = |policy: Retry| *policy.total_delay().end();
+    let mut shortened = (1..=step.times.min(MAX_UNDECLARED_ATTEMPTS)).rev().map(|times| Retry { times, ..step });
+    match shortened.find(|policy| longest(*policy) <= DEFAULT_MEMORY) {
+        Some(inherited) if longest(inherited) > longest(built_in) => inherited,
+        _ => built_in,
     }
 }
 
