@@ -43,13 +43,7 @@ impl FormSet {
         !(overlaps || self.is_empty() || other.is_empty())
     }
 
-    /// Returns whether the set has exactly one form.
-    pub fn is_single(self) -> bool {
-        u8::from(self.long) + u8::from(self.short) + u8::from(self.uuid) == 1
-    }
-
-    /// Returns whether the set has this form.
-    pub fn contains(self, form: KeyForm) -> bool {
+    fn contains(self, form: KeyForm) -> bool {
         self.with(form) == self
     }
 
