@@ -176,9 +176,9 @@ impl RemoteBuilder {
                 self.key_form(KeyForm::Uuid).key_header("paypal-request-id").header("prefer", "return=representation")
             }
         };
-        builder.not_found(move |response| preset.is_not_found(response)).change(|endpoint| {
-            endpoint.preset = Some(preset);
-        })
+        builder
+            .not_found(move |response| preset.is_not_found(response))
+            .change(|endpoint| endpoint.preset = Some(preset))
     }
 
     /// Overrides the classification of responses. Return a class to fail the request with it, even for a 2xx status, or

@@ -22,7 +22,6 @@ pub(crate) fn check(
         return Ok(());
     }
     let recorded = attempt.earlier_write(service);
-    let recorded_content = recorded.and_then(|write| write.content);
     // A step that needs no key gets only a warning.
     let earlier = recorded.filter(|_| attempt.idempotency() == Some(Idempotency::ByKey));
     let sent = earlier.and_then(|earlier| earlier.content);
@@ -46,6 +45,7 @@ pub(crate) fn check(
     if earlier.is_some_and(|earlier| earlier.header != header) || sent.is_some_and(has_new_key) {
         return Err(HttpFailure::key_changed(description));
     }
+    let recorded_content = recorded.and_then(|write| write.content);
     // An item names its operation, whatever the request.
     if style.item.is_none() && recorded_content.is_some_and(|sent| own.reuses_key_of(sent)) {
         if !request.method().is_idempotent() && sent.is_some_and(|sent| may_be_another(attempt, sent, own)) {

@@ -13,8 +13,7 @@ use super::state::{
     StepStatus, Takeover, ValueKind, ValueState,
 };
 use crate::contract::Class;
-use crate::exchange::FailureReport;
-use crate::exchange::KEY_FORGOTTEN;
+use crate::exchange::{FailureReport, KEY_FORGOTTEN};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 
