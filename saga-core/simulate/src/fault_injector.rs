@@ -316,8 +316,8 @@ impl FaultInjector {
         }
     }
 
-    /// Whether a check may miss an existing effect. That is allowed within the `settle` window. If the step is
-    /// `not_idempotent` and declares no window, it is allowed at any time.
+    /// Whether a check may miss an existing effect. That is allowed for the time of `settle`. If the step is
+    /// `not_idempotent` and declares none, it is allowed at any time.
     async fn may_lag(&self, phase: Phase, cx: &AttemptCx) -> bool {
         let (contract, context) = (self.contract(), &self.context);
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };

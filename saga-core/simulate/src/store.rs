@@ -336,12 +336,12 @@ impl SimulatedStore {
                 let record = self.context.record();
                 !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
             };
-            // A late request does not see the jump, so it would arrive after its `settle` window.
+            // A late request does not see the jump, so it would arrive after its quiet time.
             let nodes = self.context.definitions.values().flat_map(|saga| saga.nodes);
             let mut steps = nodes.filter_map(|node| node.kind.contract());
-            let skips_a_window = self.context.world.has_requests_in_flight()
+            let skips_quiet_time = self.context.world.has_requests_in_flight()
                 && (self.context.has_events || steps.any(|step| step.verification.is_some()));
-            let can_jump = !(skips_a_window || self.context.has_events && is_congested);
+            let can_jump = !(skips_quiet_time || self.context.has_events && is_congested);
             let can_jump = can_jump && self.context.record().faults.in_progress().next().is_none();
             options.extend(definition.deadline.filter(|_| can_jump).map(|_| Choice::Deadline));
             let signals = definition.signals();

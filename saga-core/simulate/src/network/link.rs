@@ -142,8 +142,8 @@ impl Link {
     }
 }
 
-/// Whether the contract claims to handle a late effect. That needs a settle window to bound the delay, or a remote
-/// service that rejects a request that arrives after its undo.
+/// Whether the contract claims to handle a late effect. That needs a `settle` to bound the delay, or an undo that
+/// removes the effect after the quiet time.
 pub(crate) fn may_be_late(contract: &StepContract) -> bool {
     contract.verification.is_some_and(|verification| verification.declares_settle())
         || contract.undo_is_safe_when_absent()
