@@ -86,11 +86,13 @@ impl Requests {
     /// Corrects an outcome that claims more than its error and the attempt's requests prove.
     pub(crate) fn correct(&self, outcome: &mut Outcome, basis: Basis, phase: Phase, forms: &AttemptForms) {
         let mut is_explicit = basis == Basis::Answer;
-        // The conflict of another client shows only in the code that `HttpFailure::from_response` gives it.
-        if let Outcome::Failed(FailureReport { class: Class::Unknown, code: Some(code), .. }, _) = outcome
-            && matches!(code.as_str(), "http_409" | "http_423")
-        {
-            forms.note_conflict();
+        // The response to another client shows only in the code that `HttpFailure::from_response` gives it.
+        if let Outcome::Failed(FailureReport { class: Class::Unknown, code: Some(code), .. }, _) = outcome {
+            match code.as_str() {
+                "http_409" | "http_423" => forms.note_conflict(),
+                "http_500" => forms.note_server_error(),
+                _ => {}
+            }
         }
         if let Some(mut log) = self.log.get().map(SharedLog::lock) {
             // The decline of one item says nothing about the others.

@@ -74,8 +74,10 @@ impl AttemptForms {
         let earlier = run.key_forms(call, phase);
         let forward = run.key_forms(call, Phase::Forward);
         let is_unrelated = earlier.conflict == Some(Conflict::Unrelated);
-        // This is recorded only if the attempt's outcome is unknown, and not another conflict.
-        let conflict = (earlier.conflict.is_some() && phase == Phase::Forward).then_some(Conflict::Outdated);
+        // This is recorded only if the attempt's outcome is unknown, and not another conflict. A request that is in
+        // progress stays so: a retry that times out or gets a gateway's error says nothing about it.
+        let may_outdate = earlier.conflict.is_some() && phase == Phase::Forward && !run.is_reported_in_progress(call);
+        let conflict = may_outdate.then_some(Conflict::Outdated);
         AttemptForms {
             earlier: if is_afresh { earlier.answered() } else { earlier },
             effect: (phase != Phase::Forward).then(|| forward.all()),
@@ -175,6 +177,13 @@ impl AttemptForms {
     pub(crate) fn note_conflict(&self) {
         let conflict = if self.has_unanswered { Conflict::InProgress } else { Conflict::Unrelated };
         self.choices.lock().used.conflict = self.effect.is_none().then_some(conflict);
+    }
+
+    /// Records that the service itself has answered with a 500, so the request that was in progress has ended.
+    pub(crate) fn note_server_error(&self) {
+        if self.effect.is_none() && self.earlier.conflict == Some(Conflict::InProgress) {
+            self.choices.lock().used.conflict = Some(Conflict::Outdated);
+        }
     }
 
     pub(crate) fn used(&self) -> UsedForms {

@@ -43,6 +43,32 @@ fn a_cancelled_creation_is_undone_when_it_has_finished() {
 }
 
 #[test]
+fn a_creation_stays_in_progress_when_a_retry_gets_no_answer() {
+    for_each(Setup::each_place().filter(recognizes_in_progress), async |setup| {
+        let lab = Lab::new(setup).await;
+        lab.provider.next(write("database"), Fate::Takes(minutes(5)));
+        lab.start("first", Work::Database).await;
+        sleep(seconds(40)).await;
+        lab.cancel("first").await;
+        lab.provider.next(write("database"), Fate::Rejected(504));
+        lab.assert_ends_alone(minutes(15), &[]).await;
+    });
+}
+
+#[test]
+fn a_creation_that_ends_in_a_stored_500_is_undone_without_a_review() {
+    let setups = Setup::each_version().filter(|setup| recognizes_in_progress(setup) && setup.defaults == Defaults::V0);
+    for_each(setups, async |setup| {
+        let lab = Lab::new(setup).await;
+        lab.provider.next(write("database"), Fate::Rejected(504));
+        lab.provider.next(write("database"), Fate::Rejected(409));
+        lab.provider.always(write("database"), Fate::Rejected(500));
+        lab.start("first", Work::Database).await;
+        lab.assert_ends_alone(minutes(5), &[]).await;
+    });
+}
+
+#[test]
 fn a_creation_whose_parent_is_cancelled_is_undone_when_it_has_finished() {
     for_each(Setup::each_version().filter(recognizes_in_progress), async |setup| {
         let lab = Lab::with_own_sagas(setup, |builder| builder.saga_with_children::<parent_of_database>()).await;

@@ -25,7 +25,7 @@ impl Run {
         Some(finished.plus(period.settle))
     }
 
-    /// Returns whether the service has answered the step's latest retry with "in progress", for example with a 409.
+    /// Returns whether the service's latest answer to a retry of the step was "in progress", for example a 409.
     /// The request is then slower than its timeout says, so no quiet time can be trusted.
     #[doc(hidden)]
     pub fn is_reported_in_progress(&self, call: CallNumber) -> bool {

@@ -62,7 +62,7 @@ impl FormSet {
 pub enum Conflict {
     /// No request was unanswered, so the conflict has another cause, such as a taken seat.
     Unrelated,
-    /// A request has gone unanswered since, so the next conflict may be about that request.
+    /// A later attempt has had an unknown outcome, so the next conflict may be about that attempt.
     Outdated,
     /// The service was still working on an unanswered request.
     InProgress,
