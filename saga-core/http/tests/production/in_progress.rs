@@ -1,13 +1,13 @@
 //! The engine keeps asking while the provider answers that a request is in progress, long after its timeout.
 
-use super::clients::ClientKind;
+use super::clients::{Api, ClientKind, remove, send_plain};
 use super::for_each;
 use super::lab::{Lab, Setup, combine, poll_seldom};
 use super::provider::{Fate, undo, write};
 use super::sagas::{Work, parent_of_database, race};
 use saga_core::journal::Reason;
 use saga_core::time::{hours, minutes, seconds};
-use saga_core::{CancelResult, Defaults};
+use saga_core::{CancelResult, CheckResult, Defaults, PlainFailure, Saga, StepCx, saga, step};
 use tokio::time::sleep;
 
 const WITH_AND_WITHOUT_CHECK: [Work; 2] = [Work::Database, Work::CheckedDatabase];
@@ -106,5 +106,31 @@ fn a_creation_that_outlasts_all_retries_opens_a_review_instead_of_its_undo() {
         let limit = if setup.defaults == Defaults::V0 { hours(2) } else { hours(24) };
         assert_eq!(lab.assert_opens_review(limit).await.reason, Reason::UnknownOutcome);
         assert_eq!(lab.provider.arrivals(&undo("database")), [], "an undo could overtake the request");
+    });
+}
+
+#[step(compensable(undo = remove), verifiable(check = still_pending), not_idempotent)]
+async fn launch_cluster(cx: &StepCx<Api>) -> Result<(), PlainFailure> {
+    send_plain(cx, "cluster").await
+}
+
+async fn still_pending(_cx: &StepCx<Api>) -> Result<CheckResult<()>, PlainFailure> {
+    Ok(CheckResult::Pending)
+}
+
+#[saga(version = 1, owner = "travel")]
+async fn cluster(cx: &mut Saga) -> Result<(), PlainFailure> {
+    launch_cluster(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_creation_that_outlasts_all_checks_opens_a_review_instead_of_its_undo() {
+    for_each(Setup::each_version().filter(Setup::has_plain_sdk), async |setup| {
+        let lab = Lab::with_own_sagas(setup, |builder| poll_seldom(builder).saga::<cluster>()).await;
+        lab.provider.next(write("cluster"), Fate::GatewayTimeout(hours(48)));
+        lab.start_saga("first", cluster()).await;
+        assert_eq!(lab.assert_opens_review(hours(24)).await.reason, Reason::UnknownOutcome);
+        assert_eq!(lab.provider.arrivals(&undo("cluster")), [], "an undo could overtake the request");
     });
 }
