@@ -69,6 +69,20 @@ fn a_creation_that_ends_in_a_stored_500_is_undone_without_a_review() {
 }
 
 #[test]
+fn a_slow_pivot_that_is_declined_in_the_end_is_checked_again_and_needs_no_review() {
+    for_each(Setup::each_place().filter(recognizes_in_progress), async |setup| {
+        let lab = Lab::new(setup).await;
+        // The check runs after the third attempt, while the request is in progress.
+        for status in [504, 409, 409] {
+            lab.provider.next(write("ticket"), Fate::Rejected(status));
+        }
+        lab.provider.decline("ticket");
+        lab.start("first", Work::Ticket).await;
+        lab.assert_ends_alone(minutes(10), &[]).await;
+    });
+}
+
+#[test]
 fn a_creation_whose_parent_is_cancelled_is_undone_when_it_has_finished() {
     for_each(Setup::each_version().filter(recognizes_in_progress), async |setup| {
         let lab = Lab::with_own_sagas(setup, |builder| builder.saga_with_children::<parent_of_database>()).await;

@@ -35,7 +35,7 @@ impl Run {
 }
 
 impl StepState {
-    /// Returns whether the step is in doubt, and has had a check since its latest unknown outcome.
+    /// Returns whether the step is in doubt, and has had a check since its latest attempt.
     pub(crate) fn is_checked(&self) -> bool {
         self.doubt.is_some() && (self.check.look.is_some() || self.check.last.is_some())
     }

@@ -498,6 +498,9 @@ impl Run {
         attempts.last = Some(Box::new((report.clone(), error.clone())));
         if phase == Phase::Forward && report.class == Class::Unknown {
             step.start_doubt(at, report.clone());
+        } else if phase == Phase::Forward && step.doubt.is_some() {
+            // A check could not tell while the request was in progress, and a retry is declined later. Another can.
+            step.forget_checks();
         }
         if report.class == Class::Unknown {
             self.note_unanswered(call, phase, at, at);
