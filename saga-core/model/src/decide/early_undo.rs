@@ -10,10 +10,13 @@ use crate::journal::{RetryCause, StepState};
 /// The code with which that release has deferred such an undo.
 const NOT_SETTLED: &str = "not_settled";
 
+/// Its message. A user's own error may have the same code, for example if a payment cannot be refunded yet.
+pub(super) const MESSAGE: &str = "the undo found nothing, but the step's request may still be in progress";
+
 /// Returns the report for a review if the step's latest undo was such an undo, and no operator has decided since.
 pub(super) fn report(step: &StepState) -> Option<FailureReport> {
-    let (last, own_error) = step.undo.last.as_deref()?;
-    let is_early = last.code.as_deref() == Some(NOT_SETTLED) && own_error.is_none();
+    let (last, _) = step.undo.last.as_deref()?;
+    let is_early = last.code.as_deref() == Some(NOT_SETTLED) && last.message == MESSAGE;
     if !is_early || step.undo.urge != RetryCause::None {
         return None;
     }
