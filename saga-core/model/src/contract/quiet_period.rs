@@ -6,11 +6,15 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// The durations from which a request's quiet time follows. Its JSON is a stored format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+///
+/// Release 0.1.3 stored only one of them: a step's `settle` as `declared`, or else its timeout.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct QuietPeriod {
     /// The longest time that a request can take.
     pub timeout: Duration,
     /// The further time that its effect can take to appear.
+    #[serde(alias = "declared")]
     pub settle: Duration,
 }
 

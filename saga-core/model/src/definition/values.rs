@@ -33,7 +33,7 @@ pub struct Values {
     #[serde(default)]
     pub keys: BTreeMap<String, KeyMemory>,
     /// The quiet periods of the steps that have an effect, by name.
-    #[serde(default)]
+    #[serde(default, alias = "settle_windows")]
     pub quiet_periods: BTreeMap<String, QuietPeriod>,
     /// The longest timeout under which each step with an effect may have been sent, by step name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -299,5 +299,14 @@ mod tests {
             Values::read(&stored.to_string()).unwrap().input
         };
         assert_eq!((read("uuid"), read("iban")), (JsonShape::Formatted(Format::Uuid), JsonShape::Text(None)));
+    }
+
+    #[test]
+    fn the_settle_windows_of_release_0_1_3_are_read_as_quiet_periods() {
+        let minute = json!({"secs": 60, "nanos": 0});
+        let windows = json!({"book": {"declared": minute}, "pay": {"timeout": minute}});
+        let stored = json!({"values": {"input": {"text": null}, "outputs": {}, "settle_windows": windows}});
+        let periods = Values::read(&stored.to_string()).unwrap().quiet_periods;
+        assert_eq!((periods["book"].settle.as_secs(), periods["pay"].timeout.as_secs()), (60, 60));
     }
 }
