@@ -16,8 +16,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "undone",
         breaks: "a later failure clears the doubt that an earlier lost reply raised",
         file: "saga-core/model/src/journal/fold.rs",
-        right: "            step.start_doubt(at, report.clone());\n        }\n        if report.class",
-        wrong: "            step.start_doubt(at, report.clone());\n        } else if MUTANT {\n            step.doubt = None;\n        }\n        if report.class",
+        right: "        } else if phase == Phase::Forward && step.doubt.is_some() {",
+        wrong: "        } else if MUTANT {\n            step.doubt = None;\n        } else if phase == Phase::Forward && step.doubt.is_some() {",
     },
     Mutant {
         name: "lost_worker_did_nothing",
