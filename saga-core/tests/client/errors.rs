@@ -238,6 +238,77 @@ async fn an_explicit_statement_rules_out_the_effect() {
     }
 }
 
+/// An error type that is stored cannot hold an `io::Error`, so its author converts that by hand.
+#[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
+pub enum PayoutError {
+    #[failure(transient)]
+    #[error("{0}")]
+    Unavailable(String),
+    #[failure(refused)]
+    #[error("declined: {0}")]
+    Declined(String),
+    #[failure(inner)]
+    #[error(transparent)]
+    Plain(#[from] PlainFailure),
+}
+
+impl From<std::io::Error> for PayoutError {
+    fn from(error: std::io::Error) -> PayoutError {
+        PayoutError::Unavailable(error.to_string())
+    }
+}
+
+impl From<SdkError> for PayoutError {
+    fn from(error: SdkError) -> PayoutError {
+        match error {
+            SdkError::CardDeclined(reason) => PayoutError::Declined(reason),
+            SdkError::TimedOut => PlainFailure::unknown("no reply").into(),
+        }
+    }
+}
+
+impl From<std::num::ParseIntError> for PayoutError {
+    fn from(error: std::num::ParseIntError) -> PayoutError {
+        PayoutError::Declined(error.to_string())
+    }
+}
+
+#[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 2))]
+#[tracing::instrument(skip(cx))]
+pub async fn pay_out(cx: &StepCx<Sdk>, failure: &str) -> Result<u64, PayoutError> {
+    // The body may shadow its context, and leave the type of an operand to be inferred later.
+    let cx = cx.env().clone();
+    let cents: u64 = "100".parse()?;
+    cx.call("wire").await?;
+    let author = || Some(failure.strip_suffix(" statement")?.to_owned());
+    match author().as_deref() {
+        Some("own") => Err(PayoutError::Unavailable("not connected".to_owned()))?,
+        Some("inner") => Err(PlainFailure::transient("not connected"))?,
+        _ => save_receipt("wire").await?,
+    }
+    Ok(cents)
+}
+
+#[saga(version = 1, owner = "finance")]
+pub async fn payout(cx: &mut Saga, failure: String) -> Result<(), PlainFailure> {
+    pay_out(cx, &failure).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_hand_written_conversion_does_not_repeat_a_wire_but_can_report_a_decline() {
+    let declined = SdkError::CardDeclined("no funds".to_owned());
+    for (error, failure, expected) in [
+        (None, "receipt", "wire unknown_outcome"),
+        (None, "own statement", "wire wire"),
+        (None, "inner statement", "wire wire"),
+        (Some(declined), "", "wire"),
+    ] {
+        let sdk = Sdk { error, ..Sdk::default() };
+        assert_eq!(play!(payout(failure.to_owned()), sdk, sdk.clone()), expected, "{failure}");
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_converted_refusal_is_final_in_a_lookup_and_in_an_undo() {
     assert_eq!(play("look", &converted_refusal()).await, "look");

@@ -73,7 +73,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 let boxed = field(fields, &member).and_then(|field| unboxed(&field.ty)).map(|_| quote!(&**));
                 let inner = |method: TokenStream| quote!(#path { #member: inner, .. } => #krate::Failure::#method(#boxed inner),);
                 classes.push(inner(quote!(class)));
-                bases.push(inner(quote!(__basis)));
+                bases.push(quote!(#path { #member: inner, .. } => #krate::Failure::__basis(#boxed inner).inherited(),));
                 if declared.code.is_none() {
                     codes.push(inner(quote!(code)));
                 }

@@ -15,6 +15,7 @@ mod part;
 mod part_function;
 mod saga;
 mod step;
+mod step_function;
 mod text;
 mod wrapper;
 

@@ -1,7 +1,7 @@
 //! Expands `#[step]` to a marker type, its `Step` impl, and the function that sagas call.
 
 use super::text::option;
-use super::{hooks, inputs, text, wrapper};
+use super::{hooks, inputs, step_function, text, wrapper};
 use crate::check::is;
 use crate::constant::Number;
 use crate::model::{Borrowed, Evidence, Passed, StepModel, arguments, krate_span};
@@ -50,8 +50,7 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let everywhere = &item.attributes.everywhere;
     let (contract, extras) = (contract(step), hooks::extras(step));
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
-    let (function, stands_for, traits) =
-        (wrapper::checked_function(step), wrapper::constant(step), wrapper::traits(step));
+    let (function, stands_for, traits) = (step_function::expand(step), wrapper::constant(step), wrapper::traits(step));
     let functions = [wrapper::delegation(step), Some(run(step, forms)), undo(step, forms), check(step, forms)];
     let error = stored_error(krate, error);
     let compensable = (step.settings.has("compensable") || step.settings.has("read_only")).then(|| {

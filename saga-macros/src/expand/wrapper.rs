@@ -77,25 +77,21 @@ pub(super) fn assertions(step: &StepModel) -> Option<TokenStream> {
     })
 }
 
-/// Returns the step's function, with a check on each awaited `f(cx, ..)` that `f` is not a step.
-pub(super) fn checked_function(step: &StepModel) -> TokenStream {
+/// Returns whether the text of the step's body passes its context to a function.
+pub(super) fn passes_context(step: &StepModel, body: &str) -> bool {
+    let is_passed = |context: &syn::Ident| [',', ')'].iter().any(|end| body.contains(&format!("({context}{end}")));
+    step.context.as_ref().is_some_and(is_passed)
+}
+
+/// Adds a check to each awaited `f(cx, ..)` that `f` is not a step. Returns `false` if there is no such call.
+pub(super) fn check_calls(step: &StepModel, body: &mut Block) -> bool {
     let mut calls = Calls { step, has_changed: false };
-    // Most steps pass their context to no function, and need not be parsed again.
-    let is_passed = |context: &syn::Ident| {
-        let text = step.item.body.to_string();
-        [',', ')'].iter().any(|end| text.contains(&format!("({context}{end}")))
-    };
-    if step.context.as_ref().is_some_and(is_passed)
-        && let Ok(mut body) = syn::parse2::<Block>(step.item.body.clone())
-    {
-        calls.visit_block_mut(&mut body);
-        if calls.has_changed {
-            let krate = &step.krate;
-            body.stmts.insert(0, syn::parse_quote!(#[allow(unused_imports)] use #krate::__private::generated::{IsAFunction as _, IsAStep as _};));
-            return step.item.with_body(&body);
-        }
+    calls.visit_block_mut(body);
+    if calls.has_changed {
+        let krate = &step.krate;
+        body.stmts.insert(0, syn::parse_quote!(#[allow(unused_imports)] use #krate::__private::generated::{IsAFunction as _, IsAStep as _};));
     }
-    step.item.to_token_stream()
+    calls.has_changed
 }
 
 struct Calls<'a> {

@@ -87,9 +87,9 @@ impl FunctionItem {
         quote!(#(#shown)* #(#everywhere)* #(#inner)* #visibility #signature #body)
     }
 
-    /// Returns the function as a private item with the given body.
-    pub(crate) fn with_body(&self, body: &impl ToTokens) -> TokenStream {
-        let FunctionItem { attributes: Attributes { everywhere, inner, .. }, signature, .. } = self;
+    /// Returns the function as a private item with the given signature and body.
+    pub(crate) fn rewritten(&self, signature: &Signature, body: &impl ToTokens) -> TokenStream {
+        let Attributes { everywhere, inner, .. } = &self.attributes;
         quote!(#(#everywhere)* #(#inner)* #signature #body)
     }
 

@@ -10,7 +10,7 @@ use saga_model::journal::Phase;
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget, Operation};
 use saga_store::StoreError;
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, MutexGuard, OnceLock};
 use std::time::Duration;
 
@@ -23,6 +23,8 @@ pub(crate) struct Requests {
     possible_effects: AtomicU32,
     /// How many of those the service has answered with a conflict.
     conflicts: AtomicU32,
+    /// Whether a `?` in the step's body has converted the error that the step returns.
+    has_converted_error: AtomicBool,
     /// How the service handles a repeated write. `None` for a context that a test may use for many attempts.
     pub(crate) idempotency: Option<Idempotency>,
     /// Allocated on first use, because many attempts need none.
@@ -86,6 +88,8 @@ impl Requests {
     /// Corrects an outcome that claims more than its error and the attempt's requests prove.
     pub(crate) fn correct(&self, outcome: &mut Outcome, basis: Basis, phase: Phase, forms: &AttemptForms) {
         let mut is_explicit = basis == Basis::Answer;
+        let has_converted_error = self.has_converted_error.swap(false, Ordering::Relaxed);
+        let is_converted = basis == Basis::Converted || (basis == Basis::Declared && has_converted_error);
         // The response to another client shows only in the code that `HttpFailure::from_response` gives it.
         if let Outcome::Failed(FailureReport { class: Class::Unknown, code: Some(code), .. }, _) = outcome {
             match code.as_str() {
@@ -118,7 +122,7 @@ impl Requests {
         if self.possible_effects() > 0 && !is_explicit {
             report.class = Class::Unknown;
             report.message = cut(&format!("{}; a request of this attempt may have taken effect", report.message));
-        } else if basis == Basis::Converted {
+        } else if is_converted {
             // A step calls an SDK, and then fails to save the receipt. The engine has not seen that call.
             // A refused undo stays refused: it opens a review at once, and its effect is not taken for undone.
             let opens_review = phase == Phase::Undo && report.class == Class::Refused;
@@ -127,6 +131,10 @@ impl Requests {
             }
             report.message = cut(&format!("{}; this attempt may have taken effect before that error", report.message));
         }
+    }
+
+    pub(super) fn note_conversion(&self) {
+        self.has_converted_error.store(true, Ordering::Relaxed);
     }
 
     fn possible_effects(&self) -> u32 {

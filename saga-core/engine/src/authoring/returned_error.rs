@@ -70,7 +70,7 @@ impl<E: Deref<Target = dyn Error + Send + Sync>> ReturnedError<Dynamic> for E {
 /// Only the outermost error can keep its class. A failure among its causes may describe just one of several operations.
 fn classify(error: &(dyn Error + 'static), downcast: Downcast) -> PlainFailure {
     if let Some(failure) = error.downcast_ref::<PlainFailure>() {
-        return failure.clone();
+        return PlainFailure::of(failure);
     }
     downcast(error).unwrap_or_else(|| PlainFailure::unknown(FailureReport::message_of(error)))
 }
@@ -101,7 +101,7 @@ impl<E: Failure> Wrapped<'_, E> {
     /// variant does too.
     pub fn basis(self) -> Basis {
         let leaves_doubt = self.0.class() == Class::Unknown || self.0.__basis() == Basis::Converted;
-        if leaves_doubt { Basis::Converted } else { Basis::Declared }
+        if leaves_doubt { Basis::Converted } else { Basis::Inherited }
     }
 }
 

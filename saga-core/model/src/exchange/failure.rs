@@ -35,8 +35,10 @@ pub const KEY_FORGOTTEN: &str = "key_forgotten";
 ///
 /// In a step with an effect, a variant that wraps another error counts as `unknown` whatever its class, because that
 /// error may have followed the effect. A variant wraps an error if it is `#[error(transparent)]` or has a `#[from]` or
-/// `#[source]` field. If you implement this trait by hand, the same holds for every value that has a `source()`. To
-/// report a decline, return a `refused` variant that wraps nothing. Its fields can still hold the SDK's details.
+/// `#[source]` field. If you implement this trait by hand, the same holds for every value that has a `source()`. A
+/// `transient` variant also counts as `unknown` if a `?` in the step's own body has made it from another type, through
+/// a hand-written `From`. To report a decline, return a `refused` variant that wraps nothing. Its fields can still hold
+/// the SDK's details.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not say what its failures prove",
     label = "add `#[derive(typed_sagas::Failure)]` to it and mark every variant `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]`",
@@ -80,12 +82,23 @@ pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
 pub enum Basis {
     /// The class describes only the operation that failed, such as saving a receipt. It never rules out the effect.
     Converted,
-    /// The step's author or the HTTP client states the class. It holds unless a request may have taken effect.
+    /// The step's author or the HTTP client states the class. It holds unless a request may have taken effect, or the
+    /// step's own `?` has made the failure from an error of another type.
     #[default]
     Declared,
+    /// The class is that of a `Declared` failure inside this one, so a `?` that has wrapped it changes nothing.
+    Inherited,
     /// The step's author has read the service's answer, such as a decline inside a `200 OK`. The class holds even after
     /// that request.
     Answer,
+}
+
+impl Basis {
+    /// Returns the basis of a failure that takes its class from one with this basis.
+    #[must_use]
+    pub fn inherited(self) -> Basis {
+        if self == Basis::Declared { Basis::Inherited } else { self }
+    }
 }
 
 /// A failure as it is stored for operators. It never contains a payload.
