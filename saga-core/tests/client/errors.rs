@@ -41,6 +41,10 @@ fn strings_and_boxed_errors_convert() {
 pub enum SdkError {
     #[error("declined: {0}")]
     CardDeclined(String),
+    #[error("no connection")]
+    NotConnected,
+    #[error("a request with this key is in progress")]
+    KeyInUse,
     #[error("the request timed out")]
     TimedOut,
 }
@@ -77,6 +81,8 @@ async fn save_receipt(_id: &str) -> std::io::Result<()> {
 pub async fn charge(cx: &StepCx<Sdk>, cents: u64) -> anyhow::Result<String> {
     let id = match cx.env().charge(cx.key(), cents).await {
         Err(SdkError::CardDeclined(reason)) => return Err(PlainFailure::refused(reason).into()),
+        Err(SdkError::NotConnected) => return Err(PlainFailure::transient("no connection").into()),
+        Err(SdkError::KeyInUse) => return Err(PlainFailure::in_progress("the charge is in progress").into()),
         other => other?, // any other error is unknown
     };
     save_receipt(&id).await?; // and so is this one
@@ -108,10 +114,18 @@ macro_rules! play {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_step_that_returns_anyhow_is_undone_after_any_error_but_a_decline() {
+async fn a_step_that_returns_anyhow_is_undone_after_any_error_that_it_does_not_classify() {
     let undone = "charge charge charge charge charge refund";
     let declined = SdkError::CardDeclined("no funds".to_owned());
-    for (error, expected) in [(None, undone), (Some(SdkError::TimedOut), undone), (Some(declined), "charge")] {
+    // An undo could overtake a request that stays in progress, so the engine keeps asking, and then asks a person.
+    let reviewed = "charge ".repeat(35) + "unknown_outcome";
+    for (error, expected) in [
+        (None, undone),
+        (Some(SdkError::TimedOut), undone),
+        (Some(declined), "charge"),
+        (Some(SdkError::NotConnected), "charge charge charge charge charge"),
+        (Some(SdkError::KeyInUse), &reviewed),
+    ] {
         let sdk = Sdk { error, ..Sdk::default() };
         assert_eq!(play!(checkout(), sdk, sdk.clone()), expected);
     }
@@ -262,7 +276,7 @@ impl From<SdkError> for PayoutError {
     fn from(error: SdkError) -> PayoutError {
         match error {
             SdkError::CardDeclined(reason) => PayoutError::Declined(reason),
-            SdkError::TimedOut => PlainFailure::unknown("no reply").into(),
+            other => PlainFailure::unknown(other.to_string()).into(),
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{Basis, CheckResult, FailureReport, cut};
+use saga_model::exchange::{Basis, CheckResult, FailureReport, IN_PROGRESS, cut};
 use saga_model::journal::Phase;
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget, Operation};
 use saga_store::StoreError;
@@ -90,9 +90,12 @@ impl Requests {
         let mut is_explicit = basis == Basis::Answer;
         let has_converted_error = self.has_converted_error.swap(false, Ordering::Relaxed);
         let is_converted = basis == Basis::Converted || (basis == Basis::Declared && has_converted_error);
-        // The response to another client shows only in the code that `HttpFailure::from_response` gives it.
-        if let Outcome::Failed(FailureReport { class: Class::Unknown, code: Some(code), .. }, _) = outcome {
-            match code.as_str() {
+        // The response to another client shows only in the error's code.
+        if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome
+            && report.class == Class::Unknown
+        {
+            match report.code.as_deref().unwrap_or_default() {
+                IN_PROGRESS => forms.note_in_progress(),
                 "http_409" | "http_423" => forms.note_conflict(),
                 "http_500" => forms.note_server_error(),
                 _ => {}

@@ -4,7 +4,7 @@
 mod sql;
 
 use saga_model::contract::Class;
-use saga_model::exchange::{Basis, Failure, FailureReport, StepError};
+use saga_model::exchange::{Basis, Failure, FailureReport, IN_PROGRESS, StepError};
 use serde::{Deserialize, Serialize};
 use std::convert::Infallible;
 use std::error::Error;
@@ -59,7 +59,7 @@ pub struct PlainFailure {
     origin: Unstored<Option<Box<Origin>>>,
 }
 
-/// The details of the failure that a [`PlainFailure`] was converted from. The attempt's report records them.
+/// The details that only the attempt's report records, such as those of the failure that this one was made from.
 #[derive(Clone, PartialEq, Eq)]
 struct Origin {
     code: Option<String>,
@@ -107,6 +107,15 @@ impl PlainFailure {
     /// Creates an error for an attempt that may have had an effect. The step's contract determines what happens next.
     pub fn unknown(message: impl Into<String>) -> PlainFailure {
         PlainFailure::new(Class::Unknown, message.into())
+    }
+
+    /// Creates an unknown error for a retry to which the service answers that it is still working on the same key.
+    ///
+    /// The engine then keeps retrying until it gets the result, even after a cancel, so that no undo overtakes the
+    /// request. In your own error type, mark such a variant `#[failure(unknown, code = "in_progress")]`.
+    pub fn in_progress(message: impl Into<String>) -> PlainFailure {
+        let origin = Origin { code: Some(IN_PROGRESS.to_owned()), reference: None };
+        PlainFailure { origin: Unstored(Some(Box::new(origin))), ..PlainFailure::unknown(message) }
     }
 
     /// Sets the minimum delay before the next attempt. See [`Failure::retry_after`].

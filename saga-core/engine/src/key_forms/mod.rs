@@ -179,6 +179,11 @@ impl AttemptForms {
         self.choices.lock().used.conflict = self.effect.is_none().then_some(conflict);
     }
 
+    /// Records the step's own statement. Its SDK may have retried by itself, so no earlier attempt is needed.
+    pub(crate) fn note_in_progress(&self) {
+        self.choices.lock().used.conflict = self.effect.is_none().then_some(Conflict::InProgress);
+    }
+
     /// Records that the service itself has answered with a 500, so the request that was in progress has ended.
     pub(crate) fn note_server_error(&self) {
         if self.effect.is_none() && self.earlier.conflict == Some(Conflict::InProgress) {

@@ -17,6 +17,9 @@ pub(crate) const LONGEST_TEXT: usize = 2_048;
 /// The code of a failure that is caused by an unavailable or wrong blob store.
 pub const BLOB_STORE_FAILED: &str = "blob_store_failed";
 
+/// The code of an unknown error with which a step reports that the service is still working on its request.
+pub const IN_PROGRESS: &str = "in_progress";
+
 /// The code of an output that cannot be journaled.
 pub const UNRECORDABLE: &str = "unrecordable_output";
 

@@ -12,8 +12,8 @@ mod positions;
 mod reread;
 
 pub use failure::{
-    BLOB_STORE_FAILED, Basis, CheckResult, Failure, FailureReport, KEY_FORGOTTEN, KEY_MISMATCH, KEY_REUSED, StepError,
-    StepErrorRecord, UNRECORDABLE, Unanswered, catch_panic, cut, display_safely,
+    BLOB_STORE_FAILED, Basis, CheckResult, Failure, FailureReport, IN_PROGRESS, KEY_FORGOTTEN, KEY_MISMATCH,
+    KEY_REUSED, StepError, StepErrorRecord, UNRECORDABLE, Unanswered, catch_panic, cut, display_safely,
 };
 pub use fan_outs::FanOuts;
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
