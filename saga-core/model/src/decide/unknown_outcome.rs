@@ -93,9 +93,8 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
     if has_key_expired(at, step, contract) {
         return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
     }
-    // The service is still working on the request, so an undo could find nothing, and the effect appear after it.
-    let is_in_progress = at.run.is_reported_in_progress(call) || step.check.look == Some(Look::Pending);
-    if contract.undo_is_safe_when_absent() && !must_succeed && !is_in_progress {
+    // While the service is working on the request, an undo could find nothing, and the effect appear after it.
+    if contract.undo_is_safe_when_absent() && !must_succeed && !at.run.is_still_pending(call) {
         undo(at, call, step, contract)
     } else {
         let report = step.check.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone());

@@ -1,6 +1,6 @@
 //! Attempts with an unknown outcome, and their quiet time: the time until which their requests can still take effect.
 
-use super::entry_fields::Phase;
+use super::entry_fields::{Look, Phase};
 use super::state::{Run, UnansweredAttempt};
 use crate::contract::{Class, QuietPeriod};
 use crate::key::Conflict;
@@ -34,6 +34,13 @@ impl Run {
         self.is_in_doubt(call)
             && !is_refused
             && self.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
+    }
+
+    /// Returns whether the service's latest answer, to a retry or to a check, was that it is still working on the step.
+    #[doc(hidden)]
+    pub fn is_still_pending(&self, call: CallNumber) -> bool {
+        let is_found_pending = self.step(call).is_some_and(|step| step.check.look == Some(Look::Pending));
+        self.is_reported_in_progress(call) || (self.is_in_doubt(call) && is_found_pending)
     }
 
     /// Returns the time until which a request can change the unknown outcome of a step or of its undo.

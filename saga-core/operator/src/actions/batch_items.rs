@@ -103,6 +103,9 @@ impl Operator {
         let Some(member) = if_readable(self.client.member(review.run).await)? else {
             return refuse("its journal cannot be read");
         };
+        if review.call.is_some_and(|call| member.run.is_still_pending(call)) {
+            return refuse("the service last answered that its request is in progress");
+        }
         let now = self.client.now().await?;
         Ok(review.call.and_then(|call| member.pending_request(call, now)))
     }

@@ -9,6 +9,9 @@ use saga_model::run::CallNumber;
 const STALE: &str =
     "The store has lost commits since this review opened, perhaps with a decision. Look up the effect first.";
 
+const PENDING: &str = "The service last answered that it is still working on the request. Look up its result before you \
+                       mark the step as not applied, undo it, or do its work by hand.";
+
 impl Operator {
     /// Returns a warning if a request of the step under review, or of its undo, may still be in progress, or if
     /// the store may have lost a decision.
@@ -30,6 +33,9 @@ impl Operator {
         step: &str,
     ) -> Result<Option<String>, ClientError> {
         let Some(run) = if_readable(self.client.client.inspect(view.run).await)? else { return Ok(None) };
+        if run.is_still_pending(call) {
+            return Ok(Some(PENDING.to_owned()));
+        }
         let values = self.client.values(&self.client.definition_row(view.run).await?).await?.unwrap_or_default();
         let until = values.quiet_periods.get(step).and_then(|period| run.in_progress_until(call, *period));
         let now = self.client.now().await?;
