@@ -1,11 +1,14 @@
 //! One step of every class. Each calls the ledger in the way that its contract declares.
+//!
+//! After a kill, an undo or an empty check waits for the step's timeout. The steps that can wait thus have a short one,
+//! which still outlasts the storm's pauses.
 #![allow(missing_docs, reason = "the names and attributes of these steps describe them")]
 
 use crate::ledger::{Remote, UndoTarget};
 use crate::ledger_client::{LedgerClient, LedgerError};
 use saga_core::{CheckResult, Done, StepCx, step};
 
-#[step(compensable(undo = unreserve, retry(max_attempts = 8, initial_interval = "20ms")), idempotent(key), timeout = "20s")]
+#[step(compensable(undo = unreserve, retry(max_attempts = 8, initial_interval = "20ms")), idempotent(key), timeout = "3s")]
 pub async fn reserve(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "reserve", cx.key(), Remote::DropsDuplicates).await
 }
@@ -14,7 +17,7 @@ pub async fn unreserve(cx: &StepCx<LedgerClient>, _item: &str, _output: Option<&
 }
 
 /// Naturally idempotent: marking an item twice has one effect, whichever call does it.
-#[step(compensable(undo = unmark), idempotent, timeout = "5s")]
+#[step(compensable(undo = unmark), idempotent, timeout = "3s")]
 pub async fn mark(cx: &StepCx<LedgerClient>, item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "mark", item, Remote::DropsDuplicates).await
 }
@@ -26,7 +29,7 @@ pub async fn unmark(cx: &StepCx<LedgerClient>, item: &str, _output: Option<&u64>
     compensable(undo = refund),
     verifiable(check = find_charge, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
-    timeout = "5s"
+    timeout = "3s"
 )]
 pub async fn charge(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "charge", cx.key(), Remote::AppliesDuplicates).await
@@ -51,7 +54,7 @@ pub async fn recall(cx: &StepCx<LedgerClient>, _item: &str, _output: Option<&u64
     compensable(undo = cancel_ticket, needs = output),
     verifiable(check = find_ticket, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
-    timeout = "5s"
+    timeout = "3s"
 )]
 pub async fn ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "ticket", cx.key(), Remote::AppliesDuplicates).await
@@ -67,7 +70,7 @@ pub async fn find_ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Check
 #[step(
     verifiable(check = find_archived, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
-    timeout = "5s"
+    timeout = "3s"
 )]
 pub async fn archive(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "archive", cx.key(), Remote::AppliesDuplicates).await
@@ -90,7 +93,7 @@ pub async fn publish(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<
     irreversible,
     verifiable(check = find_printed, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
-    timeout = "5s"
+    timeout = "3s"
 )]
 pub async fn print(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<u64, LedgerError> {
     cx.env().send(cx, "print", cx.key(), Remote::AppliesDuplicates).await
@@ -103,7 +106,7 @@ pub async fn find_printed(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Re
     verifiable(check = find_delivered, settle = "50ms", retry(max_attempts = 50, initial_interval = "20ms", max_interval = "50ms")),
     not_idempotent,
     retriable,
-    timeout = "5s"
+    timeout = "3s"
 )]
 pub async fn deliver(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "deliver", cx.key(), Remote::AppliesDuplicates).await
