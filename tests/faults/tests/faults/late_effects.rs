@@ -33,7 +33,7 @@ pub(crate) const FAULTS: &[Fault] = &[
 step_with_undo! {
     wire(), compensable(undo = unwire),
     verifiable(check = find_wire, settle = "2s", retry(max_attempts = 20, initial_interval = "100ms", max_interval = "200ms")),
-    idempotent(key), retry(max_attempts = 1), timeout = "20s"
+    idempotent(key), retry(max_attempts = 1), timeout = "2s"
 }
 pub async fn find_wire(cx: &StepCx<FakeRemote>) -> Result<CheckResult<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
@@ -78,18 +78,18 @@ pub(crate) fn lost_request_needs_no_undo() {
 #[test]
 pub(crate) fn undo_waits_for_the_late_effect() {
     on_all_stores(|store, remote| async move {
-        remote.always("book", Act::Late(Duration::from_millis(1_000)));
+        remote.always("reserve", Act::Late(Duration::from_millis(1_000)));
         let _workers = store.workers(&remote, common_sagas).await;
-        let run = store.client().start(published(item())).await.unwrap();
+        let run = store.client().start(reserved(item())).await.unwrap();
         let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Lost));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!((remote.made("book"), remote.count("unbook")), (1, 1));
+        assert_eq!((remote.made("reserve"), remote.count("unreserve")), (1, 1));
         assert!(remote.effects().is_empty(), "{:?}", remote.effects());
     });
 }
 
 /// Creates five resources, not atomically. The test makes the fourth fail.
-#[step(compensable(undo = unallot), idempotent(key), retry(max_attempts = 1), timeout = "20s")]
+#[step(compensable(undo = unallot), idempotent(key), retry(max_attempts = 1), timeout = "2s")]
 pub async fn allot(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     for item in 1..=5 {
         let key = format!("{}#{item}", cx.key());

@@ -64,12 +64,12 @@ pub(crate) const FAULTS: &[Fault] = &[
 #[test]
 pub(crate) fn unknown_outcome_ends_in_the_undo() {
     on_all_stores(|store, remote| async move {
-        remote.always("pay", Act::LoseRequest);
+        remote.always("reserve", Act::LoseRequest);
         let _workers = store.workers(&remote, common_sagas).await;
-        let run = store.client().start(four_steps(item())).await.unwrap();
+        let run = store.client().start(reserved(item())).await.unwrap();
         let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Lost));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!(remote.sent(), ["book", "pay", "pay", "pay", "unpay", "unbook"]);
+        assert_eq!(remote.sent(), ["book", "reserve", "reserve", "reserve", "unreserve", "unbook"]);
     });
 }
 
@@ -146,7 +146,7 @@ pub(crate) fn not_found_is_not_trusted_during_the_settle_window() {
     verifiable(check = find_print, settle = "2s", retry(max_attempts = 3, initial_interval = "50ms")),
     not_idempotent,
     retry(max_attempts = 2, initial_interval = "20ms"),
-    timeout = "20s"
+    timeout = "2s"
 )]
 pub async fn print(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("print", cx.key(), 1).await

@@ -41,6 +41,12 @@ step_with_undo! {
     idempotent(key), retry(max_attempts = 3, initial_interval = "20ms"), timeout = "20s"
 }
 
+// After an unknown outcome, an undo waits for the step's timeout. Tests that await such an undo use this step.
+step_with_undo! {
+    reserve(_item: &str), compensable(undo = unreserve),
+    idempotent(key), retry(max_attempts = 3, initial_interval = "20ms"), timeout = "3s"
+}
+
 // The last step of most sagas here. Tests make it refuse to trigger an unwind.
 step_with_undo! {
     close(_item: &str), compensable(undo = unclose),
@@ -101,9 +107,17 @@ pub async fn published(cx: &mut Saga, item: String) -> Result<u64, Failed> {
     Ok(publish(cx, &item).await?.into_inner())
 }
 
+/// The middle step has a short timeout.
+#[saga(version = 1, owner = "support")]
+pub async fn reserved(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+    book(cx, &item).await?;
+    reserve(cx, &item).await?;
+    Ok(close(cx, &item).await?.into_inner())
+}
+
 /// Registers all sagas of this module.
 pub(crate) fn common_sagas(builder: saga_core::EngineBuilder<FakeRemote>) -> saga_core::EngineBuilder<FakeRemote> {
-    builder.saga::<four_steps>().saga::<charged>().saga::<posted>().saga::<published>()
+    builder.saga::<four_steps>().saga::<charged>().saga::<posted>().saga::<published>().saga::<reserved>()
 }
 
 /// Returns an input for tests in which its value does not matter.

@@ -1,7 +1,7 @@
 //! Races, detached runs and `after_undo` sagas on every store, with killed or delayed workers.
 
 use crate::harness::{on_all_stores, until_review, until_sent, until_state, with_manual_clock, with_one_worker};
-use crate::steps::{Act, Failed, book, pay, send, ship};
+use crate::steps::{Act, Failed, book, pay, reserve, send};
 use saga_core::journal::{Action, Decision};
 use saga_core::time::days;
 use saga_core::{RunOutcome, Saga, Signal, child, first, join, now, saga, signal, sleep, start_detached};
@@ -26,7 +26,7 @@ pub async fn race(cx: &mut Saga) -> Result<u64, Failed> {
         {
             child(cx, booking()).await.ok();
             pay(cx, "loser").await?;
-            Ok(*ship(cx, "loser").await?)
+            Ok(*reserve(cx, "loser").await?)
         },
         {
             signal::<Left>(cx).forever().await;
@@ -40,17 +40,17 @@ pub async fn race(cx: &mut Saga) -> Result<u64, Failed> {
 fn losing_branch_is_undone_in_reverse_order_after_a_kill() {
     with_one_worker(async |store, remote| {
         let store = store.short_leases();
-        remote.script("ship", &[Act::Hang]);
+        remote.script("reserve", &[Act::Hang]);
         let worker = store.worker(&remote, |engine| engine.saga::<race>().saga::<booking>()).await;
         let client = store.client();
         let run = client.start(race()).await.unwrap();
-        until_sent(&remote, "ship", 1).await;
+        until_sent(&remote, "reserve", 1).await;
         run.send(Left).await.unwrap();
         wait_until!(crate::harness::count_entries(&client, run.id(), "branches_lost").await == 1);
         worker.kill();
         let _next = store.worker(&remote, |engine| engine.saga::<race>().saga::<booking>()).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(0));
-        assert_eq!(remote.sent(), ["book", "pay", "ship", "unship", "unpay", "unbook"]);
+        assert_eq!(remote.sent(), ["book", "pay", "reserve", "unreserve", "unpay", "unbook"]);
     });
 }
 
