@@ -197,7 +197,7 @@ release!(new, String);
 
 #[test]
 fn an_undo_that_cannot_read_its_output_uses_no_attempt_and_runs_after_the_rollback() {
-    with_one_worker(|store, remote| async move {
+    with_jumping_clock(|store, remote| async move {
         let store = store.short_leases();
         let (worker, client) = (store.worker(&remote, |builder| builder.saga::<old::sale>()).await, store.client());
         let run = client.start(old::sale()).await.unwrap();
@@ -208,6 +208,8 @@ fn an_undo_that_cannot_read_its_output_uses_no_attempt_and_runs_after_the_rollba
         assert_eq!(until_review(&client, run.id()).await.reason, Reason::JournalBroken);
         assert_eq!(count_entries(&client, run.id(), "attempt_started").await, remote.count("unship"));
         worker.stop(hours(1)).await;
+        // A quarantined run is tried again after 30 seconds.
+        store.jump(30);
         let _worker = store.worker(&remote, |builder| builder.saga::<old::sale>()).await;
         assert_eq!(until_ended(&client, run.id()).await, "cancelled");
         assert_eq!(remote.sent(), ["sell", "ship", "unship", "unsell"]);
