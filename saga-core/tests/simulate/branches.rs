@@ -1,6 +1,7 @@
 //! Exploration of concurrent branches: every completion order, combined with every fault.
 
 use super::RemoteError;
+use crate::sampling::sampled;
 use saga_core::simulate::{World, explore};
 use saga_core::{Done, Saga, StepCx, StepError, all, join, saga, step};
 
@@ -42,7 +43,7 @@ pub async fn tour(cx: &mut Saga) -> Result<u32, StepError<RemoteError>> {
 
 #[test]
 fn branches_are_explored_in_every_order() {
-    let summary = explore(tour).environment(World::clone).faults(1).walks(300, 11).run();
+    let summary = sampled(explore(tour).environment(World::clone).faults(1).walks(300, 11)).run();
     let summary = summary.unwrap_or_else(|found| panic!("{found}"));
     assert!(summary.schedules > 200, "{summary}");
     let ends: Vec<&str> = summary.ends.keys().map(String::as_str).collect();

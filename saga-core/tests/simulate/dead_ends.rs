@@ -1,5 +1,6 @@
 //! Attempts obey their backoff, and every action of a review leads somewhere.
 
+use crate::sampling::sampled;
 use crate::unproven::{ends_after, find, void, wire};
 use saga_core::simulate::{World, explore};
 use saga_core::time::{days, hours};
@@ -43,7 +44,7 @@ pub async fn payouts(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn true_marks_do_not_strand_parallel_payouts() {
-    let summary = explore(payouts).environment(World::clone).events(0).prove();
+    let summary = sampled(explore(payouts).environment(World::clone).events(0)).prove();
     assert!(summary.events.contains_key("mark"), "{summary}");
 }
 

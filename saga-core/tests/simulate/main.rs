@@ -19,6 +19,7 @@ mod namesakes;
 mod partial_failures;
 mod record_ids;
 mod restores;
+mod sampling;
 mod starts;
 mod unproven;
 

@@ -2,6 +2,7 @@
 
 use super::RemoteError;
 use super::branches::{car, room};
+use crate::sampling::sampled;
 use saga_core::simulate::{End, World, explore};
 use saga_core::{RunsOn, time::hours, undo_on_error};
 use saga_core::{Saga, SagaType, Start, StepCx, StepError, all, child, first, join, part, saga, sleep, step};
@@ -132,7 +133,7 @@ fn a_cancel_undoes_nothing_once_any_branch_has_passed_its_pivot() {
     let steps = explore(ships_in_parallel).environment(World::clone).check(CHECK, nothing_ships_without_the_car);
     let children = explore(ships_by_children).environment(World::clone).child::<shipment>();
     let children = children.check(CHECK, nothing_ships_without_the_car).only_walks().walks(150, 3);
-    for summary in [steps.faults(2).prove(), children.faults(2).prove()] {
+    for summary in [sampled(steps.faults(2)).prove(), children.faults(2).prove()] {
         assert!(summary.ends.contains_key("cancelled, there: nothing"), "{summary}");
         assert!(
             summary.ends.keys().any(|end| end.starts_with("completed") && end.matches(", ship").count() == 2),

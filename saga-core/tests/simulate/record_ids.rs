@@ -1,5 +1,6 @@
 //! Fakes that identify records by their IDs, and never see an idempotency key.
 
+use crate::sampling::sampled;
 use saga_core::simulate::{Explore, World, explore};
 use saga_core::{
     CheckResult, Classify, PlainFailure, Saga, SagaType, Start, StepCx, StepOutput, UndoCx, child, join, new_uuid,
@@ -137,7 +138,7 @@ fn events_reach_records_and_adoption_is_skipped() {
 #[test]
 fn children_branches_and_checks_have_their_own_records() {
     let records = |end: &saga_core::simulate::End| !end.state.is_terminal() || [0, 6].contains(&end.world.keys().len());
-    setup(machine, Quirk::None).with_children().check("all or nothing", records).prove();
+    sampled(setup(machine, Quirk::None)).with_children().check("all or nothing", records).prove();
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Transactional, delayed and scheduled starts, with a fault at every point.
 
 use super::{ApprovalError, Decision, exploration, reserve};
+use crate::sampling::is_short;
 use saga_core::schedule::Overlap;
 use saga_core::simulate::{World, explore};
 use saga_core::time::days;
@@ -43,7 +44,9 @@ fn a_delay_longer_than_the_deadline_survives_every_fault() {
 
 #[test]
 fn each_scheduled_time_gets_its_run_despite_worker_crashes() {
-    for overlap in [Overlap::Skip, Overlap::Wait, Overlap::SideBySide] {
+    let overlaps: &[Overlap] =
+        if is_short() { &[Overlap::Skip] } else { &[Overlap::Skip, Overlap::Wait, Overlap::SideBySide] };
+    for &overlap in overlaps {
         let summary = explore(|| numbered(1))
             .environment(World::clone)
             .signal(Decision(true))

@@ -1,6 +1,7 @@
 //! Deploys and rollbacks that change the type of a step's input and output.
 
 use super::observe;
+use crate::sampling::is_short;
 use saga_core::simulate::{End, Explore, World, explore};
 use saga_core::{PlainFailure, RunsOn, Saga, StepCx, UndoCx, child, continue_as_new, saga, sleep, step, time::hours};
 use serde::{Deserialize, Serialize};
@@ -118,6 +119,7 @@ fn assert_no_silent_change<S: RunsOn<World>>(deploy: Explore<S, World>, saga: &s
 #[test]
 fn no_deploy_changes_a_request_under_its_key_unless_an_operator_was_warned() {
     let order = explore(|| new::order(new::Cart::default())).environment(World::clone);
+    let order = order.events(if is_short() { 0 } else { 1 });
     assert_no_silent_change(order.deploy_from(|| old::order(old::Cart::default())), "order", 1);
 }
 

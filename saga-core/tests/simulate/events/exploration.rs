@@ -1,6 +1,7 @@
 //! The exploration itself: its bounds, its summary, replays and random schedules.
 
 use super::*;
+use crate::sampling::sampled;
 use crate::{Decision, approval};
 use saga_core::simulate::{World, explore};
 
@@ -81,6 +82,6 @@ pub async fn rental(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn a_lookup_does_not_lag_days_after_its_request() {
-    let summary = explore(rental).output::<take_deposit>(|| 1).events(0).faults(3).prove();
+    let summary = sampled(explore(rental).output::<take_deposit>(|| 1).events(0).faults(3)).prove();
     assert!(summary.ends.keys().any(|end| end.starts_with("cancelled")), "{summary}");
 }

@@ -1,6 +1,7 @@
 //! Outages and maintenance windows at a circuit breaker.
 
 use super::*;
+use crate::sampling::sampled;
 use saga_core::journal::Reason;
 use saga_core::simulate::explore;
 use saga_core::time::hours;
@@ -64,7 +65,7 @@ const EVENTS: [&str; 4] = ["outage", "long-outage", "lost-replies", "maintenance
 
 #[test]
 fn step_and_undo_survive_an_outage_with_every_fault() {
-    assert_simulated(&explore(regretted).everything().faults(1).prove(), &EVENTS);
+    assert_simulated(&sampled(explore(regretted).everything().faults(1)).prove(), &EVENTS);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Inputs that are stored as references to earlier entries.
 
 use super::*;
+use crate::sampling::sampled;
 use saga_core::continue_as_new;
 use saga_core::simulate::explore;
 
@@ -46,6 +47,7 @@ fn later_turn_and_its_child_undo_with_inputs_that_are_stored_once() {
         .signal(Paid)
         .faults(1);
     let undone_steps = |end: &End| end.run.steps().filter(|(_, step)| step.undone.is_some()).count();
-    let (summary, undone) = observe(simulation, move |end| Some(end.children.iter().map(undone_steps).sum::<usize>()));
+    let (summary, undone) =
+        observe(sampled(simulation), move |end| Some(end.children.iter().map(undone_steps).sum::<usize>()));
     assert!(undone.contains(&4), "{summary}");
 }
