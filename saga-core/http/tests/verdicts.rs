@@ -13,6 +13,12 @@ use std::sync::Arc;
 
 const KEYED: &[Style] = &[Stripe, Token, Adyen, BodyKey, Polling, GraphQl, JsonRpc];
 const ALL: &[Style] = &[Stripe, Reqwest, Token, Adyen, BodyKey, Polling, GraphQl, JsonRpc, Put, Upsert, NoKeys];
+/// One style for each kind of idempotency.
+const SAMPLE: &[Style] = &[Stripe, Put, NoKeys];
+
+fn is_short() -> bool {
+    std::env::var_os("SAGA_SHORT_TESTS").is_some()
+}
 
 fn leaves_nothing(end: &End) -> bool {
     let is_in_review = |end: &End| end.state == State::Review;
@@ -23,7 +29,9 @@ fn leaves_nothing(end: &End) -> bool {
 fn correct_steps_pass_in_every_style() {
     let findings = ALL.iter().chain(&[StoredError]).filter_map(|style| {
         let simulation = simulate(*style, Mistake::None).check("the mock is empty", leaves_nothing);
-        simulation.faults(1).walks(20, 1).run().err().map(|finding| format!("{style:?}: {finding}\n"))
+        // In a short test, the other styles meet faults only in the random schedules.
+        let faults = if is_short() && !SAMPLE.contains(style) { 0 } else { 1 };
+        simulation.faults(faults).walks(20, 1).run().err().map(|finding| format!("{style:?}: {finding}\n"))
     });
     let findings: String = findings.collect();
     assert!(findings.is_empty(), "{findings}");
@@ -155,7 +163,9 @@ async fn composite(cx: &mut Saga, shape: u8) -> Result<(), StepError<HttpFailure
 fn steps_in_children_branches_and_races_get_the_same_verdicts() {
     for shape in 0..3 {
         let simulation = |mistake| simulate_saga(move || composite(shape), Stripe, mistake).child::<single>().faults(1);
-        simulation(Mistake::None).check("the mock is empty", leaves_nothing).prove();
+        let correct = simulation(Mistake::None).check("the mock is empty", leaves_nothing);
+        let correct = if is_short() { correct.faults(0).walks(100, 1) } else { correct };
+        correct.prove();
         for mistake in [Mistake::EveryErrorIsARefusal, Mistake::UndoSwallowsErrors, Mistake::CheckSwallowsErrors] {
             let finding = simulation(mistake).run().unwrap_err();
             assert!(finding.fault.contains("keyed ("), "{shape}, {mistake:?}: {finding}");
