@@ -97,7 +97,6 @@ impl Requests {
             match report.code.as_deref().unwrap_or_default() {
                 IN_PROGRESS => forms.note_in_progress(),
                 "http_409" | "http_423" => forms.note_conflict(),
-                "http_500" => forms.note_server_error(),
                 _ => {}
             }
         }

@@ -111,8 +111,10 @@ impl PlainFailure {
 
     /// Creates an unknown error for a retry to which the service answers that it is still working on the same key.
     ///
-    /// The engine then keeps retrying until it gets the result, even after a cancel, so that no undo overtakes the
-    /// request. In your own error type, mark such a variant `#[failure(unknown, code = "in_progress")]`.
+    /// The engine then keeps retrying until it gets a success or a refusal, even after a cancel, so that no undo
+    /// overtakes the request. A step that must not be sent again opens a review, unless its check finds the effect.
+    ///
+    /// In your own error type, mark such a variant `#[failure(unknown, code = "in_progress")]`.
     pub fn in_progress(message: impl Into<String>) -> PlainFailure {
         let origin = Origin { code: Some(IN_PROGRESS.to_owned()), reference: None };
         PlainFailure { origin: Unstored(Some(Box::new(origin))), ..PlainFailure::unknown(message) }

@@ -75,7 +75,7 @@ impl AttemptForms {
         let forward = run.key_forms(call, Phase::Forward);
         let is_unrelated = earlier.conflict == Some(Conflict::Unrelated);
         // This is recorded only if the attempt's outcome is unknown, and not another conflict. A request that is in
-        // progress stays so: a retry that times out or gets a gateway's error says nothing about it.
+        // progress stays so: a retry that times out or gets a server error says nothing about it.
         let may_outdate = earlier.conflict.is_some() && phase == Phase::Forward && !run.is_reported_in_progress(call);
         let conflict = may_outdate.then_some(Conflict::Outdated);
         AttemptForms {
@@ -182,13 +182,6 @@ impl AttemptForms {
     /// Records the step's own statement. Its SDK may have retried by itself, so no earlier attempt is needed.
     pub(crate) fn note_in_progress(&self) {
         self.choices.lock().used.conflict = self.effect.is_none().then_some(Conflict::InProgress);
-    }
-
-    /// Records that the service itself has answered with a 500, so the request that was in progress has ended.
-    pub(crate) fn note_server_error(&self) {
-        if self.effect.is_none() && self.earlier.conflict == Some(Conflict::InProgress) {
-            self.choices.lock().used.conflict = Some(Conflict::Outdated);
-        }
     }
 
     pub(crate) fn used(&self) -> UsedForms {

@@ -43,28 +43,15 @@ fn a_cancelled_creation_is_undone_when_it_has_finished() {
 }
 
 #[test]
-fn a_creation_stays_in_progress_when_a_retry_gets_no_answer() {
-    for_each(Setup::each_place().filter(recognizes_in_progress), async |setup| {
+fn a_creation_stays_in_progress_when_a_retry_gets_a_server_error() {
+    for_each(combine(Setup::each_place().filter(recognizes_in_progress), [500, 504]), async |(setup, status)| {
         let lab = Lab::new(setup).await;
         lab.provider.next(write("database"), Fate::Takes(minutes(5)));
         lab.start("first", Work::Database).await;
         sleep(seconds(40)).await;
         lab.cancel("first").await;
-        lab.provider.next(write("database"), Fate::Rejected(504));
+        lab.provider.next(write("database"), Fate::Rejected(status));
         lab.assert_ends_alone(minutes(15), &[]).await;
-    });
-}
-
-#[test]
-fn a_creation_that_ends_in_a_stored_500_is_undone_without_a_review() {
-    let setups = Setup::each_version().filter(|setup| recognizes_in_progress(setup) && setup.defaults == Defaults::V0);
-    for_each(setups, async |setup| {
-        let lab = Lab::new(setup).await;
-        lab.provider.next(write("database"), Fate::Rejected(504));
-        lab.provider.next(write("database"), Fate::Rejected(409));
-        lab.provider.always(write("database"), Fate::Rejected(500));
-        lab.start("first", Work::Database).await;
-        lab.assert_ends_alone(minutes(5), &[]).await;
     });
 }
 

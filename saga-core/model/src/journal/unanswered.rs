@@ -25,7 +25,7 @@ impl Run {
         Some(finished.plus(period.settle))
     }
 
-    /// Returns whether the service's latest answer to a retry of the step was "in progress", for example a 409.
+    /// Returns whether the service has answered "in progress", for example with a 409, and given no result since.
     /// The request is then slower than its timeout says, so no quiet time can be trusted.
     #[doc(hidden)]
     pub fn is_reported_in_progress(&self, call: CallNumber) -> bool {
@@ -36,7 +36,7 @@ impl Run {
             && self.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
     }
 
-    /// Returns whether the service's latest answer, to a retry or to a check, was that it is still working on the step.
+    /// Like [`Run::is_reported_in_progress`], but also if the step's latest check has answered `Pending`.
     #[doc(hidden)]
     pub fn is_still_pending(&self, call: CallNumber) -> bool {
         let is_found_pending = self.step(call).is_some_and(|step| step.check.look == Some(Look::Pending));

@@ -9,8 +9,8 @@ use saga_model::run::CallNumber;
 const STALE: &str =
     "The store has lost commits since this review opened, perhaps with a decision. Look up the effect first.";
 
-const PENDING: &str = "The service last answered that it is still working on the request. Look up its result before you \
-                       mark the step as not applied, undo it, or do its work by hand.";
+const PENDING: &str = "The service has answered that it is still working on the request, and has given no result. Look \
+                       that up before you mark the step as not applied, undo it, or do its work by hand.";
 
 impl Operator {
     /// Returns a warning if a request of the step under review, or of its undo, may still be in progress, or if
