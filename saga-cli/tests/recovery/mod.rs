@@ -3,6 +3,7 @@
 mod batches;
 mod follow_ups;
 mod front_ends;
+mod pending_requests;
 mod requested_reviews;
 mod restarts;
 mod retry_now;

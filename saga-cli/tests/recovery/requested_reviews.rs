@@ -139,27 +139,6 @@ async fn a_call_in_doubt_stops_at_its_quiet_time_and_is_offered_no_unsafe_retry(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_review_warns_of_a_request_that_is_still_pending_and_no_batch_marks_it() {
-    for (look, is_pending) in [(Look::Pending, true), (Look::Busy, false)] {
-        let outage = Outage::new().await;
-        outage.bank.script("book", &[Act::LoseReply]);
-        outage.bank.looks("book", &[look]);
-        let run = outage.engine.start(rental()).await.unwrap().id();
-        outage.perform(TakeOver { run }).await;
-        tokio::time::sleep(minutes(30)).await;
-        let view = outage.anna.run(run, false).await.unwrap().questions.remove(0);
-        let warning = outage.anna.review_warning(&view).await.unwrap();
-        assert_eq!(warning.map(|text| text.contains("still working")), is_pending.then_some(true));
-
-        // After the operator's own decision, a batch may handle the run again.
-        outage.settle(run, Decision::Verify).await;
-        tokio::time::sleep(days(1)).await;
-        let marks = preview(&outage.bert, BatchOperation::MarkNotApplied).await;
-        assert_eq!(skipped(&marks, "in progress"), usize::from(is_pending));
-    }
-}
-
-#[tokio::test(start_paused = true)]
 async fn an_attempt_in_flight_ends_first_and_may_make_the_request_too_late() {
     for (retry, expected) in [(Act::Hang, State::Review), (Act::Slow(minutes(5)), State::Completed)] {
         let outage = Outage::new().await;

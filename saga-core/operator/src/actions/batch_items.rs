@@ -75,6 +75,11 @@ impl Operator {
                 return refuse("it or a related run has a new note: read it, and handle the run individually");
             }
         }
+        let call = row.as_ref().and_then(|row| row.review.call);
+        let is_pending = loaded.or(read.as_ref()).zip(call).is_some_and(|(run, call)| run.is_still_pending(call));
+        if is_pending && matches!(decision, Action::MarkNotApplied | Action::Compensate) {
+            return refuse("the service has reported its request as in progress: decide it individually");
+        }
         let refusal = match &row {
             Some(row) => self.mark_refusal(row, decision).await?,
             None => None,
@@ -103,9 +108,6 @@ impl Operator {
         let Some(member) = if_readable(self.client.member(review.run).await)? else {
             return refuse("its journal cannot be read");
         };
-        if review.call.is_some_and(|call| member.run.is_still_pending(call)) {
-            return refuse("the service last answered that its request is in progress");
-        }
         let now = self.client.now().await?;
         Ok(review.call.and_then(|call| member.pending_request(call, now)))
     }
