@@ -28,6 +28,21 @@ pub fn http_failure(error: &(dyn std::error::Error + 'static)) -> Option<crate::
     None
 }
 
+/// Returns a function that passes an error on to a `?` in a step's body, and shows its type to the engine.
+pub fn watch_error<E, Env>(cx: &crate::StepCx<Env>) -> impl FnOnce(E) -> E {
+    move |error| {
+        // `TypeId` would reject an error that borrows, such as that of a poisoned mutex.
+        let name = std::any::type_name::<E>();
+        // The HTTP client knows whether its request was sent, whatever the step makes of its failure.
+        #[cfg(feature = "http")]
+        if name == std::any::type_name::<crate::http::HttpFailure>() {
+            return error;
+        }
+        cx.view().note_propagated_error(name);
+        error
+    }
+}
+
 /// Re-exports of traits and functions without the derive macros and marker types that share their names, so that
 /// `typed-sagas` can document each item separately.
 pub mod documented {

@@ -290,9 +290,10 @@ impl From<std::num::ParseIntError> for PayoutError {
 #[step(irreversible, not_idempotent, unknown = review, retry(max_attempts = 2))]
 #[tracing::instrument(skip(cx))]
 pub async fn pay_out(cx: &StepCx<Sdk>, failure: &str) -> Result<u64, PayoutError> {
-    // The body may shadow its context, and leave the type of an operand to be inferred later.
+    // The body may shadow its context, leave a type to be inferred later, and use `?` on a `Poll`.
     let cx = cx.env().clone();
     let cents: u64 = "100".parse()?;
+    assert!(std::task::Poll::Ready(std::io::Result::Ok(()))?.is_ready());
     cx.call("wire").await?;
     let author = || Some(failure.strip_suffix(" statement")?.to_owned());
     match author().as_deref() {

@@ -4,7 +4,6 @@ use super::{inputs, wrapper};
 use crate::model::{StepModel, krate_span};
 use proc_macro2::{Span, TokenStream};
 use quote::ToTokens;
-use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, ExprTry, FnArg, Ident, Pat, Signature, parse_quote, parse_quote_spanned};
 
@@ -70,16 +69,10 @@ impl VisitMut for Errors<'_> {
 
     fn visit_expr_try_mut(&mut self, question: &mut ExprTry) {
         visit_mut::visit_expr_try_mut(self, question);
-        let (name, at) = (&self.step.item.signature.ident, question.expr.span());
+        let (operand, at) = (&question.expr, question.question_token.span);
         let krate = krate_span(&self.step.krate, at);
         let cx = Ident::new(&inputs::local("cx").to_string(), Span::mixed_site().located_at(at));
-        // As an argument, an operand in parentheses would get a warning.
-        let operand = match &*question.expr {
-            Expr::Paren(parenthesized) => &parenthesized.expr,
-            _ => &question.expr,
-        };
-        *question.expr =
-            parse_quote_spanned!(at=> #krate::__private::generated::watch::<#name, _, _, _>(#operand, #cx));
+        *question.expr = parse_quote_spanned!(at=> #operand.map_err(#krate::__private::watch_error(#cx)));
         self.has_changed = true;
     }
 

@@ -9,8 +9,9 @@ use saga_model::exchange::{Basis, CheckResult, FailureReport, IN_PROGRESS, cut};
 use saga_model::journal::Phase;
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget, Operation};
 use saga_store::StoreError;
+use std::any::type_name;
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, MutexGuard, OnceLock};
 use std::time::Duration;
 
@@ -23,8 +24,8 @@ pub(crate) struct Requests {
     possible_effects: AtomicU32,
     /// How many of those the service has answered with a conflict.
     conflicts: AtomicU32,
-    /// Whether a `?` in the step's body has converted the error that the step returns.
-    has_converted_error: AtomicBool,
+    /// The name of the error type on which a `?` has returned from the step.
+    propagated_error: Mutex<Option<&'static str>>,
     /// How the service handles a repeated write. `None` for a context that a test may use for many attempts.
     pub(crate) idempotency: Option<Idempotency>,
     /// Allocated on first use, because many attempts need none.
@@ -88,8 +89,6 @@ impl Requests {
     /// Corrects an outcome that claims more than its error and the attempt's requests prove.
     pub(crate) fn correct(&self, outcome: &mut Outcome, basis: Basis, phase: Phase, forms: &AttemptForms) {
         let mut is_explicit = basis == Basis::Answer;
-        let has_converted_error = self.has_converted_error.swap(false, Ordering::Relaxed);
-        let is_converted = basis == Basis::Converted || (basis == Basis::Declared && has_converted_error);
         // The response to another client shows only in the error's code.
         if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome
             && report.class == Class::Unknown
@@ -124,7 +123,7 @@ impl Requests {
         if self.possible_effects() > 0 && !is_explicit {
             report.class = Class::Unknown;
             report.message = cut(&format!("{}; a request of this attempt may have taken effect", report.message));
-        } else if is_converted {
+        } else if basis == Basis::Converted {
             // A step calls an SDK, and then fails to save the receipt. The engine has not seen that call.
             // A refused undo stays refused: it opens a review at once, and its effect is not taken for undone.
             let opens_review = phase == Phase::Undo && report.class == Class::Refused;
@@ -135,8 +134,10 @@ impl Requests {
         }
     }
 
-    pub(super) fn note_conversion(&self) {
-        self.has_converted_error.store(true, Ordering::Relaxed);
+    /// Returns the basis of the step's error `E`, given the one that its value claims.
+    pub(super) fn basis_of<E>(&self, claimed: Basis) -> Basis {
+        let is_converted = self.propagated_error.lock().take().is_some_and(|name| name != type_name::<E>());
+        if claimed == Basis::Declared && is_converted { Basis::Converted } else { claimed }
     }
 
     fn possible_effects(&self) -> u32 {
@@ -248,6 +249,11 @@ impl AttemptView<'_> {
     /// Makes the forms of the key durable, so that another worker uses them too. Call it before sending a write.
     pub async fn store_key_forms(&self) -> Result<(), StoreError> {
         self.forms.store().await
+    }
+
+    /// Records the type of the error on which a `?` is about to return from the step.
+    pub fn note_propagated_error(&self, type_name: &'static str) {
+        *self.requests.propagated_error.lock() = Some(type_name);
     }
 
     /// Returns the time that the attempt had left when this view was created.

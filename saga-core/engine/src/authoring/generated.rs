@@ -6,7 +6,6 @@
 
 use super::arity::by_number_of_inputs;
 use super::call::Call;
-use super::context::StepCx;
 use super::evidence::Done;
 use super::inputs::{Input, InputReader};
 use super::requests::Request;
@@ -15,7 +14,6 @@ use super::signals::Matching;
 use super::step::Step;
 use saga_model::definition::NodeKind;
 use saga_model::exchange::{DecodeError, Failure, Saga};
-use std::any::type_name;
 use std::marker::PhantomData;
 
 pub use super::definition::PartOn;
@@ -73,15 +71,6 @@ macro_rules! begin {
 
 by_number_of_inputs! {
     begin! begin0 begin1 begin2 begin3 begin4 begin5 begin6 begin7 begin8 begin9 begin10 begin11 begin12
-}
-
-/// Returns the operand of a `?` in the body of `S`, and records whether that `?` is about to convert its error.
-pub fn watch<S: Step, T, E, Env>(operand: Result<T, E>, cx: &StepCx<Env>) -> Result<T, E> {
-    // `TypeId` would reject an error that borrows, such as that of a poisoned mutex.
-    if operand.is_err() && type_name::<E>() != type_name::<S::Error>() {
-        cx.view().requests.note_conversion();
-    }
-    operand
 }
 
 /// Extracts the two types of a `Result`, even through a type alias.
