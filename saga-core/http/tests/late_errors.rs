@@ -272,6 +272,34 @@ async fn the_proof_of_the_client_survives_a_conversion_and_a_database_error_is_n
     assert!(call.has_possible_effect());
 }
 
+#[derive(Debug, thiserror::Error, serde::Serialize, serde::Deserialize, saga_core::Failure)]
+#[error("the bank is unavailable")]
+#[failure(transient)]
+struct Unavailable;
+
+impl From<HttpFailure> for Unavailable {
+    fn from(_: HttpFailure) -> Unavailable {
+        Unavailable
+    }
+}
+
+#[step(irreversible, not_idempotent, unknown = review)]
+async fn converted_by_hand(cx: &StepCx<Remote>, path: &str) -> Result<(), Unavailable> {
+    cx.env().post(path).send(cx).await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_client_decides_about_a_failure_that_is_converted_by_hand() {
+    let bank = Router::new().fallback(async |uri: http::Uri| uri.path()[1..].parse::<StatusCode>().unwrap());
+    let test = TestCx::new(Remote::builder("https://bank.test").service(bank).build().unwrap());
+    for (path, is_in_doubt) in [("/429", false), ("/500", true)] {
+        let call = test.call(|cx| converted_by_hand(cx, path));
+        call.run().await.unwrap_err();
+        assert_eq!(call.has_possible_effect(), is_in_doubt, "{path}");
+    }
+}
+
 #[step(irreversible, not_idempotent, unknown = review)]
 async fn wire(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
     cx.env().post("/wires").send(cx).await.map(drop)
