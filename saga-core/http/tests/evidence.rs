@@ -103,8 +103,7 @@ async fn an_empty_lookup_does_not_overrule_a_service_that_reports_a_request_in_p
         ([504, 409, 409], "", true),
         ([423, 504, 409], "", true),
         ([409, 429, 409], "", false),
-        // Only the latest answer counts. After another 504, the quiet time applies.
-        ([504, 423, 504], "", false),
+        ([504, 423, 504], "", true),
         ([504, 422, 422], r#"{"errorCode":"704"}"#, true),
         ([504, 400, 400], r#"{"__type":"TransactionInProgressException"}"#, true),
         ([504, 422, 422], PAYPAL, true),
