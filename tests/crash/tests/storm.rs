@@ -10,7 +10,7 @@
 
 use crate::support::{Fixture, Server, Worker, journal, set_clock, settled};
 use saga_cluster::Proxy;
-use saga_core::journal::{Decision, Reason};
+use saga_core::journal::{Action, Decision, Reason};
 use saga_core::store::Page;
 use saga_core::{Client, RunId};
 use saga_crash::guarantees::StartedRun;
@@ -103,9 +103,9 @@ async fn retry_crash_loops(client: Client) {
         for review in client.store().reviews(true, Page::first(200)).await.unwrap() {
             if review.reason == Reason::CrashLoop && review.requested.is_none() {
                 println!("{}: retried after a crash loop", review.run);
-                let decision =
-                    client.decide(review.run, review.review, Decision::Retry, "the operator", "a storm").await;
-                decision.unwrap();
+                // If the workers have died during the check of a step that is not idempotent, only that can be repeated.
+                let decision = if review.actions.contains(&Action::Retry) { Decision::Retry } else { Decision::Verify };
+                client.decide(review.run, review.review, decision, "the operator", "a storm").await.unwrap();
             }
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
