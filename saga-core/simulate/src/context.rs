@@ -3,7 +3,7 @@
 use super::backups::{Backups, Loss};
 use super::choice::Choice;
 use super::chooser::Chooser;
-use super::pace::Pace;
+use super::pace::{POLL_BACKOFF, Pace};
 use super::record::{Generation, Record};
 use super::runs::{RunSnapshot, Runs, effect_key};
 use super::sagas::SagaSet;
@@ -137,7 +137,9 @@ impl Context {
     pub(crate) fn excuse_lost_worker(&self) {
         let period =
             self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
-        self.record().excuse_until(self.now().plus(self.lease * 4 + period * 2));
+        // The worker may have taken a permit without starting its attempt. The pace does not know when that permit
+        // expires, so it can delay the poll that would find the capacity.
+        self.record().excuse_until(self.now().plus(self.lease * 4 + period * (POLL_BACKOFF + 2)));
     }
 
     /// Reports a bug in a step, its undo or its check, with the step's source location.

@@ -11,6 +11,9 @@ use std::time::Duration;
 /// Longer than any rate limit's period. A run that has polled this long without progress is blocked by another run.
 pub(crate) const HORIZON: Duration = Duration::from_secs(2 * 86_400);
 
+/// The next poll of a run is delayed by this multiple of the time for which nothing has changed.
+pub(crate) const POLL_BACKOFF: u32 = 15;
+
 /// Register reads are not throttled for this long after a change.
 const UNTHROTTLED: Duration = Duration::from_millis(50);
 
@@ -96,7 +99,7 @@ impl Pace {
             return Some(due);
         };
         let quiet = self.quiet_for(polled);
-        let later = (quiet < HORIZON).then(|| polled.plus(quiet * 15));
+        let later = (quiet < HORIZON).then(|| polled.plus(quiet * POLL_BACKOFF));
         let events = timers.chain(self.rates.iter().copied()).filter(|at| *at > polled);
         let next = events.map(|at| at.minus(LEAD)).chain(later).min();
         next.map(|next| next.max(due))

@@ -1,10 +1,11 @@
 //! Another worker takes a dead worker's run as soon as it does in production.
 
 use super::{ApprovalError, reserve};
+use crate::restores::{book, find};
 use saga_core::decide::State;
 use saga_core::simulate::{Explore, World, explore};
-use saga_core::time::{hours, seconds};
-use saga_core::{Saga, saga};
+use saga_core::time::{hours, minutes, seconds};
+use saga_core::{Limit, PlainFailure, Saga, StepCx, saga, step};
 
 #[saga(version = 1, owner = "shop", deadline = "2m")]
 pub async fn checkout(cx: &mut Saga) -> Result<(), ApprovalError> {
@@ -41,4 +42,26 @@ fn a_finding_that_needs_the_short_lease_says_so_in_its_schedule() {
     let found = checked().run().unwrap_err();
     assert!(found.schedule.starts_with("v3 "), "{found}");
     assert_eq!(checked().replay(&found.schedule).unwrap_err().fault, "not so: no takeover completes");
+}
+
+const WIRES: Limit = Limit::named("wires").rate(1, minutes(1));
+
+#[step(irreversible, verifiable(check = find, settle = "10s"), not_idempotent, limit = WIRES)]
+pub async fn limited_wire(cx: &StepCx<World>, _item: &str) -> Result<(), PlainFailure> {
+    cx.env().add(cx.key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn limited_order(cx: &mut Saga) -> Result<(), PlainFailure> {
+    book(cx, "charge").await?;
+    limited_wire(cx, "payout").await?;
+    Ok(())
+}
+
+#[test]
+fn the_permit_of_a_dead_worker_is_no_lost_wakeup() {
+    let simulation = explore(limited_order).environment(World::clone).everything();
+    let summary = simulation.replay("v3 0=compete 3=die-before").unwrap_or_else(|found| panic!("{found}"));
+    assert!(summary.ends.keys().all(|end| end.starts_with("completed")), "{summary}");
 }
