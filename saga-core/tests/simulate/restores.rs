@@ -466,6 +466,29 @@ fn a_step_is_not_blamed_for_a_request_that_an_unaware_worker_repeats_with_other_
     assert!(summary.events["unaware-worker"] > 1, "{summary}");
 }
 
+#[step(irreversible, idempotent(key), requires(book))]
+pub async fn dispatch(cx: &StepCx<World>) -> Outcome {
+    cx.env().apply(cx.key());
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn second_chance(cx: &mut Saga) -> Outcome {
+    sleep(cx, days(1)).await;
+    book(cx, "charge").await?;
+    if !*is_ready(cx).await? {
+        return Err(PlainFailure::refused("sold out"));
+    }
+    dispatch(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_run_in_which_an_unaware_worker_relies_on_an_undone_step_is_named() {
+    let summary = explore(second_chance).environment(World::clone).faults(0).restores().prove();
+    assert!(summary.events["unaware-worker"] > 1, "{summary}");
+}
+
 #[saga(version = 1, owner = "shop")]
 pub async fn apology(cx: &mut Saga) -> Outcome {
     mail(cx).await?;

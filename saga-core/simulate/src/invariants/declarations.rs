@@ -27,7 +27,10 @@ fn is_consumed(context: &Context, run: &Run, call: CallNumber) -> bool {
 }
 
 fn has_standing(context: &Context, run: &Run, name: &str) -> bool {
-    run.steps().any(|(call, step)| step.step == name && stands(context, run, call))
+    // After a restore, an unaware worker may repeat a step whose undo was lost, and get the service's stored success.
+    // `restores` then requires that the run is named.
+    let is_repeated = |call| context.loss().is_some_and(|loss| loss.repeated.contains(&run.key(call, Phase::Forward)));
+    run.steps().any(|(call, step)| step.step == name && (stands(context, run, call) || is_repeated(call)))
 }
 
 /// Returns the first irreversible call that has taken effect. `base` reports one whose effect the run does not know of.
