@@ -27,10 +27,16 @@ fn is_consumed(context: &Context, run: &Run, call: CallNumber) -> bool {
 }
 
 fn has_standing(context: &Context, run: &Run, name: &str) -> bool {
-    // After a restore, an unaware worker may repeat a step whose undo was lost, and get the service's stored success.
-    // `restores` then requires that the run is named.
-    let is_repeated = |call| context.loss().is_some_and(|loss| loss.repeated.contains(&run.key(call, Phase::Forward)));
-    run.steps().any(|(call, step)| step.step == name && (stands(context, run, call) || is_repeated(call)))
+    run.steps()
+        .any(|(call, step)| step.step == name && (stands(context, run, call) || has_lost_undo(context, run, call)))
+}
+
+/// Returns whether a restore has erased the call's undo, and the running worker cannot know that. It may then rely on the
+/// effect, but the invariants of restores require that its run is named.
+fn has_lost_undo(context: &Context, run: &Run, call: CallNumber) -> bool {
+    let mut backups = context.backups();
+    let loss = backups.as_mut().and_then(|backups| backups.loss_of_unaware_worker());
+    loss.is_some_and(|loss| loss.requests.contains(&run.key(call, Phase::Undo)))
 }
 
 /// Returns the first irreversible call that has taken effect. `base` reports one whose effect the run does not know of.
