@@ -3,7 +3,8 @@
 use super::backups::{Backups, Loss};
 use super::choice::Choice;
 use super::chooser::Chooser;
-use super::pace::{POLL_BACKOFF, Pace};
+use super::notation::Version;
+use super::pace::Pace;
 use super::record::{Generation, Record};
 use super::runs::{RunSnapshot, Runs, effect_key};
 use super::sagas::SagaSet;
@@ -135,11 +136,16 @@ impl Context {
     /// Keeps the invariants from reporting the delays that a dead or frozen worker causes. Other workers must wait for
     /// its lease to expire, and its requests still count against rate limits.
     pub(crate) fn excuse_lost_worker(&self) {
-        let period =
-            self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
-        // The worker may have taken a permit without starting its attempt. The pace does not know when that permit
-        // expires, so it can delay the poll that would find the capacity.
-        self.record().excuse_until(self.now().plus(self.lease * 4 + period * (POLL_BACKOFF + 2)));
+        let period = self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max();
+        let delay = self.lease * 4 + period.unwrap_or_default() * 2;
+        self.record().excuse_until(self.now().plus(delay));
+        // The worker may have taken a permit without starting its attempt, so polls must resume when that permit
+        // expires. Schedules of earlier versions keep their pace, which their long lease excuses.
+        if let Some(period) = period
+            && self.chooser.mode.version >= Version::V3
+        {
+            self.pace().add_rate_expiry(self.now().plus(period));
+        }
     }
 
     /// Reports a bug in a step, its undo or its check, with the step's source location.

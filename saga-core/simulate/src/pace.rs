@@ -12,7 +12,7 @@ use std::time::Duration;
 pub(crate) const HORIZON: Duration = Duration::from_secs(2 * 86_400);
 
 /// The next poll of a run is delayed by this multiple of the time for which nothing has changed.
-pub(crate) const POLL_BACKOFF: u32 = 15;
+const POLL_BACKOFF: u32 = 15;
 
 /// Register reads are not throttled for this long after a change.
 const UNTHROTTLED: Duration = Duration::from_millis(50);
