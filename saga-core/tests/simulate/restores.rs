@@ -484,7 +484,7 @@ pub async fn second_chance(cx: &mut Saga) -> Outcome {
 }
 
 #[test]
-fn a_run_in_which_an_unaware_worker_relies_on_an_undone_step_is_named() {
+fn a_step_is_not_blamed_for_requiring_one_whose_undo_an_unaware_worker_cannot_know_of() {
     let summary = explore(second_chance).environment(World::clone).faults(0).restores().prove();
     assert!(summary.events["unaware-worker"] > 1, "{summary}");
 }

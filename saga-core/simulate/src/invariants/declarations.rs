@@ -27,16 +27,15 @@ fn is_consumed(context: &Context, run: &Run, call: CallNumber) -> bool {
 }
 
 fn has_standing(context: &Context, run: &Run, name: &str) -> bool {
-    run.steps()
-        .any(|(call, step)| step.step == name && (stands(context, run, call) || has_lost_undo(context, run, call)))
+    run.steps().any(|(call, step)| step.step == name && stands(context, run, call))
 }
 
-/// Returns whether a restore has erased the call's undo, and the running worker cannot know that. It may then rely on the
-/// effect, but the invariants of restores require that its run is named.
-fn has_lost_undo(context: &Context, run: &Run, call: CallNumber) -> bool {
+/// Returns whether a restore has erased an undo of the step, and the running worker cannot know that. It may then rely on
+/// the effect, but the invariants of restores require that its run is named.
+fn has_lost_undo(context: &Context, run: &Run, name: &str) -> bool {
     let mut backups = context.backups();
-    let loss = backups.as_mut().and_then(|backups| backups.loss_of_unaware_worker());
-    loss.is_some_and(|loss| loss.requests.contains(&run.key(call, Phase::Undo)))
+    let Some(loss) = backups.as_mut().and_then(|backups| backups.loss_of_unaware_worker()) else { return false };
+    run.steps().any(|(call, step)| step.step == name && loss.requests.contains(&run.key(call, Phase::Undo)))
 }
 
 /// Returns the first irreversible call that has taken effect. `base` reports one whose effect the run does not know of.
@@ -55,8 +54,8 @@ pub(super) fn check_attempt(
 ) -> Option<String> {
     match phase {
         Phase::Forward if cx.attempt == 1 => {
-            let unmet =
-                contract.requirements().find(|any| !any.iter().any(|step| has_standing(context, run, step.name)))?;
+            let is_met = |name: &str| has_standing(context, run, name) || has_lost_undo(context, run, name);
+            let unmet = contract.requirements().find(|any| !any.iter().any(|step| is_met(step.name)))?;
             let required = Vec::from_iter(unmet.iter().map(|step| step.name)).join("` or `");
             Some(format!("it requires `{required}`, but no such effect exists"))
         }
