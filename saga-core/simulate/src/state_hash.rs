@@ -299,6 +299,7 @@ impl StateHasher<'_> {
                 self.attempts(&step.check);
                 let used = run.key_forms(call, Phase::Forward);
                 self.add((step.doubt.is_some(), step.first_unknown.is_some(), used.items, used.conflict));
+                self.add(run.is_still_pending(call));
                 self.first_writes(&used);
                 if contract.and_then(|contract| contract.verification).is_some_and(|known| known.declares_settle()) {
                     self.since(step.doubt);

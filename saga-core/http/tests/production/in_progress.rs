@@ -1,6 +1,6 @@
 //! The engine keeps asking while the provider answers that a request is in progress, long after its timeout.
 
-use super::clients::{Api, ClientKind, remove, send_plain};
+use super::clients::{Api, ClientKind, remove, send_keyed, send_plain};
 use super::for_each;
 use super::lab::{Lab, Setup, combine, poll_seldom};
 use super::provider::{Fate, undo, write};
@@ -133,5 +133,36 @@ fn a_creation_that_outlasts_all_checks_opens_a_review_instead_of_its_undo() {
         lab.start_saga("first", cluster()).await;
         assert_eq!(lab.assert_opens_review(hours(24)).await.reason, Reason::UnknownOutcome);
         assert_eq!(lab.provider.arrivals(&undo("cluster")), [], "an undo could overtake the request");
+    });
+}
+
+#[step(
+    compensable(undo = remove),
+    verifiable(check = pending_then_unavailable, retry(max_attempts = 2)),
+    idempotent(key),
+    retry(max_attempts = 4)
+)]
+async fn import(cx: &StepCx<Api>) -> Result<(), PlainFailure> {
+    send_keyed(cx, "import").await
+}
+
+async fn pending_then_unavailable(cx: &StepCx<Api>) -> Result<CheckResult<()>, PlainFailure> {
+    if cx.attempt() == 1 { Ok(CheckResult::Pending) } else { Err(PlainFailure::transient("the search is down")) }
+}
+
+#[saga(version = 1, owner = "travel")]
+async fn catalogue(cx: &mut Saga) -> Result<(), PlainFailure> {
+    import(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_pending_creation_stays_so_when_its_retry_and_its_later_checks_fail() {
+    for_each(Setup::each_version().filter(Setup::has_plain_sdk), async |setup| {
+        let lab = Lab::with_own_sagas(setup, |builder| poll_seldom(builder).saga::<catalogue>()).await;
+        lab.provider.next(write("import"), Fate::GatewayTimeout(hours(48)));
+        lab.start_saga("first", catalogue()).await;
+        assert_eq!(lab.assert_opens_review(hours(1)).await.reason, Reason::UnknownOutcome);
+        assert_eq!(lab.provider.arrivals(&undo("import")), [], "an undo could overtake the request");
     });
 }

@@ -30,6 +30,11 @@ impl Run {
             Look::Pending if step.doubt.is_some() => self.note_unanswered(call, Phase::Forward, at, at),
             Look::Pending | Look::NotYet | Look::CannotTell => {}
         }
+        if found == Look::Pending {
+            self.rare().found_pending.insert(call);
+        } else if let Some(rare) = &mut self.rare {
+            rare.found_pending.remove(&call);
+        }
         Ok(())
     }
 }

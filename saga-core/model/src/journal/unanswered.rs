@@ -1,6 +1,6 @@
 //! Attempts with an unknown outcome, and their quiet time: the time until which their requests can still take effect.
 
-use super::entry_fields::{Look, Phase};
+use super::entry_fields::Phase;
 use super::state::{Run, UnansweredAttempt};
 use crate::contract::{Class, QuietPeriod};
 use crate::key::Conflict;
@@ -36,10 +36,11 @@ impl Run {
             && self.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
     }
 
-    /// Like [`Run::is_reported_in_progress`], but also if the step's latest check has answered `Pending`.
+    /// Like [`Run::is_reported_in_progress`], but also if the latest answer of the step's check is `Pending`. A retry or
+    /// a check that fails is no answer.
     #[doc(hidden)]
     pub fn is_still_pending(&self, call: CallNumber) -> bool {
-        let is_found_pending = self.step(call).is_some_and(|step| step.check.look == Some(Look::Pending));
+        let is_found_pending = self.rare.as_ref().is_some_and(|rare| rare.found_pending.contains(&call));
         self.is_reported_in_progress(call) || (self.is_in_doubt(call) && is_found_pending)
     }
 
