@@ -131,6 +131,25 @@ async fn a_step_that_returns_anyhow_is_undone_after_any_error_that_it_does_not_c
     }
 }
 
+/// Leaves retries to its SDK, which gives up while the service is still working on the request.
+#[step(compensable(undo = refund), idempotent(key), retry(max_attempts = 1))]
+pub async fn slow_charge(cx: &StepCx<Sdk>) -> anyhow::Result<String> {
+    let id = cx.env().charge(cx.key(), 100).await?;
+    if cx.attempt() < 3 { Err(PlainFailure::in_progress("the charge is in progress").into()) } else { Ok(id) }
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn slow_checkout(cx: &mut Saga) -> Result<(), StepError<PlainFailure>> {
+    slow_charge(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_with_one_attempt_keeps_asking_while_its_request_is_in_progress() {
+    let sdk = Sdk::default();
+    assert_eq!(play!(slow_checkout(), sdk, sdk.clone()), "charge charge charge");
+}
+
 #[derive(Debug, Clone, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum PayError {
     #[failure(transient)]

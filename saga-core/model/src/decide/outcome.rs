@@ -119,7 +119,7 @@ pub fn outcome(
             let report = classify(report);
             let failures = step.attempts(phase).failed + 1;
             let policy = policy(contract, phase);
-            let is_in_progress = phase == Phase::Forward && run.is_reported_in_progress(call);
+            let is_in_progress = phase == Phase::Forward && run.is_in_progress_after(call, report.class);
             let again_in = if report.class == Class::Refused {
                 None
             } else if policy.allows_another(failures) {

@@ -30,10 +30,18 @@ impl Run {
     #[doc(hidden)]
     pub fn is_reported_in_progress(&self, call: CallNumber) -> bool {
         let last_failure = self.step(call).and_then(|step| step.forward.last.as_deref());
-        let is_refused = last_failure.is_some_and(|(report, _)| report.class == Class::Refused);
-        self.is_in_doubt(call)
-            && !is_refused
-            && self.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
+        last_failure.is_some_and(|(report, _)| self.is_in_doubt(call) && self.is_in_progress_after(call, report.class))
+    }
+
+    /// Returns whether the request is reported as in progress once the step has failed with this class. That failure
+    /// need not be recorded yet.
+    pub(crate) fn is_in_progress_after(&self, call: CallNumber, class: Class) -> bool {
+        let is_in_doubt = match class {
+            Class::Unknown => true,
+            Class::Transient => self.is_in_doubt(call),
+            Class::Refused => return false,
+        };
+        is_in_doubt && self.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
     }
 
     /// Like [`Run::is_reported_in_progress`], but also if the latest answer of the step's check is `Pending`. A retry or
