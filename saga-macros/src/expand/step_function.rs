@@ -2,7 +2,7 @@
 
 use super::{inputs, wrapper};
 use crate::model::{StepModel, krate_span};
-use proc_macro2::{Span, TokenStream};
+use proc_macro2::TokenStream;
 use quote::ToTokens;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, ExprTry, FnArg, Ident, Pat, Signature, parse_quote, parse_quote_spanned};
@@ -38,7 +38,6 @@ fn has_unseen_effect(step: &StepModel) -> bool {
 /// A step sends a wire, and then `save_receipt().await?` fails. A hand-written `From` can turn that error into a
 /// `transient` variant, which looks like the author's statement that nothing was sent.
 fn watch_errors(step: &StepModel, signature: &mut Signature, body: &mut Block) -> bool {
-    let mut errors = Errors { step, has_changed: false };
     let Some(FnArg::Typed(context)) = signature.inputs.first_mut() else { return false };
     // The body may shadow its context, so the parameter gets a second name. The first stays, for `#[instrument]`.
     let second_name = inputs::local("cx");
@@ -47,6 +46,7 @@ fn watch_errors(step: &StepModel, signature: &mut Signature, body: &mut Block) -
         Pat::Wild(_) => parse_quote!(#second_name),
         _ => return false,
     };
+    let mut errors = Errors { step, context: second_name, has_changed: false };
     errors.visit_block_mut(body);
     if errors.has_changed {
         *context.pat = pattern;
@@ -56,6 +56,7 @@ fn watch_errors(step: &StepModel, signature: &mut Signature, body: &mut Block) -
 
 struct Errors<'a> {
     step: &'a StepModel,
+    context: Ident,
     has_changed: bool,
 }
 
@@ -71,7 +72,8 @@ impl VisitMut for Errors<'_> {
         visit_mut::visit_expr_try_mut(self, question);
         let (operand, at) = (&question.expr, question.question_token.span);
         let krate = krate_span(&self.step.krate, at);
-        let cx = Ident::new(&inputs::local("cx").to_string(), Span::mixed_site().located_at(at));
+        let mut cx = self.context.clone();
+        cx.set_span(cx.span().located_at(at));
         *question.expr = parse_quote_spanned!(at=> #operand.map_err(#krate::__private::watch_error(#cx)));
         self.has_changed = true;
     }

@@ -175,13 +175,19 @@ impl AttemptForms {
     }
 
     pub(crate) fn note_conflict(&self) {
-        let conflict = if self.has_unanswered { Conflict::InProgress } else { Conflict::Unrelated };
-        self.choices.lock().used.conflict = self.effect.is_none().then_some(conflict);
+        self.set_conflict(if self.has_unanswered { Conflict::InProgress } else { Conflict::Unrelated });
     }
 
     /// Records the step's own statement. Its SDK may have retried by itself, so no earlier attempt is needed.
     pub(crate) fn note_in_progress(&self) {
-        self.choices.lock().used.conflict = self.effect.is_none().then_some(Conflict::InProgress);
+        self.set_conflict(Conflict::InProgress);
+    }
+
+    /// A conflict that a check or an undo gets says nothing about the step's request.
+    fn set_conflict(&self, conflict: Conflict) {
+        if self.effect.is_none() {
+            self.choices.lock().used.conflict = Some(conflict);
+        }
     }
 
     pub(crate) fn used(&self) -> UsedForms {
