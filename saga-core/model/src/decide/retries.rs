@@ -59,7 +59,8 @@ impl RetryDefaults {
             RetryDefaults { version, configured, step, undo: LASTING, check: LASTING }
         } else {
             let step = configured.unwrap_or(Retry::DEFAULT);
-            let (undo, check) = (longer_of(step, Retry::DEFAULT_UNDO), longer_of(step, DEFAULT_CHECKS));
+            let inherited = within_a_day(step);
+            let (undo, check) = (longer_of(inherited, Retry::DEFAULT_UNDO), longer_of(inherited, DEFAULT_CHECKS));
             RetryDefaults { version, configured, step, undo, check }
         }
     }
@@ -127,14 +128,17 @@ impl RetryDefaults {
     }
 }
 
-/// Returns the policy of undos or checks under `V0`: that of steps if it lasts longer than `built_in`.
+/// Shortens the policy of steps for undos and checks, which inherit it under `V0`.
 ///
-/// It gives up within a day, because only then does a review tell a person about the effect.
-fn longer_of(step: Retry, built_in: Retry) -> Retry {
-    let longest = |policy: Retry| *policy.total_delay().end();
+/// They give up within a day, because only then does a review tell a person about the effect.
+fn within_a_day(step: Retry) -> Option<Retry> {
     let mut shortened = (1..=step.times.min(MAX_UNDECLARED_ATTEMPTS)).rev().map(|times| Retry { times, ..step });
-    match shortened.find(|policy| longest(*policy) <= DEFAULT_MEMORY) {
-        Some(inherited) if longest(inherited) > longest(built_in) => inherited,
+    shortened.find(|policy| *policy.total_delay().end() <= DEFAULT_MEMORY)
+}
+
+fn longer_of(inherited: Option<Retry>, built_in: Retry) -> Retry {
+    match inherited {
+        Some(inherited) if inherited.total_delay().end() > built_in.total_delay().end() => inherited,
         _ => built_in,
     }
 }
