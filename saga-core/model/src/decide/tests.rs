@@ -403,8 +403,12 @@ fn a_reported_failure_of_the_repeat_does_not_cover_a_dead_workers_request() {
 #[test]
 fn an_early_undo_of_an_earlier_release_opens_a_review() {
     let (_, definition) = world();
-    for (message, opens_review) in [(early_undo::MESSAGE, true), ("the payment has not settled", false)] {
-        let report = format!(r#""report":{{"class":"transient","code":"not_settled","message":"{message}"}}"#);
+    for (code, message, opens_review) in [
+        ("not_settled", early_undo::MESSAGE, true),
+        ("not_settled", "the payment has not settled", false),
+        ("http_503", "the service is unavailable", false),
+    ] {
+        let report = format!(r#""report":{{"class":"transient","code":"{code}","message":"{message}"}}"#);
         let run = run_of(&[
             STARTED,
             &intent_of("undo_by_key"),
