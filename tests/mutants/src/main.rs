@@ -6,6 +6,7 @@
 
 mod combined;
 mod declared;
+mod failing;
 mod providers;
 mod restored;
 mod sagas;
@@ -15,9 +16,11 @@ use combined::{
 };
 use declared::wrapped::{undone_too_late, unpaid};
 use declared::{bill, bills, forgetful, mailed_bill, order, refunded, reminders, tracked, unshipped};
+use failing::{checkout, cluster, database, tenant, wire};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
 use restored::{parked, postponed, send_after, send_and_wait, sold_out};
-use saga_core::simulate::{Counterexample, Summary, World, explore};
+use saga_core::CallNumber;
+use saga_core::simulate::{Counterexample, End, Summary, World, explore};
 use sagas::{
     Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, undone, waiting, waiting_payment,
 };
@@ -63,6 +66,19 @@ const EXPLORATIONS: &[Exploration] = &[
     ("rental", || {
         explore(rental).environment(World::clone).lease(Duration::from_secs(3_600)).events(0).faults(1).run()
     }),
+    ("taken_over", || explore(booking).environment(World::clone).everything().faults(1).run()),
+    ("database", || explore(database).environment(World::clone).faults(1).run()),
+    ("tenant", || explore(|| tenant(true)).environment(World::clone).child::<database>().faults(0).run()),
+    ("cluster", || stopped_by_a_review(explore(cluster).environment(World::clone).faults(0).run())),
+    ("checkout", || {
+        let is_found_in_time = |end: &End| end.run.step(CallNumber(0)).is_none_or(|step| step.forward.started <= 3);
+        explore(checkout)
+            .environment(World::clone)
+            .check("the check ends the retries", is_found_in_time)
+            .faults(0)
+            .run()
+    }),
+    ("wire", || explore(wire).environment(World::clone).faults(0).run()),
     ("tracked", || explore(tracked).environment(World::clone).faults(1).run()),
     ("order", || explore(order).environment(World::clone).faults(1).run()),
     ("unpaid", || stopped_by_a_review(explore(unpaid).environment(World::clone).faults(0).run())),
@@ -83,9 +99,10 @@ const EXPLORATIONS: &[Exploration] = &[
     ("parked", || explore(parked).environment(World::clone).faults(0).restores().walks(100, 1).run()),
 ];
 
-/// Accepts the review with which a correct engine stops a saga's mistake.
+/// Accepts the review with which a correct engine stops a saga's mistake, or a request that never ends.
 fn stopped_by_a_review(result: ExploreResult) -> ExploreResult {
-    result.or_else(|found| if found.fault.contains("opens the review") { Ok(Summary::default()) } else { Err(found) })
+    let is_review = |fault: &str| fault.contains("opens the review") || fault.starts_with("a review is opened");
+    result.or_else(|found| if is_review(&found.fault) { Ok(Summary::default()) } else { Err(found) })
 }
 
 fn main() -> ExitCode {

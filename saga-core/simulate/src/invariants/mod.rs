@@ -73,6 +73,7 @@ async fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option
         .or_else(|| limits::check_delay(context, run, commit))
         .or_else(|| breakers::check(context, run, commit))
         .or_else(|| takeovers::check(context, run))
+        .or_else(|| takeovers::check_requested_review(context, run, commit))
         .or_else(|| timers::check(context, run, commit))
         .or_else(|| rewinds::check_starts(runs, run, commit))
         .or_else(|| versions::check(context, run, commit))

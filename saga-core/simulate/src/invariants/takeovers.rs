@@ -1,5 +1,7 @@
-//! After an early takeover, nobody is asked about a request that may still arrive.
+//! After a takeover by a worker or an operator, nobody is asked about a request that may still arrive.
 
+use super::commit::Commit;
+use crate::choice::event::Kind;
 use crate::context::Context;
 use saga_model::journal::{Reason, Run};
 
@@ -9,4 +11,16 @@ pub(super) fn check(context: &Context, run: &Run) -> Option<String> {
     let is_early = killed.iter().any(|killed| killed.call == (run.id, call));
     is_early
         .then(|| format!("a review about call {call} is open while a dead worker's request for it may still arrive"))
+}
+
+/// An operator who has taken a run over acts by hand as soon as the review is open.
+pub(super) fn check_requested_review(context: &Context, run: &Run, commit: &Commit) -> Option<String> {
+    let call = run.open_review()?.call?;
+    let record = context.record();
+    let take_over = (run.id, *run.inbox_taken.last()?, Kind::RequestReview.event().name());
+    let answers_a_request =
+        commit.entries.windows(2).any(|pair| (pair[0].0, pair[1].0) == ("dismissed", "review_opened"));
+    let is_requested = answers_a_request && record.accepted.contains(&take_over);
+    let is_early = run.is_in_doubt(call) && record.faults.is_in_progress((run.id, call));
+    (is_requested && is_early).then(|| format!("an operator takes call {call} over while its request is in progress"))
 }
