@@ -420,3 +420,31 @@ fn an_early_undo_of_an_earlier_release_opens_a_review() {
         assert_eq!(matches!(entry, Entry::ReviewOpened { .. }), opens_review, "{entry:?}");
     }
 }
+
+#[test]
+fn a_request_stays_pending_until_it_has_a_result() {
+    let started = |phase: &str, attempt: u32| {
+        format!(r#"{{"attempt_started":{{"call":0,"phase":"{phase}","attempt":{attempt}}}}}"#)
+    };
+    let failed = |phase: &str, class: &str| {
+        let report = format!(r#"{{"class":"{class}","message":"m"}}"#);
+        format!(r#"{{"attempt_failed":{{"call":0,"phase":"{phase}","report":{report}}}}}"#)
+    };
+    let looked = |found: &str| format!(r#"{{"looked":{{"call":0,"found":"{found}"}}}}"#);
+    let retry = |class: &str| vec![started("forward", 2), failed("forward", class)];
+    let check = |end: String| vec![started("check", 2), end];
+    for (later, is_pending) in [
+        (retry("unknown"), true),
+        (retry("transient"), true),
+        (check(failed("check", "transient")), true),
+        (check(looked("not_yet")), true),
+        (retry("refused"), false),
+        (check(looked("cannot_tell")), false),
+        ([check(looked("not_applied")), retry("unknown")].concat(), false),
+    ] {
+        let intent = [STARTED.to_owned(), intent_of("undo_by_key")];
+        let pending = [failed("forward", "unknown"), started("check", 1), looked("pending")];
+        let entries: Vec<&str> = intent.iter().chain(&pending).chain(&later).map(String::as_str).collect();
+        assert_eq!(run_of(&entries).is_still_pending(CallNumber(0)), is_pending, "{later:?}");
+    }
+}

@@ -27,15 +27,21 @@ impl Run {
                 self.forget_postponements(call);
             }
             // The service is still working on the request, so its quiet time starts again.
-            Look::Pending if step.doubt.is_some() => self.note_unanswered(call, Phase::Forward, at, at),
-            Look::Pending | Look::NotYet | Look::CannotTell => {}
-        }
-        if found == Look::Pending {
-            self.rare().found_pending.insert(call);
-        } else if let Some(rare) = &mut self.rare {
-            rare.found_pending.remove(&call);
+            Look::Pending if step.doubt.is_some() => {
+                self.note_unanswered(call, Phase::Forward, at, at);
+                self.rare().found_pending.insert(call);
+            }
+            Look::CannotTell => self.forget_pending(call),
+            Look::Pending | Look::NotYet => {}
         }
         Ok(())
+    }
+
+    /// Records that a check's `Pending` no longer describes the step's request.
+    pub(super) fn forget_pending(&mut self, call: CallNumber) {
+        if let Some(rare) = &mut self.rare {
+            rare.found_pending.remove(&call);
+        }
     }
 }
 

@@ -209,6 +209,9 @@ impl Run {
             Entry::BreakerPassed(pass) => self.pass_breaker(pass, at)?,
             Entry::AttemptStarted { call, phase, attempt, .. } => {
                 self.attempt_started(*call, *phase, *attempt)?;
+                if !self.is_in_doubt(*call) {
+                    self.forget_pending(*call);
+                }
                 match phase {
                     Phase::Forward if *attempt > 1 => drop(self.rare().retries.insert(*call, at)),
                     // Time spent queued does not count against `total_timeout`, `expires_after` or the lifetime of the
@@ -504,6 +507,8 @@ impl Run {
         }
         if report.class == Class::Unknown {
             self.note_unanswered(call, phase, at, at);
+        } else if phase == Phase::Forward && report.class == Class::Refused {
+            self.forget_pending(call);
         }
         Ok(())
     }

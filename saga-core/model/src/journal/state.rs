@@ -456,7 +456,7 @@ pub(super) struct Rare {
     pub(super) takeovers: Vec<Takeover>,
     /// The latest unanswered attempt of each step, and of each undo, that has had one. The flag is set for an undo.
     pub(super) unanswered: BTreeMap<(CallNumber, bool), UnansweredAttempt>,
-    /// The steps whose check has last answered `Pending`. Unlike `check.look`, this outlasts a retry of the step.
+    /// The steps whose check has found their request pending. Unlike `check.look`, this outlasts a retry of the step.
     pub(super) found_pending: BTreeSet<CallNumber>,
     /// The first turn of the endless saga that this later turn belongs to.
     pub(super) first_turn: Option<RunId>,

@@ -44,8 +44,8 @@ impl Run {
         is_in_doubt && self.key_forms(call, Phase::Forward).conflict == Some(Conflict::InProgress)
     }
 
-    /// Like [`Run::is_reported_in_progress`], but also if the latest answer of the step's check is `Pending`. A retry or
-    /// a check that fails is no answer.
+    /// Like [`Run::is_reported_in_progress`], but also if the step's check has answered `Pending`. That answer holds
+    /// until the doubt ends, a retry is refused, or a later check answers `CannotTell`.
     #[doc(hidden)]
     pub fn is_still_pending(&self, call: CallNumber) -> bool {
         let is_found_pending = self.rare.as_ref().is_some_and(|rare| rare.found_pending.contains(&call));
