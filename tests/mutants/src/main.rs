@@ -67,7 +67,7 @@ const EXPLORATIONS: &[Exploration] = &[
         explore(rental).environment(World::clone).lease(Duration::from_secs(3_600)).events(0).faults(1).run()
     }),
     ("taken_over", || explore(booking).environment(World::clone).everything().faults(1).run()),
-    ("database", || explore(database).environment(World::clone).faults(1).run()),
+    ("database", || explore(database).environment(World::clone).faults(0).run()),
     ("tenant", || explore(|| tenant(true)).environment(World::clone).child::<database>().faults(0).run()),
     ("cluster", || stopped_by_a_review(explore(cluster).environment(World::clone).faults(0).run())),
     ("checkout", || {

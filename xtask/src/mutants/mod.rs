@@ -22,8 +22,8 @@ const PACKAGE: &str = "saga-mutants";
 /// timeout does not count as catching a mutant, because the simulator has to report the bug.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The unmodified library runs about 9,000 schedules. Far fewer would mean that the simulator skips some.
-const MIN_SCHEDULES: u64 = 7_000;
+/// The unmodified library runs about 40,000 schedules. Far fewer would mean that the simulator skips some.
+const MIN_SCHEDULES: u64 = 30_000;
 
 /// The result of the simulations for one mutant, or for the unmodified library.
 #[derive(Debug, PartialEq, Eq)]
