@@ -43,6 +43,8 @@ pub(crate) struct Record {
     pub(crate) kept: BTreeSet<Call>,
     /// The inbox items of accepted actions, each with the name of its event.
     pub(crate) accepted: Vec<(RunId, u64, &'static str)>,
+    /// The calls that an operator has taken over, each with the inbox item of that request.
+    pub(crate) taken_over: Vec<(Call, u64)>,
     /// The runs that got an unreadable signal from a program, until a person has closed its review.
     pub(crate) unreadable: Vec<RunId>,
     pub(crate) pauses: Vec<Pause>,

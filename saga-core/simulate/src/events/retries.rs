@@ -24,5 +24,10 @@ pub(super) fn review_option(run: &RunSnapshot) -> Option<Event> {
 }
 
 pub(super) async fn request_review(context: &Context, run: &RunSnapshot) -> Result<(), ClientError> {
-    context.person().perform(&OperatorAction::TakeOver { run: run.id }, "simulated").await.map(drop)
+    let action = OperatorAction::TakeOver { run: run.id };
+    if context.person().perform(&action, "simulated").await?.is_ok() {
+        let item = context.inbox_last(run.id).await;
+        context.record().taken_over.extend(retrying_calls(run).into_iter().map(|call| ((run.id, call), item)));
+    }
+    Ok(())
 }

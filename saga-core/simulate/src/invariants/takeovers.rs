@@ -1,7 +1,6 @@
 //! After a takeover by a worker or an operator, nobody is asked about a request that may still arrive.
 
 use super::commit::Commit;
-use crate::choice::event::Kind;
 use crate::context::Context;
 use saga_model::journal::{Reason, Run};
 
@@ -16,11 +15,9 @@ pub(super) fn check(context: &Context, run: &Run) -> Option<String> {
 /// An operator who has taken a run over acts by hand as soon as the review is open.
 pub(super) fn check_requested_review(context: &Context, run: &Run, commit: &Commit) -> Option<String> {
     let call = run.open_review()?.call?;
-    let record = context.record();
-    let take_over = (run.id, *run.inbox_taken.last()?, Kind::RequestReview.event().name());
-    let answers_a_request =
-        commit.entries.windows(2).any(|pair| (pair[0].0, pair[1].0) == ("dismissed", "review_opened"));
-    let is_requested = answers_a_request && record.accepted.contains(&take_over);
-    let is_early = run.is_in_doubt(call) && record.faults.is_in_progress((run.id, call));
+    let (record, latest_item) = (context.record(), *run.inbox_taken.last()?);
+    let is_requested = record.taken_over.contains(&((run.id, call), latest_item));
+    let opens_now = commit.entries.windows(2).any(|pair| (pair[0].0, pair[1].0) == ("dismissed", "review_opened"));
+    let is_early = opens_now && run.is_in_doubt(call) && record.faults.is_in_progress((run.id, call));
     (is_requested && is_early).then(|| format!("an operator takes call {call} over while its request is in progress"))
 }
