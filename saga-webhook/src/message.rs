@@ -191,6 +191,7 @@ fn describe_discrepancy(code: &str) -> String {
         "once_key_changed" => Some("A deploy has changed a `once` key, so effects may be repeated"),
         "unreadable_signal" => Some("A program has sent an invalid signal, and the run continues without it"),
         "unknown_call" => Some("The remote service has an effect that the journal lacks, so commits may be lost"),
+        // Only release 0.1.3 opens this review, but its notice may be sent after an upgrade.
         "name_reused" => Some("Two sagas have one name, so one may execute the runs of the other"),
         _ => None,
     });

@@ -174,7 +174,7 @@ macro_rules! report {
     };
 }
 report!(sales, 1, pub struct Source;);
-report!(later_sales, 2, use super::sales::Source;);
+report!(moved_sales, 1, use super::sales::Source;);
 report!(stock, 3, pub struct Source;);
 
 #[derive(saga_core::Environment)]
@@ -184,21 +184,32 @@ struct Sources {
 }
 
 #[tokio::test]
-async fn versions_that_act_on_different_environments_log_a_warning() {
-    let worker =
-        || Engine::builder(Arc::new(MemoryStore::default()), Sources { sales: sales::Source, stock: stock::Source });
+async fn a_saga_under_another_path_logs_one_warning_unless_the_engine_has_both_versions() {
+    let worker = |store: &Arc<MemoryStore>| {
+        Engine::builder(store.clone(), Sources { sales: sales::Source, stock: stock::Source })
+    };
     let log = &*LOG;
-    let is_warning = |line: &&str| line.contains("WARN") && line.contains("have one name");
+    let is_warning = |line: &&str| line.contains("WARN") && line.contains("another path") && line.contains("::report");
     let warnings = || Vec::from_iter(log.text().lines().filter(is_warning).map(str::to_owned));
 
-    worker().saga::<sales::report>().saga::<later_sales::report>().start().await.unwrap();
-    let both = || worker().saga::<stock::report>().saga::<sales::report>();
-    both().moved_from(concat!(module_path!(), "::sales::report")).start().await.unwrap();
+    let store = Arc::new(MemoryStore::default());
+    worker(&store).saga::<sales::report>().start().await.unwrap();
+    worker(&store).saga::<sales::report>().saga::<stock::report>().start().await.unwrap();
+    worker(&store).saga::<stock::report>().start().await.unwrap();
+    let earlier = concat!(module_path!(), "::sales::report");
+    worker(&store).saga::<moved_sales::report>().moved_from(earlier).start().await.unwrap();
     assert_eq!(warnings(), [""; 0]);
 
-    both().start().await.unwrap();
-    let names_both = |line: &String| line.contains("::stock::report") && line.contains("::sales::report");
-    assert_eq!(Vec::from_iter(warnings().iter().map(names_both)), [true], "{:?}", warnings());
+    // The same definition under another path, and then the first worker of another version.
+    let other_store = Arc::new(MemoryStore::default());
+    worker(&other_store).saga::<sales::report>().start().await.unwrap();
+    for _restart in 0..2 {
+        worker(&store).saga::<sales::report>().start().await.unwrap();
+        worker(&other_store).saga::<stock::report>().start().await.unwrap();
+    }
+    let [moved, other_version]: [String; 2] = warnings().try_into().unwrap();
+    assert!(moved.contains("::sales::report") && moved.contains("::moved_sales::report"), "{moved}");
+    assert!(other_version.contains("::stock::report") && other_version.contains("::sales::report"), "{other_version}");
 }
 
 macro_rules! mailing {

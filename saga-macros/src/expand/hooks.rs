@@ -15,13 +15,7 @@ use syn::{Expr, Path};
 pub(super) fn constants(saga: &SagaModel) -> TokenStream {
     let function = inputs::renamed_path(&saga.item.signature.ident, &saga.settings);
     let function = function.map(|path| quote!(const FUNCTION: &'static str = #path;));
-    // Cargo sets this variable only while it compiles a binary.
-    let binary = std::env::var_os("CARGO_BIN_NAME").map(|_| {
-        quote!(
-            const IS_IN_BINARY: bool = true;
-        )
-    });
-    [function, binary, after_undo(saga), labels(saga), exclusive(saga), keeps(saga), priority(saga)]
+    [function, after_undo(saga), labels(saga), exclusive(saga), keeps(saga), priority(saga)]
         .into_iter()
         .chain([input_uses::constant(saga), reveal(saga)])
         .flatten()

@@ -6,11 +6,11 @@ use saga_core::time::seconds;
 use saga_core::{Engine, EngineBuilder, Environment, PlainFailure, RunOutcome, Saga, StepCx, child, part, saga, step};
 
 macro_rules! account {
-    ($region:ident, $($account:item)*) => {
+    ($region:ident) => {
         pub mod $region {
             use saga_core::{PlainFailure, Saga, Signal, StepCx, part, saga, signal, step};
 
-            $($account)*
+            pub struct Account;
 
             #[derive(serde::Serialize, serde::Deserialize, Signal)]
             pub struct Approved;
@@ -34,9 +34,8 @@ macro_rules! account {
         }
     };
 }
-account!(eu, pub struct Account;);
-account!(us, pub struct Account;);
-account!(moved, use super::eu::Account;);
+account!(eu);
+account!(us);
 
 #[derive(Environment)]
 struct Accounts {
@@ -121,28 +120,6 @@ async fn a_namesake_is_neither_started_nor_sent() {
     assert_names(engine.adopt(eu::payment()).received(&us::Approved).dry_run().await, APPROVALS);
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_worker_does_not_join_that_of_a_namesake_unless_the_saga_has_moved() {
-    let harness = Harness::new();
-    let _old = worker(&harness).saga::<eu::payment>().start().await.unwrap();
-    assert_names(worker(&harness).saga::<us::payment>().start().await, PAYMENTS);
-    let path = concat!(module_path!(), "::eu::payment");
-    let _new = worker(&harness).saga::<us::payment>().moved_from(path).start().await.unwrap();
-    let _restarted = worker(&harness).saga::<eu::payment>().start().await.unwrap();
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_saga_in_another_module_takes_over_in_a_rolling_deploy() {
-    let harness = Harness::new();
-    let old = worker(&harness).saga::<eu::payment>().start().await.unwrap();
-    let run = old.start(eu::payment()).await.unwrap();
-    let_workers_run().await;
-    let _new = worker(&harness).saga::<moved::payment>().start().await.unwrap();
-    old.stop(seconds(1)).await;
-    run.send(eu::Approved).await.unwrap();
-    assert_eq!(outcome!(run), RunOutcome::Completed("moved".to_owned()));
-}
-
 #[saga(version = 2, owner = "payments", name = "payment", parts(eu::approval), continues = eu::payment)]
 pub async fn successor(cx: &mut Saga) -> Result<String, PlainFailure> {
     eu::approval(cx).await?;
@@ -156,7 +133,6 @@ async fn a_later_version_continues_only_its_own_predecessor() {
     assert_names(worker(&harness).saga::<successor>().saga::<export>().start().await, PAYMENTS);
     let engine = worker(&harness).saga::<successor>().start().await.unwrap();
     assert_names(engine.start(us::payment()).await, PAYMENTS);
-    assert_names(worker(&harness).saga::<us::payment>().start().await, PAYMENTS);
     engine.start(eu::payment()).await.unwrap();
 }
 
@@ -172,17 +148,14 @@ pub async fn revised(cx: &mut Saga) -> Result<String, PlainFailure> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_revision_with_other_environments_takes_over_only_if_it_has_moved() {
+async fn a_revision_in_another_module_takes_over_and_is_rolled_back() {
     let harness = Harness::new();
     let old = worker(&harness).saga::<eu::payment>().start().await.unwrap();
     let run = old.start(eu::payment()).await.unwrap();
     let_workers_run().await;
     assert!(old.stop(seconds(1)).await);
-    let path = concat!(module_path!(), "::eu::payment");
-    let refused = worker(&harness).saga::<revised>().start().await.unwrap_err().to_string();
-    assert!(refused.contains("other environments") && refused.contains(&format!(".moved_from({path:?})")), "{refused}");
 
-    let new = worker(&harness).saga::<revised>().moved_from(path).start().await.unwrap();
+    let new = worker(&harness).saga::<revised>().start().await.unwrap();
     let later = new.start(revised()).await.unwrap();
     run.send(eu::Approved).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed("us".to_owned()));

@@ -1,30 +1,30 @@
-//! Sagas of one name in different workers and clients of a store are refused, or their owner is told.
+//! The workers and clients of a store know a saga by its name, whatever its Rust path is in each of them.
 
 use crate::harness::{Go, Harness, assert_done, let_workers_run, outcome};
-use saga_core::journal::Decision;
+use saga_core::contract::Class;
+use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::ReviewView;
 use saga_core::schedule::{Cron, Repeated, Skipped};
 use saga_core::simulate::explore;
-use saga_core::store::{Page, ReviewFilter, StoreFuture};
+use saga_core::store::audit::AuditRecord;
+use saga_core::store::{OperatorStore, Page, ReviewChange, ReviewFilter, ReviewRow};
 use saga_core::testing::lock_file;
-use saga_core::time::{days, minutes, seconds};
-use saga_core::{
-    Client, ClientError, Engine, EngineBuilder, Environment, PlainFailure, RunOutcome, Saga, StepCx, saga, step,
-};
-use saga_faults::intercept::{InterceptedStore, Interceptor};
+use saga_core::time::{days, seconds};
+use saga_core::{CallNumber, Client, Engine, EngineBuilder, Environment, FailureReport, RunOutcome, Timestamp};
 use saga_sqlite::{SqliteOptions, SqliteStore, rusqlite};
+use serde_json::{Value, json};
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use tokio::time::sleep;
 
 macro_rules! region {
-    ($region:ident, $version:literal, $account:item) => {
+    ($region:ident, $version:literal) => {
         pub mod $region {
             use crate::harness::Go;
             use saga_core::{PlainFailure, Saga, StepCx, UndoCx, continue_as_new, saga, signal, step};
 
-            $account
+            pub struct Account;
 
             #[step(compensable(undo = refund), idempotent)]
             pub async fn charge(_cx: &StepCx<Account>) -> Result<(), PlainFailure> {
@@ -51,58 +51,18 @@ macro_rules! region {
         }
     };
 }
-region!(eu, 1, pub struct Account;);
-region!(us, 1, pub struct Account;);
-region!(moved, 1, use super::us::Account;);
-region!(later_eu, 2, use super::eu::Account;);
-region!(later_us, 2, use super::us::Account;);
-
-/// Two sagas whose second step shares an environment, and two parents without steps of their own.
-macro_rules! with_a_receipt {
-    ($module:ident, $region:ident, $version:literal) => {
-        pub mod $module {
-            use super::$region::{self, charge};
-            use saga_core::{PlainFailure, Saga, child, saga};
-
-            #[saga(version = $version, owner = "payments")]
-            pub async fn sale(cx: &mut Saga) -> Result<(), PlainFailure> {
-                charge(cx).await?;
-                super::receipt(cx).await?;
-                Ok(())
-            }
-
-            #[saga(version = 1, owner = "payments")]
-            pub async fn checkout(cx: &mut Saga) -> Result<(), PlainFailure> {
-                Ok(child(cx, $region::payment()).await?)
-            }
-        }
-    };
-}
-with_a_receipt!(eu_shop, eu, 2);
-with_a_receipt!(us_shop, us, 2);
-with_a_receipt!(later_us_shop, us, 3);
-
-#[step(no_undo, idempotent)]
-async fn receipt(_cx: &StepCx<eu::Account>) -> Result<(), PlainFailure> {
-    Ok(())
-}
-
-#[saga(name = "sale", version = 1, owner = "payments")]
-async fn free_sale(cx: &mut Saga) -> Result<(), PlainFailure> {
-    receipt(cx).await?;
-    Ok(())
-}
-
-const US_PAYMENT: &str = concat!(module_path!(), "::us::payment");
-const EU_PAYMENT: &str = concat!(module_path!(), "::eu::payment");
+region!(eu, 1);
+region!(us, 1);
+region!(later, 2);
 
 #[derive(Environment)]
 struct Accounts {
     eu: eu::Account,
     us: us::Account,
+    later: later::Account,
 }
 
-const ACCOUNTS: Accounts = Accounts { eu: eu::Account, us: us::Account };
+const ACCOUNTS: Accounts = Accounts { eu: eu::Account, us: us::Account, later: later::Account };
 
 fn worker(harness: &Harness) -> EngineBuilder<Accounts> {
     Engine::builder(harness.store.clone(), ACCOUNTS)
@@ -117,131 +77,91 @@ async fn open_reviews(harness: &Harness) -> Vec<ReviewView> {
     harness.anna().reviews(ReviewFilter::default(), Page::first(99)).await.unwrap()
 }
 
-/// Asserts that exactly one review is open, and that it names these sagas.
-async fn assert_told(harness: &Harness, paths: [&str; 2]) -> ReviewView {
-    let [review] = open_reviews(harness).await.try_into().unwrap();
-    assert_eq!((review.last.code.as_deref(), review.owner.as_str()), (Some("name_reused"), "payments"));
-    assert!(paths.iter().all(|path| review.last.message.contains(&format!("workers::{path}`"))), "{review:?}");
-    review
-}
-
-/// Leaves two open runs of `us::payment` without a worker.
-async fn stopped_us_worker(harness: &Harness) -> [saga_core::Handle<us::payment>; 2] {
-    let engine = worker(harness).saga::<us::payment>().start().await.unwrap();
-    let runs = [engine.start(us::payment()).await.unwrap(), engine.start(us::payment()).await.unwrap()];
-    let_workers_run().await;
-    assert!(engine.stop(seconds(1)).await);
-    runs
-}
-
 #[tokio::test(start_paused = true)]
-async fn undoing_the_runs_of_a_stopped_namesake_opens_one_review() {
-    let harness = Harness::new();
-    let runs = stopped_us_worker(&harness).await;
-    // The first worker replaces the stored path, but stops before any run is due.
-    assert!(worker(&harness).saga::<eu::payment>().start().await.unwrap().stop(seconds(1)).await);
-    let engine = worker(&harness).saga::<eu::payment>().start().await.unwrap();
-    for run in runs {
-        let _ = run.cancel("customer", "changed my mind").await.unwrap();
-    }
-    let ReviewView { run, review, .. } = assert_told(&harness, ["eu::payment", "us::payment"]).await;
-
-    assert_done(harness.anna().decide(run, review, Decision::MarkUndone, "it has only moved", None).await.unwrap());
-    assert!(engine.stop(seconds(1)).await);
-    let restarted = worker(&harness).saga::<eu::payment>().start().await.unwrap();
-    restarted.start(eu::payment()).await.unwrap();
-    assert_eq!(open_reviews(&harness).await, []);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_move_that_is_declared_or_keeps_the_environment_opens_no_review() {
-    type Deploy = fn(EngineBuilder<Accounts>) -> EngineBuilder<Accounts>;
-    let (undeclared, declared): (Deploy, Deploy) =
-        (EngineBuilder::saga::<eu::payment>, |builder| builder.saga::<eu::payment>().moved_from(US_PAYMENT));
-    for deploys in [vec![EngineBuilder::saga::<moved::payment> as Deploy], vec![declared], vec![undeclared, declared]] {
-        let harness = Harness::new();
-        let [run, _] = stopped_us_worker(&harness).await;
-        let mut running: Option<Engine<Accounts>> = None;
-        for deploy in deploys {
-            if let Some(previous) = running.take() {
-                assert!(previous.stop(seconds(1)).await);
-            }
-            running = Some(deploy(worker(&harness)).start().await.unwrap());
-        }
-        let _ = run.cancel("customer", "changed my mind").await.unwrap();
-        assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
-        assert_eq!(open_reviews(&harness).await, []);
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn taking_over_the_schedule_of_a_namesake_opens_a_review_that_a_later_version_does_not_repeat() {
+async fn a_rolling_deploy_moves_a_saga_with_its_environment() {
     let harness = Harness::new();
     let old = worker(&harness).saga::<us::payment>().start().await.unwrap();
-    old.schedule("daily", daily(), us::payment()).await.unwrap();
-    assert!(old.stop(seconds(1)).await);
+    let run = old.start(us::payment()).await.unwrap();
+    let_workers_run().await;
     let new = worker(&harness).saga::<eu::payment>().start().await.unwrap();
-    sleep(days(1)).await;
-    assert_told(&harness, ["eu::payment", "us::payment"]).await;
+    assert!(old.stop(seconds(1)).await);
 
-    assert!(new.stop(seconds(1)).await);
-    let later = worker(&harness).saga::<later_eu::payment>().start().await.unwrap();
-    later.start(later_eu::payment()).await.unwrap();
-    assert_told(&harness, ["eu::payment", "us::payment"]).await;
+    let _ = run.cancel("customer", "changed my mind").await.unwrap();
+    assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
+    new.start(eu::payment()).await.unwrap();
+    assert_eq!(open_reviews(&harness).await, []);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_higher_version_with_other_environments_opens_a_review_at_the_next_turn() {
+async fn a_client_starts_and_schedules_a_saga_that_the_workers_have_under_another_path() {
     let harness = Harness::new();
-    let engine = worker(&harness).saga::<us::plan>().saga::<later_eu::plan>().start().await.unwrap();
-    let run = engine.start(us::plan()).await.unwrap();
-    assert_eq!(open_reviews(&harness).await, []);
+    let _engine = worker(&harness).saga::<eu::payment>().start().await.unwrap();
+    let client = Client::new(harness.store.clone());
+    client.schedule("daily", daily(), us::payment()).await.unwrap();
+    let run = client.start(us::payment()).await.unwrap();
     run.send(Go).await.unwrap();
-    assert_told(&harness, ["later_eu::plan", "us::plan"]).await;
-
-    let harness = Harness::new();
-    let engine = worker(&harness).saga::<us::plan>().saga::<later_us::plan>().start().await.unwrap();
-    engine.start(us::plan()).await.unwrap().send(Go).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    sleep(days(1)).await;
     assert_eq!(open_reviews(&harness).await, []);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_higher_version_in_another_worker_opens_a_review() {
+async fn a_later_version_with_another_environment_opens_no_review() {
     let harness = Harness::new();
-    let _us = worker(&harness).saga::<us::payment>().start().await.unwrap();
-    let eu = worker(&harness).saga::<later_eu::payment>().start().await.unwrap();
-    eu.start(later_eu::payment()).await.unwrap();
-    assert_told(&harness, ["later_eu::payment", "us::payment"]).await;
-}
-
-#[tokio::test(start_paused = true)]
-async fn neither_a_shared_environment_nor_a_child_hides_a_namesake() {
-    let harness = Harness::new();
-    let _eu = worker(&harness).saga::<eu_shop::sale>().saga_with_children::<eu_shop::checkout>().start().await.unwrap();
-    let refused = worker(&harness).saga::<us_shop::sale>().start().await.unwrap_err().to_string();
-    assert!(refused.contains("eu_shop::sale") && refused.contains("us_shop::sale"), "{refused}");
-    let refused = Client::new(harness.store.clone()).start(us_shop::checkout()).await.unwrap_err();
-    assert!(matches!(refused, ClientError::NameInUse { saga: "checkout", .. }), "{refused}");
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_common_predecessor_does_not_hide_a_namesake() {
-    let harness = Harness::new();
-    let _eu = worker(&harness).saga::<free_sale>().saga::<eu_shop::sale>().start().await.unwrap();
-    let us = worker(&harness).saga::<later_us_shop::sale>().start().await.unwrap();
-    us.start(later_us_shop::sale()).await.unwrap();
-    assert_told(&harness, ["later_us_shop::sale", "eu_shop::sale"]).await;
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_declared_move_survives_restarts_of_the_old_workers() {
-    let harness = Harness::new();
-    let _new = worker(&harness).saga::<eu::payment>().moved_from(US_PAYMENT).start().await.unwrap();
-    for _restart in 0..2 {
-        let _old = worker(&harness).saga::<us::payment>().start().await.unwrap();
-        Client::new(harness.store.clone()).start(eu::payment()).await.unwrap();
-    }
+    let _old = worker(&harness).saga::<us::payment>().start().await.unwrap();
+    let new = worker(&harness).saga::<later::payment>().saga::<us::plan>().saga::<later::plan>().start().await.unwrap();
+    new.start(later::payment()).await.unwrap();
+    new.start(us::plan()).await.unwrap().send(Go).await.unwrap();
     assert_eq!(open_reviews(&harness).await, []);
+}
+
+/// A worker of 0.1.3 needs both keys, and takes a saga without environments for its own.
+#[tokio::test(start_paused = true)]
+async fn a_description_gives_release_0_1_3_no_reason_to_suspect_a_namesake() {
+    let harness = Harness::new();
+    let engine = worker(&harness).saga::<eu::payment>().start().await.unwrap();
+    let run = engine.start(eu::payment()).await.unwrap().id();
+    let row = engine.store().run(run).await.unwrap().unwrap();
+    let described = engine.store().described(&row.definition).await.unwrap().unwrap();
+    let described: Value = serde_json::from_str(&described).unwrap();
+    let path = concat!(module_path!(), "::eu::payment");
+    assert_eq!(described["values"]["origin"], json!({"path": path, "environments": []}));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_name_reused_review_of_release_0_1_3_can_be_closed() {
+    let harness = Harness::new();
+    let engine = worker(&harness).saga::<eu::payment>().start().await.unwrap();
+    let handle = engine.start(eu::payment()).await.unwrap();
+    let_workers_run().await;
+    let (run, review) = (handle.id(), 1_000_000_001);
+    let (code, message) = (Some("name_reused".to_owned()), "two sagas have one name".to_owned());
+    let row = ReviewRow {
+        run,
+        saga: "payment".to_owned(),
+        review,
+        call: Some(CallNumber(0)),
+        step: Some("charge".to_owned()),
+        reason: Reason::Discrepancy,
+        owner: "payments".to_owned(),
+        level: 0,
+        last: FailureReport { class: Class::Unknown, code, reference: None, message },
+        first: None,
+        actions: vec![Action::MarkUndone, Action::Escalate],
+        opened: Timestamp(0),
+        requested: None,
+        settled: None,
+    };
+    let actor = json!({"id": "worker", "name": "worker", "kind": "system"});
+    let record = json!({"actor": actor, "role": "operator", "origin": "a test", "action": "note", "why": "0.1.3"});
+    let record: AuditRecord = serde_json::from_value(record).unwrap();
+    harness.store.change_review(run, ReviewChange::Open(Box::new(row)), record).await.unwrap().unwrap();
+    assert_eq!(open_reviews(&harness).await.len(), 1);
+
+    assert_done(harness.anna().decide(run, review, Decision::MarkUndone, "it has only moved", None).await.unwrap());
+    assert_eq!(open_reviews(&harness).await, []);
+    handle.send(Go).await.unwrap();
+    assert_eq!(outcome!(handle), RunOutcome::Completed(()));
 }
 
 #[test]
@@ -250,66 +170,8 @@ fn a_simulation_can_deploy_a_saga_that_has_moved_with_its_environment() {
     deploy.output::<eu::charge>(|| ()).output::<us::charge>(|| ()).faults(0).events(1).prove();
 }
 
-/// Delays the registration of a worker, which has already read the descriptions.
-struct SlowStart;
-
-impl Interceptor for SlowStart {
-    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
-        Box::pin(async move {
-            if name == "describe" {
-                sleep(seconds(5)).await;
-            }
-            Ok(())
-        })
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn namesakes_that_start_at_the_same_time_open_a_review() {
-    let harness = Harness::new();
-    let slow = Arc::new(InterceptedStore::new(harness.store.clone(), Arc::new(SlowStart)));
-    let (eu, us) = tokio::join!(
-        Engine::builder(slow, ACCOUNTS).saga::<eu::payment>().start(),
-        worker(&harness).saga::<us::payment>().start()
-    );
-    let (_eu, us) = (eu.unwrap(), us.unwrap());
-    sleep(minutes(1)).await;
-    us.start(us::payment()).await.unwrap();
-    assert_told(&harness, ["eu::payment", "us::payment"]).await;
-}
-
-#[track_caller]
-fn assert_refused<T>(result: Result<T, ClientError>) {
-    let message = result.err().unwrap().to_string();
-    assert!(message.contains(EU_PAYMENT) && message.contains(&format!(".moved_from({US_PAYMENT:?})")), "{message}");
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_client_starts_no_namesake_of_the_workers_saga_unless_it_has_moved() {
-    let harness = Harness::new();
-    let (client, other_engine) = (Client::new(harness.store.clone()), worker(&harness).start().await.unwrap());
-    let engine = worker(&harness).saga::<eu::payment>().start().await.unwrap();
-    client.start(eu::payment()).await.unwrap();
-    assert_refused(client.start(us::payment()).await);
-    assert_refused(client.schedule("daily", daily(), us::payment()).await);
-    assert_refused(other_engine.start(us::payment()).await);
-
-    assert!(engine.stop(seconds(1)).await);
-    let _engine = worker(&harness).saga::<eu::payment>().moved_from(US_PAYMENT).start().await.unwrap();
-    client.start(us::payment()).await.unwrap();
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_client_starts_a_saga_that_has_moved_without_its_environment() {
-    let harness = Harness::new();
-    let _engine = worker(&harness).saga::<moved::payment>().start().await.unwrap();
-    let run = Client::new(harness.store.clone()).start(us::payment()).await.unwrap();
-    run.send(Go).await.unwrap();
-    assert_eq!(outcome!(run), RunOutcome::Completed(()));
-}
-
 #[tokio::test(flavor = "multi_thread")]
-async fn a_start_in_a_transaction_is_compared_too_and_gets_the_configured_owner() {
+async fn a_start_under_another_path_gets_the_configured_owner_also_in_a_transaction() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("shop.db");
     let store = SqliteOptions::file(&path).beside_other_tables().open().unwrap();
@@ -318,28 +180,23 @@ async fn a_start_in_a_transaction_is_compared_too_and_gets_the_configured_owner(
 
     let (client, mut connection) = (Client::new(Arc::new(store.clone())), rusqlite::Connection::open(path).unwrap());
     let tx = connection.transaction().unwrap();
-    assert_refused(client.start(us::payment()).in_transaction(&store, &tx));
-    let run = client.start(eu::payment()).in_transaction(&store, &tx).unwrap().id();
+    let run = client.start(us::payment()).in_transaction(&store, &tx).unwrap().id();
     tx.commit().unwrap();
-    for run in [run, client.start(eu::payment()).await.unwrap().id()] {
+    for run in [run, client.start(us::payment()).await.unwrap().id()] {
         assert_eq!(client.store().run(run).await.unwrap().unwrap().owner, "finance");
     }
 }
 
 #[test]
-fn a_lock_file_finds_a_saga_that_has_moved_with_its_environment() {
+fn a_lock_file_has_no_rust_path() {
     let folder = tempfile::tempdir().unwrap();
-    let file = || lock_file::<Accounts>(folder.path().join("sagas.lock"));
-    file().saga::<us::payment>().write().unwrap();
-    assert!(file().saga::<moved::payment>().compare().unwrap().is_empty());
-
-    let report = file().saga::<eu::payment>().compare().unwrap();
-    assert!(report.is_breaking() && report.to_string().contains(&format!(".moved_from({US_PAYMENT:?})")), "{report}");
-    let declared = file().saga::<eu::payment>().configure(|builder| builder.moved_from(US_PAYMENT));
-    let report = declared.compare().unwrap();
-    assert!(!report.is_breaking() && !report.is_empty(), "{report}");
-    declared.write().unwrap();
-    assert!(file().saga::<eu::payment>().compare().unwrap().is_empty());
+    let path = folder.path().join("sagas.lock");
+    lock_file::<Accounts>(&path).saga::<us::payment>().write().unwrap();
+    let before = std::fs::read_to_string(&path).unwrap();
+    let moved = lock_file::<Accounts>(&path).saga::<eu::payment>();
+    assert!(moved.compare().unwrap().is_empty());
+    moved.write().unwrap();
+    assert_eq!(std::fs::read_to_string(&path).unwrap(), before);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -353,7 +210,11 @@ async fn two_programs_that_include_one_module_share_its_runs() {
     let store = Arc::new(SqliteStore::open(path).unwrap());
     let run = Client::new(store.clone()).start(crate::billing::invoice()).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
-    Engine::builder(store, crate::billing::Ledger).saga::<crate::billing::invoice>().start().await.unwrap();
+    let builder = Engine::builder(store, crate::billing::Ledger).saga::<crate::billing::invoice>();
+    let engine = builder.start().await.unwrap();
     // This closes its input.
     assert!(other.wait().unwrap().success());
+    let run = engine.start(crate::billing::invoice()).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    assert!(engine.reviews(Page::first(9)).await.unwrap().is_empty());
 }

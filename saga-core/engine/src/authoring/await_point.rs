@@ -38,7 +38,7 @@ pub trait SiteOn<P>: Site {
 }
 
 impl<S: Step> Site for S {
-    const NODE: NodeKind = NodeKind::Step(&S::CONTRACT.with_environment(std::any::type_name::<S::Env>));
+    const NODE: NodeKind = NodeKind::Step(&S::CONTRACT);
     const OUTLINE: &'static str = S::OUTLINE;
 }
 

@@ -105,9 +105,6 @@ pub trait SagaType: Sized + 'static {
     /// The Rust path of a saga that declares `name`.
     #[doc(hidden)]
     const FUNCTION: &'static str = "";
-    /// Whether the saga is declared in a binary crate.
-    #[doc(hidden)]
-    const IS_IN_BINARY: bool = false;
     /// The distinct steps.
     #[doc(hidden)]
     const STEPS: Chain<NodeKind>;

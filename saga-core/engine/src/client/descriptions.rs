@@ -1,11 +1,10 @@
-//! Checks starts and signals against the descriptions that workers have stored, so that a mismatch fails early.
+//! Reads the descriptions that workers have stored: for the owner of a new run, and to reject an unfit signal early.
 //!
 //! Nothing is rejected because of a cached description, or because there is none.
 
 use super::error::ClientError;
-use crate::authoring::Identity;
 use crate::sync::Mutex;
-use saga_model::definition::{Definition, Origin, Values};
+use saga_model::definition::Values;
 use saga_model::payload::Payload;
 use saga_store::{DefinitionRow, NewRun, StoreError};
 use std::collections::HashMap;
@@ -70,41 +69,22 @@ pub(crate) fn check_signal(
     Err(ClientError::Signal { signal: signal.to_owned(), why })
 }
 
-/// The comparison of a start with the saga that the workers of other processes execute.
+/// The lookup of the owner that the workers of other processes have configured for a saga.
 #[derive(Debug, Clone)]
-pub(crate) struct StartCheck {
+pub(crate) struct OwnerLookup {
     pub(super) cache: Arc<DescriptionCache>,
     pub(super) row: DefinitionRow,
-    pub(super) definition: &'static Definition,
-    pub(super) identity: Identity,
-    pub(super) is_in_binary: bool,
 }
 
-impl StartCheck {
-    /// Fails if the workers have a namesake of the saga. Returns the owner that they have configured, if any.
-    pub(crate) async fn run<'a, F: Future<Output = Result<Option<String>, StoreError>>>(
-        &'a self,
-        read: impl FnOnce(&'a DefinitionRow) -> F,
-    ) -> Result<Option<String>, ClientError> {
-        let (saga, path) = (self.definition.name, self.identity.path());
-        let check = |values: &Values| match &values.origin {
-            Some(other)
-                if other.path != path && Origin::of(self.definition, path, self.is_in_binary).clashes_with(other) =>
-            {
-                Err(ClientError::NameInUse { saga, path, other: other.path.clone() })
-            }
-            _ => Ok(values.configured_owner.clone()),
-        };
-        self.cache.check(&self.row, || read(&self.row), check).await
-    }
-
-    /// Like [`StartCheck::run`], and gives the new run the configured owner.
+impl OwnerLookup {
+    /// Gives the new run the configured owner, if there is one.
     pub(crate) async fn apply<'a, F: Future<Output = Result<Option<String>, StoreError>>>(
         &'a self,
         new: &mut NewRun,
         read: impl FnOnce(&'a DefinitionRow) -> F,
     ) -> Result<(), ClientError> {
-        if let Some(owner) = self.run(read).await? {
+        let configured = |values: &Values| Ok(values.configured_owner.clone());
+        if let Some(owner) = self.cache.check(&self.row, || read(&self.row), configured).await? {
             new.owner = owner;
         }
         Ok(())

@@ -57,12 +57,9 @@ pub enum ClientError {
     /// The saga or signal is a namesake of the one that the engine has.
     #[error(transparent)]
     NameClash(#[from] crate::authoring::NameClash),
-    /// The workers of the store would execute the run with the code of another saga.
-    #[error(
-        "`{path}` and the workers' `{other}` are both called `{saga}`, but act on different environments: give one of them \
-         another name with `#[saga(name = \"..\")]`, or, if the saga has only moved, start the workers with \
-         `.moved_from(\"{path}\")`"
-    )]
+    /// Never returned. It remains for the programs that match on it.
+    #[doc(hidden)]
+    #[error("`{path}` and the workers' `{other}` are both called `{saga}`")]
     #[non_exhaustive]
     NameInUse {
         /// The name that both sagas have.

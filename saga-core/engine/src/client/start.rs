@@ -1,7 +1,7 @@
 //! Starts a run through the store, for any worker to claim.
 
 use super::Client;
-use super::descriptions::StartCheck;
+use super::descriptions::OwnerLookup;
 use super::error::{ClientError, ClientFuture};
 use super::handle::Handle;
 use super::repeated_start::StartRequest;
@@ -135,10 +135,9 @@ pub struct UntypedStart {
     pub(crate) saga: &'static Definition,
     pub(crate) row: DefinitionRow,
     pub(crate) identity: Identity,
-    is_in_binary: bool,
     pub(crate) is_simulated: bool,
     /// Set by [`UntypedStart::on`] if the client's engine does not have the saga.
-    pub(crate) check: Option<StartCheck>,
+    owner_lookup: Option<OwnerLookup>,
     owner: &'static str,
     labels: Option<Labels>,
     priority: Option<Priority>,
@@ -158,9 +157,8 @@ impl UntypedStart {
             saga: definition_of::<S>(),
             row: row_of::<S>(),
             identity: identity_of::<S>(),
-            is_in_binary: S::IS_IN_BINARY,
             is_simulated: false,
-            check: None,
+            owner_lookup: None,
             owner: S::DEFINITION.owner,
             labels: S::LABELS,
             priority: S::PRIORITY,
@@ -172,7 +170,7 @@ impl UntypedStart {
         }
     }
 
-    /// Skips the comparison with other workers' paths, as a simulation's workers do: its releases are modules of a test.
+    /// Skips the store requests that a simulation does not explore, such as the lookup of the configured owner.
     #[cfg(feature = "simulate")]
     pub fn simulated(self) -> UntypedStart {
         UntypedStart { is_simulated: true, ..self }
@@ -192,22 +190,20 @@ impl UntypedStart {
             self.identity.check_apart(*registered, "saga")?;
             self.owner = owner;
         } else if !self.is_simulated {
-            let UntypedStart { saga: definition, identity, is_in_binary, .. } = self;
-            let (cache, row) = (client.descriptions.clone(), self.row.clone());
-            self.check = Some(StartCheck { cache, row, definition, identity, is_in_binary });
+            self.owner_lookup = Some(OwnerLookup { cache: client.descriptions.clone(), row: self.row.clone() });
         }
         Ok(self)
     }
 
-    /// Builds the run that `client` stores for any worker, and the check that must pass first.
+    /// Builds the run that `client` stores for any worker, and the lookup that must complete it first.
     pub(crate) fn prepare_for(
         self,
         client: &Client,
         options: StartOptions,
-    ) -> Result<(PreparedRun, Option<StartCheck>), ClientError> {
+    ) -> Result<(PreparedRun, Option<OwnerLookup>), ClientError> {
         let mut start = self.on(client)?;
-        let check = start.check.take();
-        Ok((start.prepare(options, client.encoding(), Timestamp(0))?, check))
+        let owner_lookup = start.owner_lookup.take();
+        Ok((start.prepare(options, client.encoding(), Timestamp(0))?, owner_lookup))
     }
 
     /// Validates the start and builds the run to store. `now` is provisional: the store assigns the real start time.
@@ -271,13 +267,13 @@ impl Client {
     fn enqueue(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
         let (copy, used_seed) = (StartCopy::of(&start, &options), start.seed);
         let (saga, reader, delay, or_existing) = (start.saga, start.reader, options.delay, start.or_existing);
-        let prepared = start.prepare_for(&self, options).map(|(PreparedRun { new, run, .. }, check)| {
-            (new, check, StartRequest { inputs: run.inputs, reader, delay, or_existing })
+        let prepared = start.prepare_for(&self, options).map(|(PreparedRun { new, run, .. }, owner_lookup)| {
+            (new, owner_lookup, StartRequest { inputs: run.inputs, reader, delay, or_existing })
         });
         Box::pin(async move {
-            let (mut new, check, request) = prepared?;
-            if let Some(check) = check {
-                check.apply(&mut new, |row| self.store.described(row)).await?;
+            let (mut new, owner_lookup, request) = prepared?;
+            if let Some(lookup) = owner_lookup {
+                lookup.apply(&mut new, |row| self.store.described(row)).await?;
             }
             self.encoding().offload_run(&mut new).await?;
             let handle = UntypedHandle::of_new_run(self, saga, &new);

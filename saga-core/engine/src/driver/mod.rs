@@ -478,7 +478,6 @@ impl RunDriver {
         }
         if self.may_have_signal_reviews()
             || !self.registered.once.is_empty()
-            || self.registered.namesake.get().is_some()
             || matches!(entry, Entry::EffectReported { .. } | Entry::ClaimDenied { .. })
         {
             let changes = self.review_changes(&entry, &waits_with_reviews);

@@ -9,7 +9,7 @@ use super::RunDriver;
 use crate::authoring::SignalShape;
 use crate::storage::reviews::{answer_wanted, discrepancy};
 use saga_model::contract::Class;
-use saga_model::decide::{effect_reports, namesakes, once};
+use saga_model::decide::{effect_reports, once};
 use saga_model::exchange::FailureReport;
 use saga_model::journal::describe;
 use saga_model::journal::{
@@ -83,7 +83,7 @@ impl RunDriver {
         let settled = before.iter().filter(|call| !after.contains(call)).map(settle);
         let opened =
             after.iter().filter(|call| !before.contains(call)).filter_map(|call| self.open_signal_review(*call));
-        settled.chain(opened).chain(self.discrepancy_review(entry)).chain(self.namesake_review(entry)).collect()
+        settled.chain(opened).chain(self.discrepancy_review(entry)).collect()
     }
 
     fn open_signal_review(&self, call: CallNumber) -> Option<ReviewChange> {
@@ -121,12 +121,6 @@ impl RunDriver {
             }
         };
         self.open_discrepancy(call, kind.review(call), message)
-    }
-
-    fn namesake_review(&self, entry: &Entry) -> Option<ReviewChange> {
-        let unreported = |call| self.registered.namesake.report((self.id(), call));
-        let (call, review, message) = namesakes::review(entry, self.registered.identity.path(), unreported)?;
-        Some(discrepancy(&self.run, call, review, self.registered.definition.owner, message))
     }
 
     pub(super) fn open_discrepancy(

@@ -39,11 +39,9 @@ pub enum BuildError {
     /// A saga has two steps or signals of one name, or starts a namesake of a registered saga.
     #[error(transparent)]
     NameClash(#[from] NameClash),
-    /// A live worker of the store executes this saga's runs with the code of another saga.
-    #[error(
-        "`{path}` and another worker's `{other}` are both called `{saga}`, but act on different environments: give one of \
-         them another name with `#[saga(name = \"..\")]`, or, if the saga has only moved, add `.moved_from(\"{other}\")`"
-    )]
+    /// Never returned. It remains for the programs that match on it.
+    #[doc(hidden)]
+    #[error("`{path}` and another worker's `{other}` are both called `{saga}`")]
     #[non_exhaustive]
     NameInUse {
         /// The name that both sagas have.

@@ -82,11 +82,9 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
-    /// Declares that a registered saga was at this Rust path in the previous deploy, such as `shop::billing::payment`.
+    /// Silences the warning that another worker has a registered saga at this Rust path, such as `shop::billing::payment`.
     ///
-    /// You need it only for a deploy that moves a saga together with its environment type. Without it, the saga looks
-    /// like a namesake: [`EngineBuilder::start`] fails with [`BuildError::NameInUse`] while an old worker is live, and
-    /// otherwise the saga's owner gets a review.
+    /// It has no other effect: a store knows a saga by its name, so you can move one without this call.
     pub fn moved_from(mut self, path: impl Into<String>) -> Self {
         self.registry.earlier_paths.insert(path.into());
         self
@@ -261,10 +259,8 @@ impl EngineBuilder<()> {
         let stored = reader.descriptions().await?;
         let others = self.registry.continue_revisions(&stored);
         if !self.random.is_simulated() {
+            self.registry.warn_of_other_paths(&stored);
             let now = reader.now().await?;
-            if let Some((saga, other)) = self.registry.find_namesakes(reader, &stored, now).await? {
-                return Err(BuildError::NameInUse { saga: saga.definition.name, path: saga.identity.path(), other });
-            }
             for row in &stored {
                 let Some(saga) = self.registry.sagas.get_mut(&row.definition) else { continue };
                 inherit_timeouts(saga, &row.machine, now);

@@ -23,10 +23,6 @@ impl<T: Clone> Finding<T> {
         self.0.lock().get_or_insert(Found { value, reported_by: None });
     }
 
-    pub(crate) fn get(&self) -> Option<T> {
-        self.0.lock().as_ref().map(|found| found.value.clone())
-    }
-
     /// Returns the finding if this is the first call to ask for it, or a repetition of that call.
     pub(crate) fn report(&self, call: (RunId, CallNumber)) -> Option<T> {
         let mut found = self.0.lock();

@@ -15,7 +15,7 @@ use saga_model::decide::RetryDefaults;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{
     Definition, LimitNotes, NodeKind, On, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes,
-    StoredDefinition, SuspectedNamesake, Values,
+    StoredDefinition, Values,
 };
 use saga_model::exchange::DecodeError;
 use saga_model::journal::{Entry, RulesVersion, Run};
@@ -53,9 +53,7 @@ pub(crate) struct RegisteredSaga {
     pub(crate) once: Vec<&'static str>,
     /// For each of those steps, a run that has claimed a key which the step no longer computes.
     pub(crate) changed_keys: Arc<BTreeMap<&'static str, Finding<RunId>>>,
-    pub(crate) namesake: Arc<Finding<SuspectedNamesake>>,
     pub(super) revealed: Revealed,
-    pub(super) is_in_binary: bool,
     /// The signals that declare `ask`.
     pub(crate) asked: Vec<SignalShape>,
     pub(crate) build: fn(RunId, Payload) -> Body,
@@ -91,8 +89,6 @@ impl RegisteredSaga {
             has_configured_owner: false,
             row: row_of::<S>(),
             changed_keys: Arc::new(once.iter().map(|step| (*step, Finding::default())).collect()),
-            namesake: Arc::default(),
-            is_in_binary: S::IS_IN_BINARY,
             limited: steps.names_with(|extras| extras.limit.is_some()),
             once,
             steps,
@@ -364,11 +360,6 @@ impl Registry {
         affected.map(|saga| (saga.row.clone(), saga.definition.version)).collect()
     }
 
-    pub(crate) fn origin(&self, saga: &RegisteredSaga) -> Origin {
-        let origin = Origin::of(saga.definition, saga.identity.path(), saga.is_in_binary);
-        Origin { earlier_paths: self.earlier_paths.clone(), ..origin }
-    }
-
     /// Returns the description of each definition, for tools that do not have the saga's code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
         self.sagas.values().filter_map(|saga| self.description(saga, is_coded)).collect()
@@ -417,8 +408,7 @@ impl Registry {
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             priority: saga.priority,
             is_coded: false,
-            origin: Some(self.origin(saga)),
-            suspected_namesake: saga.namesake.get(),
+            origin: Some(Origin::new(saga.identity.path())),
             configured_owner: saga.has_configured_owner.then(|| saga.definition.owner.to_owned()),
             revision: Some(saga.revision()),
             is_exclusive: Some(saga.exclusive.is_some()),

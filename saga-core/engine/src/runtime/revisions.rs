@@ -48,14 +48,9 @@ impl Registry {
     /// Returns an entry that executes the runs of `row`, or `None` if there is nothing to compare.
     fn continuing(&self, row: &DefinitionRow, description: &str) -> Option<Result<Arc<RegisteredSaga>, Unserved>> {
         let (saga, stored) = (self.with_other_fingerprint(row)?, Values::read(description)?);
-        let (revision, origin) = (stored.revision?, stored.origin?);
+        let revision = stored.revision?;
         Some(match compare(saga, &revision) {
             Some(unserved) => Err(unserved),
-            None if !self.origin(saga).is_same_saga(&origin) => Err(Unserved::Incompatible(format!(
-                "the runs belong to `{0}`, which acts on other environments: give one of the sagas another `name`, or, \
-                 if it has only moved, add `.moved_from(\"{0}\")`",
-                origin.path
-            ))),
             None => Ok(Arc::new(RegisteredSaga { row: row.clone(), stored_revision: Some(revision), ..saga.clone() })),
         })
     }

@@ -6,7 +6,7 @@ use crate::authoring::step_table::{PayloadShapes, Types};
 use crate::authoring::{Extras, Part, SignalShape, SiteOn, Step, StepTable, definition_of_part};
 use saga_model::contract::StepContract;
 use saga_model::definition::notes::SinceCalls;
-use saga_model::definition::{Definition, Edge, Node, NodeKind, On, Origin, Revision};
+use saga_model::definition::{Definition, Edge, Node, NodeKind, On, Revision};
 use saga_model::shape::{JsonShape, Schemas};
 use std::collections::BTreeMap;
 
@@ -27,15 +27,13 @@ pub struct Snapshot {
     pub consumes: BTreeMap<String, Vec<String>>,
     /// The parts that it calls, each with its path.
     pub parts: Vec<(&'static str, &'static Definition)>,
-    /// The Rust paths of a saga. Workers do not compare those of parts and steps.
-    pub origin: Option<Origin>,
 }
 
 impl Snapshot {
     /// The start of the title of a `once` key.
     pub const ONCE_KEY: &str = "the `once` key of";
 
-    pub(crate) fn of_saga(saga: &RegisteredSaga, origin: Origin) -> Snapshot {
+    pub(crate) fn of_saga(saga: &RegisteredSaga) -> Snapshot {
         let mut snapshot = Snapshot::new(
             saga.definition,
             Some(saga.row.version),
@@ -47,7 +45,7 @@ impl Snapshot {
         let (inputs, output, error) = ((saga.input_shapes)(), saga.output_shape, saga.error_shape);
         snapshot.add("the saga", PayloadShapes { inputs, output, error });
         snapshot.keys.extend(saga.exclusive.map(|(name, _)| ("the `exclusive` key".to_owned(), name.to_owned())));
-        Snapshot { origin: Some(origin), ..snapshot }
+        snapshot
     }
 
     /// Returns the snapshot of a part.
@@ -98,7 +96,6 @@ impl Snapshot {
             keys,
             consumes: definition.steps().into_iter().filter_map(consumed).collect(),
             parts: types.parts_by_path().collect(),
-            origin: None,
         };
         types.shapes.iter().for_each(|(step, shapes)| snapshot.add(&format!("`{step}`"), shapes()));
         snapshot

@@ -3,7 +3,6 @@
 //! The count also finds the revisions that have lost their workers, which this worker then tries to take over.
 
 use super::figures::Figure;
-use crate::runtime::namesakes::find_simultaneous;
 use crate::runtime::revisions::take_over;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
@@ -22,9 +21,6 @@ const FIRST_PAUSE: Duration = Duration::from_secs(1);
 
 /// The maximum time between two counts, and the timeout of one.
 const MAX_PAUSE: Duration = Duration::from_secs(900);
-
-/// The number of counts before which the worker looks for a namesake that started with it. The second finds a slow start.
-const NAMESAKE_COMPARISONS: u32 = 2;
 
 /// A run is overdue if no worker has claimed it this long after it became due.
 const OVERDUE_AFTER: Duration = Duration::from_secs(30);
@@ -72,14 +68,10 @@ impl Drop for Share {
 }
 
 pub(crate) async fn open_runs_loop(shared: Arc<Shared>) {
-    let (mut share, mut figure, mut comparisons) = (Share::default(), Figure::new("open runs", MAX_PAUSE), 0);
+    let (mut share, mut figure) = (Share::default(), Figure::new("open runs", MAX_PAUSE));
     figure.pause = FIRST_PAUSE;
     for is_first in std::iter::once(true).chain(std::iter::repeat(false)) {
         shared.paused_time.sleep(figure.pause).await;
-        // The count reports an unavailable store.
-        if comparisons < NAMESAKE_COMPARISONS && find_simultaneous(&shared).await.is_ok() {
-            comparisons += 1;
-        }
         let counted = async {
             // A new worker counts for itself, because the deploy that started it may have left runs without a worker.
             let Some(groups) = figure.update(&shared, is_first, read_groups(&shared)).await? else { return Ok(None) };

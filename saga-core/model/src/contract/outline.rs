@@ -60,18 +60,6 @@ impl StepContract {
         self
     }
 
-    /// Sets the function that returns the path of the step's environment type.
-    #[doc(hidden)]
-    pub const fn with_environment(mut self, path: fn() -> &'static str) -> StepContract {
-        self.inputs.0.environment = EnvironmentPath(Some(path));
-        self
-    }
-
-    /// Returns the path of the step's environment type. Only the contracts in a saga's definition have it.
-    pub(crate) fn environment(&self) -> Option<&'static str> {
-        self.inputs.0.environment.0.map(|path| path())
-    }
-
     /// Returns the Rust names of the required steps. They tell apart steps that share their module and their `name`.
     pub(crate) const fn required_functions(&self) -> &'static [&'static str] {
         self.inputs.0.required_functions
@@ -115,18 +103,6 @@ pub(super) struct PrivateFields {
     pub(super) required_functions: &'static [&'static str],
     /// The outlines of the steps whose evidence this step consumes.
     pub(super) consumed: &'static [&'static str],
-    environment: EnvironmentPath,
-}
-
-/// A function, because a constant cannot call `type_name`.
-#[derive(Clone, Copy, Eq)]
-struct EnvironmentPath(Option<fn() -> &'static str>);
-
-/// Paths always compare equal, because the step determines its environment.
-impl PartialEq for EnvironmentPath {
-    fn eq(&self, _: &EnvironmentPath) -> bool {
-        true
-    }
 }
 
 /// The retry policies that a step declares. The engine's default does not replace them, even if they equal the
@@ -161,7 +137,6 @@ impl Names {
             alternatives: &[],
             required_functions: &[],
             consumed: &[],
-            environment: EnvironmentPath(None),
         })
     }
 

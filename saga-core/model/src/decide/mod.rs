@@ -27,7 +27,6 @@ mod key_expiry;
 mod late_items;
 mod late_requests;
 mod lost_inputs;
-pub mod namesakes;
 pub mod once;
 mod outcome;
 mod pauses;

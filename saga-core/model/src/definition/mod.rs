@@ -35,7 +35,7 @@ pub use flow::{Fault, Flow};
 pub use markers::{ANSWERS, SHOWS, SINCE};
 pub use node_set::LONGEST_BODY;
 pub(crate) use node_set::{Follow, NodeSet};
-pub use origin::{Origin, SuspectedNamesake};
+pub use origin::Origin;
 pub use parts::{Spliced, SplicedNotes, part_node};
 pub use revision::{Difference, PartVersions, Revision};
 pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};

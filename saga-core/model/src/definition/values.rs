@@ -3,7 +3,7 @@
 //!
 //! The metadata can change while the fingerprint stays the same, so a reader reloads it before rejecting any input.
 
-use super::{Lasting, Origin, Revision, StoredDefinition, SuspectedNamesake};
+use super::{Lasting, Origin, Revision, StoredDefinition};
 use crate::contract::{KeyMemory, LimitSize, QuietPeriod, RaisedTimeout};
 use crate::run::Priority;
 use crate::shape::JsonShape;
@@ -89,12 +89,9 @@ pub struct Values {
     /// The highest saga version that `continues` this version and has written this metadata, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continued_by: Option<u32>,
-    /// The code of the worker that wrote this metadata; `None` if an older version of this library wrote it.
+    /// The saga's path in the worker that wrote this metadata; `None` if an older version of this library wrote it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
-    /// A namesake that no review has reported yet, as far as that worker knew at its start.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub suspected_namesake: Option<SuspectedNamesake>,
     /// The owner with which the application has replaced the declared one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configured_owner: Option<String>,
@@ -234,16 +231,11 @@ impl Values {
             *own = later;
         }
         let mut values = Values::read(own)?;
-        let mut later = Values::read(stored).unwrap_or_default();
-        let declared = values.origin.clone();
-        if let Some((own, stored)) = values.origin.as_mut().zip(later.origin.take()) {
-            own.inherit_paths(stored);
-        }
+        let later = Values::read(stored).unwrap_or_default();
         if later.continued_by <= values.continued_by {
             let hidden = Vec::from_iter(values.unredacted_parameters.difference(&later.unredacted_parameters).cloned());
             values.unredacted_parameters.retain(|name| !hidden.contains(name));
-            let is_unchanged = hidden.is_empty() && values.origin == declared;
-            return if is_unchanged { None } else { values.beside(&serde_json::from_str(own).ok()?) };
+            return if hidden.is_empty() { None } else { values.beside(&serde_json::from_str(own).ok()?) };
         }
         fill(&mut values.outputs, later.outputs);
         fill(values.signals.get_or_insert_default(), later.signals.unwrap_or_default());

@@ -7,7 +7,7 @@
 //! | 1,000,000 + 10 × call | asks a person for the signal that call number `call` is waiting for |
 //! | the same + 1, 2 or 3 | a discrepancy in step `call` |
 //! | 1,000,004 + 10 × item | the signal with the inbox number `item` is unreadable |
-//! | 1,000,000,001 | a suspected namesake of the saga |
+//! | 1,000,000,001 | `name_reused`, a discrepancy that only release 0.1.3 opens |
 //! | 1,000,000,011, 1,000,000,021 and so on | a discrepancy that recurred after its review was settled, or a changed `once` key |
 //! | from 2,000,000,000 | no review: these numbers tell apart the notices about calls that keep failing |
 //!
@@ -31,9 +31,6 @@ const RECURRENCE_BASE: u32 = 1_000 * FIRST_NON_BLOCKING + 1;
 const FIRST_WITHOUT_REVIEW: u32 = 2_000_000_000;
 
 impl ReviewKind {
-    /// The number of the review about a suspected namesake.
-    pub(crate) const FOR_NAMESAKE: u32 = RECURRENCE_BASE;
-
     /// Returns the kind of the review with this number.
     pub fn of(number: u32) -> ReviewKind {
         match number.checked_sub(FIRST_NON_BLOCKING) {

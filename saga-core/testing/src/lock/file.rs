@@ -1,11 +1,11 @@
 //! The format of a lock file: JSON, with one line for each short value so that diffs are readable.
 
 use saga_engine::runtime::snapshot::Snapshot;
-use saga_model::definition::{Origin, Revision};
+use saga_model::definition::Revision;
 use saga_model::shape::JsonShape;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fmt, fs, io};
 
@@ -38,8 +38,6 @@ pub(super) struct Entry {
     pub(super) consumes: Option<BTreeMap<String, Vec<String>>>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) keys: BTreeMap<String, String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) origin: Option<Origin>,
     pub(super) revision: Revision,
     pub(super) shapes: BTreeMap<String, JsonShape>,
 }
@@ -56,8 +54,6 @@ impl Entries {
             item: item.clone(),
             consumes: Some(snapshot.consumes.clone()),
             keys: snapshot.keys.clone(),
-            // The earlier paths are those of all sagas, and matter only while the code declares them.
-            origin: snapshot.origin.clone().map(|origin| Origin { earlier_paths: BTreeSet::new(), ..origin }),
             revision: snapshot.revision.clone(),
             shapes: snapshot.payloads.clone(),
         });

@@ -99,7 +99,7 @@ impl<P: Send + Sync + 'static> LockFile<P> {
         };
         let report = self.compare()?;
         let advice = if may_update && !report.is_breaking() {
-            // Even without a difference: the file also has properties whose changes are harmless, such as paths.
+            // Even without a difference: an earlier release may have written other properties.
             return self.write();
         } else if report.is_empty() {
             return Ok(());

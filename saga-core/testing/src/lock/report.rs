@@ -29,7 +29,7 @@ impl LockReport {
         );
         for entry in &locked.items {
             let mut found = match code.get(&entry.item) {
-                Some(snapshot) => compare(entry, snapshot).into_iter().chain(moved(entry, snapshot)).collect(),
+                Some(snapshot) => compare(entry, snapshot),
                 None => vec![removal(entry, &added)],
             };
             found.extend(lost_keys(entry, code, &added));
@@ -78,19 +78,6 @@ fn lost_keys(old: &Entry, code: &BTreeMap<Item, Snapshot>, added: &BTreeMap<Item
         if is_once(title) { Change::IgnoresClaims(text) } else { Change::Breaking(text) }
     };
     lost.map(change).collect()
-}
-
-/// Finds a saga that has moved together with its environment, so that workers take it for a namesake.
-fn moved(old: &Entry, new: &Snapshot) -> Option<Change> {
-    let (old, new) = old.origin.as_ref().zip(new.origin.as_ref())?;
-    if old.path == new.path || old.has_related_environments(new) {
-        return None;
-    }
-    let change = format!("it has moved from `{}` to `{}`, and acts on other environments", old.path, new.path);
-    Some(match new.has_same_path(old) {
-        true => Change::Compatible(change),
-        false => Change::Breaking(format!("{change}: add `.moved_from(\"{}\")` to the engine's builder", old.path)),
-    })
 }
 
 fn removal(entry: &Entry, added: &BTreeMap<Item, Snapshot>) -> Change {

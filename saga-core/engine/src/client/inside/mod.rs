@@ -40,13 +40,13 @@ impl<S: SagaType> StartRun<S> {
         let StartRun { client, start, options, or_existing } = self;
         let delay = options.delay;
         let prepared = UntypedStart::of(start).or_existing(or_existing).prepare_for(&client, options);
-        let operation = prepared.map(|(PreparedRun { new, run, .. }, check)| {
+        let operation = prepared.map(|(PreparedRun { new, run, .. }, owner_lookup)| {
             let (encoding, request) = (
                 client.encoding().clone(),
                 StartRequest { inputs: run.inputs, reader: saga_reader::<S>(), delay, or_existing },
             );
             let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
-            Operation::Start { new: Box::new(new), check, request, encoding, then }
+            Operation::Start { new: Box::new(new), owner_lookup, request, encoding, then }
         });
         store.perform_inside(tx, Request(operation))
     }

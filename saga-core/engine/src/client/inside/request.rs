@@ -1,7 +1,7 @@
 //! The database-independent logic of requests inside the caller's transaction, for both blocking and async drivers.
 
 use crate::client::deduplication::Message;
-use crate::client::descriptions::{self, StartCheck};
+use crate::client::descriptions::{self, OwnerLookup};
 use crate::client::error::ClientError;
 use crate::client::repeated_start::StartRequest;
 use crate::client::untyped_handle::{Ignored, Origin};
@@ -101,7 +101,7 @@ type Then<A, T> = Box<dyn FnOnce(A) -> Result<T, ClientError> + Send>;
 pub(super) enum Operation<T> {
     Start {
         new: Box<NewRun>,
-        check: Option<StartCheck>,
+        owner_lookup: Option<OwnerLookup>,
         request: StartRequest,
         encoding: Encoding,
         then: Then<Located, T>,
@@ -137,9 +137,9 @@ impl<T> Request<T> {
     /// Executes the request. It awaits only the methods of `open`.
     pub async fn perform(self, open: &mut impl OpenTransaction) -> Result<T, ClientError> {
         match self.0? {
-            Operation::Start { mut new, check, request, encoding, then } => {
-                if let Some(check) = check {
-                    check.apply(&mut new, |row| open.described(row)).await?;
+            Operation::Start { mut new, owner_lookup, request, encoding, then } => {
+                if let Some(lookup) = owner_lookup {
+                    lookup.apply(&mut new, |row| open.described(row)).await?;
                 }
                 then(start(open, *new, &request, &encoding).await?)
             }

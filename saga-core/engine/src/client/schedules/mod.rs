@@ -7,7 +7,6 @@ pub use self::status::ScheduleStatus;
 
 use self::stored::{LoadedSchedule, existing, find, recovery_of, refusal, replace, running_versions, table};
 use super::Client;
-use super::descriptions::StartCheck;
 use super::error::ClientError;
 use super::start::UntypedStart;
 use crate::authoring::{SagaType, Start};
@@ -37,13 +36,12 @@ impl Client {
 
     #[doc(hidden)]
     pub fn untyped_schedule(&self, name: String, cron: Cron, start: UntypedStart) -> NewSchedule {
-        let (mut check, is_simulated) = (None, start.is_simulated);
+        let is_simulated = start.is_simulated;
         let declared = || {
             if name.len() > MAX_NAME_LEN || limits::name("", &name).is_err() {
                 return Err(Refused::BadText { what: "the name of a schedule", limit: MAX_NAME_LEN }.into());
             }
             let start = start.on(self)?;
-            check = start.check;
             let mut inputs = start.inputs?;
             let any_time = cron.validated_calendar().map_err(|error| refusal(&name, error))?.time(Timestamp(0));
             for why in cron.warnings() {
@@ -55,7 +53,6 @@ impl Client {
         };
         NewSchedule {
             declared: declared(),
-            check,
             schedule: Schedule { client: self.clone(), name },
             is_rollback: false,
             is_simulated,
@@ -119,7 +116,6 @@ impl Client {
 pub struct NewSchedule {
     schedule: Schedule,
     declared: Result<Declaration, ClientError>,
-    check: Option<StartCheck>,
     is_rollback: bool,
     is_simulated: bool,
 }
@@ -177,9 +173,6 @@ impl NewSchedule {
         let (store, name, declared) = (&*self.schedule.client.store, &self.schedule.name, self.declared?);
         if declared.from > declared.until {
             return Err(refusal(name, "`not_before` is later than `not_after`"));
-        }
-        if let Some(check) = &self.check {
-            check.run(|row| store.described(row)).await?;
         }
         // The IDs of the runs depend on the store's, so any backup with the schedule needs it. A client's database role
         // may not be allowed to write registers.

@@ -142,7 +142,6 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     pub fn snapshots(self) -> Result<Vec<Snapshot>, BuildError> {
         let mut builder = self.without_environment().resolved();
         builder.check_registry()?;
-        let registry = &builder.registry;
-        Ok(registry.sorted().map(|saga| Snapshot::of_saga(saga, registry.origin(saga))).collect())
+        Ok(builder.registry.sorted().map(Snapshot::of_saga).collect())
     }
 }
