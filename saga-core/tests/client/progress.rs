@@ -93,7 +93,10 @@ async fn tree_shows_descendants_without_step_payloads() {
     assert_eq!([&progress, home, abroad, &abroad.children[0]].map(|run| run.in_review), [false, false, false, true]);
     assert!(matches!(progress.published_state::<shipment, _>(), Err(ClientError::OtherSaga { .. })));
     let json = serde_json::to_value(&progress).unwrap();
-    assert_eq!(json["children"][0]["published_state"], serde_json::json!({ "Packing": "home" }));
+    for key in ["published_state", "shown_state"] {
+        assert_eq!(json["children"][0][key], serde_json::json!({ "Packing": "home" }), "{key}");
+        assert_eq!(json.get(key), Some(&serde_json::Value::Null), "{key}");
+    }
     assert!(!format!("{json} {progress:?}").contains("secret"));
 
     let without_codec = Client::new(engine.store().clone()).run::<order>(run.id()).await.unwrap();

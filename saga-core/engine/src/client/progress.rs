@@ -27,8 +27,8 @@ const EARLIER_TURNS: usize = 8;
 /// The progress of a run and its children, returned by [`Handle::progress`].
 ///
 /// It contains no inputs, outputs or signals. Its only payload is the state that the body published, which is
-/// serialized as JSON under `published_state`. It does contain error messages and the names of owners, so select fields
-/// before you send it to a customer.
+/// serialized as JSON under both `published_state` and `shown_state`. It does contain error messages and the names of
+/// owners, so select fields before you send it to a customer.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct RunProgress {
@@ -51,6 +51,9 @@ pub struct RunProgress {
     pub unreadable: bool,
     #[serde(serialize_with = "as_json")]
     published_state: Option<Payload>,
+    /// The same state, for the readers of its former JSON key.
+    #[serde(serialize_with = "as_json")]
+    shown_state: Option<Payload>,
 }
 
 /// Serializes a payload as the value that it holds, or as `null` if it could not be decoded.
@@ -172,6 +175,7 @@ impl Client {
             children: Vec::new(),
             omitted_children: 0,
             unreadable: run.is_none(),
+            shown_state: published_state.clone(),
             published_state,
         })
     }
