@@ -65,12 +65,16 @@ impl KeyStyle {
         &self,
         attempt: &AttemptView<'_>,
         request: &http::Request<Bytes>,
+        has_effect: bool,
         item: Option<String>,
     ) -> KeyStyle {
         if item.is_some() || self.header.as_ref().is_some_and(|name| request.headers().contains_key(name)) {
             return KeyStyle { item, origin: KeyOrigin::Chosen, ..self.clone() };
         }
-        match implicit_item(attempt, request) {
+        if !has_effect {
+            return self.clone();
+        }
+        match implicit_item(attempt, request, || self.value(attempt)) {
             None => self.clone(),
             item => KeyStyle { item, origin: KeyOrigin::Derived, ..self.clone() },
         }

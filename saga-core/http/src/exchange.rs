@@ -56,7 +56,7 @@ impl Endpoint {
         has_effect: bool,
         options: Options,
     ) -> Result<Response, HttpFailure> {
-        let key = self.key.of(attempt, &request, options.item);
+        let key = self.key.of(attempt, &request, has_effect, options.item);
         let timeout = context::timeout(attempt).min(options.timeout.unwrap_or(Duration::MAX));
         if has_effect && let Some(problem) = self.key.problem(attempt, request.headers()) {
             return Err(HttpFailure::invalid_request(problem));

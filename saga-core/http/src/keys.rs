@@ -3,7 +3,7 @@
 use crate::digest::{digest, service, service_digest, target};
 use crate::oauth::has_token_in_url;
 use bytes::Bytes;
-use http::Method;
+use http::{HeaderValue, Method};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
@@ -53,14 +53,51 @@ pub(crate) fn may_deduplicate(attempt: &AttemptView<'_>) -> bool {
     !attempt.is_lookup() && attempt.idempotency().is_some_and(|declared| declared != Idempotency::NotIdempotent)
 }
 
-/// Returns an item for a `PUT` or `DELETE`, unless it is the call's first write to its service. Most services ignore the
-/// key of these methods, so sharing it is no mistake to report. The others would replay the first response.
-pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<String> {
-    if !matches!(*request.method(), Method::PUT | Method::DELETE) {
-        return None;
-    }
+/// Returns an item for a write that needs no key, if another write has the call's key. Most services ignore the key of
+/// such a write, so sharing it is no mistake to report. The others would replay the first response.
+pub(crate) fn implicit_item(
+    attempt: &AttemptView<'_>,
+    request: &http::Request<Bytes>,
+    call_key: impl Fn() -> HeaderValue,
+) -> Option<String> {
     // The first write of a first attempt needs no digest here, and its body may be large.
     let digest = LazyCell::new(|| digest(request));
+    let is_key_taken = if matches!(*request.method(), Method::PUT | Method::DELETE) {
+        is_later_put_or_delete(attempt, request, || *digest)
+    } else if !attempt.is_step_keyless() {
+        false
+    } else if attempt.is_undo() {
+        // An undo may rely on its key, as a refund does. Only a write that could not be sent under it gets another.
+        follows_another_write(attempt, request, || *digest, |key| key == call_key().as_bytes())
+    } else {
+        // A new key can only repeat a write, which the step allows. A used key could skip one.
+        follows_another_write(attempt, request, || *digest, |_| true)
+            || differs_from_first(attempt, request, || *digest)
+    };
+    is_key_taken.then(|| format!("{:016x}", *digest))
+}
+
+/// Returns whether a different write of this attempt holds a matching key at the request's service.
+fn follows_another_write(
+    attempt: &AttemptView<'_>,
+    request: &http::Request<Bytes>,
+    digest: impl Fn() -> u64,
+    is_match: impl Fn(&[u8]) -> bool,
+) -> bool {
+    let (log, service) = (attempt.log().lock(), service(request));
+    log.writes.iter().any(|((known, key), write)| *known == service && write.digest != digest() && is_match(key))
+}
+
+/// Returns whether another request is on record as the first write to the service, by this attempt or an earlier one.
+fn differs_from_first(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, digest: impl Fn() -> u64) -> bool {
+    let service = service_digest(request);
+    let first = attempt.first_write(service).or_else(|| attempt.earlier_write(service));
+    let content = first.and_then(|first| first.content);
+    content.is_some_and(|first| (first.target, first.request) != (target(request), digest() as u16))
+}
+
+/// Returns whether a `PUT` or `DELETE` is not the call's first write to its service.
+fn is_later_put_or_delete(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, digest: impl Fn() -> u64) -> bool {
     let (target, is_delete) = (target(request), request.method() == Method::DELETE);
     let (log, service, service_digest) = (attempt.log().lock(), service(request), service_digest(request));
     let own_first = attempt.first_write(service_digest).and_then(|first| first.content);
@@ -69,14 +106,13 @@ pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<B
     // Even a login can show progress, but a new token in the URL explains a changed request by itself.
     let has_looked = if has_token_in_url(request) { log.has_more_than_logins } else { log.has_requests };
     let may_have_skipped = attempt.is_retry() && has_looked;
-    let is_key_taken = match attempt.earlier_write(service_digest).and_then(|earlier| earlier.content) {
-        Some(first) if (first.target, first.request) == (target, *digest as u16) => false,
+    match attempt.earlier_write(service_digest).and_then(|earlier| earlier.content) {
+        Some(first) if (first.target, first.request) == (target, digest() as u16) => false,
         // The URL names what a `PUT` replaces, whereas a `DELETE` may name its object in the body.
         Some(first) => is_later || may_have_skipped && (is_delete || first.target != target),
         None => {
             let is_known_by_key = !attempt.is_undo() && attempt.idempotency() != Some(Idempotency::Idempotent);
             is_later || may_have_skipped && is_delete && !is_known_by_key
         }
-    };
-    is_key_taken.then(|| format!("{:016x}", *digest))
+    }
 }

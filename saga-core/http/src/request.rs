@@ -114,7 +114,8 @@ impl<'a> Request<'a> {
     }
 
     /// Sends a key [derived](crate::item_key) from the attempt's key and `item`, for an attempt with several writes.
-    /// Without it, a second, different write to the same service fails the attempt.
+    /// Without it, a second, different `POST` or `PATCH` to the same service fails the attempt, unless the step is
+    /// `idempotent` without a key.
     ///
     /// `item` must be the same in every attempt, like a seat number from the step's inputs.
     pub fn item(mut self, item: impl fmt::Display) -> Self {

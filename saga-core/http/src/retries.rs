@@ -18,6 +18,9 @@ pub(crate) fn check(
     description: &str,
 ) -> Result<(), HttpFailure> {
     let service = service_digest(request);
+    if style.origin == KeyOrigin::Derived && !request.method().is_idempotent() {
+        note_shared_key(attempt, request);
+    }
     if !may_deduplicate(attempt) || style.origin == KeyOrigin::Derived || attempt.first_write(service).is_some() {
         return Ok(());
     }

@@ -9,6 +9,7 @@ mod evidence;
 mod formats;
 mod items;
 mod key_forms;
+mod keyless_writes;
 mod late_errors;
 mod later_turns;
 mod lookups;

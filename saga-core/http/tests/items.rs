@@ -177,6 +177,21 @@ async fn a_step_that_needs_no_key_can_fall_back_after_a_rejection() {
     TestCx::new(remote).call(upsert).run().await.unwrap();
 }
 
+#[step(irreversible, idempotent)]
+async fn index(cx: &StepCx<Remote>) -> Result<(), HttpFailure> {
+    cx.env().post("/documents").send(cx).await?;
+    cx.env().post("/refresh").send(cx).await.map(drop)
+}
+
+#[tokio::test]
+async fn only_the_first_write_of_a_step_that_needs_no_key_has_the_key_of_the_step() {
+    let keys = Keys::default();
+    let call = TestCx::new(venue(&keys).build().unwrap()).call(index);
+    call.run().await.unwrap();
+    let has_key = |sent: &String| *sent == call.undo_cx().effect_key_in(KeyForm::Long);
+    assert_eq!(Vec::from_iter(keys.lock().unwrap().iter().map(has_key)), [true, false]);
+}
+
 /// If this test fails, unfinished runs would repeat their effects after an upgrade.
 #[test]
 fn the_keys_of_items_never_change() {

@@ -66,7 +66,9 @@ async fn a_write_that_may_be_skipped_is_reported() {
     for work in [Work::NextPut, Work::NextPost, Work::NextPostWithOwnKey, Work::NextPostAfterSearch] {
         for needs_key in [true, false] {
             let lines = warnings(work, needs_key, Lost("/seats")).await;
-            assert!(matches!(&lines[..], [line] if line.contains("a retry differs")), "{work:?}: {lines:?}");
+            let gets_new_key = !needs_key && matches!(work, Work::NextPost | Work::NextPostAfterSearch);
+            assert_eq!(lines.len(), usize::from(!gets_new_key), "{work:?}: {lines:?}");
+            assert!(lines.iter().all(|line| line.contains("a retry differs")), "{work:?}: {lines:?}");
         }
     }
 }

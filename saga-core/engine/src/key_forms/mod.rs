@@ -209,9 +209,12 @@ impl AttemptForms {
         if let Some((worker, step, phase)) = &self.register {
             worker.add(step, *phase, used.of_any_call()).await?;
         }
-        let follows_lookup =
-            used.first_writes.iter().filter_map(|write| write.content).any(|sent| sent.lookups.is_some());
-        let is_missing = follows_lookup && self.choices.lock().written_ahead != used.first_writes;
+        let may_be_skipped = used
+            .first_writes
+            .iter()
+            .filter_map(|write| write.content)
+            .any(|sent| sent.lookups.is_some() || sent.is_shared);
+        let is_missing = may_be_skipped && self.choices.lock().written_ahead != used.first_writes;
         if let Some(register) = self.write_ahead.as_ref().filter(|_| is_missing) {
             let written = Box::pin(register.add(UsedForms { conflict: None, ..used.clone() })).await?;
             let mut choices = self.choices.lock();

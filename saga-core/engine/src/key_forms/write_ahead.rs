@@ -1,4 +1,4 @@
-//! Stores an attempt's first writes before they are sent, if they depend on a lookup.
+//! Stores an attempt's first writes during the attempt, if they depend on a lookup or another write needs their key.
 //!
 //! The retry of such an attempt may skip what is done, and start with another write. It must know which write has used
 //! the key. Each attempt has its own register, which is removed once the journal has the attempt's end.

@@ -28,7 +28,7 @@ pub struct WriteContent {
     pub lookups: Option<u16>,
     /// Whether the step's code has chosen the key for this request.
     pub is_item: bool,
-    /// Whether the code went on to another write under the same key.
+    /// Whether the code went on to another write without giving it a key of its own.
     pub is_shared: bool,
 }
 
