@@ -76,13 +76,27 @@ async fn hanging_service_leaves_slots_to_other_sagas_and_tenants() {
 async fn worker_that_starts_into_a_backlog_has_slots_for_local_starts() {
     let site = Site::new();
     site.start(500, |_| newsletter("hangs".into(), HANGS, false)).await;
-    let engine = site.worker().saga::<newsletter>().start().await.unwrap();
+    let engine = site.worker().saga::<newsletter>().saga::<checkout>().start().await.unwrap();
     pass(5).await;
     for _ in 0..10 {
         engine.start(newsletter("local".into(), 100, false)).await.unwrap();
     }
     pass(1).await;
     assert_eq!(site.service.count("local"), 10);
+}
+
+#[tokio::test(start_paused = true)]
+async fn lone_saga_gets_all_slots_unless_it_has_several_tenants() {
+    for (has_second_tenant, expected) in [(false, 128), (true, 112)] {
+        let site = Site::new();
+        site.start(150, |_| newsletter("hangs".into(), HANGS, false)).await;
+        if has_second_tenant {
+            site.client.start(newsletter("healthy".into(), 10, false)).tenant("b").await.unwrap();
+        }
+        let _engine = site.worker().saga::<newsletter>().start().await.unwrap();
+        pass(5).await;
+        assert_eq!(site.service.count("hangs"), expected);
+    }
 }
 
 const CARRIER: Limit = Limit::named("carrier").max_concurrent(32);

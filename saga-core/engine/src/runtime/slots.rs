@@ -5,6 +5,9 @@
 //! hang. Half of the reserve is also for the tenants that hold few of a saga's slots. Runs that are started on this
 //! worker count separately, so they do not wait for the claimed runs of their own saga.
 //!
+//! The only saga of a worker may take the whole reserve until the worker has seen a run that could need it: one of a
+//! second tenant, or one that is started on this worker.
+//!
 //! While callers are starting runs, the worker claims fewer runs at a time: claimed runs share commits with the new
 //! runs, and would slow down those callers.
 
@@ -60,8 +63,11 @@ struct Held {
 struct State {
     free: usize,
     reserve: usize,
-    /// Whether the worker has several sagas.
+    /// Whether the worker has several sagas, or has seen several tenants.
     is_shared: bool,
+    first_tenant: Option<String>,
+    /// Whether a caller has ever started a run on this worker.
+    has_local_starts: bool,
     held: BTreeMap<String, Held>,
     /// Leased runs without a slot, in order of arrival. None of them may take a slot that is free.
     waiting: VecDeque<(Holder, oneshot::Sender<Slot>)>,
@@ -73,15 +79,25 @@ impl State {
         self.free.saturating_sub(self.reserve / 2)
     }
 
+    /// Records a run that wants a slot, because later runs of its kind may need the reserve.
+    fn observe(&mut self, Holder { tenant, is_local, .. }: &Holder) {
+        let is_first_tenant = *self.first_tenant.get_or_insert_with(|| tenant.clone()) == *tenant;
+        self.is_shared |= !is_first_tenant;
+        self.has_local_starts |= *is_local;
+    }
+
     fn saga_allowance(&self, saga: &str, is_local: bool) -> usize {
+        let has_rival = self.is_shared || self.has_local_starts && !is_local;
+        if !has_rival {
+            return self.free;
+        }
         let [claimed, local] = self.held.get(saga).map_or([0, 0], |held| held.all);
         allowance(if is_local { local } else { claimed + local }, self.free)
     }
 
     fn admits(&self, Holder { saga, tenant, is_local }: &Holder) -> bool {
         let of_tenant = || self.held.get(saga).and_then(|held| held.by_tenant.get(tenant)).copied().unwrap_or_default();
-        let has_no_rival = *is_local && !self.is_shared && tenant.is_empty();
-        self.free > if has_no_rival { 0 } else { self.reserve }
+        self.free > self.reserve
             || self.saga_allowance(saga, *is_local) > 0
             || allowance(of_tenant()[usize::from(*is_local)], self.free_for_tenants()) > 0
     }
@@ -122,7 +138,15 @@ impl Slots {
     pub(crate) fn new(size: usize, sagas: usize) -> Arc<Slots> {
         let (reserve, held, waiting) = (size / RESERVE_ONE_IN, BTreeMap::new(), VecDeque::new());
         Arc::new(Slots {
-            state: Mutex::new(State { free: size, reserve, is_shared: sagas > 1, held, waiting }),
+            state: Mutex::new(State {
+                free: size,
+                reserve,
+                is_shared: sagas > 1,
+                first_tenant: None,
+                has_local_starts: false,
+                held,
+                waiting,
+            }),
             freed: Notify::new(),
             small_claim: reserve.max(SMALLEST_CLAIM),
             small_claims_left: AtomicUsize::new(0),
@@ -138,6 +162,7 @@ impl Slots {
     /// Tries to acquire a slot for a run that is started on this worker.
     pub(crate) fn acquire_for_start(self: &Arc<Self>, saga: &str, tenant: &str) -> Option<Slot> {
         let (holder, mut state) = (Holder { is_local: true, ..Holder::claimed(saga, tenant) }, self.state.lock());
+        state.observe(&holder);
         let slot = state.admits(&holder).then(|| self.grant(&mut state, Some(holder)));
         // A new run that gets no slot has to be claimed. Small claims would only delay it.
         self.small_claims_left.store(if slot.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
@@ -153,6 +178,7 @@ impl Slots {
     /// Acquires a slot for a leased run, or queues the run for one.
     pub(crate) fn acquire(self: &Arc<Self>, holder: Holder) -> SlotRequest {
         let mut state = self.state.lock();
+        state.observe(&holder);
         if state.admits(&holder) {
             return SlotRequest::Granted(Some(self.grant(&mut state, Some(holder))));
         }
@@ -222,7 +248,10 @@ pub(crate) struct Slot {
 impl Slot {
     /// Gives an unassigned slot to a run.
     pub(crate) fn assign(mut self, holder: Holder) -> SlotRequest {
-        self.slots.state.lock().count(&holder, 1);
+        let mut state = self.slots.state.lock();
+        state.observe(&holder);
+        state.count(&holder, 1);
+        drop(state);
         self.holder = Some(holder);
         SlotRequest::Granted(Some(self))
     }
@@ -313,7 +342,16 @@ mod tests {
     #[test]
     fn local_starts_take_every_slot_only_if_nothing_else_could_need_one() {
         let most = |sagas, tenant| start_all(&Slots::new(128, sagas), "mail", tenant).len();
-        assert_eq!([most(1, ""), most(1, "a"), most(2, "")], [128, 112, 112]);
+        assert_eq!([most(1, ""), most(1, "a"), most(2, "")], [128, 128, 112]);
+    }
+
+    #[test]
+    fn lone_saga_takes_every_slot_until_another_tenant_or_a_local_start_appears() {
+        let most = |slots: &Arc<Slots>| claim_all(slots, "mail", "a").len();
+        let [alone, with_tenant, with_start] = [(); 3].map(|()| Slots::new(128, 1));
+        drop(with_tenant.acquire(Holder::claimed("mail", "b")));
+        drop(with_start.acquire_for_start("mail", "a"));
+        assert_eq!([&alone, &with_tenant, &with_start].map(most), [128, 112, 112]);
     }
 
     #[test]
