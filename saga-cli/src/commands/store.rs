@@ -146,7 +146,7 @@ fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exi
 struct HealthReport {
     runs: BTreeMap<String, u64>,
     retrying: u64,
-    /// The causes for which runs keep retrying.
+    /// The causes for which runs keep retrying. These do not fail the check, because a retry needs no person.
     failing: Vec<FailureCause>,
     due: u64,
     longest_claim_wait_seconds: f64,
@@ -256,9 +256,6 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     }
     if report.dead_letters > 0 || !report.warnings.is_empty() {
         return Err(Exit::Partial("the store needs attention: see the last lines of the report".to_owned()));
-    }
-    if !report.failing.is_empty() {
-        return Err(Exit::Partial("the store needs attention: see `saga run causes`".to_owned()));
     }
     if report.open_reviews == 0 && report.quarantined.is_empty() && report.runs_without_worker == 0 {
         return Ok(());

@@ -5,6 +5,7 @@ use crate::browser_company::{open, text};
 use crate::company::{ADMIN, Company};
 use saga_core::store::{ManualClock, Store};
 use saga_core::time::minutes;
+use saga_faults::wait_until;
 use saga_programs::skip_without;
 use saga_sqlite::SqliteOptions;
 use serde_json::json;
@@ -49,10 +50,18 @@ async fn the_command_lists_counts_and_reports_retrying_runs() {
     let batch = company.command(ADMIN, "batch start cancel --code http_503 --reason r --dry-run").text;
     assert!(batch.contains("5 runs") && !batch.contains("order-25031"), "{batch}");
     assert_eq!(company.command(ADMIN, "run list --code=").status, 2);
-    let check = company.command("sam/admin/globex/", "store check");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn store_check_reports_a_retrying_run_and_succeeds() {
+    let company = in_an_outage().await;
+    // A run without a worker would fail the check.
+    let _worker = outage::worker(company.store.clone()).await;
+    let run_check = || company.command("sam/admin/globex/", "store check");
+    wait_until!(run_check().status == 0, seconds = 20);
+    let check = run_check();
     assert!(check.text.contains("failing: authorize in 1 run of dinner, for 12"), "{check:?}");
     assert_eq!(check.text.matches("failing: ").count(), 1, "{check:?}");
-    assert!(check.status == 4 && check.text.contains("see `saga run causes`"), "{check:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
