@@ -302,7 +302,7 @@ async fn connect(servers: &Servers, session: &Session) -> Result<Open, Fault> {
     let primary = servers.primary().await?;
     let link = if servers.is_pool_only {
         primary.renew_pool(Duration::from_secs(10)).await;
-        let connection = primary.until_abandoned(primary.pool.acquire()).await?;
+        let connection = primary.acquire().await?;
         let mut borrowed = Borrowed { connection, primary: Arc::clone(&primary), is_broken: true };
         // The store's own pool checks each connection itself.
         if !primary.has_own_pool {

@@ -164,12 +164,18 @@ async fn router(cluster: &Cluster, folder: &std::path::Path) -> String {
 
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
-async fn verify_ca_sends_the_host_of_the_url_to_an_sni_router() {
+async fn verify_ca_gives_up_the_name_check_for_an_sni_router_only_on_request() {
     skip_without!(OpenSsl);
+    use saga_postgres::PgOptions;
+
     let (cluster, folder) = (Cluster::start().unwrap(), tempfile::tempdir().unwrap());
     let url = router(&cluster, folder.path()).await;
     let url = format!("{url}&sslmode=verify-ca&sslrootcert={}/router.crt", folder.path().display());
-    PgStore::open(&url).await.unwrap().pool().await.unwrap().acquire().await.unwrap();
+    for options in [PgOptions::url(&url), PgOptions::url(&url).pool_only()] {
+        let error = options.open().await.unwrap_err().to_string();
+        assert!(error.contains("verifies `router.invalid`") && error.contains("add `sslsni=1`"), "{error}");
+    }
+    PgStore::open(&format!("{url}&sslsni=1")).await.unwrap().pool().await.unwrap().acquire().await.unwrap();
 }
 
 #[cfg(feature = "tls")]

@@ -46,6 +46,21 @@ impl Probe {
         self.state().last.as_ref().is_some_and(|(.., findings)| !findings.unenforced.is_empty())
     }
 
+    /// Adds advice to a connection error if sqlx has sent another name as SNI than the URL's host.
+    pub(super) fn explain(&self, error: sqlx::Error) -> sqlx::Error {
+        let Some((_, (host, _), Findings { alias: Some((name, _)), .. })) = self.state().last.clone() else {
+            return error;
+        };
+        if host.parse::<IpAddr>().is_ok() {
+            return error;
+        }
+        let advice = format!(
+            "the server's certificate does not name `{host}`, so the store verifies `{name}` and sends that as SNI. If a \
+             proxy routes by SNI, add `sslsni=1` to the URL, which also accepts any certificate that the system trusts"
+        );
+        sqlx::Error::Tls(format!("{advice} ({error})").into())
+    }
+
     /// Probes the server if a setting needs it, unless that succeeded less than `max_age` ago. Returns the options for
     /// sqlx.
     pub(super) async fn check(
@@ -201,6 +216,8 @@ impl Findings {
             unenforced: Vec::from_iter(address.tls.has_root_for(options).then(|| "sslrootcert".to_owned())),
             warnings: vec![warning.to_owned()],
         };
+        // sqlx sends the name that it verifies as SNI, and a router needs the URL's. An IP address is never sent.
+        let must_keep_host = address.tls.sends_host && host(options).parse::<IpAddr>().is_err();
         match trust {
             _ if matches!(options.get_ssl_mode(), PgSslMode::VerifyFull) => verified,
             Trust::Unverified => Findings::default(),
@@ -208,10 +225,7 @@ impl Findings {
                 let warnings = Vec::from_iter(address.tls.binding.as_deref().map(super::tls::binding_replaced));
                 Findings { warnings, ..verified }
             }
-            // sqlx sends the name that it verifies as SNI, and a router needs the URL's. An IP address is never sent.
-            Trust::OtherName(name) if host(options).parse::<IpAddr>().is_ok() => {
-                Findings { alias: Some((name, peer)), ..verified }
-            }
+            Trust::OtherName(name) if !must_keep_host => Findings { alias: Some((name, peer)), ..verified },
             Trust::OtherName(_) | Trust::NoName => weaker(
                 PgSslMode::VerifyCa,
                 "the server's certificate has no host name that matches the URL, so the driver also accepts any certificate that the system trusts",

@@ -125,9 +125,17 @@ impl Server {
 
     /// Opens a connection, but does not set up its session.
     pub(crate) async fn connect(&self, session: &Session, options: &PgConnectOptions) -> Result<PgConnection, Fault> {
-        match (with_timeout(self.timeout, session.connect(options)).await, &self.source) {
-            (Err(Fault::Sql(error)), Source::Address(address)) => Err(address.tls.explain(error).into()),
-            (connected, _) => connected,
+        match with_timeout(self.timeout, session.connect(options)).await {
+            Err(Fault::Sql(error)) => Err(self.explain(error).into()),
+            connected => connected,
+        }
+    }
+
+    /// Adds advice about the URL's parameters to the error of a new connection.
+    pub(crate) fn explain(&self, error: sqlx::Error) -> sqlx::Error {
+        match &self.source {
+            Source::Address(address) => self.probe.explain(address.tls.explain(error)),
+            Source::Pool(_) => error,
         }
     }
 

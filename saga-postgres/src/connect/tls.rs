@@ -19,6 +19,9 @@ pub(super) struct Tls {
     /// Whether `sslmode` itself is `verify-ca`, rather than `require` with a root certificate.
     #[cfg(feature = "tls")]
     pub(super) is_strict: bool,
+    /// Whether `sslsni=1` asks for the URL's host as SNI, even if that keeps sqlx from requiring any name.
+    #[cfg(feature = "tls")]
+    pub(super) sends_host: bool,
     root: Option<String>,
     certificate: Option<String>,
     key: Option<String>,
@@ -177,6 +180,8 @@ impl Tls {
             tls13: tls13.filter(|_| scopes.contains(&Scope::Encrypted)),
             #[cfg(feature = "tls")]
             is_strict: parameters.is("sslmode", "verify-ca"),
+            #[cfg(feature = "tls")]
+            sends_host: parameters.is("sslsni", "1"),
             root,
             certificate,
             key,

@@ -8,8 +8,9 @@ use super::report::Report;
 use crate::connect::Server;
 use crate::fault::Fault;
 use crate::session::{Session, check_writable, with_timeout};
+use sqlx::pool::PoolConnection;
 use sqlx::postgres::{PgConnectOptions, PgPoolOptions};
-use sqlx::{Executor, PgConnection, PgPool};
+use sqlx::{Executor, PgConnection, PgPool, Postgres};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -106,6 +107,11 @@ impl Primary {
         let mut connection = self.until_abandoned(self.server.connect(session, &options)).await?;
         self.with_timeout(self.set_up(session, &mut connection)).await?;
         Ok(connection)
+    }
+
+    /// Takes a connection from the pool.
+    pub(crate) async fn acquire(&self) -> Result<PoolConnection<Postgres>, Fault> {
+        self.until_abandoned(async { self.pool.acquire().await.map_err(|error| self.server.explain(error)) }).await
     }
 
     /// Sets up a session, and checks that it is on this server.
