@@ -281,21 +281,18 @@ async fn on_a_server_with_a_certificate_for_another_host() {
 #[tokio::test(flavor = "multi_thread")]
 async fn on_a_server_with_scram_and_a_private_certificate() {
     skip_without!(OpenSsl);
-    const BOUND: Case =
-        ("user=app&password=hunter2%25&channel_binding=require", true, Warns("meets `channel_binding`"));
     const CASES: &[Case] = &[
-        BOUND,
+        ("user=app&password=hunter2%25&channel_binding=require", true, Refuses("Add `sslrootcert=FILE`")),
         (
             "user=app&password=hunter2%25&channel_binding=require&sslmode=verify-ca&sslrootcert={own}",
             true,
-            Warns("meets `channel_binding`"),
+            Refuses("remove `channel_binding`"),
         ),
         (
-            "user=app&password=hunter2%25&channel_binding=require&sslmode=require&sslrootcert={other}",
-            false,
-            Refuses("sslrootcert"),
+            "user=app&password=hunter2%25&channel_binding=require&sslrootcert={own}&host=db.invalid&hostaddr=127.0.0.1",
+            true,
+            Warns("`sslmode=verify-full` instead"),
         ),
-        ("user=app&password=wrong&channel_binding=require", false, Refuses("password authentication failed")),
         ("16+ user=app&password=hunter2%25&require_auth=scram-sha-256", true, Warns("meets `require_auth`")),
         ("user=app&password=hunter2%25&require_auth=md5", false, Refuses("method, `scram-sha-256`")),
         ("sslmode=require&ssl_min_protocol_version=TLSv1.3", true, Warns("meets `ssl_min_protocol_version`")),
@@ -308,11 +305,4 @@ async fn on_a_server_with_scram_and_a_private_certificate() {
     server_certificate(folder, "server", "subjectAltName=DNS:db.invalid basicConstraints=CA:FALSE");
     cluster.authenticate("hostssl all app 127.0.0.1/32 scram-sha-256").unwrap();
     compare(&cluster, CASES).await;
-    // The binding depends on the hash function of the certificate's signature.
-    for signature in ["-key server.key -sha384", "-newkey rsa:2048 -nodes -keyout server.key -sha512"] {
-        let issue = format!("openssl req -x509 -subj /CN=db -out server.crt {signature}");
-        assert!(cluster.shell(&issue).current_dir(folder).output().unwrap().status.success());
-        cluster.restart().unwrap();
-        compare(&cluster, &[BOUND]).await;
-    }
 }

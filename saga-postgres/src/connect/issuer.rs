@@ -2,7 +2,7 @@
 //!
 //! sqlx always trusts the system's roots too, and accepts neither a custom verifier nor a socket.
 
-use super::tls::{Tls, verifies};
+use super::tls::Tls;
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use std::io;
 use std::sync::{Arc, OnceLock};
@@ -51,17 +51,11 @@ pub(super) async fn handshake(
     options: &PgConnectOptions,
 ) -> io::Result<(Trust, io::Result<TlsStream<TcpStream>>)> {
     let parse = |pem: &[u8]| Vec::from_iter(CertificateDer::pem_slice_iter(pem).flatten());
-    let roots = match tls.root_for(options)? {
-        Some(pem) => Some(parse(&pem)),
-        None if tls.binding.is_some() => {
-            Some(tokio::task::spawn_blocking(rustls_native_certs::load_native_certs).await?.certs)
-        }
-        None => None,
-    };
+    let roots = tls.root_for(options)?.as_deref().map(parse);
     #[allow(deprecated, reason = "sqlx uses this provider too, and it needs only a C compiler")]
     let provider = Arc::new(ring::default_provider());
     let verifier = Arc::new(Verifier {
-        is_required: roots.is_some() && verifies(options.get_ssl_mode()),
+        is_required: roots.is_some(),
         accepts_root: !tls.is_strict && matches!(options.get_ssl_mode(), PgSslMode::VerifyCa),
         roots: roots.unwrap_or_default(),
         algorithms: provider.signature_verification_algorithms,

@@ -6,7 +6,7 @@ use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 /// The code of the message `AuthenticationSASL`.
-pub(super) const SASL: u32 = 10;
+const SASL: u32 = 10;
 
 /// The values of `require_auth`.
 const METHODS: [&str; 7] = ["none", "password", "md5", "gss", "sspi", "scram-sha-256", "oauth"];
@@ -63,12 +63,12 @@ impl RequiredAuth {
 
 /// An authentication message from the server.
 pub(super) struct Challenge {
-    pub(super) code: u32,
-    pub(super) data: Vec<u8>,
+    code: u32,
+    data: Vec<u8>,
 }
 
 impl Challenge {
-    pub(super) fn offers(&self, mechanism: &str) -> bool {
+    fn offers(&self, mechanism: &str) -> bool {
         self.code == SASL && self.data.split(|byte| *byte == 0).any(|name| name == mechanism.as_bytes())
     }
 }
@@ -82,13 +82,13 @@ pub(super) async fn start(stream: &mut impl Stream, options: &PgConnectOptions) 
     ];
     let text: String =
         parameters.into_iter().filter_map(|(name, value)| Some(format!("{name}\0{}\0", value?))).collect();
-    exchange(stream, b"", &[&[0, 3, 0, 0], text.as_bytes(), &[0]].concat()).await
+    exchange(stream, &[&[0, 3, 0, 0], text.as_bytes(), &[0]].concat()).await
 }
 
 /// Sends one message, and reads the server's response.
-pub(super) async fn exchange(stream: &mut impl Stream, tag: &[u8], body: &[u8]) -> io::Result<Challenge> {
+async fn exchange(stream: &mut impl Stream, body: &[u8]) -> io::Result<Challenge> {
     let length = u32::try_from(body.len() + 4).map_err(io::Error::other)?;
-    stream.write_all(&[tag, &length.to_be_bytes(), body].concat()).await?;
+    stream.write_all(&[length.to_be_bytes().as_slice(), body].concat()).await?;
     stream.flush().await?;
     let unexpected = || io::Error::other("expected an authentication message of PostgreSQL");
     let (tag, length) = (stream.read_u8().await?, stream.read_u32().await? as usize);

@@ -2,8 +2,6 @@
 
 mod address;
 #[cfg(feature = "tls")]
-mod channel_binding;
-#[cfg(feature = "tls")]
 mod issuer;
 mod login;
 mod parameters;

@@ -71,7 +71,7 @@ impl Probe {
     ) -> io::Result<PgConnectOptions> {
         let Address { tls, auth, .. } = address;
         let has_root = cfg!(feature = "tls") && tls.has_root_for(&options);
-        if !has_root && auth.is_none() && tls.binding.is_none() && tls.tls13.is_none() {
+        if !has_root && auth.is_none() && tls.tls13.is_none() {
             return Ok(options);
         }
         let server = (host(&options).to_owned(), options.get_port());
@@ -128,9 +128,6 @@ async fn probe(address: &Address, options: &PgConnectOptions) -> io::Result<Find
 }
 
 async fn unencrypted(mut socket: impl Stream, address: &Address, options: &PgConnectOptions) -> io::Result<Findings> {
-    if let Some(source) = &address.tls.binding {
-        return Err(io::Error::other(format!("`{source}` needs TLS, which the server does not support")));
-    }
     if !matches!(options.get_ssl_mode(), PgSslMode::Disable | PgSslMode::Allow | PgSslMode::Prefer) {
         return Err(io::Error::other("server does not support TLS"));
     }
@@ -163,17 +160,15 @@ async fn encrypted(socket: TcpStream, address: &Address, options: &PgConnectOpti
 
 #[cfg(feature = "tls")]
 async fn encrypted(mut socket: TcpStream, address: &Address, options: &PgConnectOptions) -> io::Result<Findings> {
-    use super::issuer::{self, Trust};
+    use super::issuer;
 
     let (Address { tls, auth, .. }, peer) = (address, socket.peer_addr()?.ip());
     if !issuer::request_tls(&mut socket).await? {
         return unencrypted(socket, address, options).await;
     }
     let (trust, stream) = issuer::handshake(socket, host(options), tls, options).await?;
-    let binding = tls.binding.as_ref().filter(|_| trust != Trust::Host);
     let mut findings = Findings::of_certificate(trust, address, options, peer);
-    let required =
-        Vec::from_iter([binding, tls.tls13.as_ref(), auth.as_ref().map(|auth| &auth.source)].into_iter().flatten());
+    let required = Vec::from_iter([tls.tls13.as_ref(), auth.as_ref().map(|auth| &auth.source)].into_iter().flatten());
     let mut stream = match stream {
         // `before_connect` may supply a client certificate that the probe lacks.
         Err(_) if required.is_empty() => return Ok(findings),
@@ -181,17 +176,11 @@ async fn encrypted(mut socket: TcpStream, address: &Address, options: &PgConnect
     };
     let session = stream.get_ref().1;
     let is_tls13 = session.protocol_version() == Some(tokio_rustls::rustls::ProtocolVersion::TLSv1_3);
-    let certificate = session.peer_certificates().and_then(|chain| Some(chain.first()?.to_vec())).unwrap_or_default();
     if let Some(source) = tls.tls13.as_ref().filter(|_| !is_tls13) {
         return Err(io::Error::other(format!("`{source}` requires TLS 1.3, which the server does not support")));
     }
-    if auth.is_some() || binding.is_some() {
-        let challenge = login::start(&mut stream, options).await?;
-        auth.iter().try_for_each(|auth| auth.check(&challenge))?;
-        if let Some(source) = binding {
-            let bound = super::channel_binding::log_in(&mut stream, &challenge, options, &certificate).await;
-            bound.map_err(|error| io::Error::other(format!("cannot log in as `{source}` requires: {error}")))?;
-        }
+    if let Some(auth) = auth {
+        auth.check(&login::start(&mut stream, options).await?)?;
     }
     close(stream).await;
     findings.unenforced.extend(required.into_iter().cloned());
@@ -221,10 +210,7 @@ impl Findings {
         match trust {
             _ if matches!(options.get_ssl_mode(), PgSslMode::VerifyFull) => verified,
             Trust::Unverified => Findings::default(),
-            Trust::Host => {
-                let warnings = Vec::from_iter(address.tls.binding.as_deref().map(super::tls::binding_replaced));
-                Findings { warnings, ..verified }
-            }
+            Trust::Host => verified,
             Trust::OtherName(name) if !must_keep_host => Findings { alias: Some((name, peer)), ..verified },
             Trust::OtherName(_) | Trust::NoName => weaker(
                 PgSslMode::VerifyCa,

@@ -12,8 +12,6 @@ pub(super) struct Tls {
     mode: PgSslMode,
     /// The parameter that caused the mode to be raised to `verify-full`.
     raised_for: Option<String>,
-    /// The parameter that requires channel binding, unless `verify-full` replaces it.
-    pub(super) binding: Option<String>,
     /// The parameter that requires TLS 1.3.
     pub(super) tls13: Option<String>,
     /// Whether `sslmode` itself is `verify-ca`, rather than `require` with a root certificate.
@@ -111,37 +109,31 @@ fn can_present(_certificate: &str, key: &str) -> bool {
     std::fs::read_to_string(key).is_ok_and(|key| !key.contains("ENCRYPTED"))
 }
 
-pub(super) fn verifies(mode: PgSslMode) -> bool {
+fn verifies(mode: PgSslMode) -> bool {
     matches!(mode, PgSslMode::VerifyCa | PgSslMode::VerifyFull)
-}
-
-/// Channel binding authenticates the server. sqlx does not support it, but verifying the certificate does that too.
-pub(super) fn binding_replaced(source: &str) -> String {
-    format!(
-        "the driver does not support `{source}`: the store authenticates the server with `sslmode=verify-full` instead"
-    )
 }
 
 impl Tls {
     pub(super) fn new(parameters: &mut Parameters, is_socket: bool) -> Result<Tls, String> {
         let (mut mode, root) = if is_socket { (PgSslMode::Disable, None) } else { mode_and_root(parameters)? };
-        let (mut raised_for, mut binding) = (None, None);
+        let mut raised_for = None;
         if parameters.is("sslaccept", "strict") && !matches!(mode, PgSslMode::Disable) {
             (mode, raised_for) = (PgSslMode::VerifyFull, Some("sslaccept".to_owned()));
         } else if parameters.get("sslaccept").is_some() {
             parameters.ignore("sslaccept", "`sslmode` decides whether the server is verified");
         }
+        // Channel binding authenticates the server of each connection. sqlx does not support it, and a probe would not
+        // protect the other connections, so verify the certificate instead.
         if parameters.is("channel_binding", "require") {
             let source = parameters.source("channel_binding").to_owned();
             if matches!(mode, PgSslMode::Disable) {
                 return Err(format!("`{source}` needs an encrypted connection: use TCP and `sslmode=verify-full`"));
             }
-            if matches!(mode, PgSslMode::VerifyFull) || !cfg!(feature = "tls") {
-                parameters.warnings.insert(binding_replaced(&source));
+            parameters.warnings.insert(format!(
+                "the driver does not support `{source}`: the store authenticates the server with `sslmode=verify-full` instead"
+            ));
+            if !matches!(mode, PgSslMode::VerifyFull) {
                 (mode, raised_for) = (PgSslMode::VerifyFull, Some(source));
-            } else {
-                mode = if verifies(mode) || root.is_some() { PgSslMode::VerifyCa } else { PgSslMode::Require };
-                binding = Some(source);
             }
         }
         if matches!(mode, PgSslMode::Allow | PgSslMode::Prefer) && parameters.get("sslrootcert").is_some() {
@@ -159,7 +151,7 @@ impl Tls {
             return Err(format!("libpq would check the revocation list {list}, and `sslcrl` is not supported"));
         }
         let warning = match (mode, &root) {
-            (PgSslMode::VerifyCa, None) if binding.is_none() => {
+            (PgSslMode::VerifyCa, None) => {
                 Some("without `sslrootcert`, `sslmode=verify-ca` accepts any certificate that the system trusts")
             }
             (_, Some(_)) if !cfg!(feature = "tls") => {
@@ -176,7 +168,6 @@ impl Tls {
         Ok(Tls {
             mode,
             raised_for,
-            binding,
             tls13: tls13.filter(|_| scopes.contains(&Scope::Encrypted)),
             #[cfg(feature = "tls")]
             is_strict: parameters.is("sslmode", "verify-ca"),
@@ -239,7 +230,11 @@ impl Tls {
         });
         let is_server_error = text.contains("peer certificate") || text.contains("does not support TLS");
         let raised = self.raised_for.as_ref().filter(|_| is_server_error).map(|source| {
-            format!("in place of `{source}`, the store verifies the server's certificate and name, as with `sslmode=verify-full`")
+            format!(
+                "in place of `{source}`, the store verifies the server's certificate and name, as with `sslmode=verify-full`. \
+                 Add `sslrootcert=FILE` with the certificate's issuer, and connect by a name in the certificate. Or remove \
+                 `{source}`, to verify only what `sslmode` asks for"
+            )
         });
         let advice = unreadable.or(raised);
         let advice = match &advice {
