@@ -9,6 +9,7 @@ use crate::idle_connections::IdleConnections;
 use crate::listen_notify::Notifier;
 use crate::options::PgOptions;
 use crate::pooled_connection::Pool;
+use crate::servers::Servers;
 use crate::session::with_timeout;
 use crate::statements::Statements;
 use crate::writer::Writer;
@@ -76,6 +77,15 @@ impl PgStore {
     }
 }
 
+/// Gives the store's own pool its first verified options. A later renewal may fail, and then leaves them in place.
+async fn verify_for_own_pool(servers: &Servers) -> Result<(), Fault> {
+    let primary = servers.primary().await?;
+    if primary.has_own_pool {
+        primary.renew_options().await?;
+    }
+    Ok(())
+}
+
 /// Refuses a pooler that shares sessions. Skips the check if a second connection cannot be opened.
 async fn check_own_sessions(
     one: &mut DedicatedConnection,
@@ -125,7 +135,9 @@ impl PgOptions {
         };
         let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
         claims.prefer_ordered_indexes();
-        if !pool_only {
+        if pool_only {
+            verify_for_own_pool(&servers).await.map_err(Fault::into_store_error)?;
+        } else {
             check_own_sessions(&mut dedicated, &mut claims, timeout).await?;
         }
         schema::check_durability(&mut dedicated, durable_storage).await.map_err(Fault::into_store_error)?;

@@ -1,7 +1,7 @@
 //! TLS: every connection is encrypted if the URL requires it, and the server is verified.
 
 use saga_cluster::Cluster;
-use saga_postgres::PgStore;
+use saga_postgres::{PgOptions, PgStore};
 use saga_programs::skip_without;
 
 #[cfg(feature = "tls")]
@@ -166,8 +166,6 @@ async fn router(cluster: &Cluster, folder: &std::path::Path) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn verify_ca_gives_up_the_name_check_for_an_sni_router_only_on_request() {
     skip_without!(OpenSsl);
-    use saga_postgres::PgOptions;
-
     let (cluster, folder) = (Cluster::start().unwrap(), tempfile::tempdir().unwrap());
     let url = router(&cluster, folder.path()).await;
     let url = format!("{url}&sslmode=verify-ca&sslrootcert={}/router.crt", folder.path().display());
@@ -196,6 +194,15 @@ async fn the_pool_refuses_a_server_that_replaces_a_self_signed_root() {
     tokio::time::timeout(std::time::Duration::from_secs(2), pool.acquire()).await.unwrap_err();
     std::fs::copy(&own, &root).unwrap();
     pool.acquire().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pool_only_refuses_a_server_that_fails_the_probe() {
+    let cluster = Cluster::start().unwrap();
+    drop(PgStore::open(&cluster.url()).await.unwrap());
+    let url = format!("{}?require_auth=scram-sha-256", cluster.url());
+    let error = PgOptions::url(&url).pool_only().open().await.unwrap_err();
+    assert!(error.to_string().contains("`require_auth` does not allow"), "{error}");
 }
 
 #[cfg(not(feature = "tls"))]
