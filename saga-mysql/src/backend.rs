@@ -1,6 +1,7 @@
 //! The backend: runs each request of the kernel on a connection of the right lane.
 
 use crate::connection::{Fault, LOCK_BACKOFF, Lane, Sessions, work};
+use crate::isolation::{self, IsolationLevel};
 use crate::statements::{self, Tx, claim, workers};
 use crate::{schema, server};
 use saga_core::store::backend::backlog::Backlog;
@@ -23,6 +24,8 @@ pub(crate) struct MySqlBackend {
     pub(crate) time: Arc<Time>,
     /// Wakes the idle workers of this process.
     pub(crate) due: Notify,
+    /// The level of transactional steps, if the program has stated one.
+    pub(crate) isolation_level: Option<IsolationLevel>,
     backlog: Backlog,
     updates: RunUpdates,
     storage: server::Storage,
@@ -49,10 +52,24 @@ impl Time {
 }
 
 impl MySqlBackend {
-    pub(crate) fn new(sessions: Sessions, clock: Option<Arc<dyn Clock>>, storage: server::Storage) -> MySqlBackend {
+    pub(crate) fn new(
+        sessions: Sessions,
+        clock: Option<Arc<dyn Clock>>,
+        storage: server::Storage,
+        isolation_level: Option<IsolationLevel>,
+    ) -> MySqlBackend {
         let (time, updates) = (Arc::new(Time { injected: clock, jumps: Pace::default() }), RunUpdates::in_process());
         let backlog = Backlog::for_concurrent_writers();
-        MySqlBackend { sessions, time, due: Notify::new(), backlog, updates, storage, schema_error: Mutex::default() }
+        MySqlBackend {
+            sessions,
+            time,
+            due: Notify::new(),
+            isolation_level,
+            backlog,
+            updates,
+            storage,
+            schema_error: Mutex::default(),
+        }
     }
 
     fn schema_error(&self) -> MutexGuard<'_, Option<String>> {
@@ -222,6 +239,15 @@ impl Backend for MySqlBackend {
 
     fn enforces_key_policy(&self) -> bool {
         true
+    }
+
+    fn transaction_warning(&self) -> StoreFuture<'_, Option<String>> {
+        Box::pin(async move {
+            match self.isolation_level {
+                Some(_) => Ok(None),
+                None => Ok(isolation::warning(&self.sessions).await),
+            }
+        })
     }
 
     fn updates(&self) -> Option<RunUpdates> {

@@ -19,6 +19,7 @@ mod backend;
 mod blobs;
 mod caller_transaction;
 mod connection;
+mod isolation;
 mod options;
 mod outbox;
 mod schema;
@@ -28,6 +29,7 @@ mod statements;
 mod step_transaction;
 mod store;
 
+pub use isolation::IsolationLevel;
 pub use options::MySqlOptions;
 pub use sqlx;
 pub use step_transaction::MySqlTransaction;

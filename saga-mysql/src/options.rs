@@ -1,5 +1,6 @@
 //! The options for opening a store, and their defaults.
 
+use crate::isolation::IsolationLevel;
 use crate::server::Storage;
 use saga_core::store::{Clock, StoreError};
 use sqlx::mysql::{MySqlConnectOptions, MySqlPoolOptions, MySqlSslMode};
@@ -21,6 +22,7 @@ pub struct MySqlOptions {
     pub(crate) database: Option<String>,
     pub(crate) clock: Option<Arc<dyn Clock>>,
     pub(crate) existing: bool,
+    pub(crate) isolation_level: Option<IsolationLevel>,
     pub(crate) storage: Storage,
     pub(crate) request_timeout: Duration,
 }
@@ -61,6 +63,7 @@ impl MySqlOptions {
             database: None,
             clock: None,
             existing: false,
+            isolation_level: None,
             storage: Storage::default(),
             request_timeout,
         }
@@ -71,6 +74,17 @@ impl MySqlOptions {
     #[must_use]
     pub fn database(mut self, database: &str) -> MySqlOptions {
         self.database = Some(database.to_owned());
+        self
+    }
+
+    /// Sets the isolation level of transactional steps and their undos. Other transactions of the pool keep theirs.
+    ///
+    /// By default, steps have the level of the pool's connections, which is usually `REPEATABLE READ`. Unless that is
+    /// `READ COMMITTED`, a worker with a transactional step then logs a warning at each start if a release before 0.1.4
+    /// created the store.
+    #[must_use]
+    pub fn isolation_level(mut self, level: IsolationLevel) -> MySqlOptions {
+        self.isolation_level = Some(level);
         self
     }
 

@@ -6,6 +6,7 @@
 
 use crate::backend::boxed;
 use crate::connection::{Fault, Lane, Pipeline, sql, work};
+use crate::isolation::IsolationLevel;
 use crate::shared_transaction::SharedTx;
 use crate::store::MySqlStore;
 use saga_core::RunId;
@@ -37,7 +38,8 @@ const RESET: &str = "ROLLBACK AND NO CHAIN; SET wait_timeout = @saga_wait_timeou
 /// step fails, times out or is lost. The server rejects your own `COMMIT`, and statements that would commit implicitly,
 /// such as `CREATE TABLE`. Savepoints work. Write only to InnoDB tables: other engines cannot roll back.
 ///
-/// The transaction has the isolation level of the pool's connections, which is `REPEATABLE READ` by default.
+/// The transaction has the level from [`MySqlOptions::isolation_level`](crate::MySqlOptions::isolation_level), or else
+/// that of the pool's connections, which is `REPEATABLE READ` by default.
 pub struct MySqlTransaction {
     connection: PoolConnection<MySql>,
     pub(crate) store: MySqlStore,
@@ -93,6 +95,7 @@ impl MySqlTransaction {
 
     async fn begin(store: MySqlStore, within: Duration) -> Result<MySqlTransaction, Fault> {
         let (limits, xid) = (store.sessions().limits, Uuid::new_v4());
+        let set_level = store.backend().isolation_level.map_or("", IsolationLevel::statement);
         let connection = store.pool().acquire().await?;
         let mut transaction = MySqlTransaction {
             connection,
@@ -105,7 +108,8 @@ impl MySqlTransaction {
         // A transaction that is idle for longer belongs to a lost worker, and must release its locks.
         let idle = within.saturating_add(COMMIT_ALLOWANCE).as_secs().min(LONGEST_WAIT);
         let begin = format!(
-            "SET @saga_wait_timeout = @@wait_timeout, wait_timeout = {idle}; DO GET_LOCK('{xid}', 0); XA START '{xid}'"
+            "SET @saga_wait_timeout = @@wait_timeout, wait_timeout = {idle}; DO GET_LOCK('{xid}', 0);
+             {set_level} XA START '{xid}'"
         );
         // Going through sqlx makes a nested `begin()` create a savepoint.
         let begin = Some(AssertSqlSafe(begin).into_sql_str());

@@ -94,7 +94,7 @@ impl MySqlOptions {
         if let Some(problem) = sessions.run(Lane::Writes, prepare).await? {
             return Err(StoreError::NotAStore(problem));
         }
-        let backend = MySqlBackend::new(sessions, self.clock, self.storage);
+        let backend = MySqlBackend::new(sessions, self.clock, self.storage, self.isolation_level);
         Ok(MySqlStore { kernel: Arc::new(Kernel::new(backend)), targets: Targets::default() })
     }
 }

@@ -7,7 +7,9 @@ use saga_core::store::{Claim, NewRun, Refused, Store, WorkerId, Write, Written};
 use saga_faults::wait_until;
 use saga_mysql::MySqlStore;
 use sqlx::{AssertSqlSafe, Connection, Executor, MySqlConnection, Row};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use tracing::subscriber::DefaultGuard;
 
 /// Starts a server, and opens a store in its database `shop` as an [unprivileged] user.
 pub(crate) async fn start() -> (MySqlServer, MySqlStore) {
@@ -92,3 +94,36 @@ pub(crate) async fn lose_a_deadlock(url: &str, victim: &mut MySqlConnection) {
 
 /// Creates the tables that the tests' steps and transactions write to.
 pub(crate) const TABLES: &str = "CREATE TABLE orders (number INT); CREATE TABLE locks (id INT PRIMARY KEY)";
+
+/// The log of the current thread.
+#[derive(Clone, Default)]
+pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);
+
+impl Log {
+    /// Records all levels until the guard is dropped.
+    pub(crate) fn capture() -> (Log, DefaultGuard) {
+        let log = Log::default();
+        let writer = log.clone();
+        let subscriber =
+            tracing_subscriber::fmt().with_max_level(tracing::Level::TRACE).with_writer(move || writer.clone());
+        // With only one subscriber, tracing lets a test on another thread disable a log statement for this one too.
+        std::mem::forget(tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
+        (log, tracing::subscriber::set_default(subscriber.finish()))
+    }
+
+    /// Returns the lines since the last call.
+    pub(crate) fn take(&self) -> String {
+        String::from_utf8(std::mem::take(&mut *self.0.lock().unwrap())).unwrap()
+    }
+}
+
+impl std::io::Write for Log {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        self.0.lock().unwrap().extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,16 +1,24 @@
-//! A transactional step has the isolation level of its pool, and its journal entry is correct at each level.
+//! A transactional step has the stated isolation level or its pool's, and its journal entry is correct at each level.
 
-use crate::common::{LONG, TABLES, column, count, create, execute, leased, start, worker, write};
+use crate::common::{LONG, Log, TABLES, column, count, create, execute, leased, start, worker, write};
+use crate::transactional::order;
 use saga_cluster::MySqlServer;
 use saga_core::store::conformance::requests::{append, new_run, question, signal};
 use saga_core::store::{
-    Append, InboxPost, Page, Refused, RelatedWrite, ReviewChange, Store, TransactionalStore, Write,
+    Append, InboxPost, Page, Refused, RelatedWrite, ReviewChange, Store, StoreError, TransactionalStore, Write,
 };
-use saga_mysql::{MySqlOptions, MySqlStore};
+use saga_core::{Engine, PlainFailure, Saga, StepCx, saga, step};
+use saga_mysql::{IsolationLevel, MySqlOptions, MySqlStore};
 use sqlx::mysql::MySqlPoolOptions;
 use sqlx::{AssertSqlSafe, Executor, MySqlPool};
+use std::sync::Arc;
 
-// ANCHOR: pool
+// ANCHOR: level
+async fn open(url: &str) -> Result<MySqlStore, StoreError> {
+    MySqlOptions::url(url).isolation_level(IsolationLevel::ReadCommitted).open().await
+}
+// ANCHOR_END: level
+
 async fn read_committed_pool(url: &str) -> Result<MySqlPool, sqlx::Error> {
     const LEVEL: &str = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED";
     MySqlPoolOptions::new()
@@ -18,7 +26,6 @@ async fn read_committed_pool(url: &str) -> Result<MySqlPool, sqlx::Error> {
         .connect(url)
         .await
 }
-// ANCHOR_END: pool
 
 /// Returns whether a step that has run `read` on an empty table keeps others from inserting into it.
 async fn locks_the_range(store: &MySqlStore, read: &'static str) -> bool {
@@ -41,6 +48,93 @@ async fn a_step_has_the_level_of_its_pool_or_server() {
     assert!(!locks_the_range(&lowered, "SELECT * FROM locks FOR UPDATE").await);
     execute(&url, "SET GLOBAL TRANSACTION ISOLATION LEVEL SERIALIZABLE").await;
     assert!(locks_the_range(&MySqlStore::open(&url).await.unwrap(), "SELECT * FROM locks").await);
+}
+
+/// Runs two steps that each withdraw 100 from a balance of 100 if it suffices, and returns the balance. Both find the
+/// account before the first locks it.
+async fn balance_after_two_withdrawals(url: &str, store: &MySqlStore) -> String {
+    const BALANCE: &str = "SELECT CAST(SUM(cents) AS SIGNED) FROM entries";
+    execute(url, "DELETE FROM entries; INSERT INTO entries VALUES (100)").await;
+    let mut steps = [store.begin_for_a_step(LONG).await.unwrap(), store.begin_for_a_step(LONG).await.unwrap()];
+    for step in &mut steps {
+        step.execute("SELECT id FROM accounts").await.unwrap();
+    }
+    for mut step in steps {
+        step.execute("SELECT id FROM accounts WHERE id = 1 FOR UPDATE").await.unwrap();
+        let balance: i64 = sqlx::query_scalar(BALANCE).fetch_one(&mut *step).await.unwrap();
+        if balance >= 100 {
+            step.execute("INSERT INTO entries VALUES (-100)").await.unwrap();
+        }
+        store.finish(step, append(leased(store).await, 1)).await.unwrap().unwrap();
+    }
+    column(url, BALANCE).await.concat()
+}
+
+#[tokio::test]
+async fn the_stated_level_decides_whether_a_step_overdraws_an_account() {
+    let server = MySqlServer::start().unwrap();
+    let url = server.url();
+    execute(&url, "CREATE TABLE accounts (id INT PRIMARY KEY); CREATE TABLE entries (cents INT)").await;
+    execute(&url, "INSERT INTO accounts VALUES (1)").await;
+    let pool = MySqlPoolOptions::new().max_connections(2).connect(&url).await.unwrap();
+    let unstated = MySqlOptions::pool(pool);
+    let raised = MySqlOptions::pool(read_committed_pool(&url).await.unwrap());
+    for (options, expected) in [
+        (unstated.clone().isolation_level(IsolationLevel::ReadCommitted), "0"),
+        // These steps reuse the connections of the previous ones, and must not inherit their level.
+        (unstated, "-100"),
+        (raised.isolation_level(IsolationLevel::RepeatableRead), "-100"),
+    ] {
+        assert_eq!(balance_after_two_withdrawals(&url, &options.open().await.unwrap()).await, expected);
+    }
+}
+
+#[step(read_only)]
+pub async fn look(_cx: &StepCx<MySqlStore>) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn browsing(cx: &mut Saga) -> Result<(), PlainFailure> {
+    look(cx).await?;
+    Ok(())
+}
+
+/// Starts and stops a worker, and returns how often it has warned about the isolation level.
+async fn warnings_at_start(log: &Log, store: MySqlStore, has_transactional_step: bool) -> usize {
+    let builder = Engine::builder(Arc::new(store.clone()), store).saga::<browsing>();
+    let builder = if has_transactional_step { builder.saga::<order>() } else { builder };
+    builder.start().await.unwrap().stop(LONG).await;
+    log.take().lines().filter(|line| line.contains("WARN") && line.contains(".isolation_level(")).count()
+}
+
+#[tokio::test]
+async fn an_older_store_warns_at_each_start_until_the_program_states_a_level() {
+    let (log, _guard) = Log::capture();
+    let server = MySqlServer::start().unwrap();
+    let url = server.url();
+    let unstated = async || MySqlStore::open(&url).await.unwrap();
+    assert_eq!(warnings_at_start(&log, unstated().await, true).await, 0, "a new store");
+
+    execute(&url, "CREATE DATABASE scripted").await;
+    let scripted = MySqlServer::url_at(server.port(), "scripted");
+    execute(&scripted, &MySqlStore::migrations()).await;
+    assert_eq!(warnings_at_start(&log, MySqlStore::open(&scripted).await.unwrap(), true).await, 0, "a scripted store");
+
+    // This leaves a store of 0.1.2 to which 0.1.3 has added its ID, and an administrator the index `by_state`.
+    execute(&url, "DELETE FROM saga_registers WHERE name = 'CREATED-SINCE'").await;
+    assert_eq!(warnings_at_start(&log, unstated().await, true).await, 1, "an older store");
+    assert_eq!(warnings_at_start(&log, unstated().await, false).await, 0, "no transactional step");
+    assert_eq!(warnings_at_start(&log, open(&url).await.unwrap(), true).await, 0, "a stated level");
+    let lowered = MySqlOptions::pool(read_committed_pool(&url).await.unwrap()).open().await.unwrap();
+    assert_eq!(warnings_at_start(&log, lowered, true).await, 0, "a pool with the level of 0.1.2");
+
+    execute(&url, &MySqlStore::migrations()).await;
+    assert_eq!(
+        warnings_at_start(&log, unstated().await, true).await,
+        1,
+        "neither starts nor the script end the warning"
+    );
 }
 
 /// The pool has one connection, so this also shows that no other request waits for the pool.

@@ -1,6 +1,8 @@
 //! A transactional step's writes are committed with its journal entry, or not at all.
 
-use crate::common::{LONG, TABLES, column, connect, count, execute, leased, lose_a_deadlock, start, until_blocked};
+use crate::common::{
+    LONG, Log, TABLES, column, connect, count, execute, leased, lose_a_deadlock, start, until_blocked,
+};
 use saga_cluster::{Cut, MySqlServer, Proxy};
 use saga_core::outbox::{Outbox, Undeliverable};
 use saga_core::store::conformance::requests::{append, entry, new_run};
@@ -10,7 +12,7 @@ use saga_faults::wait_until;
 use saga_mysql::{MySqlOptions, MySqlStore, MySqlTransaction};
 use sqlx::mysql::MySqlPoolOptions;
 use sqlx::{Connection, Executor};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 // ANCHOR: step
@@ -159,28 +161,9 @@ async fn an_oversized_message_is_undeliverable_and_a_large_one_arrives() {
     assert!(matches!(&taken[..], [message] if message.key == key && message.body == body && message.number == 1));
 }
 
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<u8>>>);
-
-impl std::io::Write for Log {
-    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        self.0.lock().unwrap().write(bytes)
-    }
-
-    fn flush(&mut self) -> std::io::Result<()> {
-        Ok(())
-    }
-}
-
 #[tokio::test]
 async fn the_log_of_statements_contains_no_payload() {
-    let log = Log::default();
-    let writer = log.clone();
-    let subscriber =
-        tracing_subscriber::fmt().with_max_level(tracing::Level::TRACE).with_writer(move || writer.clone());
-    // With only one subscriber, tracing lets a test on another thread disable a log statement for this one too.
-    std::mem::forget(tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
-    let _guard = tracing::subscriber::set_default(subscriber.finish());
+    let (log, _guard) = Log::capture();
     let (_server, store) = start().await;
     store.commit(vec![Write::Create(NewRun { entries: vec![entry("secret")], ..new_run("a") })]).await.unwrap();
     let mut transaction = store.begin(LONG).await.unwrap();
@@ -188,6 +171,6 @@ async fn the_log_of_statements_contains_no_payload() {
     let append = Append { entries: vec![entry("secret")], ..append(leased(&store).await, 1) };
     store.finish(transaction, append).await.unwrap().unwrap();
 
-    let log = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
+    let log = log.take();
     assert!(log.contains("saga_journal") && !log.contains("secret") && !log.contains("736563726574"), "{log}");
 }

@@ -99,8 +99,8 @@ pub type StoreFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, StoreError>>
 /// A store whose transactions a step can join, so that the step's own writes and the journal entry of its completion
 /// are one commit.
 ///
-/// A transaction has the same isolation level as the application's own. It belongs to one attempt, and is rolled back
-/// unless it is finished.
+/// By default, a transaction has the same isolation level as the application's own. It belongs to one attempt, and is
+/// rolled back unless it is finished.
 ///
 /// `T` is the transaction type, on which the step runs its statements.
 #[diagnostic::on_unimplemented(
@@ -424,6 +424,12 @@ pub trait Store: Any + Send + Sync {
     /// nothing else while one of its transactional steps is in flight.
     fn has_one_writer(&self) -> bool {
         false
+    }
+
+    /// Returns a warning about the transactions of a [`TransactionalStore`]. An engine with a transactional step logs
+    /// it at startup.
+    fn transaction_warning(&self) -> StoreFuture<'_, Option<String>> {
+        Box::pin(std::future::ready(Ok(None)))
     }
 
     /// Returns the store's support for registers, if any. Sagas with `limit`, `exclusive` or `once` need it.

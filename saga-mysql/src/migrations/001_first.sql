@@ -281,3 +281,7 @@ CREATE TABLE IF NOT EXISTS saga_blobs (
     bytes   LONGBLOB       NOT NULL,
     PRIMARY KEY (run, digest)
 ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC;
+
+-- Records that release 0.1.4 or a later one created the store. The script may be run again on an older store.
+INSERT IGNORE INTO saga_registers
+SELECT 'CREATED-SINCE', '0.1.4' FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM saga_migrations);

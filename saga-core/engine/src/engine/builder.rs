@@ -331,6 +331,12 @@ impl EngineBuilder<()> {
                 );
             }
         }
+        let transactional = self.registry.find(|saga| saga.steps.contracts().any(|step| step.is_transactional()));
+        if transactional.is_some()
+            && let Some(warning) = self.store.transaction_warning().await?
+        {
+            warn!("{warning}");
+        }
         self.remember_purged_keys().await?;
         let now = self.store.now().await?;
         let paused = PausedSagas::default();

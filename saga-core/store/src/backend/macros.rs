@@ -61,6 +61,7 @@ macro_rules! impl_store {
                 paused() -> StoreFuture<'_, Vec<PausedRow>>;
                 schedules() -> Option<&dyn ScheduleStore>;
                 has_one_writer() -> bool;
+                transaction_warning() -> StoreFuture<'_, Option<String>>;
                 takes_over_early() -> bool;
                 registers() -> Option<&dyn RegisterStore>;
                 deduplication() -> Option<&dyn DeduplicationStore>;

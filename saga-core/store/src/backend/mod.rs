@@ -34,8 +34,8 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-/// A database, as the [`Kernel`] uses it. The optional methods add speed, except for [`Backend::has_one_writer`]
-/// and [`Backend::enforces_key_policy`].
+/// A database, as the [`Kernel`] uses it. The optional methods add speed, except for [`Backend::has_one_writer`],
+/// [`Backend::enforces_key_policy`] and [`Backend::transaction_warning`].
 ///
 /// Every write must be durable before it is acknowledged. Text and bytes must come back exactly as they were written,
 /// and text is compared and sorted byte by byte.
@@ -125,6 +125,11 @@ pub trait Backend: Send + Sync + 'static {
     /// Returns whether an open transaction blocks all other writes, as in SQLite.
     fn has_one_writer(&self) -> bool {
         false
+    }
+
+    /// Returns a warning about the transactions of steps. An engine with a transactional step logs it at startup.
+    fn transaction_warning(&self) -> StoreFuture<'_, Option<String>> {
+        Box::pin(std::future::ready(Ok(None)))
     }
 }
 

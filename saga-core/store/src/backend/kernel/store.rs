@@ -323,6 +323,10 @@ impl<B: Backend> Store for Kernel<B> {
         self.backend.has_one_writer()
     }
 
+    fn transaction_warning(&self) -> StoreFuture<'_, Option<String>> {
+        self.backend.transaction_warning()
+    }
+
     fn registers(&self) -> Option<&dyn RegisterStore> {
         Some(self)
     }
