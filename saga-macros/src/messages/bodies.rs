@@ -185,11 +185,6 @@ pub(crate) fn written_in_a_branch(name: &Ident, is_race: bool) -> String {
     )
 }
 
-pub(crate) fn changed_by_a_call(name: &Ident, is_race: bool) -> String {
-    let message = written_in_a_branch(name, is_race);
-    format!("{message}\nhelp: if the change is meant to stay, add `allow(outlives_branch)` to the function's attribute")
-}
-
 pub(crate) fn shared_by_branches(name: &Ident) -> String {
     format!(
         "concurrent branches cannot all change `{name}`\nhelp: return a value from each branch, in `Ok(..)`, and combine the \

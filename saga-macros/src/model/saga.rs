@@ -240,8 +240,7 @@ impl SagaModel {
             };
             let mut desugared = body.clone();
             if walked.graph.has_races() && errors.is_empty() && !errors.is_allowed(Lint::OutlivesBranch) {
-                desugarer.changed =
-                    add_probes(&mut desugared, context, handle, walked.precise.as_ref().unwrap_or(&walked.graph));
+                desugarer.changed = add_probes(&mut desugared, context, handle);
             }
             desugarer.visit_block_mut(&mut desugared);
             if !unnamed_undos.is_empty() {

@@ -1,5 +1,5 @@
 //! A block that may be undone can read or move an outer `mut` variable, and change it where that is harmless.
-#![deny(deprecated, unfulfilled_lint_expectations)]
+#![deny(deprecated)]
 
 use saga_tests::prelude::*;
 use typed_sagas::{first, part, undo_on_error};
@@ -66,4 +66,16 @@ pub async fn keeps_a_log(cx: &mut Saga) -> Result<String, Refusal> {
     })
     .await;
     Ok(log)
+}
+
+#[saga(version = 1, owner = "me")]
+#[allow(deprecated, reason = "this silences a warning, but would not silence an error")]
+pub async fn stores_a_result_with_a_method(cx: &mut Saga) -> Result<Vec<u64>, Refusal> {
+    let mut attempted = Vec::new();
+    let _ = undo_on_error!(cx, {
+        attempted.push(*reserve(cx, 1).await?);
+        reserve(cx, 2).await
+    })
+    .await;
+    Ok(attempted)
 }

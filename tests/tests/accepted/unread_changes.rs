@@ -1,6 +1,6 @@
-//! A change of an outer variable gets only a warning if it is independent of the block's steps, or if no step can
-//! see it after the block has failed.
-#![allow(unfulfilled_lint_expectations, reason = "this silences the warning, but not the error")]
+//! A program can allow the changes that methods make with the lint under which 0.1.3 reported them.
+#![deny(deprecated)]
+#![allow(unfulfilled_lint_expectations, reason = "this attribute is the subject")]
 
 use saga_tests::prelude::*;
 use typed_sagas::undo_on_error;

@@ -1,3 +1,4 @@
+#![deny(deprecated)]
 use saga_tests::prelude::*;
 use typed_sagas::undo_on_error;
 

@@ -18,7 +18,7 @@ use std::marker::PhantomData;
 
 pub use super::definition::PartOn;
 pub use super::part_call::{PartCall, pack_stub, part_call, unpack_stub};
-pub use super::probes::{IsACell, IsNotACell, ProbeOfValue, never, output_of, probe};
+pub use super::probes::{IsACell, IsChanged, IsNotACell, never, output_of, probe, stand_in};
 pub use super::returned_error::{Downcast, Foreign, StoredError, Wrapped};
 pub use super::saga_type::Versions;
 pub use super::signature::{complete_check, complete_undo};

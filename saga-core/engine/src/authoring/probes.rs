@@ -4,32 +4,55 @@
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::marker::PhantomData;
+use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, OnceLock, RwLock, atomic};
 
-/// Makes a stand-in for a value in code that never runs. Changing `*stand_in` needs a `mut` variable, even if the value
-/// is a `&mut`.
+/// Replaces a variable in the copy of a block. Only one value of `IS_CHANGED` allows a mutable borrow, so rustc infers
+/// `true` if the copy changes the variable.
 #[derive(Debug)]
-pub struct Probe<T>(PhantomData<T>);
+pub struct StandIn<T, const IS_CHANGED: bool>(PhantomData<fn() -> T>);
 
-pub fn probe<T>(_: &T) -> Probe<T> {
-    Probe(PhantomData)
+pub fn stand_in<T, const IS_CHANGED: bool>(_: &T) -> StandIn<T, IS_CHANGED> {
+    StandIn(PhantomData)
 }
 
-impl<'a, T: ?Sized> Probe<&'a mut T> {
-    pub fn stand_in(self) -> std::mem::ManuallyDrop<&'a mut T> {
+impl<T, const IS_CHANGED: bool> Clone for StandIn<T, IS_CHANGED> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<T, const IS_CHANGED: bool> Copy for StandIn<T, IS_CHANGED> {}
+
+impl<T, const IS_CHANGED: bool> Deref for StandIn<T, IS_CHANGED> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
         never()
     }
 }
 
-/// The fallback for any other value. Only a `Box` lets a method move the value out.
-pub trait ProbeOfValue<T>: Sized {
-    fn stand_in(self) -> Box<T> {
+impl<T> DerefMut for StandIn<T, true> {
+    fn deref_mut(&mut self) -> &mut T {
         never()
     }
 }
 
-impl<T> ProbeOfValue<T> for Probe<T> {}
+impl<T> StandIn<T, false> {
+    /// Applies if `IS_CHANGED` is still unknown, because method lookup tries an inherent method first.
+    pub fn written(self) -> Silent {
+        never()
+    }
+}
+
+pub trait IsChanged: Sized {
+    fn written(self) -> Warning {
+        never()
+    }
+}
+
+impl<T> IsChanged for StandIn<T, true> {}
 
 pub fn output_of<F: Future>(_: F) -> F::Output {
     never()
@@ -37,6 +60,14 @@ pub fn output_of<F: Future>(_: F) -> F::Output {
 
 pub fn never() -> ! {
     unreachable!("generated code calls this only inside `if false`")
+}
+
+/// Tests whether `T` is a cell, a lock or an atomic.
+#[derive(Debug)]
+pub struct Probe<T>(PhantomData<T>);
+
+pub fn probe<T>(_: &T) -> Probe<T> {
+    Probe(PhantomData)
 }
 
 /// A type whose content can be changed through a shared reference.

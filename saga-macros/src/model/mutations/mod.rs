@@ -1,47 +1,42 @@
 //! Lets rustc find the calls with which a racing branch or an `undo_on_error!` block changes an outer variable.
 //!
 //! Syntax does not show whether a method takes `&mut self`. So the block gets a copy of itself that never runs, in
-//! which each outer receiver is replaced with a `mut` stand-in under `#[expect(unused_mut)]`. If the call changes its
-//! receiver, the expectation is unfulfilled, and rustc prints our message as the reason.
+//! which each outer receiver is replaced with a stand-in. rustc infers another type for a stand-in that is borrowed
+//! mutably, and that type selects the warning.
 
 mod cells;
 mod closures;
-mod reads;
 
 use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, result_variant, step_called};
-use super::graph::Graph;
-use crate::messages;
 use crate::syntax::{
-    FlowEffect, MacroKind, as_ident, ends_in, flow_effect, mentions, mentions_any, tail_expr, typed_inputs, uses,
+    FlowEffect, MacroKind, as_ident, ends_in, flow_effect, mentions, mentions_any, tail_expr, typed_inputs,
 };
-use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::punctuated::Punctuated;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, Ident, Macro, Pat, Path, Token, parse_quote};
 
 /// Adds the probes to a body, and returns whether there are any.
-pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, handle: &Ident, graph: &Graph) -> bool {
-    let reads = reads::read_variables(body, context.handle);
-    let survives_blocks = context.is_part || reads::survives_a_failed_block(graph);
+pub(super) fn add_probes(body: &mut Block, context: super::walk::Context<'_>, handle: &Ident) -> bool {
+    // 0.1.3 reported these changes under the name of a rustc lint, and its programs may allow them by that name.
+    let file = crate::source::around(&context.signature.ident);
+    if file.is_some_and(|file| file.text.contains("allow(unfulfilled_lint_expectations")) {
+        return false;
+    }
     let (krate, ends_the_run) = (context.krate, !context.is_part);
     let mut prober = Prober {
         krate,
         handle,
         variables: Vec::new(),
         ends_the_run,
-        reads,
-        survives_blocks,
         cells: Vec::new(),
         steps: 0,
         copy: None,
         changed: false,
     };
     for input in typed_inputs(context.signature).skip(1) {
-        prober.bind(&input.pat, &input.ty, Value::Independent);
-        // The caller may read through a reference.
-        prober.reads.extend(context.is_part.then(|| input.pat.to_token_stream()));
+        prober.bind(&input.pat, &input.ty, Value::Other);
     }
     prober.visit_block_mut(body);
     prober.changed
@@ -54,10 +49,6 @@ struct Prober<'a> {
     variables: Vec<Variable>,
     /// Whether a `?` at the current position ends the run.
     ends_the_run: bool,
-    /// The variables whose value may reach more than a log.
-    reads: TokenStream,
-    /// Whether the run may continue after an `undo_on_error!` block has failed.
-    survives_blocks: bool,
     /// The places that may be changed through a shared reference, each with its position in `variables`.
     cells: Vec<(usize, Expr)>,
     /// The number of step calls that have been visited.
@@ -86,27 +77,21 @@ struct Variable {
     value: Value,
 }
 
-/// The relation of a value to the steps of the block that is being copied.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Value {
-    /// Storing it is often correct, as in a count of attempts, and gets a warning.
-    Independent,
-    /// It is computed from a step's result. Storing it is an error if the run can read it after the undo.
-    Derived,
-    /// It is a step's evidence. Storing it is an error unless the undo ends the run.
+    /// The result of a step of the block that is being copied.
     Evidence,
+    /// A closure in a `mut` variable.
+    MutableClosure,
+    Other,
 }
 
 struct Receiver {
-    variable: Ident,
+    /// The name of its stand-in, with the span of the variable.
+    stand_in: Ident,
     place: Expr,
-    /// The value that the call may store in the receiver.
-    stored: Value,
-}
-
-fn stand_in(number: usize, at: Span) -> Ident {
-    // rustc does not report `unused_mut` for a name that starts with an underscore.
-    format_ident!("saga_stand_in_{number}", span = at)
+    /// Whether the call may store evidence in the receiver.
+    gets_evidence: bool,
 }
 
 /// Returns the variable in `variable.field.field`.
@@ -124,13 +109,12 @@ impl Prober<'_> {
             self.variables.iter().filter(|variable| variable.is_mutable).map(|variable| variable.name.as_str());
         let may_alias = mentions_any(source, &mutable.chain(["mut"]).collect::<Vec<_>>());
         let is_mutable = may_alias || mentions(pat, "mut");
-        // The change of an alias can be read under another name.
-        self.reads.extend(may_alias.then(|| pat.to_token_stream()));
         self.variables.extend(super::bindings::names(pat).into_iter().map(|name| Variable { name, is_mutable, value }));
     }
 
     fn bind_to(&mut self, pat: &Pat, source: &Expr) {
-        self.bind(pat, source, self.value_of(source));
+        let is_mutable_closure = matches!(source, Expr::Closure(_)) && mentions(pat, "mut");
+        self.bind(pat, source, if is_mutable_closure { Value::MutableClosure } else { self.value_of(source) });
     }
 
     fn position(&self, name: &Ident) -> Option<usize> {
@@ -138,26 +122,18 @@ impl Prober<'_> {
     }
 
     fn value_of(&self, expr: &Expr) -> Value {
-        let Some(copy) = self.copy.as_ref().filter(|copy| copy.has_called_a_step) else { return Value::Independent };
-        let is_derived = |local: &Variable| local.value != Value::Independent && uses(expr, &local.name);
-        let bound = as_ident(expr).and_then(|name| self.position(name)).map(|index| self.variables[index].value);
-        match expr {
-            Expr::Try(attempt) if matches!(&*attempt.expr, Expr::Await(wait) if step_called(wait, self.handle).is_some()) => {
-                Value::Evidence
-            }
-            _ if bound == Some(Value::Evidence) => Value::Evidence,
-            _ if mentions(expr, "await") || self.variables[copy.outer..].iter().any(is_derived) => Value::Derived,
-            _ => Value::Independent,
+        if let Expr::Try(attempt) = expr
+            && matches!(&*attempt.expr, Expr::Await(wait) if step_called(wait, self.handle).is_some())
+            && self.copy.is_some()
+        {
+            return Value::Evidence;
         }
+        let position = as_ident(expr).and_then(|name| self.position(name));
+        position.map_or(Value::Other, |index| self.variables[index].value)
     }
 
-    fn value_of_any(&self, arguments: &Punctuated<Expr, Token![,]>) -> Value {
-        arguments.iter().map(|argument| self.value_of(argument)).max().unwrap_or(Value::Independent)
-    }
-
-    /// Returns the value that may be stored through a `&mut` borrow, whose uses are not followed.
-    fn any_value(&self) -> Value {
-        if self.copy.as_ref().is_some_and(|copy| copy.has_called_a_step) { Value::Derived } else { Value::Independent }
+    fn has_evidence(&self, arguments: &Punctuated<Expr, Token![,]>) -> bool {
+        arguments.iter().any(|argument| self.value_of(argument) == Value::Evidence)
     }
 
     fn scoped(&mut self, visit: impl FnOnce(&mut Self)) {
@@ -170,23 +146,19 @@ impl Prober<'_> {
         self.copy.iter_mut().for_each(|copy| copy.revocable = copy.receivers.len());
     }
 
-    /// Records that a variable of the copied block may now contain this value.
-    fn store_in_local(&mut self, position: Option<usize>, stored: Value) {
-        if let Some(index) = position.filter(|index| self.copy.as_ref().is_some_and(|copy| *index >= copy.outer)) {
-            self.variables[index].value = self.variables[index].value.max(stored.min(Value::Derived));
-        }
-    }
-
-    fn replace(&mut self, receiver: &mut Expr, stored: Value) {
+    fn replace(&mut self, receiver: &mut Expr, gets_evidence: bool) {
         let variable = root(receiver).cloned();
         let binding = variable.as_ref().and_then(|variable| self.position(variable));
-        self.store_in_local(binding, stored);
         let Some(copy) = &mut self.copy else { return };
         if let Some(variable) = variable {
             if binding.is_some_and(|index| index < copy.outer && self.variables[index].is_mutable) {
-                let name = stand_in(copy.receivers.len(), variable.span());
-                let place = std::mem::replace(receiver, parse_quote!((*#name)));
-                copy.receivers.push(Receiver { variable, place, stored });
+                let krate = self.krate;
+                let stand_in = format_ident!("__stand_in_{}", copy.receivers.len(), span = variable.span());
+                // A method may move its receiver, which a stand-in does not allow. rustc does not check the moves of
+                // unreachable code.
+                let unreachable = parse_quote!((*{ #krate::__private::generated::never(); #stand_in }));
+                let place = std::mem::replace(receiver, unreachable);
+                copy.receivers.push(Receiver { stand_in, place, gets_evidence });
             }
         } else if let Expr::Field(syn::ExprField { base: expr, .. })
         | Expr::Group(syn::ExprGroup { expr, .. })
@@ -194,22 +166,22 @@ impl Prober<'_> {
         | Expr::Paren(syn::ExprParen { expr, .. })
         | Expr::Unary(syn::ExprUnary { expr, .. }) = receiver
         {
-            self.replace(expr, stored);
+            self.replace(expr, gets_evidence);
         }
     }
 
     /// Returns the statement that holds the copy of a block, or `None` if there is nothing to check.
-    fn probe(&mut self, block: &Block, outer: usize, is_race: bool, is_propagated: bool) -> Option<syn::Stmt> {
+    fn probe(&mut self, block: &Block, outer: usize, is_race: bool) -> Option<syn::Stmt> {
         // A copy of a type would be a different type.
         if mentions_any(block, &["enum", "impl", "struct"])
             || closures::may_return_a_closure(block, &self.handle.to_string())
         {
             return None;
         }
-        let (own_reads, mut block) = (reads::read_variables(block, &self.handle.to_string()), block.clone());
+        let mut block = block.clone();
         self.copy = Some(BlockCopy { outer, ..BlockCopy::default() });
         self.visit_block_mut(&mut block);
-        let stores_evidence = |copy: &BlockCopy| copy.receivers.iter().any(|it| it.stored == Value::Evidence);
+        let stores_evidence = |copy: &BlockCopy| copy.receivers.iter().any(|it| it.gets_evidence);
         if is_race && self.copy.as_ref().is_some_and(stores_evidence)
             || !matches!(tail_expr(&block), Some(Expr::Call(end)) if result_variant(&end.func) == Some(true))
         {
@@ -218,29 +190,25 @@ impl Prober<'_> {
         let copy = self.copy.take().filter(|copy| copy.has_called_a_step && copy.revocable > 0)?;
         let (krate, handle, macro_targets) = (self.krate, self.handle, &copy.macro_targets);
         let support = quote!(#krate::__private::generated);
-        let declare = |(number, Receiver { variable, place, stored }): (usize, &Receiver)| {
-            let (at, reason) = (variable.span(), messages::changed_by_a_call(variable, is_race));
-            let name = stand_in(number, at);
-            let may_be_read = (is_race || self.survives_blocks)
-                && reads::count(&self.reads, variable) > reads::count(&own_reads, variable);
-            let deny = (!is_propagated && *stored >= if may_be_read { Value::Derived } else { Value::Evidence })
-                .then(|| quote_spanned!(at=> #[deny(unfulfilled_lint_expectations)]));
-            let level = match number < copy.revocable {
-                true => quote_spanned!(at=> #deny #[expect(unused_mut, reason = #reason)]),
-                false => quote!(#[allow(unused_mut)]),
-            };
-            quote_spanned!(at=> #level let mut #name = #support::probe(&#place).stand_in();)
-        };
-        let stand_ins: TokenStream = copy.receivers.iter().enumerate().map(declare).collect();
-        // The unreachable `return` gives the copy the type of the block, but is not borrow checked.
+        let places = copy.receivers.iter().map(|receiver| &receiver.place);
+        let names = copy.receivers.iter().map(|receiver| &receiver.stand_in);
+        let verdicts = copy.receivers.iter().enumerate().map(|(number, Receiver { stand_in, .. })| {
+            if number < copy.revocable {
+                quote_spanned!(stand_in.span()=> #stand_in.written().outlives_branch)
+            } else {
+                quote!(#stand_in.written())
+            }
+        });
+        // The `return` gives the copy the type of the block.
         Some(parse_quote! {
-            #[allow(unreachable_code, unused_imports, unused_variables, clippy::all)]
+            #[allow(unused, clippy::all)]
             if false {
-                use #support::ProbeOfValue as _;
-                #stand_ins
+                use #support::IsChanged as _;
+                #support::never();
+                #(let #names = #support::stand_in(&#places);)*
                 #(let _ = &mut #macro_targets;)*
                 let __copy = #krate::undo_on_error!(#handle, #block);
-                #support::never();
+                #(let _ = #verdicts;)*
                 return #support::output_of(__copy);
             }
         })
@@ -257,7 +225,7 @@ impl Prober<'_> {
             self.bind_to(item, items);
         }
         for block in branches.blocks_mut() {
-            let probe = is_checked.then(|| self.probe(block, outer, is_race, is_propagated)).flatten();
+            let probe = is_checked.then(|| self.probe(block, outer, is_race)).flatten();
             let (mut probes, earlier_cells, earlier_steps) = (Vec::from_iter(probe), self.cells.len(), self.steps);
             self.visit_block_mut(block);
             if may_be_undone && (is_checked || is_race) && self.steps > earlier_steps {
@@ -280,9 +248,8 @@ impl Prober<'_> {
             && let Ok(mut arguments) = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
         {
             arguments.iter_mut().for_each(|argument| self.visit_expr_mut(argument));
-            let written = self.value_of_any(&arguments);
             if let Some(target) = arguments.first_mut().filter(|_| ends_in(&mac.path, &["write", "writeln"])) {
-                self.replace(target, written);
+                self.replace(target, false);
             }
             mac.tokens = arguments.into_token_stream();
         }
@@ -292,7 +259,7 @@ impl Prober<'_> {
             && let Some(first) = arguments.first().filter(|first| root(first).is_some())
         {
             let mut target = first.clone();
-            self.replace(&mut target, Value::Independent);
+            self.replace(&mut target, false);
             self.copy.iter_mut().filter(|_| target != *first).for_each(|copy| copy.macro_targets.push(target.clone()));
         }
         if flow_effect(mac) != FlowEffect::Nothing {
@@ -310,7 +277,7 @@ impl VisitMut for Prober<'_> {
         visit_mut::visit_local_mut(self, local);
         match &local.init {
             Some(init) => self.bind_to(&local.pat, &init.expr),
-            None => self.bind(&local.pat, &local.pat, Value::Independent),
+            None => self.bind(&local.pat, &local.pat, Value::Other),
         }
     }
 
@@ -326,7 +293,7 @@ impl VisitMut for Prober<'_> {
             // A `move` closure has its own variables.
             Expr::Closure(syn::ExprClosure { capture: Some(_), .. }) | Expr::Async(_) | Expr::Const(_) => {}
             Expr::Closure(closure) => self.scoped(|prober| {
-                closure.inputs.iter().for_each(|input| prober.bind(input, input, prober.any_value()));
+                closure.inputs.iter().for_each(|input| prober.bind(input, input, Value::Other));
                 prober.visit_expr_mut(&mut closure.body);
             }),
             Expr::ForLoop(each) => self.scoped(|prober| {
@@ -337,7 +304,7 @@ impl VisitMut for Prober<'_> {
             Expr::Match(choice) => {
                 self.visit_expr_mut(&mut choice.expr);
                 if choice.arms.iter().any(|arm| binds_by_ref_mut(&arm.pat)) {
-                    self.replace(&mut choice.expr, self.any_value());
+                    self.replace(&mut choice.expr, false);
                 }
                 for arm in &mut choice.arms {
                     self.scoped(|prober| {
@@ -360,25 +327,27 @@ impl VisitMut for Prober<'_> {
         match expr {
             Expr::Let(condition) => {
                 if binds_by_ref_mut(&condition.pat) {
-                    self.replace(&mut condition.expr, self.any_value());
+                    self.replace(&mut condition.expr, false);
                 }
                 self.bind_to(&condition.pat, &condition.expr);
             }
             // The walk reports these itself, unless the block also binds their variable's name.
-            Expr::Assign(assign) => self.replace(&mut assign.left, self.value_of(&assign.right)),
-            Expr::Reference(borrowed) if borrowed.mutability.is_some() => {
-                self.replace(&mut borrowed.expr, self.any_value())
-            }
-            Expr::Binary(update) if super::walk::is_update(update.op) => {
-                let position = root(&update.left).and_then(|variable| self.position(variable));
-                self.store_in_local(position, self.value_of(&update.right))
-            }
+            Expr::Assign(assign) => self.replace(&mut assign.left, self.value_of(&assign.right) == Value::Evidence),
+            Expr::Reference(borrowed) if borrowed.mutability.is_some() => self.replace(&mut borrowed.expr, false),
             Expr::MethodCall(call) if self.copy.is_none() => {
                 let position = cells::written_by(call).and_then(|variable| self.position(variable));
                 self.cells.extend(position.map(|position| (position, (*call.receiver).clone())));
             }
-            Expr::MethodCall(call) => self.replace(&mut call.receiver, self.value_of_any(&call.args)),
-            Expr::Call(call) => self.replace(&mut call.func, self.value_of_any(&call.args)),
+            Expr::MethodCall(call) => self.replace(&mut call.receiver, self.has_evidence(&call.args)),
+            Expr::Call(call) => {
+                let is_mutable_closure = self.value_of(&call.func) == Value::MutableClosure;
+                self.replace(&mut call.func, self.has_evidence(&call.args));
+                // rustc decides how a call borrows a local closure only after it has selected the warnings.
+                if is_mutable_closure && matches!(*call.func, Expr::Paren(_)) {
+                    let stand_in = &call.func;
+                    *call.func = parse_quote!((&mut #stand_in));
+                }
+            }
             Expr::Await(wait) => {
                 let is_step = answers_with_a_result(wait, self.handle).is_some();
                 self.steps += usize::from(is_step);

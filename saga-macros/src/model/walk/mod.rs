@@ -31,7 +31,6 @@ use crate::model::arguments;
 use crate::syntax::{mentions, tail_expr, typed_inputs, words};
 use evidence::{Holds, Slot};
 use quote::{ToTokens, quote};
-pub(super) use races::is_update;
 use std::collections::{HashMap, HashSet};
 use syn::{Block, FnArg, Ident, Signature};
 use values::Bindings;

@@ -126,7 +126,7 @@ pub(super) fn variable(place: &Expr) -> Option<Ident> {
     }
 }
 
-pub(in crate::model) fn is_update(operator: syn::BinOp) -> bool {
+pub(super) fn is_update(operator: syn::BinOp) -> bool {
     use syn::BinOp::*;
     matches!(operator, AddAssign(_) | SubAssign(_) | MulAssign(_) | DivAssign(_) | RemAssign(_))
         || matches!(operator, BitXorAssign(_) | BitAndAssign(_) | BitOrAssign(_) | ShlAssign(_) | ShrAssign(_))
