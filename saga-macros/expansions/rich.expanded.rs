@@ -345,7 +345,7 @@ const _: () = {
             const __WARNS_0: bool = {
                 #[allow(unused_imports)]
                 use ::saga_core::__private::generated::IsNot as _;
-                <::saga_core::__private::generated::Is<__s1>>::READS_A_VALUE
+                <::saga_core::__private::generated::Is<__s1>>::READS_AN_ANSWER
             };
         }
     }

@@ -1,10 +1,10 @@
 //! `#[derive(Signal)]`: makes a type a message that a run can wait for.
 
-use super::{allowed, krate, named_field, text};
+use super::{allowed, krate, members, named_field, text};
 use crate::errors::Errors;
 use crate::library::Library;
 use crate::messages;
-use crate::syntax::mentions_any;
+use crate::syntax::{mentions_any, type_ident};
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::spanned::Spanned;
@@ -54,7 +54,9 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
     errors.allow("signal", &allows);
     form_settings.check(input, answer.is_some(), errors);
-    let form = form_settings.form(&krate, input, matching_field.as_ref().map(|(member, _)| member), answer.is_some());
+    let matched = matching_field.as_ref().map(|(member, _)| member);
+    let form = form_settings.form(&krate, input, matched, answer.is_some());
+    let can_mean_no = can_mean_no(&input.data, matched);
     SkippedFields(errors).visit_derive_input(input);
     let chosen_by = matching_field.as_ref().map(|(member, _)| {
         quote! {
@@ -78,11 +80,24 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         #request
         impl #generics #krate::Signal for #name #types #clause {
             const NAME: &'static str = #signal_name;
+            const CAN_MEAN_NO: bool = #can_mean_no;
             #form
             #answer_shape
             #chosen_by
         }
         #matching
+    }
+}
+
+/// Returns whether the signal can be a rejection. The `matched` field is none, because the body chooses its value.
+fn can_mean_no(data: &Data, matched: Option<&Member>) -> bool {
+    match data {
+        Data::Enum(data) => data.variants.len() > 1,
+        Data::Struct(data) => members(&data.fields).zip(&data.fields).any(|(member, field)| {
+            let is_bool = type_ident(&field.ty).is_some_and(|name| name == "bool");
+            is_bool && Some(&member) != matched
+        }),
+        Data::Union(_) => false,
     }
 }
 

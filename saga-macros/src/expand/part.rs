@@ -5,6 +5,7 @@ use super::saga::{
     assertions, fallback, imports, order, placeholder_macros, reading, registration, shapes, signals_of_parts, steps,
 };
 use super::{conversions, notes, outline, text};
+use crate::check::is;
 use crate::errors::Errors;
 use crate::model::{Graph, SagaModel, arguments, evidence_in};
 use crate::syntax::mentions_any;
@@ -86,12 +87,14 @@ fn facts(part: &SagaModel) -> TokenStream {
     quote!(#evidence #whole #answer #wait)
 }
 
-/// Generates the condition under which the part only reads or waits, and its output is not a unit.
+/// Generates the condition under which the part only reads or waits, and its output can mean "no".
 fn is_answer(krate: &syn::Path, output: &Type) -> Option<TokenStream> {
     let tokens = output.to_token_stream();
     // A dropped `Reply` has its own warning. A constant cannot name a lifetime or `impl`, which a macro may hide.
     let is_skipped = mentions_any(&tokens, &["Reply", "impl"]) || tokens.to_string().contains(['&', '\'', '!']);
     let summary = quote!(<Self as #krate::__private::Part>::SUMMARY);
     let has_no_effect = quote!(#summary.only_reads || #summary.awaits_a_signal && !#summary.has_an_effect);
-    (!is_skipped).then(|| quote!(::core::mem::size_of::<#output>() > 0 && (#has_no_effect)))
+    let as_a_signal = is(krate, output, &quote!(SIGNAL_CAN_MEAN_NO));
+    let can_mean_no = quote!(#krate::__private::generated::can_mean_no::<#output>() || #as_a_signal);
+    (!is_skipped).then(|| quote!((#can_mean_no) && (#has_no_effect)))
 }

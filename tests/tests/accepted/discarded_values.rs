@@ -1,7 +1,8 @@
-//! Statements that discard no value, or that discard one on purpose.
+//! Statements that discard no value that can mean "no", or that discard one on purpose.
+#![deny(deprecated)]
 
 use saga_tests::prelude::*;
-use typed_sagas::{part, undo};
+use typed_sagas::{first, part, undo};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Rejected;
@@ -51,5 +52,43 @@ pub async fn borrower_without_an_undo(cx: &mut Saga) -> Result<(), Refusal> {
     let slot = reserve(cx, 1).await?;
     label(cx, &slot).await?;
     undo(cx, slot).await?;
+    Ok(())
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Shipped {
+    carrier: String,
+    note: Option<String>,
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(matching = is_open)]
+pub struct Door {
+    is_open: bool,
+}
+
+#[step(read_only, idempotent)]
+pub async fn count_items(_cx: &StepCx<Gateway>) -> Result<u8, Refused> {
+    Ok(1)
+}
+
+#[step(read_only, idempotent)]
+pub async fn normalize_address(_cx: &StepCx<Gateway>) -> Result<String, Refused> {
+    Ok(String::new())
+}
+
+#[part]
+async fn await_shipment(cx: &mut Saga) -> Result<Shipped, Refusal> {
+    Ok(signal::<Shipped>(cx).forever().await)
+}
+
+#[saga(version = 1, owner = "me", parts(await_shipment))]
+pub async fn values_that_cannot_mean_no(cx: &mut Saga) -> Result<(), Refusal> {
+    count_items(cx).await?;
+    normalize_address(cx).await?;
+    signal::<Shipped>(cx).forever().await;
+    signal::<Door>(cx).matching(&true).forever().await;
+    await_shipment(cx).await?;
+    first!(cx, { Ok(*count_items(cx).await?) }, { Ok(*count_items(cx).await?) }).await?;
     Ok(())
 }

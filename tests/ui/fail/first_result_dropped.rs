@@ -4,7 +4,7 @@ use typed_sagas::first;
 
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
-    first!(cx, { Ok(Some(signal::<Decision>(cx).forever().await)) }, {
+    first!(cx, { Ok(Some(*reserve(cx, 1).await?)) }, {
         sleep(cx, days(1)).await;
         Ok(None)
     })

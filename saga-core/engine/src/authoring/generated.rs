@@ -10,7 +10,7 @@ use super::evidence::Done;
 use super::inputs::{Input, InputReader};
 use super::requests::Request;
 use super::saga_type::{Begun, Body, SagaType, Start};
-use super::signals::Matching;
+use super::signals::Signal;
 use super::step::Step;
 use saga_model::definition::NodeKind;
 use saga_model::exchange::{DecodeError, Failure, Saga};
@@ -94,8 +94,8 @@ pub trait IsNot {
     const FAILURE: bool = false;
     const DYNAMIC_ERROR: bool = false;
     const REQUEST: bool = false;
-    const READS_A_VALUE: bool = false;
-    const MATCHED_SIZE: usize = 0;
+    const READS_AN_ANSWER: bool = false;
+    const SIGNAL_CAN_MEAN_NO: bool = false;
 }
 
 impl<T> IsNot for Is<T> {}
@@ -108,8 +108,8 @@ impl<T: std::ops::Deref<Target = dyn std::error::Error + Send + Sync>> Is<T> {
     pub const DYNAMIC_ERROR: bool = true;
 }
 
-impl<T: Matching> Is<T> {
-    pub const MATCHED_SIZE: usize = size_of::<T::Field>();
+impl<T: Signal> Is<T> {
+    pub const SIGNAL_CAN_MEAN_NO: bool = T::CAN_MEAN_NO;
 }
 
 impl<T: Request> Is<T> {
@@ -117,7 +117,17 @@ impl<T: Request> Is<T> {
 }
 
 impl<S: Step> Is<S> {
-    pub const READS_A_VALUE: bool = S::CONTRACT.is_read_only() && size_of::<S::Output>() > 0;
+    pub const READS_AN_ANSWER: bool = S::CONTRACT.is_read_only() && can_mean_no::<S::Output>();
+}
+
+/// Returns whether `T` is a `bool` or an enum, such as `Option` or `Result`. No trait tells that of a user's type, so
+/// this goes by its layout. Rust does not guarantee the layout, so only a warning may depend on the result.
+pub const fn can_mean_no<T>() -> bool {
+    // The discriminant of an enum is an `isize` by default, and that of any other type is a `u8`.
+    let is_enum = size_of::<std::mem::Discriminant<T>>() > 1 && size_of::<T>() > 0;
+    // A `bool`, a `#[repr(u8)]` enum and a wrapper of either leave some values of their byte unused.
+    let is_flag = size_of::<T>() == 1 && size_of::<Option<T>>() == 1;
+    is_enum || is_flag
 }
 
 /// Returns the largest number, or 0.

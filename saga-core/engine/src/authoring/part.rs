@@ -31,7 +31,7 @@ pub trait Part {
     const RETURNS_EVIDENCE: bool = false;
     /// If the part returns exactly `Result<Done<S>, _>`, the name of `S`.
     const EVIDENCE: &'static str = "";
-    /// Whether it only reads or waits, and returns a value other than a unit.
+    /// Whether it only reads or waits, and returns a value that can mean "no".
     const RETURNS_AN_ANSWER: bool = false;
     /// Its longest wait with a literal duration, in microseconds.
     const LONGEST_WAIT: u64 = 0;

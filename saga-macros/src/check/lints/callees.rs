@@ -57,15 +57,15 @@ impl Callees<'_> {
         self.either(callee, quote!(SUMMARY.only_reads), quote!(contract.is_read_only()))
     }
 
-    /// Whether the callee has no effect, and returns a value other than a unit. The expression names the callee by its
+    /// Whether the callee has no effect, and returns a value that can mean "no". The expression names the callee by its
     /// alias, so that a missing step causes no second error. Pass it to `Errors::warn_of_flow`, which evaluates it
     /// where the alias is in scope.
-    pub(super) fn reads_a_value(self, callee: &Path) -> Option<TokenStream> {
+    pub(super) fn reads_an_answer(self, callee: &Path) -> Option<TokenStream> {
         let callee = &without_arguments(callee);
         let (krate, alias) = (self.krate, alias(self.paths.iter().position(|known| known == callee)?, callee.span()));
         Some(match self.is_part(callee) {
             true => quote!(<#alias as #krate::__private::Part>::RETURNS_AN_ANSWER),
-            false => is(krate, &alias, &quote!(READS_A_VALUE)),
+            false => is(krate, &alias, &quote!(READS_AN_ANSWER)),
         })
     }
 }

@@ -1,13 +1,13 @@
-//! Lints for what a statement discards: the `Result` of a call, the value of a wait or a `read_only` step, and evidence
-//! that a later `undo` would need. `let _ =` says that this is intended.
+//! Lints for what a statement discards: the `Result` of a call, a value that can mean "no", and evidence that a later
+//! `undo` would need. `let _ =` says that this is intended.
 
 use super::callees::Callees;
 use super::waits::signal_wait;
 use crate::check::is;
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{answers_with_a_result, branch_blocks, called, step_called};
-use crate::syntax::{Nodes, as_ident, ends_in, is_named, tail_expr, uses};
+use crate::model::{answers_with_a_result, branch_blocks, called, is_first, step_called};
+use crate::syntax::{Nodes, as_ident, ends_in, is_capitalized, is_named, last_ident, tail_expr, uses};
 use quote::quote;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
@@ -23,7 +23,7 @@ struct Finder<'a> {
     errors: &'a mut Errors,
 }
 
-/// A call whose value is part of the value of an expression.
+/// A call or a race whose value is part of the value of an expression.
 struct Source {
     wait: ExprAwait,
     /// Whether its error has been propagated.
@@ -35,7 +35,12 @@ impl Finder<'_> {
     fn sources(&self, expr: &Expr, is_tried: bool) -> Vec<Source> {
         match expr {
             Expr::Await(wait) if let Expr::Macro(fork) = &*wait.base => {
-                branch_blocks(&fork.mac, self.handle).iter().flat_map(|block| self.of_block(block, true)).collect()
+                let blocks = branch_blocks(&fork.mac, self.handle);
+                if is_first(&fork.mac) && is_tried && blocks.iter().any(names_its_outcome) {
+                    vec![Source { wait: wait.clone(), is_tried }]
+                } else {
+                    blocks.iter().flat_map(|block| self.of_block(block, true)).collect()
+                }
             }
             Expr::Await(wait) => vec![Source { wait: wait.clone(), is_tried }],
             Expr::Try(inner) => self.sources(&inner.expr, true),
@@ -74,20 +79,19 @@ impl Finder<'_> {
     }
 
     fn check_value(&mut self, Source { wait, is_tried }: &Source) {
-        if let Some((limit, signal)) = signal_wait(wait) {
+        if let Expr::Macro(race) = &*wait.base {
+            self.errors.warn(race.mac.path.span(), messages::RACE_UNUSED);
+        } else if let Some((limit, signal)) = signal_wait(wait) {
             if limit.method == "forever" {
-                // The body already knows the field that it has matched.
-                let is_matched = matches!(&*limit.receiver, Expr::MethodCall(call) if call.method == "matching");
-                let known = if is_matched { is(self.callees.krate, signal, &quote!(MATCHED_SIZE)) } else { quote!(0) };
-                let has_a_value = quote!(::core::mem::size_of::<#signal>() > #known);
-                self.errors.warn_if(limit.method.span(), &has_a_value, messages::SIGNAL_UNUSED);
+                let can_mean_no = is(self.callees.krate, signal, &quote!(SIGNAL_CAN_MEAN_NO));
+                self.errors.warn_if(limit.method.span(), &can_mean_no, messages::SIGNAL_UNUSED);
             } else {
                 self.errors.warn(limit.method.span(), messages::WAIT_UNUSED);
             }
         } else if let Some((callee, _)) = step_called(wait, self.handle).filter(|_| *is_tried)
-            && let Some(reads_a_value) = self.callees.reads_a_value(callee)
+            && let Some(reads_an_answer) = self.callees.reads_an_answer(callee)
         {
-            self.errors.warn_of_flow(callee.span(), &reads_a_value, &messages::value_unused(callee));
+            self.errors.warn_of_flow(callee.span(), &reads_an_answer, &messages::value_unused(callee));
         }
     }
 
@@ -121,6 +125,34 @@ impl Finder<'_> {
                 );
             }
         }
+    }
+}
+
+/// Returns whether a branch can end in `Ok` with a literal or a variant, as in `Ok(false)` or `Ok(None)`. Such a value
+/// tells the body which branch has won.
+fn names_its_outcome(branch: &Block) -> bool {
+    fn of_tail(tail: &Expr) -> bool {
+        match tail {
+            Expr::Call(ok) => is_named(&ok.func, &["Ok"]) && ok.args.iter().any(is_literal_or_variant),
+            Expr::Block(inner) => names_its_outcome(&inner.block),
+            Expr::If(choice) => {
+                names_its_outcome(&choice.then_branch) || choice.else_branch.iter().any(|(_, other)| of_tail(other))
+            }
+            Expr::Match(choice) => choice.arms.iter().any(|arm| of_tail(&arm.body)),
+            _ => false,
+        }
+    }
+    tail_expr(branch).is_some_and(of_tail)
+}
+
+fn is_literal_or_variant(value: &Expr) -> bool {
+    match value {
+        Expr::Lit(_) | Expr::Struct(_) => true,
+        Expr::Path(name) => last_ident(&name.path).is_some_and(is_capitalized),
+        Expr::Call(call) => is_literal_or_variant(&call.func),
+        Expr::MethodCall(call) => is_literal_or_variant(&call.receiver),
+        Expr::Group(inner) => is_literal_or_variant(&inner.expr),
+        _ => false,
     }
 }
 

@@ -39,6 +39,11 @@ pub(crate) const SIGNAL_UNUSED: Warning = DroppedAnswer.message(
      note: the saga continues in the same way whatever the signal says\n\
      help: use the value, or write `let _ =` if its arrival is enough",
 );
+pub(crate) const RACE_UNUSED: Warning = DroppedAnswer.message(
+    "the value of `first!` is unused\n\
+     note: the saga continues in the same way whichever branch wins\n\
+     help: `match` on it, or write `let _ =` if any outcome will do",
+);
 
 pub(crate) fn value_unused(callee: &impl ToTokens) -> Warning {
     DroppedAnswer.formatted(format!(
