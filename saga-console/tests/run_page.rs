@@ -47,7 +47,7 @@ pub async fn quote(_cx: &StepCx<FakeRemote>, terms: &Terms) -> Result<u8, Remote
 
 #[saga(version = 1, owner = "support")]
 pub async fn kyc(cx: &mut Saga, customer: String, terms: Terms, code: String) -> Result<(), Failed> {
-    let _ = quote(cx, &terms).await?;
+    quote(cx, &terms).await?;
     let who = signal::<Identity>(cx).forever().await;
     check_pin(cx, &customer, &who.pin).await?;
     check_pin(cx, "", &code).await?;

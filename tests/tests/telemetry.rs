@@ -56,7 +56,7 @@ pub async fn overflow(_cx: &StepCx) -> Result<String, CardError> {
 #[saga(version = 1, owner = "checkout")]
 pub async fn unlucky(cx: &mut Saga) -> Result<(), StepError<CardError>> {
     if hang(cx).await.is_err() {
-        let _ = overflow(cx).await?;
+        overflow(cx).await?;
     }
     Ok(())
 }

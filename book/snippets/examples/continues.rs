@@ -23,8 +23,8 @@ pub async fn release(cx: &UndoCx<Gateway>, _made: StepOutput<'_, u64>) -> Result
 }
 
 #[step(read_only, idempotent)]
-pub async fn screen(cx: &StepCx<Gateway>) -> Result<(), GatewayError> {
-    cx.env().query("screen").await.map(drop)
+pub async fn screen(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
+    cx.env().query("screen").await
 }
 
 #[step(irreversible, idempotent(key))]

@@ -18,8 +18,8 @@ pub async fn publish(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 }
 
 #[step(read_only, idempotent)]
-pub async fn proofread(cx: &StepCx<Gateway>) -> Result<(), GatewayError> {
-    cx.env().query("proofread").await.map(drop)
+pub async fn proofread(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
+    cx.env().query("proofread").await
 }
 
 #[derive(Serialize, Deserialize, Signal)]

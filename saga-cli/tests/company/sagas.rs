@@ -63,7 +63,7 @@ pub async fn payment(cx: &mut Saga, cents: u64) -> Result<u64, Failed> {
 /// Pays in a child after the first signal, and ends after the second.
 #[saga(version = 1, owner = "travel")]
 pub async fn trip(cx: &mut Saga, cents: u64) -> Result<String, StepError<Failed>> {
-    let _ = signal::<Proceed>(cx).forever().await;
+    signal::<Proceed>(cx).forever().await;
     child(cx, payment(cents)).await?;
     Ok(signal::<Proceed>(cx).forever().await.note)
 }

@@ -24,7 +24,7 @@ pub struct Release(Code);
 
 #[saga(version = 1, owner = "accounting")]
 pub async fn hold(cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
-    let _ = signal::<Release>(cx).forever().await;
+    signal::<Release>(cx).forever().await;
     Ok(())
 }
 

@@ -48,7 +48,7 @@ pub async fn release(cx: &UndoCx<FakeRemote>, _what: u32, _made: Option<&u64>) -
     cx.env().act("release", cx.undo_key(), -1).await.map(drop)
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn loan(cx: &mut Saga) -> Result<(), Failed> {
     let _ = signal::<Go>(cx).within(days(30)).await;
     echo(cx, 1).await?;
@@ -58,7 +58,7 @@ pub async fn loan(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn arms(cx: &mut Saga, left: bool) -> Result<(), Failed> {
     if left {
         echo(cx, 1).await?;
@@ -72,7 +72,7 @@ pub async fn arms(cx: &mut Saga, left: bool) -> Result<(), Failed> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn fallback(cx: &mut Saga) -> Result<(), Failed> {
     match price(cx).await {
         Ok(_) => {
@@ -85,7 +85,7 @@ pub async fn fallback(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn looped(cx: &mut Saga, count: u32) -> Result<(), Failed> {
     for number in 0..count {
         echo(cx, number).await?;
@@ -95,7 +95,7 @@ pub async fn looped(cx: &mut Saga, count: u32) -> Result<(), Failed> {
     Ok(())
 }
 
-#[part(allow(dropped_answer))]
+#[part]
 pub async fn confirm(cx: &mut Saga, number: u32) -> Result<(), Failed> {
     echo(cx, number).await?;
     signal::<Go>(cx).forever().await;
@@ -109,7 +109,7 @@ pub async fn twice(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn joined(cx: &mut Saga) -> Result<(), Failed> {
     join!(
         cx,
@@ -127,7 +127,7 @@ pub async fn joined(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn each(cx: &mut Saga, count: u32, most: usize) -> Result<(), Failed> {
     all!(cx, number in 0..count, at most most => {
         now(cx).await;
@@ -140,7 +140,7 @@ pub async fn each(cx: &mut Saga, count: u32, most: usize) -> Result<(), Failed> 
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn race(cx: &mut Saga) -> Result<(), Failed> {
     first!(
         cx,
@@ -158,7 +158,7 @@ pub async fn race(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(endless_branch, dropped_answer))]
+#[saga(version = 1, owner = "tests", allow(endless_branch))]
 pub async fn nested(cx: &mut Saga) -> Result<(), Failed> {
     join!(
         cx,
@@ -197,7 +197,7 @@ pub async fn second_thoughts(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn endless(cx: &mut Saga, turn: u32) -> Result<(), Failed> {
     echo(cx, turn).await?;
     signal::<Go>(cx).forever().await;
@@ -207,14 +207,14 @@ pub async fn endless(cx: &mut Saga, turn: u32) -> Result<(), Failed> {
     continue_as_new(cx, endless(turn + 1)).await
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn payment(cx: &mut Saga) -> Result<(), Failed> {
     price(cx).await?;
     book(cx, 7).await?;
     Ok(())
 }
 
-#[saga(version = 1, owner = "tests", allow(dropped_answer))]
+#[saga(version = 1, owner = "tests")]
 pub async fn trip(cx: &mut Saga) -> Result<(), NoTrip> {
     book(cx, 1).await?;
     child(cx, payment()).await?;
@@ -237,7 +237,7 @@ pub async fn rebooking(cx: &mut Saga) -> Result<(), Failed> {
 pub mod v1 {
     use super::*;
 
-    #[saga(version = 1, owner = "tests", allow(dropped_answer))]
+    #[saga(version = 1, owner = "tests")]
     pub async fn patched(cx: &mut Saga) -> Result<(), Failed> {
         echo(cx, 1).await?;
         signal::<Go>(cx).forever().await;
@@ -245,7 +245,7 @@ pub mod v1 {
     }
 }
 
-#[saga(version = 2, owner = "tests", continues = v1::patched, allow(dropped_answer))]
+#[saga(version = 2, owner = "tests", continues = v1::patched)]
 pub async fn patched(cx: &mut Saga) -> Result<(), Failed> {
     if since(cx, 2).await {
         price(cx).await?;

@@ -38,7 +38,7 @@ pub async fn customs(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[saga(version = 1, owner = "shop")]
 pub async fn shipment(cx: &mut Saga, parcel: String) -> Result<(), PlainFailure> {
-    let _ = weigh(cx, "secret street").await?;
+    weigh(cx, "secret street").await?;
     publish_state::<Stage>(cx, Stage::Packing(parcel.clone())).await;
     if parcel == "abroad" {
         child(cx, customs()).await?;

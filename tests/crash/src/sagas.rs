@@ -40,7 +40,7 @@ macro_rules! step_then_read {
         #[saga(version = 1, owner = "support", deadline = "1h")]
         pub async fn $saga(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
             let effect = $step(cx, &plan.item).await?;
-            let _ = read(cx, &plan.item).await?;
+            read(cx, &plan.item).await?;
             if plan.refuse {
                 return Err(Refusal::Planned);
             }
@@ -93,7 +93,7 @@ pub async fn waiting(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
         Some(Go) => {}
         None => return Err(Refusal::Expired),
     }
-    let _ = read(cx, &plan.item).await?;
+    read(cx, &plan.item).await?;
     Ok(slot.into_inner())
 }
 
@@ -102,7 +102,7 @@ pub async fn waiting(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
 pub async fn sleeping(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let slot = reserve(cx, &plan.item).await?;
     sleep(cx, millis(150)).await;
-    let _ = read(cx, &plan.item).await?;
+    read(cx, &plan.item).await?;
     Ok(slot.into_inner())
 }
 
@@ -112,7 +112,7 @@ pub async fn family(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let child_plan = Plan { item: format!("{} of the child", plan.item), refuse: false };
     let effect = child(cx, verified(child_plan)).await.map_err(|error| Refusal::Child(error.to_string()))?;
     mark(cx, &plan.item).await?;
-    let _ = read(cx, &plan.item).await?;
+    read(cx, &plan.item).await?;
     if plan.refuse {
         return Err(Refusal::Planned);
     }
@@ -126,7 +126,7 @@ pub async fn parallel(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
         Ok(charge(cx, &plan.item).await?.into_inner())
     })
     .await?;
-    let _ = read(cx, &plan.item).await?;
+    read(cx, &plan.item).await?;
     if plan.refuse {
         return Err(Refusal::Planned);
     }

@@ -25,7 +25,7 @@ pub async fn quote(_cx: &StepCx<World>) -> Result<u64, ServiceError> {
 /// One branch waits for a rate limit while the other branch's timer expires.
 #[saga(version = 1, owner = "shop")]
 pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
-    let _ = quote(cx).await?;
+    quote(cx).await?;
     first!(cx, { Ok(*quote(cx).await?) }, {
         sleep(cx, minutes(10)).await;
         Ok(0)
@@ -36,7 +36,7 @@ pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
 /// Its second call waits for the rate, and no timer would wake it.
 #[saga(version = 1, owner = "shop")]
 pub async fn queued(cx: &mut Saga) -> Result<u64, SagaError> {
-    let _ = quote(cx).await?;
+    quote(cx).await?;
     Ok(*quote(cx).await?)
 }
 

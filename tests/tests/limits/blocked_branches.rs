@@ -36,7 +36,7 @@ pub async fn text(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
 
 #[saga(version = 1, owner = "payments")]
 pub async fn occupant(cx: &mut Saga) -> Result<(), Failed> {
-    let _ = occupy(cx).await?;
+    occupy(cx).await?;
     Ok(())
 }
 
@@ -48,7 +48,7 @@ pub async fn visit(cx: &mut Saga) -> Result<(), Failed> {
 
 #[saga(version = 1, owner = "payments")]
 pub async fn message(cx: &mut Saga) -> Result<(), Failed> {
-    let _ = text(cx).await?;
+    text(cx).await?;
     Ok(())
 }
 

@@ -56,13 +56,13 @@ pub async fn payment(cx: &mut Saga, waits: bool) -> Result<(), Failed> {
 
 #[saga(version = 1, owner = "support")]
 pub async fn lookup(cx: &mut Saga) -> Result<(), Failed> {
-    let _ = look(cx).await?;
+    look(cx).await?;
     Ok(())
 }
 
 #[saga(version = 1, owner = "support")]
 pub async fn several(cx: &mut Saga) -> Result<(), Failed> {
-    let _ = all!(cx, _number in 0..4_u8 => {
+    all!(cx, _number in 0..4_u8 => {
         debit(cx).await?;
         Ok::<u64, Failed>(look(cx).await?.into_inner())
     })

@@ -257,7 +257,7 @@ pub async fn read_meter(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
 
 #[saga(version = 1, owner = "meters")]
 pub async fn metering(cx: &mut Saga, left: u32) -> Result<(), Failed> {
-    let _ = read_meter(cx).await?;
+    read_meter(cx).await?;
     if left > 1 {
         return continue_as_new(cx, metering(left - 1)).await;
     }

@@ -29,7 +29,7 @@ pub async fn inner(cx: &mut Saga, text: String) -> Result<String, StepError<Plai
 #[saga(version = 1, owner = "me", keeps(inner))]
 pub async fn outer(cx: &mut Saga, text: String, is_last: bool) -> Result<String, StepError<StepError<PlainFailure>>> {
     if is_last {
-        let _ = signal::<Go>(cx).forever().await;
+        signal::<Go>(cx).forever().await;
         return Ok(text);
     }
     let longer = child(cx, inner(text)).await?;

@@ -44,7 +44,7 @@ pub async fn price(cx: &StepCx<AtomicU32>) -> Result<u32, PlainFailure> {
 
 #[saga(version = 1, owner = "me")]
 pub async fn quoting(cx: &mut Saga) -> Result<(), PlainFailure> {
-    let _ = price(cx).await?;
+    price(cx).await?;
     let (Quote(base), reply) = request::<Quote>(cx).forever().await;
     let extra = price(cx).await.map_or(0, |price| price.into_inner());
     signal::<Go>(cx).forever().await;
