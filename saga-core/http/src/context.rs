@@ -74,7 +74,7 @@ impl KeyStyle {
         if !has_effect {
             return self.clone();
         }
-        match implicit_item(attempt, request, || self.value(attempt)) {
+        match implicit_item(attempt, request) {
             None => self.clone(),
             item => KeyStyle { item, origin: KeyOrigin::Derived, ..self.clone() },
         }

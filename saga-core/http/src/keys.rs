@@ -3,7 +3,7 @@
 use crate::digest::{digest, service, service_digest, target};
 use crate::oauth::has_token_in_url;
 use bytes::Bytes;
-use http::{HeaderValue, Method};
+use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Idempotency;
@@ -55,45 +55,35 @@ pub(crate) fn may_deduplicate(attempt: &AttemptView<'_>) -> bool {
 
 /// Returns an item for a write that needs no key, if another write has the call's key. Most services ignore the key of
 /// such a write, so sharing it is no mistake to report. The others would replay the first response.
-pub(crate) fn implicit_item(
-    attempt: &AttemptView<'_>,
-    request: &http::Request<Bytes>,
-    call_key: impl Fn() -> HeaderValue,
-) -> Option<String> {
+pub(crate) fn implicit_item(attempt: &AttemptView<'_>, request: &http::Request<Bytes>) -> Option<String> {
     // The first write of a first attempt needs no digest here, and its body may be large.
     let digest = LazyCell::new(|| digest(request));
     let is_key_taken = if matches!(*request.method(), Method::PUT | Method::DELETE) {
         is_later_put_or_delete(attempt, request, || *digest)
-    } else if !attempt.is_step_keyless() {
-        false
-    } else if attempt.is_undo() {
-        // An undo may rely on its key, as a refund does. Only a write that could not be sent under it gets another.
-        follows_another_write(attempt, request, || *digest, |key| key == call_key().as_bytes())
+    } else if attempt.idempotency() == Some(Idempotency::Idempotent) {
+        // A new key can only repeat a write, which the step allows. A used key could skip one. That does not hold for
+        // its undo, which may rely on its key, as a refund does.
+        follows_another_write(attempt, request, || *digest) || may_have_moved_on(attempt, request, || *digest)
     } else {
-        // A new key can only repeat a write, which the step allows. A used key could skip one.
-        follows_another_write(attempt, request, || *digest, |_| true)
-            || differs_from_first(attempt, request, || *digest)
+        false
     };
     is_key_taken.then(|| format!("{:016x}", *digest))
 }
 
-/// Returns whether a different write of this attempt holds a matching key at the request's service.
-fn follows_another_write(
-    attempt: &AttemptView<'_>,
-    request: &http::Request<Bytes>,
-    digest: impl Fn() -> u64,
-    is_match: impl Fn(&[u8]) -> bool,
-) -> bool {
+/// Returns whether a different write of this attempt holds a key at the request's service.
+fn follows_another_write(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, digest: impl Fn() -> u64) -> bool {
     let (log, service) = (attempt.log().lock(), service(request));
-    log.writes.iter().any(|((known, key), write)| *known == service && write.digest != digest() && is_match(key))
+    log.writes.iter().any(|((known, _), write)| *known == service && write.digest != digest())
 }
 
-/// Returns whether another request is on record as the first write to the service, by this attempt or an earlier one.
-fn differs_from_first(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, digest: impl Fn() -> u64) -> bool {
+/// Returns whether the request may be another operation than the first write to its service, by this attempt or an
+/// earlier one. A step's only request is the same operation even if its retry has a new timestamp.
+fn may_have_moved_on(attempt: &AttemptView<'_>, request: &http::Request<Bytes>, digest: impl Fn() -> u64) -> bool {
     let service = service_digest(request);
     let first = attempt.first_write(service).or_else(|| attempt.earlier_write(service));
-    let content = first.and_then(|first| first.content);
-    content.is_some_and(|first| (first.target, first.request) != (target(request), digest() as u16))
+    let Some(first) = first.and_then(|first| first.content) else { return false };
+    let has_several_requests = first.is_shared || attempt.log().lock().has_more_than_logins;
+    first.target != target(request) || has_several_requests && first.request != digest() as u16
 }
 
 /// Returns whether a `PUT` or `DELETE` is not the call's first write to its service.

@@ -1,4 +1,4 @@
-//! A step that is `idempotent` without a key sends several writes, and so does its undo.
+//! A step that is `idempotent` without a key sends several writes. Its undo may rely on its key, and cannot.
 
 use crate::replaying::Fault::{Killed, Lost, Rejected};
 use crate::replaying::{URL, play, router};
@@ -67,7 +67,6 @@ async fn each_write_takes_effect_once_at_a_service_that_honours_keys() {
     let unavailable = Rejected("/refresh", StatusCode::SERVICE_UNAVAILABLE);
     for fault in [Lost("/unused"), Lost("/doc"), Lost("/tags"), Killed("/doc"), Killed("/refresh"), unavailable] {
         assert_eq!(play(in_step(Work::All), fault).await, "/doc /tags /refresh", "{fault:?}");
-        assert_eq!(play(in_undo(Work::All), fault).await, "/hold /doc /tags /refresh", "{fault:?}");
     }
 }
 
@@ -80,11 +79,18 @@ async fn a_retry_that_starts_with_a_later_write_does_not_skip_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_first_write_of_an_undo_never_gets_another_key() {
+async fn the_only_request_of_a_step_keeps_its_key_when_its_body_changes() {
+    for fault in [Lost, Killed] {
+        assert_eq!(play(in_step(Work::Changing), fault("/refund")).await, "/refund");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_write_of_an_undo_never_gets_another_key() {
     for fault in [Lost, Killed] {
         assert_eq!(play(in_undo(Work::Changing), fault("/refund")).await, "/hold /refund");
-        assert_eq!(play(in_undo(Work::Rest), fault("/tags")).await, "/hold /doc /tags key_reused");
     }
+    assert_eq!(play(in_undo(Work::All), Lost("/unused")).await, "/hold /doc key_reused");
 }
 
 #[test]

@@ -28,8 +28,6 @@ pub(crate) struct Requests {
     propagated_error: Mutex<Option<&'static str>>,
     /// How the service handles a repeated write. `None` for a context that a test may use for many attempts.
     pub(crate) idempotency: Option<Idempotency>,
-    /// Whether the step is `idempotent` without a key. An undo gets the value of its step.
-    pub(crate) is_step_keyless: bool,
     /// Allocated on first use, because many attempts need none.
     log: OnceLock<SharedLog>,
 }
@@ -281,11 +279,6 @@ impl AttemptView<'_> {
     /// Returns how the service handles a repeated write, if the context belongs to a single attempt.
     pub fn idempotency(&self) -> Option<Idempotency> {
         self.requests.idempotency
-    }
-
-    /// Returns whether the step is `idempotent` without a key, also in its undo.
-    pub fn is_step_keyless(&self) -> bool {
-        self.requests.is_step_keyless
     }
 
     /// Returns the log of the attempt's requests.

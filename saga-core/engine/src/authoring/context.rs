@@ -402,12 +402,8 @@ impl<E> StepCx<E> {
         self.undo
     }
 
-    pub(crate) fn with_idempotency(self, of_step: Idempotency, is_undo: bool) -> StepCx<E> {
-        self.configured(|requests| {
-            // An undo declares no idempotency, and is retried under its key.
-            requests.idempotency = Some(if is_undo { Idempotency::ByKey } else { of_step });
-            requests.is_step_keyless = of_step == Idempotency::Idempotent;
-        })
+    pub(crate) fn with_idempotency(self, idempotency: Idempotency) -> StepCx<E> {
+        self.configured(|requests| requests.idempotency = Some(idempotency))
     }
 
     pub(crate) fn store(&self) -> &(dyn Any + Send + Sync) {

@@ -6,7 +6,7 @@ use super::{
     Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, Identity, InputReader, Step,
     StepCx,
 };
-use saga_model::contract::{Class, StepContract};
+use saga_model::contract::{Class, Idempotency, StepContract};
 use saga_model::decide::Outcome;
 use saga_model::definition::Definition;
 use saga_model::journal::Phase;
@@ -206,7 +206,8 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
 
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
         let cx = StepCx::new(self.0.clone(), cx).for_lookup(phase == Phase::Check || self.contract().is_read_only());
-        let cx = cx.with_idempotency(S::CONTRACT.idempotency, phase == Phase::Undo);
+        // An undo declares no idempotency, and is retried under its key.
+        let cx = cx.with_idempotency(if phase == Phase::Undo { Idempotency::ByKey } else { S::CONTRACT.idempotency });
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
             let made = input.made.as_ref().filter(|_| phase == Phase::Undo).map(Payload::read::<S::Output>);
