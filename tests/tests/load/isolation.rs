@@ -86,11 +86,11 @@ async fn worker_that_starts_into_a_backlog_has_slots_for_local_starts() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn lone_saga_gets_all_slots_unless_it_has_several_tenants() {
-    for (has_second_tenant, expected) in [(false, 128), (true, 112)] {
+async fn lone_saga_gets_all_slots_unless_it_has_tenants() {
+    for (has_tenant, expected) in [(false, 128), (true, 112)] {
         let site = Site::new();
         site.start(150, |_| newsletter("hangs".into(), HANGS, false)).await;
-        if has_second_tenant {
+        if has_tenant {
             site.client.start(newsletter("healthy".into(), 10, false)).tenant("b").await.unwrap();
         }
         let _engine = site.worker().saga::<newsletter>().start().await.unwrap();

@@ -21,7 +21,7 @@ pub struct Settings {
     ///
     /// If `concurrency` is at least 8, one slot in eight is a reserve for the sagas and tenants that hold few slots, and
     /// for runs that are started on this engine. A backlog or a hanging service therefore cannot block all others. A
-    /// worker with one saga keeps no reserve until it has seen a second tenant, or has started a run itself.
+    /// worker with one saga keeps no reserve until it has seen a run with a tenant, or has started a run itself.
     pub concurrency: usize,
     /// The most runs of one tenant that all workers of the store execute at once. By default there is no limit.
     pub tenants: TenantLimits,

@@ -5,8 +5,8 @@
 //! hang. Half of the reserve is also for the tenants that hold few of a saga's slots. Runs that are started on this
 //! worker count separately, so they do not wait for the claimed runs of their own saga.
 //!
-//! The only saga of a worker may take the whole reserve until the worker has seen a run that could need it: one of a
-//! second tenant, or one that is started on this worker.
+//! The only saga of a worker may take the whole reserve until the worker has seen a run that could need it: one with a
+//! tenant, or one that is started on this worker.
 //!
 //! While callers are starting runs, the worker claims fewer runs at a time: claimed runs share commits with the new
 //! runs, and would slow down those callers.
@@ -63,9 +63,8 @@ struct Held {
 struct State {
     free: usize,
     reserve: usize,
-    /// Whether the worker has several sagas, or has seen several tenants.
+    /// Whether the worker has several sagas, or has seen a run with a tenant.
     is_shared: bool,
-    first_tenant: Option<String>,
     /// Whether a caller has ever started a run on this worker.
     has_local_starts: bool,
     held: BTreeMap<String, Held>,
@@ -81,8 +80,8 @@ impl State {
 
     /// Records a run that wants a slot, because later runs of its kind may need the reserve.
     fn observe(&mut self, Holder { tenant, is_local, .. }: &Holder) {
-        let is_first_tenant = *self.first_tenant.get_or_insert_with(|| tenant.clone()) == *tenant;
-        self.is_shared |= !is_first_tenant;
+        // One tenant's runs hang and take all slots. A full worker claims nothing, so it would never see a second tenant.
+        self.is_shared |= !tenant.is_empty();
         self.has_local_starts |= *is_local;
     }
 
@@ -142,7 +141,6 @@ impl Slots {
                 free: size,
                 reserve,
                 is_shared: sagas > 1,
-                first_tenant: None,
                 has_local_starts: false,
                 held,
                 waiting,
@@ -342,15 +340,15 @@ mod tests {
     #[test]
     fn local_starts_take_every_slot_only_if_nothing_else_could_need_one() {
         let most = |sagas, tenant| start_all(&Slots::new(128, sagas), "mail", tenant).len();
-        assert_eq!([most(1, ""), most(1, "a"), most(2, "")], [128, 128, 112]);
+        assert_eq!([most(1, ""), most(1, "a"), most(2, "")], [128, 112, 112]);
     }
 
     #[test]
-    fn lone_saga_takes_every_slot_until_another_tenant_or_a_local_start_appears() {
-        let most = |slots: &Arc<Slots>| claim_all(slots, "mail", "a").len();
+    fn lone_saga_takes_every_slot_until_a_tenant_or_a_local_start_appears() {
+        let most = |slots: &Arc<Slots>| claim_all(slots, "mail", "").len();
         let [alone, with_tenant, with_start] = [(); 3].map(|()| Slots::new(128, 1));
         drop(with_tenant.acquire(Holder::claimed("mail", "b")));
-        drop(with_start.acquire_for_start("mail", "a"));
+        drop(with_start.acquire_for_start("mail", ""));
         assert_eq!([&alone, &with_tenant, &with_start].map(most), [128, 112, 112]);
     }
 
