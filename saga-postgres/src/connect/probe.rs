@@ -31,6 +31,8 @@ struct State {
     /// The time, the server and the result of the last successful probe.
     last: Option<(Instant, (String, u16), Findings)>,
     warned: BTreeSet<String>,
+    /// Whether sqlx has ever connected, which shows that no proxy needs the URL's host as SNI.
+    has_connected: bool,
 }
 
 #[derive(Default)]
@@ -46,12 +48,17 @@ impl Probe {
         self.state().last.as_ref().is_some_and(|(.., findings)| !findings.unenforced.is_empty())
     }
 
-    /// Adds advice to a connection error if sqlx has sent another name as SNI than the URL's host.
+    pub(super) fn note_connection(&self) {
+        self.state().has_connected = true;
+    }
+
+    /// Adds advice to the error of the first connection if sqlx has sent another name as SNI than the URL's host. The
+    /// advice weakens verification, so it must not appear in a later outage.
     pub(super) fn explain(&self, error: sqlx::Error) -> sqlx::Error {
         let Some((_, (host, _), Findings { alias: Some((name, _)), .. })) = self.state().last.clone() else {
             return error;
         };
-        if host.parse::<IpAddr>().is_ok() {
+        if host.parse::<IpAddr>().is_ok() || self.state().has_connected {
             return error;
         }
         let advice = format!(

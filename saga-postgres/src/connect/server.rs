@@ -126,16 +126,21 @@ impl Server {
     /// Opens a connection, but does not set up its session.
     pub(crate) async fn connect(&self, session: &Session, options: &PgConnectOptions) -> Result<PgConnection, Fault> {
         match with_timeout(self.timeout, session.connect(options)).await {
-            Err(Fault::Sql(error)) => Err(self.explain(error).into()),
-            connected => connected,
+            Err(Fault::Sql(error)) => Ok(self.explain(Err(error))?),
+            Ok(connection) => Ok(self.explain(Ok(connection))?),
+            Err(other) => Err(other),
         }
     }
 
-    /// Adds advice about the URL's parameters to the error of a new connection.
-    pub(crate) fn explain(&self, error: sqlx::Error) -> sqlx::Error {
-        match &self.source {
-            Source::Address(address) => self.probe.explain(address.tls.explain(error)),
-            Source::Pool(_) => error,
+    /// Takes the result of a new connection, and adds advice about the URL's parameters to its error.
+    pub(crate) fn explain<T>(&self, connected: Result<T, sqlx::Error>) -> Result<T, sqlx::Error> {
+        match (connected, &self.source) {
+            (Ok(connection), _) => {
+                self.probe.note_connection();
+                Ok(connection)
+            }
+            (Err(error), Source::Address(address)) => Err(self.probe.explain(address.tls.explain(error))),
+            (Err(error), Source::Pool(_)) => Err(error),
         }
     }
 

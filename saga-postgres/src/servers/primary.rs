@@ -111,7 +111,7 @@ impl Primary {
 
     /// Takes a connection from the pool.
     pub(crate) async fn acquire(&self) -> Result<PoolConnection<Postgres>, Fault> {
-        self.until_abandoned(async { self.pool.acquire().await.map_err(|error| self.server.explain(error)) }).await
+        self.until_abandoned(async { self.server.explain(self.pool.acquire().await) }).await
     }
 
     /// Sets up a session, and checks that it is on this server.
