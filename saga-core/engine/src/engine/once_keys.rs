@@ -12,7 +12,7 @@ use saga_model::decide::{State, once};
 use saga_model::definition::{Revision, Values};
 use saga_model::journal::{Run, StepState};
 use saga_model::run::{CallNumber, RunId};
-use saga_store::{DefinitionRow, Page, ReviewRow, RunFilter, StoreError};
+use saga_store::{DefinitionRow, Page, ReviewRow, RunFilter, StoreError, registers};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The size of each sample: a saga's latest runs, its latest completed runs, and the latest claims of a run.
@@ -57,16 +57,30 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
                 }
             }
         }
-        if run.ended().is_some()
-            && let Some((_, step)) = once::unclaimed(&run, &saga.once).next()
-        {
-            unclaimed.get_or_insert_with(|| (id, step.step.clone()));
+        if unclaimed.is_none() && run.ended().is_some() && !shared.random.is_simulated() {
+            unclaimed = unprotected_step(shared, saga, &run).await?.map(|step| (id, step));
         }
     }
     if let Some((run, step)) = unclaimed {
         warn!(%run, step, "runs that ended before the step declared `once` hold no claim");
     }
     Ok(())
+}
+
+/// Returns the step of the run's first effect without a claim, unless another run has claimed that key since.
+async fn unprotected_step(shared: &Shared, saga: &RegisteredSaga, run: &Run) -> Result<Option<String>, StoreError> {
+    let Some((_, step)) = once::unclaimed(run, &saga.once).next() else { return Ok(None) };
+    let is_protected = match key_of(saga, &step.step, run, step) {
+        Some(key) => is_claimed(shared, &key).await?,
+        None => false,
+    };
+    Ok((!is_protected).then(|| step.step.clone()))
+}
+
+async fn is_claimed(shared: &Shared, key: &str) -> Result<bool, StoreError> {
+    let Some(store) = shared.store.registers() else { return Ok(false) };
+    let name = format!("{}{key}", once::REGISTER_PREFIX);
+    Ok(registers::read(store, &name).await?.is_some())
 }
 
 /// Returns the steps with which a new run makes a call like this one: its own step, or those that have replaced it.
@@ -129,8 +143,13 @@ async fn is_reported(
 
 /// Returns `None` if the step `name` cannot read the call's inputs.
 fn has_same_key(saga: &RegisteredSaga, name: &str, run: &Run, call: CallNumber, step: &StepState) -> Option<bool> {
-    let (claim, once) = (run.claim(call)?, saga.steps.extras.get(name)?.once?);
+    Some(key_of(saga, name, run, step)? == run.claim(call)?.key)
+}
+
+/// Returns the key that the step `name` computes from the inputs of a call, if it can read them.
+fn key_of(saga: &RegisteredSaga, name: &str, run: &Run, step: &StepState) -> Option<String> {
+    let once = saga.steps.extras.get(name)?.once?;
     let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
     let inputs = InputReader::new(run.id, &step.inputs, &evidence).ok()?;
-    Some(once.key(&run.tenant, &inputs).ok()? == claim.key)
+    once.key(&run.tenant, &inputs).ok()
 }

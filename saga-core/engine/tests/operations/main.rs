@@ -1,6 +1,7 @@
 //! Tests of a running engine: health checks, logs, gauges and paused time.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
+mod earlier_effects;
 mod gauges;
 mod health;
 mod key_policy;
