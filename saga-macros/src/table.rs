@@ -105,7 +105,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "unknown", Takes::Word(&["review"]), "unknown = review"),
     row(Place::Step, "requires", Takes::Requirements, "requires(reserve_slot)` or `requires(charge | debit)"),
     row(Place::Step, "provisional", Takes::Nothing, "provisional"),
-    row(Place::Step, "once", Takes::Named(Some(Place::Once)), "once(invoice)` or `once(payment = order.invoice)"),
+    row(Place::Step, "once", Takes::Named(Some(Place::Once)), "once(payment = order.invoice)"),
     row(Place::Step, "wraps", Takes::Path, "wraps = payments::refund"),
     row(Place::Step, "name", Takes::Text, "name = \"payments.reserve\""),
     row(Place::Step, "owner", Takes::Text, "owner = \"payments\""),

@@ -138,7 +138,8 @@ fn once(step: &StepModel) -> Option<TokenStream> {
     let (krate, key @ Key { value, settings, .. }) = (&step.krate, step.settings.named("once")?);
     let (name, value, remembered) =
         (key_name(key, &step.inputs), key_function(step, value), option(settings.code("ttl")));
-    Some(quote!(#krate::__private::Once { name: #name, value: #value, remembered: #remembered }))
+    let step = option(key.is_shorthand.then(|| quote!(<Self as #krate::Step>::CONTRACT.name)));
+    Some(quote!(#krate::__private::Once { name: #name, value: #value, remembered: #remembered, short_form_of: #step }))
 }
 
 fn limit_key(step: &StepModel) -> Option<TokenStream> {

@@ -9,9 +9,9 @@ use saga_core::time::seconds;
 use saga_core::{RunOutcome, Saga, StepError, child, part, saga, since};
 use std::process::Command;
 
-type Listing = fn(LockFile<FakeRemote>) -> LockFile<FakeRemote>;
+pub(super) type Listing = fn(LockFile<FakeRemote>) -> LockFile<FakeRemote>;
 
-fn compare(old: Listing, new: Listing) -> LockReport {
+pub(super) fn compare(old: Listing, new: Listing) -> LockReport {
     let folder = tempfile::tempdir().unwrap();
     let file = || lock_file(folder.path().join("sagas.lock"));
     old(file()).write().unwrap();

@@ -56,6 +56,8 @@ pub struct Once {
     pub value: KeyOf,
     /// The time for which a claim outlives a purge.
     pub remembered: Option<Duration>,
+    /// The step that has declared the key as `once(input)`, without a name. Its wrappers have the same value here.
+    pub short_form_of: Option<&'static str>,
 }
 
 impl Once {

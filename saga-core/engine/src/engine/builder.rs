@@ -319,6 +319,7 @@ impl EngineBuilder<()> {
         }
         if !self.random.is_simulated() {
             crate::worker::register_metrics(&self.registry);
+            once_keys::warn_of_shared_names(&self.registry);
         }
         let worker = self.enroll().await?;
         // Descriptions let tools display a saga without its code. The simulator renders and stores them once itself.

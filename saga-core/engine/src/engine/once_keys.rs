@@ -1,10 +1,11 @@
-//! Detects a deploy that changes a `once` key. Earlier claims do not cover the new key, so an effect could be repeated.
+//! Checks the `once` keys when a worker starts.
 //!
-//! A starting worker computes the keys of the latest claims again. If one differs, the step's next effect opens a
-//! non-blocking review: a worker can open reviews only for the runs that it holds.
+//! Earlier claims do not cover a key that a deploy has changed, so an effect could be repeated. The worker computes the
+//! keys of the latest claims again. If one differs, the step's next effect opens a non-blocking review: a worker can
+//! open reviews only for the runs that it holds.
 
 use crate::authoring::InputReader;
-use crate::runtime::registry::RegisteredSaga;
+use crate::runtime::registry::{RegisteredSaga, Registry};
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use crate::storage::reviews::has_opened_since;
@@ -18,9 +19,38 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The size of each sample: a saga's latest runs, its latest completed runs, and the latest claims of a run.
 const SAMPLE: u32 = 20;
 
-/// Compares the keys of each saga's latest version, which new runs use.
+/// Returns the latest version of each saga, which new runs use.
+fn latest_versions(registry: &Registry) -> Vec<&RegisteredSaga> {
+    BTreeMap::from_iter(registry.sorted().map(|saga| (saga.definition.name, saga))).into_values().collect()
+}
+
+/// Returns the steps with `once` that a new run can call.
+fn current_steps(saga: &RegisteredSaga) -> Vec<&'static str> {
+    let revision = saga.revision();
+    saga.once.iter().copied().filter(|step| !revision.is_retired(step, Some(saga.row.version))).collect()
+}
+
+/// Logs one line for each name that several steps get from the short form, which reads as if each had its own key.
+pub(crate) fn warn_of_shared_names(registry: &Registry) {
+    let mut steps_by_name: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for saga in latest_versions(registry).into_iter().filter(|saga| !saga.once.is_empty()) {
+        for once in current_steps(saga).into_iter().filter_map(|step| saga.steps.extras.get(step)?.once) {
+            steps_by_name.entry(once.name).or_default().extend(once.short_form_of);
+        }
+    }
+    for (name, steps) in steps_by_name.into_iter().filter(|(_, steps)| steps.len() > 1) {
+        warn!(
+            key = name,
+            ?steps,
+            "these steps share one `once` key, so only one of them is sent for each value: write `once(name = value)`, \
+             with different names unless that is intended"
+        );
+    }
+}
+
+/// Compares the keys of new runs with the latest claims.
 pub(crate) async fn find_changes(shared: &Shared) {
-    for saga in BTreeMap::from_iter(shared.registry.sorted().map(|saga| (saga.definition.name, saga))).into_values() {
+    for saga in latest_versions(&shared.registry) {
         // The check must not keep a worker from starting, for example while its codec's service is down.
         if !saga.once.is_empty()
             && let Err(error) = search(shared, saga).await
@@ -32,9 +62,7 @@ pub(crate) async fn find_changes(shared: &Shared) {
 
 async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError> {
     let (mut unchanged, mut unclaimed) = (BTreeSet::from_iter(saga.once.iter().copied()), None);
-    let revision = saga.revision();
-    let current =
-        Vec::from_iter(saga.once.iter().copied().filter(|step| !revision.is_retired(step, Some(saga.row.version))));
+    let current = current_steps(saga);
     for id in latest_runs(shared, saga).await? {
         let run = match codec::load(&*shared.store, &shared.encoding, id).await {
             Ok(run) => run,

@@ -23,6 +23,8 @@ pub struct Snapshot {
     pub payloads: BTreeMap<String, JsonShape>,
     /// The names of the `once` and `exclusive` keys, by a title such as "the `once` key of `hold`".
     pub keys: BTreeMap<String, String>,
+    /// For each `once` key without a name of its own, by title: the step that has declared it.
+    pub short_forms: BTreeMap<String, &'static str>,
     /// The steps whose evidence each step consumes, by name. A step that consumes none is not listed.
     pub consumes: BTreeMap<String, Vec<String>>,
     /// The parts that it calls, each with its path.
@@ -75,12 +77,8 @@ impl Snapshot {
         extras: &BTreeMap<&str, Extras>,
         signals: &[SignalShape],
     ) -> Snapshot {
-        let once = |(step, extras): (_, &Extras)| {
-            Some((format!("{} `{step}`", Snapshot::ONCE_KEY), extras.once?.name.to_owned()))
-        };
         // The key of a step that only open runs call protects no new run.
-        let keys =
-            extras.iter().filter(|(step, _)| !revision.is_retired(step, saga_version)).filter_map(once).collect();
+        let current = Vec::from_iter(extras.iter().filter(|(step, _)| !revision.is_retired(step, saga_version)));
         let consumed = |step: &StepContract| {
             let steps = Vec::from_iter((0..).map_while(|index| step.consumed(index)).map(str::to_owned));
             (!steps.is_empty()).then(|| (step.name.to_owned(), steps))
@@ -93,12 +91,24 @@ impl Snapshot {
                 .iter()
                 .map(|signal| (format!("the signal `{}`", signal.name), (signal.shape)(Schemas::FOR_LOCK_FILES)))
                 .collect(),
-            keys,
+            keys: BTreeMap::new(),
+            short_forms: BTreeMap::new(),
             consumes: definition.steps().into_iter().filter_map(consumed).collect(),
             parts: types.parts_by_path().collect(),
         };
         types.shapes.iter().for_each(|(step, shapes)| snapshot.add(&format!("`{step}`"), shapes()));
+        for (step, extras) in current {
+            snapshot.add_keys(step, extras);
+        }
         snapshot
+    }
+
+    fn add_keys(&mut self, step: &str, extras: &Extras) {
+        if let Some(once) = extras.once {
+            let title = format!("{} `{step}`", Snapshot::ONCE_KEY);
+            self.short_forms.extend(once.short_form_of.map(|declaring| (title.clone(), declaring)));
+            self.keys.insert(title, once.name.to_owned());
+        }
     }
 
     fn add(&mut self, owner: &str, PayloadShapes { inputs, output, error }: PayloadShapes) {

@@ -10,3 +10,4 @@ mod long_outages;
 mod outages;
 mod paused_time;
 mod recovery;
+mod shared_keys;

@@ -109,6 +109,9 @@ impl<P: Send + Sync + 'static> LockFile<P> {
                  `once(old_name = ..)`. Use `{VARIABLE}=force` only if no run is open, and no new run can ask for an \
                  effect that the key has covered."
             )
+        } else if report.shares_claims() {
+            "Name each `once` key after its effect. Give two steps one name only if they have the same effect."
+                .to_owned()
         } else if report.is_breaking() {
             format!("Open runs would not survive. If there can be none, run this test with `{VARIABLE}=force`.")
         } else {

@@ -18,6 +18,8 @@ enum Change {
     Breaking(String),
     /// Breaking even without open runs, because the claims of a `once` key outlive their runs.
     IgnoresClaims(String),
+    /// Breaking even without open runs, because one step's claim would hold back another step.
+    SharesClaims(String),
 }
 
 impl LockReport {
@@ -35,6 +37,9 @@ impl LockReport {
             found.extend(lost_keys(entry, code, &added));
             changes.insert(entry.item.clone(), found);
         }
+        for (item, change) in newly_shared_keys(locked, code) {
+            changes.entry(item).or_default().push(change);
+        }
         changes.retain(|_, found| !found.is_empty());
         LockReport { changes }
     }
@@ -44,7 +49,8 @@ impl LockReport {
         self.changes.is_empty()
     }
 
-    /// Returns whether open runs would keep an engine from starting or be quarantined, or their keys would be ignored.
+    /// Returns whether open runs would keep an engine from starting or be quarantined, their keys would be ignored, or
+    /// two steps would share a `once` key by accident.
     pub fn is_breaking(&self) -> bool {
         self.changes.values().flatten().any(|change| !matches!(change, Change::Compatible(_)))
     }
@@ -52,14 +58,46 @@ impl LockReport {
     pub(super) fn ignores_claims(&self) -> bool {
         self.changes.values().flatten().any(|change| matches!(change, Change::IgnoresClaims(_)))
     }
+
+    pub(super) fn shares_claims(&self) -> bool {
+        self.changes.values().flatten().any(|change| matches!(change, Change::SharesClaims(_)))
+    }
+}
+
+fn is_later_version(item: &Item, than: &Item) -> bool {
+    match (item, than) {
+        (Item::Saga { name, .. }, Item::Saga { name: other, .. }) => name == other && item > than,
+        _ => false,
+    }
+}
+
+/// Finds each new `once` key whose short form gives it the name that another step has from the short form.
+///
+/// A key that the file already has is not reported, because the test of unchanged code must keep passing.
+fn newly_shared_keys(locked: &Entries, code: &BTreeMap<Item, Snapshot>) -> Vec<(Item, Change)> {
+    let mut short_forms = Vec::new();
+    for (item, snapshot) in code.iter().filter(|(item, _)| !code.keys().any(|other| is_later_version(other, item))) {
+        for (title, name) in &snapshot.keys {
+            short_forms.extend(snapshot.short_forms.get(title).map(|step| (item, title, name, *step)));
+        }
+    }
+    let mut changes = Vec::new();
+    for &(item, title, name, step) in &short_forms {
+        let is_new = locked.items.iter().all(|entry| entry.keys.get(title) != Some(name));
+        let other = short_forms.iter().find(|&&(_, _, other_name, other)| other_name == name && other != step);
+        if is_new && let Some((_, _, _, other)) = other {
+            let text = format!(
+                "{title} is `{name}`, like that of `{other}`, so only one of the two is sent for each value: write \
+                 `once(name = value)`"
+            );
+            changes.push((item.clone(), Change::SharesClaims(text)));
+        }
+    }
+    changes
 }
 
 /// Finds the keys that the item, or a new version of it, no longer has. Those of a removed item may be anywhere.
 fn lost_keys(old: &Entry, code: &BTreeMap<Item, Snapshot>, added: &BTreeMap<Item, Snapshot>) -> Vec<Change> {
-    let is_later = |item: &Item| match (item, &old.item) {
-        (Item::Saga { name, .. }, Item::Saga { name: own, .. }) => name == own && *item > old.item,
-        _ => false,
-    };
     let is_once = |title: &str| title.starts_with(Snapshot::ONCE_KEY);
     let lost = old.keys.iter().filter(|&(title, name)| {
         let has_key = |new: &Snapshot| match new.keys.get(title) {
@@ -71,7 +109,7 @@ fn lost_keys(old: &Entry, code: &BTreeMap<Item, Snapshot>, added: &BTreeMap<Item
                 .any(|(other, key)| key == name && is_once(other) == is_once(title) && !old.keys.contains_key(other)),
         };
         let is_kept = code.get(&old.item).map_or_else(|| code.values().any(has_key), has_key);
-        !is_kept || added.iter().any(|(item, new)| is_later(item) && !has_key(new))
+        !is_kept || added.iter().any(|(item, new)| is_later_version(item, &old.item) && !has_key(new))
     });
     let change = |(title, name): (&String, _)| {
         let text = format!("{title} is no longer `{name}`, so earlier runs do not block new ones: restore it");
@@ -164,7 +202,9 @@ impl fmt::Display for LockReport {
             for change in changes {
                 match change {
                     Change::Compatible(text) => writeln!(f, "  compatible: {text}")?,
-                    Change::Breaking(text) | Change::IgnoresClaims(text) => writeln!(f, "  BREAKING: {text}")?,
+                    Change::Breaking(text) | Change::IgnoresClaims(text) | Change::SharesClaims(text) => {
+                        writeln!(f, "  BREAKING: {text}")?
+                    }
                 }
             }
         }
