@@ -3,11 +3,15 @@
 use super::registry::RegisteredSaga;
 use crate::authoring::generated::PartOn;
 use crate::authoring::step_table::{PayloadShapes, Types};
-use crate::authoring::{Extras, Part, SignalShape, SiteOn, Step, StepTable, definition_of_part};
+use crate::authoring::{Extras, InputReader, KeyOf, Part, SignalShape, SiteOn, Step, StepTable, definition_of_part};
 use saga_model::contract::StepContract;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::{Definition, Edge, Node, NodeKind, On, Revision};
+use saga_model::exchange::catch_panic;
+use saga_model::payload::Payload;
+use saga_model::run::RunId;
 use saga_model::shape::{JsonShape, Schemas};
+use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// One version of a saga, a part or a step.
@@ -23,6 +27,9 @@ pub struct Snapshot {
     pub payloads: BTreeMap<String, JsonShape>,
     /// The names of the `once` and `exclusive` keys, by a title such as "the `once` key of `hold`".
     pub keys: BTreeMap<String, String>,
+    /// The values that those keys and each `limit_key` have for sample inputs, by title. They stand for a key's type,
+    /// which the expression alone does not show. A key is missing if it can read none of the samples.
+    pub key_samples: BTreeMap<String, Vec<Value>>,
     /// For each `once` key without a name of its own, by title: the step that has declared it.
     pub short_forms: BTreeMap<String, &'static str>,
     /// The steps whose evidence each step consumes, by name. A step that consumes none is not listed.
@@ -46,7 +53,11 @@ impl Snapshot {
         );
         let (inputs, output, error) = ((saga.input_shapes)(), saga.output_shape, saga.error_shape);
         snapshot.add("the saga", PayloadShapes { inputs, output, error });
-        snapshot.keys.extend(saga.exclusive.map(|(name, _)| ("the `exclusive` key".to_owned(), name.to_owned())));
+        if let Some((name, value)) = saga.exclusive {
+            let title = "the `exclusive` key";
+            snapshot.keys.insert(title.to_owned(), name.to_owned());
+            snapshot.sample_key(title, "the saga", |inputs| serde_json::from_str(&value(inputs).ok()?).ok());
+        }
         snapshot
     }
 
@@ -92,6 +103,7 @@ impl Snapshot {
                 .map(|signal| (format!("the signal `{}`", signal.name), (signal.shape)(Schemas::FOR_LOCK_FILES)))
                 .collect(),
             keys: BTreeMap::new(),
+            key_samples: BTreeMap::new(),
             short_forms: BTreeMap::new(),
             consumes: definition.steps().into_iter().filter_map(consumed).collect(),
             parts: types.parts_by_path().collect(),
@@ -104,10 +116,29 @@ impl Snapshot {
     }
 
     fn add_keys(&mut self, step: &str, extras: &Extras) {
+        let owner = format!("`{step}`");
         if let Some(once) = extras.once {
-            let title = format!("{} `{step}`", Snapshot::ONCE_KEY);
+            let title = format!("{} {owner}", Snapshot::ONCE_KEY);
+            self.sample_key(&title, &owner, |inputs| value_of(once.value, inputs));
             self.short_forms.extend(once.short_form_of.map(|declaring| (title.clone(), declaring)));
             self.keys.insert(title, once.name.to_owned());
+        }
+        if let Some(key) = extras.limit_key {
+            self.sample_key(&format!("the `limit_key` of {owner}"), &owner, |inputs| value_of(key, inputs));
+        }
+    }
+
+    /// Records the distinct values of a key for the samples of its owner's input.
+    fn sample_key(&mut self, title: &str, owner: &str, key: impl Fn(&InputReader<'_>) -> Option<Value>) {
+        let samples = self.payloads.get(&format!("the input of {owner}")).map(JsonShape::samples);
+        for sample in samples.unwrap_or_default() {
+            let inputs = Payload::from_bytes(sample.to_string().into_bytes());
+            let compute = || key(&InputReader::new(RunId(uuid::Uuid::nil()), &inputs, &[]).ok()?);
+            let Some(value) = catch_panic(compute).flatten() else { continue };
+            let values = self.key_samples.entry(title.to_owned()).or_default();
+            if !values.contains(&value) {
+                values.push(value);
+            }
         }
     }
 
@@ -117,4 +148,10 @@ impl Snapshot {
         let shapes = [("input", input), ("output", output(schemas)), ("error", error(schemas))];
         self.payloads.extend(shapes.map(|(kind, shape)| (format!("the {kind} of {owner}"), shape)));
     }
+}
+
+/// Returns the value of a step's key. The engine equates a single integer with its text.
+fn value_of(key: KeyOf, inputs: &InputReader<'_>) -> Option<Value> {
+    let value: Value = serde_json::from_slice(key(inputs).ok()?.ok()?.bytes()).ok()?;
+    Some(if value.is_i64() || value.is_u64() { Value::String(value.to_string()) } else { value })
 }

@@ -16,6 +16,7 @@ mod inference;
 mod node;
 mod probe;
 mod recognition;
+mod samples;
 mod schema;
 mod strict;
 mod temporal;

@@ -38,6 +38,9 @@ pub(super) struct Entry {
     pub(super) consumes: Option<BTreeMap<String, Vec<String>>>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) keys: BTreeMap<String, String>,
+    /// Empty in a file that an earlier version of this library wrote.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) key_samples: BTreeMap<String, Vec<Value>>,
     pub(super) revision: Revision,
     pub(super) shapes: BTreeMap<String, JsonShape>,
 }
@@ -54,6 +57,7 @@ impl Entries {
             item: item.clone(),
             consumes: Some(snapshot.consumes.clone()),
             keys: snapshot.keys.clone(),
+            key_samples: snapshot.key_samples.clone(),
             revision: snapshot.revision.clone(),
             shapes: snapshot.payloads.clone(),
         });

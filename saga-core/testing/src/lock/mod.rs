@@ -105,9 +105,9 @@ impl<P: Send + Sync + 'static> LockFile<P> {
             return Ok(());
         } else if report.ignores_claims() {
             format!(
-                "A new run could repeat the effect of an earlier one, even of one that has ended. Restore the name: \
-                 `once(old_name = ..)`. Use `{VARIABLE}=force` only if no run is open, and no new run can ask for an \
-                 effect that the key has covered."
+                "A new run could repeat the effect of an earlier one, even of one that has ended. Restore the name and \
+                 the value: `once(old_name = old_value)`. Use `{VARIABLE}=force` only if no run is open, and no new run \
+                 can ask for an effect that the key has covered."
             )
         } else if report.shares_claims() {
             "Name each `once` key after its effect. Give two steps one name only if they have the same effect."

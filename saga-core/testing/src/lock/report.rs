@@ -3,6 +3,7 @@
 use super::file::{Entries, Entry, Item};
 use saga_engine::runtime::snapshot::Snapshot;
 use saga_model::shape::JsonShape;
+use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -35,7 +36,13 @@ impl LockReport {
                 None => vec![removal(entry, &added)],
             };
             found.extend(lost_keys(entry, code, &added));
+            let later = added.iter().filter(|(item, _)| is_later_version(item, &entry.item)).map(|(_, new)| new);
+            found.extend(changed_keys(entry, &Vec::from_iter(code.get(&entry.item).into_iter().chain(later))));
             changes.insert(entry.item.clone(), found);
+        }
+        for (item, snapshot) in code {
+            let old = locked.items.iter().find(|entry| entry.item == *item);
+            changes.entry(item.clone()).or_default().extend(fragile_keys(old, snapshot));
         }
         for (item, change) in newly_shared_keys(locked, code) {
             changes.entry(item).or_default().push(change);
@@ -96,18 +103,72 @@ fn newly_shared_keys(locked: &Entries, code: &BTreeMap<Item, Snapshot>) -> Vec<(
     changes
 }
 
+fn is_once(title: &str) -> bool {
+    title.starts_with(Snapshot::ONCE_KEY)
+}
+
+/// Returns the titles under which `new` has a key of `old`, with the same name.
+fn successors<'a>(old: &Entry, title: &'a str, new: &'a Snapshot) -> Vec<&'a str> {
+    let Some(name) = old.keys.get(title) else {
+        // A `limit_key` has no name, and no state that outlasts its step.
+        return if new.key_samples.contains_key(title) { vec![title] } else { Vec::new() };
+    };
+    match new.keys.get(title) {
+        Some(key) if key == name => vec![title],
+        Some(_) => Vec::new(),
+        // It may have moved to a step of another name.
+        None => {
+            let is_new = |other: &str| is_once(other) == is_once(title) && !old.keys.contains_key(other);
+            let moved = new.keys.iter().filter(|&(other, key)| key == name && is_new(other));
+            moved.map(|(other, _)| other.as_str()).collect()
+        }
+    }
+}
+
+/// Finds the keys that have kept their names, but lack one of their sample values in one of the item's `versions`.
+fn changed_keys(old: &Entry, versions: &[&Snapshot]) -> Vec<Change> {
+    let mut changes = Vec::new();
+    for (title, samples) in &old.key_samples {
+        let is_lost_in = |new: &Snapshot, sample: &Value| {
+            let has_sample = |other: &&str| new.key_samples.get(*other).is_some_and(|values| values.contains(sample));
+            let titles = successors(old, title, new);
+            !titles.is_empty() && !titles.iter().any(has_sample)
+        };
+        if let Some(lost) = samples.iter().find(|sample| versions.iter().any(|new| is_lost_in(new, sample))) {
+            let text = format!(
+                "{title} no longer has values such as `{lost}`, so earlier runs do not block new ones: compute it with \
+                 its earlier type"
+            );
+            changes.push(if is_once(title) { Change::IgnoresClaims(text) } else { Change::Breaking(text) });
+        }
+    }
+    changes
+}
+
+/// Advises against each new key that a later change of a type could break.
+fn fragile_keys(old: Option<&Entry>, new: &Snapshot) -> Vec<Change> {
+    let is_new = |title: &str| new.keys.contains_key(title) && old.is_none_or(|old| !old.keys.contains_key(title));
+    let mut changes = Vec::new();
+    for (title, samples) in new.key_samples.iter().filter(|(title, _)| is_new(title)) {
+        // Only an enum or an `Option` gives a key a second sample.
+        if samples.len() > 1 || samples.iter().any(has_object) {
+            changes.push(Change::Compatible(format!(
+                "{title} depends on a struct, an enum or an `Option`, and can break when that type changes. Unless it \
+                 is already in use, build it from text, integers and UUIDs"
+            )));
+        }
+    }
+    changes
+}
+
+fn has_object(value: &Value) -> bool {
+    value.is_object() || value.as_array().is_some_and(|items| items.iter().any(has_object))
+}
+
 /// Finds the keys that the item, or a new version of it, no longer has. Those of a removed item may be anywhere.
 fn lost_keys(old: &Entry, code: &BTreeMap<Item, Snapshot>, added: &BTreeMap<Item, Snapshot>) -> Vec<Change> {
-    let is_once = |title: &str| title.starts_with(Snapshot::ONCE_KEY);
-    let lost = old.keys.iter().filter(|&(title, name)| {
-        let has_key = |new: &Snapshot| match new.keys.get(title) {
-            Some(key) => key == name,
-            // It may have moved to a step of another name.
-            None => new
-                .keys
-                .iter()
-                .any(|(other, key)| key == name && is_once(other) == is_once(title) && !old.keys.contains_key(other)),
-        };
+    let lost = old.keys.iter().filter(|&(title, _)| {
+        let has_key = |new: &Snapshot| !successors(old, title, new).is_empty();
         let is_kept = code.get(&old.item).map_or_else(|| code.values().any(has_key), has_key);
         !is_kept || added.iter().any(|(item, new)| is_later_version(item, &old.item) && !has_key(new))
     });
