@@ -139,6 +139,7 @@ macro_rules! forward_borrowed {
 impl<O: Send + Sync + 'static> Store for InterceptedStore<O> {
     forward! {
         now() -> Timestamp;
+        transaction_warning() -> Option<String>;
         begin_again(append: Append, next: NewRun) -> Result<Written, Refused>;
         claim(claim: Claim) -> Vec<Claimed>;
         inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
