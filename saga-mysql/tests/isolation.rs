@@ -89,7 +89,7 @@ async fn the_stated_level_decides_whether_a_step_overdraws_an_account() {
     }
 }
 
-#[step(read_only)]
+#[step(read_only, idempotent)]
 pub async fn look(_cx: &StepCx<MySqlStore>) -> Result<(), PlainFailure> {
     Ok(())
 }
