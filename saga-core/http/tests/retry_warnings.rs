@@ -66,7 +66,7 @@ async fn a_write_that_may_be_skipped_is_reported() {
     for work in [Work::NextPut, Work::NextPost, Work::NextPostWithOwnKey, Work::NextPostAfterSearch] {
         for needs_key in [true, false] {
             let lines = warnings(work, needs_key, Lost("/seats")).await;
-            let gets_new_key = !needs_key && matches!(work, Work::NextPost | Work::NextPostAfterSearch);
+            let gets_new_key = !needs_key && matches!(work, Work::NextPostAfterSearch);
             assert_eq!(lines.len(), usize::from(!gets_new_key), "{work:?}: {lines:?}");
             assert!(lines.iter().all(|line| line.contains("a retry differs")), "{work:?}: {lines:?}");
         }
