@@ -228,7 +228,7 @@ fn the_variable_updates_the_file_unless_the_change_is_breaking() {
         assert!(printed.contains(expected), "{release} {mode}: {printed}");
         if release == "moved" {
             let text = std::fs::read_to_string(folder.path().join("sagas.lock")).unwrap();
-            assert_eq!(text.contains("moves_the_module::order"), mode == "update", "{text}");
+            assert!(!text.contains("moves_the_module"), "{text}");
         }
     }
 }
