@@ -150,7 +150,7 @@ impl RunDriver {
 
     /// Returns the name of a call's register, and the record that makes the call its holder.
     fn register(&self, shared: &Shared, call: CallNumber) -> Result<(String, ClaimRecord), Stop> {
-        let name = self.run.claim(call).map(|claim| format!("{REGISTER_PREFIX}{}", claim.key));
+        let name = self.run.claim(call).map(|claim| once::register_name(&claim.key));
         name.zip(ClaimRecord::of(&self.run, call, shared.clock.now()))
             .ok_or_else(|| Stop::Broken(Reason::JournalBroken, format!("call {call} has no `once` claim")))
     }

@@ -107,8 +107,7 @@ async fn unprotected_step(shared: &Shared, saga: &RegisteredSaga, run: &Run) -> 
 
 async fn is_claimed(shared: &Shared, key: &str) -> Result<bool, StoreError> {
     let Some(store) = shared.store.registers() else { return Ok(false) };
-    let name = format!("{}{key}", once::REGISTER_PREFIX);
-    Ok(registers::read(store, &name).await?.is_some())
+    Ok(registers::read(store, &once::register_name(key)).await?.is_some())
 }
 
 /// Returns the steps with which a new run makes a call like this one: its own step, or those that have replaced it.

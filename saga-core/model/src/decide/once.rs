@@ -19,6 +19,11 @@ use std::time::Duration;
 
 /// The start of the names of all claim registers. The digest of the key follows.
 pub const REGISTER_PREFIX: &str = "once ";
+
+/// Returns the name of the register that holds the claim on this key.
+pub fn register_name(key: &str) -> String {
+    format!("{REGISTER_PREFIX}{key}")
+}
 /// The code of the review about a [`changed_key`].
 pub const KEY_CHANGED: &str = "once_key_changed";
 /// The time for which a claim outlives a purge, if the step declares none: a little over a yearly billing cycle.
