@@ -19,11 +19,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The size of each sample: a saga's latest runs, its latest completed runs, and the latest claims of a run.
 const SAMPLE: u32 = 20;
 
-/// Returns the latest version of each saga, which new runs use.
-fn latest_versions(registry: &Registry) -> Vec<&RegisteredSaga> {
-    BTreeMap::from_iter(registry.sorted().map(|saga| (saga.definition.name, saga))).into_values().collect()
-}
-
 /// Returns the steps with `once` that a new run can call.
 fn current_steps(saga: &RegisteredSaga) -> Vec<&'static str> {
     let revision = saga.revision();
@@ -33,7 +28,7 @@ fn current_steps(saga: &RegisteredSaga) -> Vec<&'static str> {
 /// Logs one line for each name that several steps get from the short form, which reads as if each had its own key.
 pub(crate) fn warn_of_shared_names(registry: &Registry) {
     let mut steps_by_name: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    for saga in latest_versions(registry).into_iter().filter(|saga| !saga.once.is_empty()) {
+    for saga in registry.latest_versions().into_iter().filter(|saga| !saga.once.is_empty()) {
         for once in current_steps(saga).into_iter().filter_map(|step| saga.steps.extras.get(step)?.once) {
             steps_by_name.entry(once.name).or_default().extend(once.short_form_of);
         }
@@ -50,7 +45,7 @@ pub(crate) fn warn_of_shared_names(registry: &Registry) {
 
 /// Compares the keys of new runs with the latest claims.
 pub(crate) async fn find_changes(shared: &Shared) {
-    for saga in latest_versions(&shared.registry) {
+    for saga in shared.registry.latest_versions() {
         // The check must not keep a worker from starting, for example while its codec's service is down.
         if !saga.once.is_empty()
             && let Err(error) = search(shared, saga).await

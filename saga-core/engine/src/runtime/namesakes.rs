@@ -6,14 +6,12 @@
 use super::registry::Registry;
 use saga_model::definition::Values;
 use saga_store::DescriptionRow;
-use std::collections::BTreeMap;
 
 impl Registry {
     /// Logs at most one line for each saga name.
     pub(crate) fn warn_of_other_paths(&self, stored: &[DescriptionRow]) {
-        let newest_paths: BTreeMap<&str, &str> =
-            self.sorted().map(|saga| (saga.definition.name, saga.identity.path())).collect();
-        for (name, path) in newest_paths {
+        for saga in self.latest_versions() {
+            let (name, path) = (saga.definition.name, saga.identity.path());
             if let Some(other) = self.other_path(name, stored) {
                 warn!(
                     saga = name,

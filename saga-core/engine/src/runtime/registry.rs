@@ -360,6 +360,11 @@ impl Registry {
         affected.map(|saga| (saga.row.clone(), saga.definition.version)).collect()
     }
 
+    /// Returns the latest version of each saga, which new runs use, in the order of their names.
+    pub(crate) fn latest_versions(&self) -> Vec<&RegisteredSaga> {
+        BTreeMap::from_iter(self.sorted().map(|saga| (saga.definition.name, saga))).into_values().collect()
+    }
+
     /// Returns the description of each definition, for tools that do not have the saga's code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
         self.sagas.values().filter_map(|saga| self.description(saga, is_coded)).collect()
