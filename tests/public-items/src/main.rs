@@ -5,8 +5,12 @@
 //!
 //! A module's items are listed with their full paths. Members of a type, and the types in signatures, are listed with
 //! only the type's name. A definition can therefore move, as long as its released paths still resolve to it.
+//!
+//! `saga-items json-keys <list> <root> [<items>...]` lists the keys of the JSON outputs of the checkout at `root`
+//! instead. Given the item lists of a release, it leaves out the `pub` types that this release did not export.
 
 mod inline;
+mod json_keys;
 
 use public_api::{Builder, PublicItem};
 use rustdoc_types::{Attribute, Crate, Id, Item, ItemEnum, StructKind, Type, VariantKind};
@@ -16,10 +20,16 @@ use std::error::Error;
 /// The auto traits whose loss would break users.
 const AUTO_TRAITS: &[&str] = &["Send", "Sync"];
 
-const USAGE: &str = "usage: saga-items all|documented <list> <json>...";
+const USAGE: &str = "usage: saga-items all|documented <list> <json>... | json-keys <list> <root> [<items>...]";
 
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
+    if let [task, list, root, items @ ..] = &arguments[..]
+        && task == "json-keys"
+    {
+        let items = items.iter().map(std::fs::read_to_string).collect::<Result<String, _>>()?;
+        return Ok(std::fs::write(list, json_keys::list(root.as_ref(), &items)?)?);
+    }
     let [which, list, files @ ..] = &arguments[..] else { return Err(USAGE.into()) };
     let read = |file| Ok(serde_json::from_str(&std::fs::read_to_string(file)?)?);
     let crates = files.iter().map(read).collect::<Result<_, Box<dyn Error>>>()?;
