@@ -42,6 +42,9 @@ jobs:
             stages: tutorial
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The stage `compat` compares its lists with the commits of the releases.
+          fetch-depth: 0
       - run: rustup component add clippy rustfmt
       - uses: taiki-e/install-action@v2
         with:

@@ -40,7 +40,7 @@ usage: cargo xtask <task>
       --mysql URL        the same for MySQL or MariaDB
       --durable-storage  accept settings that do not sync, as on Neon and Aurora
       --only TEXT        run only the cases whose names contain this text
-  compat                 check that the public items, programs and stored runs of earlier releases still work
+  compat                 check that the public items, JSON keys, programs and stored runs of earlier releases still work
   book                   update the code snippets in the book and the README from their source files
   tutorial               follow the book's tutorial in an empty folder, and compare the output
   install-check          install the library outside the checkout, from packages and from git, and run the README's program

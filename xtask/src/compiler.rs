@@ -98,11 +98,10 @@ pub(crate) fn run_if_started_by_cargo() -> Option<ExitCode> {
 
 /// Returns the commands that replace this invocation of rustc.
 fn tools(rustc: &Path, arguments: &[String]) -> Vec<Command> {
-    // A frozen program may use deprecated names, and a newer compiler may have new warnings. Neither is a breaking
-    // change.
+    // The warnings of a frozen program must not stop its build: `compat` compares them with its exceptions.
     if arguments.iter().any(|argument| Path::new(argument).starts_with(FROZEN_PROGRAMS)) {
         let mut plain = Command::new(rustc);
-        plain.args(arguments).arg("--cap-lints=allow");
+        plain.args(arguments).arg("--cap-lints=warn");
         return vec![plain];
     }
     let mut clippy = Command::new(rustc.with_file_name("clippy-driver"));

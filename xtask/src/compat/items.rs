@@ -1,6 +1,7 @@
 //! Compares the public items of a release with the current ones, allowing for type aliases.
 
 use super::Lists;
+use super::exceptions::{Exceptions, Kind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -20,40 +21,34 @@ impl fmt::Display for BrokenItem {
     }
 }
 
-/// Items whose bounds have been relaxed since a release, as pairs of the released line and the current line. They must
-/// be listed here, because a textual comparison cannot tell that one bound implies another.
-const WIDENED: &[(&str, &str)] = &[
-    (
-        // The new bound accepts any `P` if the step needs no environment. For other steps, the bounds are equivalent.
-        "impl<S: Step, P: Provides<<S as Step>::Env>> SiteOn<P> for S",
-        "impl<S: Step<Lookupsaga_core::__private::FindsEnvironment<<S as Step>::Env, P>>, P: Send + Sync + 'static> SiteOn<P> for S",
-    ),
-    (
-        // The engine crate cannot depend on `Operator`, so `by` takes an `Adopter`: an `Operator`, or a pointer to one.
-        "pub async fn Adoption<'_, P, S>::by(self, &Operator, &str) -> Result<Result<RunId, Answer>, ClientError>",
-        "pub async fn Adoption<'_, P, S>::by<O: Adopter>(self, &O, &str) -> Result<Result<RunId, <O as Adopter>::Refusal>, ClientError>",
-    ),
-];
+/// Maps the former names of types to the current ones.
+pub(super) fn aliases(current_lists: &Lists) -> BTreeMap<&str, &str> {
+    let lines = current_lists.values().flat_map(|list| list.lines());
+    lines.filter_map(|line| line.strip_prefix("alias ")?.split_once(" = ")).collect()
+}
 
 /// Returns the released items that are missing from the current lists. Additions are allowed.
-pub(super) fn broken_items(released: &Lists, current_lists: &Lists) -> Vec<BrokenItem> {
-    let aliases: BTreeMap<&str, &str> = current_lists
-        .values()
-        .flat_map(|list| list.lines())
-        .filter_map(|line| line.strip_prefix("alias ")?.split_once(" = "))
-        .collect();
+pub(super) fn broken_items(
+    release: &str,
+    released: &Lists,
+    current_lists: &Lists,
+    exceptions: &Exceptions,
+) -> Vec<BrokenItem> {
+    let aliases = aliases(current_lists);
     let mut broken = Vec::new();
     for (name, list) in released {
         let lines: BTreeSet<&str> = current_lists.get(name).into_iter().flat_map(|list| list.lines()).collect();
         // Normalize both sides to the new names, because a current line may still use an alias.
         let renamed: BTreeSet<String> = lines.iter().map(|line| resolve_aliases(line, &aliases)).collect();
         for released_line in list.lines().filter(|line| !line.starts_with("alias ")) {
-            let is_widened = WIDENED.iter().any(|(old, new)| *old == released_line && lines.contains(new));
             if lines.contains(released_line)
-                || is_widened
                 || renamed.contains(&resolve_aliases(released_line, &aliases))
                 || is_alias(released_line, &lines, &aliases)
             {
+                continue;
+            }
+            // A comparison of texts cannot tell that one bound implies another, so relaxed bounds are listed.
+            if exceptions.replacement(release, Kind::Item, released_line).is_some_and(|line| lines.contains(line)) {
                 continue;
             }
             let same = |line: &&&str| item_name(line) == item_name(released_line);
@@ -124,7 +119,11 @@ to give or match Old: size";
 
     fn missing(current_lists: &str) -> Vec<String> {
         let lists = |text: &str| Lists::from([("a".to_owned(), text.to_owned())]);
-        broken_items(&lists(RELEASED), &lists(current_lists)).into_iter().map(|item| item.to_string()).collect()
+        let exceptions = Exceptions::parse("").unwrap();
+        broken_items("r", &lists(RELEASED), &lists(current_lists), &exceptions)
+            .into_iter()
+            .map(|item| item.to_string())
+            .collect()
     }
 
     #[test]
@@ -145,10 +144,12 @@ to give or match Old: size";
 
     #[test]
     fn a_widened_item_replaces_the_released_one() {
-        let (old, new) = WIDENED[0];
+        let (old, new) = ("pub fn a::f(&str)", "pub fn a::f(impl AsRef<str>)");
+        let exceptions =
+            Exceptions::parse(&format!("[changes nothing for users]\nr item {old} => {new}\n  Why.")).unwrap();
         let lists = |text: &str| Lists::from([("a".to_owned(), text.to_owned())]);
-        assert_eq!(broken_items(&lists(old), &lists(new)), []);
-        assert_eq!(broken_items(&lists(old), &lists("")).len(), 1);
+        assert_eq!(broken_items("r", &lists(old), &lists(new), &exceptions), []);
+        assert_eq!(broken_items("r", &lists(old), &lists(""), &exceptions).len(), 1);
     }
 
     #[test]

@@ -1,33 +1,50 @@
-//! The compatibility check: the public items of earlier releases must still exist, and their programs must still work.
+//! The compatibility check: the public items and JSON keys of earlier releases must still exist, and their programs
+//! must still work, unchanged and without warnings.
 //!
 //! Each release has a folder in `tests/compat`, whose README describes the contents. `saga-items` defines the format of
 //! the item lists.
 
+mod exceptions;
+mod frozen_files;
 mod items;
+mod json_keys;
 mod overlay;
+mod programs;
+mod release;
+mod warnings;
 
 use crate::Result;
 use crate::command::run_command;
 use crate::compiler::{self, FROZEN_PROGRAMS as FOLDER, ITEMS_TOOL};
-use crate::runners::{run_nextest, test_threads};
+use crate::files::{entries, read};
 use crate::stage::{Count, Failed};
 use crate::tools::Tool;
 use crate::tools::crates::NEXTEST;
 use crate::workspace::{INTERNAL_CRATES, Workspace};
+use exceptions::{Exceptions, Kind};
+use release::Release;
 use saga_programs::Program;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The tools that the programs of earlier releases need.
-pub(crate) const NEEDS: &[Tool] =
-    &[Tool::Crate(&NEXTEST), Tool::System(Program::Postgres), Tool::System(Program::MySql)];
+pub(crate) const NEEDS: &[Tool] = &[
+    Tool::Crate(&NEXTEST),
+    Tool::System(Program::Git),
+    Tool::System(Program::Postgres),
+    Tool::System(Program::MySql),
+    Tool::System(Program::Promtool),
+];
 
 /// Maps a crate's name to its public items, one per line.
 type Lists = BTreeMap<String, String>;
 
 /// Runs the compatibility check. Also writes the current lists of documented items, to be frozen at the next release.
 pub(crate) fn run(workspace: &Workspace) -> Result<()> {
+    let released = Release::all(workspace)?.into_iter().map(|release| lists(&release.folder.join("public")));
+    let released = released.collect::<Result<Vec<_>>>()?;
+    current_lists(workspace, &released.iter().flat_map(Lists::keys).map(String::as_str).collect(), "documented")?;
     // The second check runs even if the first fails.
     let count = match (public_items(workspace), programs(workspace)) {
         (Ok(items), Ok(programs)) => items.plus(programs),
@@ -36,38 +53,17 @@ pub(crate) fn run(workspace: &Workspace) -> Result<()> {
                 .join("\n\n"));
         }
     };
-    let released =
-        releases(workspace)?.iter().map(|release| lists(&release.join("public"))).collect::<Result<Vec<_>>>()?;
-    current_lists(workspace, &released.iter().flat_map(Lists::keys).map(String::as_str).collect(), "documented")?;
     println!("\n{count}");
     Ok(())
 }
 
-/// Returns the folders of the releases. Folders of unreleased commits are skipped, because they have no item lists.
-fn releases(workspace: &Workspace) -> Result<Vec<PathBuf>> {
-    let mut found = entries(&workspace.root.join(FOLDER))?;
-    found.retain(|path| path.join("public").is_dir());
-    found.sort();
-    if found.is_empty() { Err(format!("{FOLDER} has no release")) } else { Ok(found) }
-}
-
-fn entries(folder: &Path) -> Result<Vec<PathBuf>> {
-    let read_error = |error| format!("cannot read {}: {error}", folder.display());
-    let entries = std::fs::read_dir(folder).map_err(read_error)?;
-    entries.map(|entry| entry.map(|entry| entry.path()).map_err(read_error)).collect()
-}
-
 fn lists(folder: &Path) -> Result<Lists> {
-    let read = |path: PathBuf| {
-        let text =
-            std::fs::read_to_string(&path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-        Ok((path.file_stem().unwrap_or_default().to_string_lossy().into_owned(), text))
-    };
-    entries(folder)?.into_iter().map(read).collect()
+    let list = |path: PathBuf| Ok((path.file_stem().unwrap_or_default().to_string_lossy().into_owned(), read(&path)?));
+    entries(folder)?.into_iter().map(list).collect()
 }
 
-/// Returns the command that turns rustdoc's JSON into an item list. In non-incremental checks, the `build` stage has
-/// already built the tool.
+/// Returns the command that lists items and JSON keys. In non-incremental checks, the `build` stage has already built
+/// the tool.
 fn items_tool(workspace: &Workspace) -> Command {
     if workspace.incremental {
         workspace.cargo(&["run", "--quiet", "--package", ITEMS_TOOL, "--"])
@@ -91,50 +87,62 @@ fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>, which: &str) ->
     lists(&folder)
 }
 
-/// Checks that the public items of earlier releases still exist.
+/// Checks that the public items and the JSON keys of earlier releases still exist.
 pub(crate) fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
+    let exceptions = Exceptions::read(&workspace.root)?;
     let mut released = Vec::new();
-    for release in releases(workspace)? {
-        let lists = lists(&release.join("public"))?;
-        released.push((release, lists));
+    for release in Release::all(workspace)? {
+        released.push((release.name, lists(&release.folder.join("public"))?));
     }
     let crates = released.iter().flat_map(|(_, lists)| lists.keys().map(String::as_str)).collect();
     // `all` includes `#[doc(hidden)]` items: hiding a released item does not withdraw it.
     let current = current_lists(workspace, &crates, "all")?;
-    let mut message = String::new();
-    for (release, lists) in released {
-        let name = release.file_name().unwrap_or_default().to_string_lossy();
-        let broken = items::broken_items(&lists, &current);
+    let mut problems = Vec::new();
+    for (release, lists) in &released {
+        let broken = items::broken_items(release, lists, &current, &exceptions);
         if !broken.is_empty() {
-            message.push_str(&format!("\nrelease {name}:"));
+            problems.push(format!("public items of release {release} were removed or changed:"));
         }
-        message.extend(broken.iter().map(|broken| format!("\n{broken}")));
+        problems.extend(broken.iter().map(ToString::to_string));
     }
-    if message.is_empty() {
-        return Ok(Count::passed(1));
-    }
-    Err(format!(
-        "public items of an earlier release were removed or changed:{message}\n\
-         Keep the old name as well: `pub type Old = New;`, `pub fn old(..)` or `pub use New as Old`, with `#[doc(hidden)]`."
-    )
-    .into())
+    problems.extend(json_keys::lost(workspace, &items::aliases(&current), &exceptions)?);
+    problems.extend(exceptions.unused(&[Kind::Item, Kind::Output, Kind::Key]));
+    with_problems(Ok(Count::passed(2)), problems)
 }
 
-/// Builds and runs the tests of the frozen programs, which are the programs of earlier releases.
+/// Checks the frozen programs, which are the programs of earlier releases: they are unchanged, compile without a
+/// warning, and pass their tests.
 pub(crate) fn programs(workspace: &Workspace) -> Result<Count, Failed> {
-    overlay::generate(workspace)?;
-    overlay::check_features(workspace)?;
-    let mut command = compiler::cargo(workspace, &["nextest", "run", "--test-threads", &test_threads()])?;
-    command.args(["--test", "*", "--manifest-path"]).arg(overlay::folder(workspace).join("Cargo.toml"));
-    // Share only the intermediate files. The frozen examples have the same names as the current examples, and would
-    // overwrite their binaries.
-    command.env("CARGO_BUILD_BUILD_DIR", &workspace.target).env("CARGO_TARGET_DIR", workspace.target.join("frozen"));
-    run_nextest(&overlay::folder(workspace), command).map_err(|failed| Failed {
-        message: format!(
-            "{}\nA program of an earlier release no longer compiles or no longer works. Do not change it: restore what it uses, as a \
-             hidden alias if there is a new name. For stored data, write a migration or read the old format.",
-            failed.message
-        ),
-        count: failed.count,
-    })
+    let (exceptions, releases) = (Exceptions::read(&workspace.root)?, Release::all(workspace)?);
+    let mut problems = Vec::new();
+    for release in &releases {
+        problems.extend(frozen_files::differences(release, &exceptions).unwrap_or_else(|message| vec![message]));
+    }
+    // The results of an edited program would prove nothing.
+    if !problems.is_empty() {
+        return with_problems(Ok(Count::default()), problems);
+    }
+    let build = programs::build(workspace)?;
+    for release in &releases {
+        problems.extend(frozen_files::not_compiled(release, &build.files)?);
+    }
+    problems.extend(warnings::unexpected(&build.diagnostics, &exceptions));
+    let tests = programs::test(workspace, &exceptions);
+    problems.extend(exceptions.unused(&[Kind::File, Kind::Warning, Kind::Test, Kind::SlowTest]));
+    with_problems(tests, problems)
+}
+
+/// Fails if the checks failed or there is a problem. All problems together count as one failed check.
+fn with_problems(checks: Result<Count, Failed>, mut problems: Vec<String>) -> Result<Count, Failed> {
+    let mut count = Count { failed: u64::from(!problems.is_empty()), ..Count::default() };
+    match checks {
+        Ok(passed) if problems.is_empty() => return Ok(passed),
+        Ok(passed) => count = count.plus(passed),
+        Err(failed) => {
+            count = count.plus(failed.count);
+            problems.push(failed.message);
+        }
+    }
+    problems.push(format!("Do not change a released program. See \"When the check fails\" in {FOLDER}/README.md."));
+    Err(Failed { message: problems.join("\n"), count })
 }

@@ -4,9 +4,9 @@
 //! generated workspace therefore copies the root `Cargo.toml`, changing only its member lists, and symlinks each
 //! top-level directory that contains a member. That avoids compiling the library twice.
 
-use super::{FOLDER, entries};
+use super::FOLDER;
 use crate::Result;
-use crate::files::{read, write};
+use crate::files::{entries, read, write};
 use crate::workspace::Workspace;
 use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;

@@ -197,16 +197,16 @@ pub(super) const DOCTESTS: Stage = Stage {
 
 const PUBLIC_ITEMS: Stage = Stage {
     name: "public items",
-    description: "the public items of earlier releases still exist",
-    remedy: "keep the old name as a hidden alias: see tests/compat/README.md; alone: `cargo xtask compat`",
+    description: "the public items and JSON keys of earlier releases still exist",
+    remedy: "keep the old name or key beside the new one: see tests/compat/README.md; alone: `cargo xtask compat`",
     needs: &[],
     run: compat::public_items,
 };
 
 const COMPAT: Stage = Stage {
     name: "compat",
-    description: "the programs and stored runs of earlier releases still work",
-    remedy: "keep the old name as a hidden alias, or write a migration: see tests/compat/README.md; alone: `cargo xtask compat`",
+    description: "the unchanged programs and the stored runs of earlier releases still work, without warnings",
+    remedy: "fix the library, not the program: see tests/compat/README.md; alone: `cargo xtask compat`",
     needs: compat::NEEDS,
     run: compat::programs,
 };

@@ -1,12 +1,16 @@
 //! The frozen programs of release 43267cb6, in one test binary.
+#![allow(dead_code, reason = "the helpers also served tests that are not here")]
 
-// The programs import their helpers from a test crate of that commit.
+// The programs import their helpers from two test crates of that commit.
 extern crate self as saga_faults;
+extern crate self as saga_tests;
 
 #[path = "../tests/tests/harness.rs"]
 pub mod harness;
 #[path = "../tests/faults/src/people.rs"]
 pub mod people;
+#[path = "../tests/ui/support/prelude.rs"]
+pub mod prelude;
 #[path = "../tests/faults/src/remote.rs"]
 pub mod remote;
 #[path = "../tests/faults/src/wait.rs"]
@@ -50,28 +54,16 @@ fn the_program_of_the_readme_books_one_trip_and_undoes_the_other() {
     assert_eq!(Vec::from_iter(first_words), expected, "{printed}");
 }
 
-// A library of steps. Its `sagas.lock` is in this folder, because the test reads it from the working directory.
-#[path = "../examples/payments/tests"]
-pub mod library {
-    pub mod account_input;
-    pub mod releases;
-    pub mod second_account;
-    pub mod simulation;
-}
+#[path = "../tests/tests/accepted/mod.rs"]
+pub mod accepted;
+
+// Libraries of steps.
 #[path = "../saga-core/testing/tests/all/libraries.rs"]
 pub mod libraries;
 #[path = "../tests/tests/names/declared.rs"]
 pub mod names;
 #[path = "../tests/tests/workers/registration.rs"]
 pub mod registration;
-
-// The book's snippets.
-#[path = "../book/snippets/examples"]
-pub mod book {
-    pub mod declarations;
-    pub mod remote_limits;
-    pub mod tuning;
-}
 
 // Declarations, and generic parts.
 #[path = "../tests/tests/intent"]
@@ -93,10 +85,6 @@ pub mod http {
     pub mod key_forms;
     pub mod presets;
 }
-#[path = "../book/snippets/tests/http.rs"]
-pub mod http_book;
-#[path = "../book/snippets/tests/http_recipes.rs"]
-pub mod http_recipes;
 
 // Circuit breakers, and notices by cause.
 #[path = "../saga-core/engine/tests/operations/outages/mod.rs"]

@@ -1,4 +1,5 @@
 //! The frozen programs of release 9da4cc6d, in one test binary.
+#![allow(dead_code, reason = "the helpers also served tests that are not here")]
 
 // The programs import their helpers from two test crates of that commit.
 extern crate self as saga_faults;
@@ -29,10 +30,6 @@ pub use people::person;
 pub use remote::{Act, FakeRemote, RemoteError};
 pub use wait::poll_interval;
 
-// A third-party `Backend`.
-#[path = "../book/snippets/tests/backend/mod.rs"]
-pub mod backend;
-
 // The HTTP API.
 #[path = "../saga-cli/tests/api/mod.rs"]
 pub mod api;
@@ -50,8 +47,6 @@ pub mod mysql_transactional;
 // HTTP steps.
 #[path = "../saga-http/tests/bank.rs"]
 pub mod bank;
-#[path = "../book/snippets/tests/http.rs"]
-pub mod http_book;
 #[path = "../saga-http/tests/client.rs"]
 pub mod http_client;
 #[path = "../saga-http/tests/simulation.rs"]
@@ -70,18 +65,11 @@ pub mod replays;
 #[path = "../saga-testing/tests/all/steps.rs"]
 pub mod steps;
 
+#[path = "../tests/tests/accepted/mod.rs"]
+pub mod accepted;
+
 // Other additions since 61b135a.
-#[path = "../tests/tests/accepted/allowed_warnings.rs"]
-pub mod allowed_warnings;
-#[path = "../book/snippets/examples/operator_actions.rs"]
-pub mod operator_actions;
 #[path = "../typed-sagas/tests/policies.rs"]
 pub mod policies;
-#[path = "../book/snippets/examples/probes.rs"]
-pub mod probes;
-#[path = "../tests/tests/accepted/short_keys.rs"]
-pub mod short_keys;
-#[path = "../book/snippets/examples/undo_on_error.rs"]
-pub mod undo_on_error;
 #[path = "../typed-sagas/tests/prelude.rs"]
 pub mod with_prelude;

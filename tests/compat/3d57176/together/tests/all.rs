@@ -1,5 +1,6 @@
 //! The tests and the cases that compile of commit 3d57176, as one program. Decides nothing: it names the files.
 #![allow(dead_code, reason = "a case is there to compile")]
+#![allow(unreachable_pub, reason = "each file was the root of a crate")]
 
 /// `renamed_crate` names it from the root.
 mod inner {
@@ -68,6 +69,7 @@ mod world;
 mod pass_approval;
 #[path = "../../tests/ui/pass/branches.rs"]
 mod pass_branches;
+#[allow(unused_qualifications, reason = "trybuild compiled it without the lints of the workspace")]
 #[path = "../../tests/ui/pass/children.rs"]
 mod pass_children;
 #[path = "../../tests/ui/pass/early_return.rs"]

@@ -1,0 +1,55 @@
+//! Several tenants on one store, with separate keys and concurrency limits.
+
+use book_snippets::{Gateway, GatewayError};
+use std::error::Error;
+use std::sync::Arc;
+use typed_sagas::{
+    Engine, RunOutcome, Saga, Settings, StepCx, StepError, StepOutput, UndoCx, saga, step,
+    store::{MemoryStore, TenantLimits},
+};
+
+#[step(compensable(undo = refund), idempotent(key))]
+pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
+    assert!(["acme", "globex"].contains(&cx.tenant()));
+    cx.env().apply("charge", cx.key()).await
+}
+
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: StepOutput<'_, u64>) -> Result<(), GatewayError> {
+    cx.env().revert("refund", cx.effect_key()).await
+}
+
+#[saga(version = 1, owner = "accounting")]
+pub async fn payment(cx: &mut Saga, cents: u64) -> Result<u64, StepError<GatewayError>> {
+    Ok(charge(cx, cents).await?.into_inner())
+}
+
+#[tokio::main]
+async fn main() -> Result<(), Box<dyn Error>> {
+    let gateway = Gateway::default();
+    // ANCHOR: limits
+    let mut settings = Settings::default();
+    settings.tenants = TenantLimits::each(20).and("globex", 100).and("late payer", 0);
+    // ANCHOR_END: limits
+    let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone());
+    let engine = engine.saga::<payment>().settings(settings).start().await?;
+    // ANCHOR: start
+    let acme = engine.start(payment(9_900)).tenant("acme").key("order-1").await?;
+    let globex = engine.start(payment(1_200)).tenant("globex").key("order-1").await?;
+    assert_ne!(acme.id(), globex.id());
+
+    let found = engine.find::<payment>("order-1").tenant("acme").await?;
+    assert_eq!(found.map(|run| run.id()), Some(acme.id()));
+    // ANCHOR_END: start
+    for run in [&acme, &globex] {
+        assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
+    }
+    let suspended = engine.start(payment(1)).tenant("late payer").await?;
+    let why = suspended.status().await?.why.unwrap_or_default();
+    assert!(why.ends_with("late payer has as many runs under way as it may"), "{why}");
+    Ok(())
+}
+
+#[test]
+fn tenants_have_their_own_keys_and_limits() -> Result<(), Box<dyn Error>> {
+    main()
+}

@@ -1,0 +1,1 @@
+pg_basebackup --dbname="$DATABASE" --pgdata="$BACKUP" --checkpoint=fast

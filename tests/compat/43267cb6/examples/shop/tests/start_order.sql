@@ -1,0 +1,1 @@
+SELECT saga.saga_start('order', $1, $2::text::jsonb)::text AS run

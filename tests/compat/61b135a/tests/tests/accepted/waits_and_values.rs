@@ -1,0 +1,28 @@
+//! Signals, pauses and journaled values.
+
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    let begun = now(cx).await;
+    let id = new_uuid(cx).await;
+    sleep(cx, seconds(5)).await;
+    let decision = signal::<Decision>(cx).forever().await;
+    if now(cx).await.since(begun) > days(1) || matches!(decision, Decision::Reject) {
+        return Err(Refusal::No);
+    }
+    publish(cx, u64::from(id.is_nil())).await?;
+    Ok(())
+}
+
+/// What `matches!` awaits is read like a `match`.
+#[saga(version = 1, owner = "me")]
+pub async fn only_if_approved(cx: &mut Saga) -> Result<(), Refusal> {
+    if !matches!(signal::<Decision>(cx).within(days(1)).await, Some(Decision::Approve)) {
+        return Err(Refusal::No);
+    }
+    if matches!(publish(cx, 1).await, Ok(_)) {
+        return Ok(());
+    }
+    Ok(())
+}

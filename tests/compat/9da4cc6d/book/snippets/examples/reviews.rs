@@ -1,0 +1,87 @@
+//! A failed undo opens a review, the owner is notified, and an operator retries it.
+
+use book_snippets::{Act, Gateway, GatewayError, settings};
+use serde::{Deserialize, Serialize};
+use std::error::Error;
+use std::sync::Arc;
+use typed_sagas::{
+    Engine, Made, Notice, Notifier, NotifyError, OutcomeOrReview, RunOutcome, Saga, StepCx, StepError, UndoCx,
+    journal::{Action, Decision, Reason},
+    saga, step,
+    store::{MemoryStore, Page},
+};
+
+#[step(compensable(undo = release, retry(times = 2, base = "1ms")), idempotent(key))]
+pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
+    cx.env().apply("reserve", cx.key()).await
+}
+
+pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+    cx.env().revert("release", cx.effect_key()).await
+}
+
+#[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize)]
+pub enum Refusal {
+    #[error("the order was withdrawn")]
+    Withdrawn,
+    #[error(transparent)]
+    Gateway(#[from] StepError<GatewayError>),
+}
+
+#[saga(version = 1, owner = "editors")]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    reserve(cx).await?;
+    Err(Refusal::Withdrawn)
+}
+
+// ANCHOR: notifier
+#[derive(Clone)]
+struct Pager(tokio::sync::mpsc::UnboundedSender<String>);
+
+impl Notifier for Pager {
+    async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
+        let text = format!("{}, {} of {}: {}", notice.owner, notice.review, notice.saga, notice.reason.name());
+        Ok(self.0.send(text)?) // the engine retries after an error
+    }
+}
+// ANCHOR_END: notifier
+
+#[tokio::main]
+async fn main() -> Result<(), Box<dyn Error>> {
+    let gateway = Gateway::default();
+    gateway.script("release", &[Act::Busy, Act::Busy]);
+    let store = Arc::new(MemoryStore::new());
+    let (sender, mut pages) = tokio::sync::mpsc::unbounded_channel();
+    let engine = Engine::builder(store, gateway.clone()).saga::<order>().settings(settings());
+    // ANCHOR: notify
+    let engine = engine.notify(Pager(sender)).start().await?;
+    // ANCHOR_END: notify
+    let run = engine.start(order()).await?;
+
+    // ANCHOR: inspect
+    let OutcomeOrReview::Review(status) = run.outcome_or_review().await? else {
+        return Err("expected a review".into());
+    };
+    assert_eq!(status.why.as_deref(), Some("editors must decide: undo_failed: the gateway is busy"));
+    let review = engine.reviews(Page::first(10)).await?.pop().ok_or("no review is open")?;
+    assert_eq!((review.reason, review.step.as_deref()), (Reason::UndoFailed, Some("reserve")));
+    // The review has both causes: the last error of the undo, and the reason for the unwind.
+    assert_eq!(review.last.message, "the gateway is busy");
+    assert_eq!(review.first.ok_or("the unwind has no cause")?.message, "the order was withdrawn");
+    assert_eq!(review.actions, [Action::Retry, Action::MarkUndone, Action::Escalate, Action::Abandon]);
+    // ANCHOR_END: inspect
+
+    assert_eq!(pages.recv().await.as_deref(), Some("editors, 1 of order: undo_failed"));
+
+    // ANCHOR: decide
+    engine.decide(run.run(), review.review, Decision::Retry, "anna", "the gateway is up again").await?;
+    assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::Withdrawn));
+    assert!(gateway.effects().is_empty());
+    // ANCHOR_END: decide
+    Ok(())
+}
+
+#[test]
+fn a_failed_undo_opens_a_review() -> Result<(), Box<dyn Error>> {
+    main()
+}

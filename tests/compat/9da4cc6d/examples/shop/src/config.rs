@@ -1,0 +1,51 @@
+//! The service's configuration, from environment variables.
+
+use crate::payments::Payments;
+use crate::shipping::Carrier;
+use anyhow::{Context, Result};
+use sqlx::postgres::PgConnectOptions;
+use std::net::SocketAddr;
+use std::time::Duration;
+use typed_sagas::console::People;
+use typed_sagas::webhook::Signatures;
+
+/// The validated configuration. It holds secrets, so it does not implement `Debug`.
+pub struct Config {
+    /// The address of the HTTP server.
+    pub listen_address: SocketAddr,
+    pub(crate) database: PgConnectOptions,
+    pub(crate) payments: Payments,
+    pub(crate) webhook_signatures: Signatures,
+    pub(crate) carrier: Carrier,
+    pub(crate) console_users: People,
+    pub(crate) lease: Duration,
+}
+
+impl Config {
+    /// Reads the configuration. `variable` looks up an environment variable.
+    ///
+    /// # Errors
+    /// Fails if a variable is missing or invalid, and names that variable.
+    pub fn read(variable: impl Fn(&str) -> Option<String>) -> Result<Config> {
+        let optional = |name| variable(name).filter(|value| !value.is_empty());
+        let required = |name| optional(name).with_context(|| format!("the environment variable {name} is not set"));
+        Ok(Config {
+            listen_address: (optional("LISTEN_ADDRESS").as_deref().unwrap_or("127.0.0.1:3000").parse())
+                .context("LISTEN_ADDRESS: expected an IP address and a port, such as 0.0.0.0:3000")?,
+            database: (required("DATABASE_URL")?.parse())
+                .context("DATABASE_URL: expected a URL such as postgres://shop@localhost/shop")?,
+            payments: Payments::new(&required("PAYMENTS_URL")?, &required("PAYMENTS_API_KEY")?)
+                .context("PAYMENTS_URL or PAYMENTS_API_KEY is invalid")?,
+            webhook_signatures: Signatures::standard(required("PAYMENTS_WEBHOOK_SECRETS")?.split(','))
+                .context("PAYMENTS_WEBHOOK_SECRETS is invalid")?,
+            carrier: Carrier::new(&required("CARRIER_URL")?, &required("CARRIER_API_KEY")?)
+                .context("CARRIER_URL or CARRIER_API_KEY is invalid")?,
+            console_users: People::read(&required("CONSOLE_USERS")?)
+                .context("CONSOLE_USERS: expected a JSON array of the objects that `saga token` prints")?,
+            lease: (optional("LEASE_SECONDS").as_deref().unwrap_or("15").parse().ok())
+                .filter(|seconds| (1..=3600).contains(seconds))
+                .map(Duration::from_secs)
+                .context("LEASE_SECONDS: expected a whole number from 1 to 3600")?,
+        })
+    }
+}
