@@ -28,7 +28,12 @@ pub(super) fn generate(workspace: &Workspace) -> Result<()> {
     link(&root.join(FOLDER).join(".config"), &overlay.join(".config"))?;
     let mut members = packages_below(root, Path::new(FOLDER))?;
     members.sort();
-    write(&overlay.join("Cargo.toml"), &with_members(&read(&root.join("Cargo.toml"))?, &members))?;
+    let manifest = with_members(&read(&root.join("Cargo.toml"))?, &members);
+    // Clippy makes each crate depend on this file, so a newer one would rebuild the crates that were built here.
+    let is_current = read(&overlay.join("Cargo.toml")).is_ok_and(|existing| existing == manifest);
+    if !is_current {
+        write(&overlay.join("Cargo.toml"), &manifest)?;
+    }
     // The root's lock file selects dependencies that are already built. Cargo prunes the unused entries.
     write(&overlay.join("Cargo.lock"), &read(&root.join("Cargo.lock"))?)
 }
