@@ -115,7 +115,7 @@ impl BodyRequest {
             name,
             matching: None,
             limit: within.map(Limit::After),
-            reads: SignalReader(|_| Ok(None)),
+            reads: SignalReader::ANY,
         })
     }
 

@@ -9,8 +9,8 @@ pub use crate::legacy::SET_ASIDE;
 pub use crate::legacy::Urge;
 pub use saga_model::journal::{
     Action, Amount, Attempts, BreakerHold, BreakerPass, Broken, By, CallState, Cause, ChildReport, ChildState,
-    Decision, Delay, Discrepancy, End, Entry, FailingCall, Holder, LabelValue, Look, Parent, PauseCause, Phase,
-    QUARANTINE_REVIEW, Reason, RecoveryEvent, RetryCause, Review, Run, RunPhase, StepState, StepStatus, TraceContext,
-    ValueState, WaitKind, WaitState,
+    Decision, Delay, Discrepancy, End, Entry, FailingCall, HandoverEvent, Holder, LabelValue, Look, Parent, PauseCause,
+    Phase, QUARANTINE_REVIEW, Reason, RecoveryEvent, RetryCause, Review, Run, RunPhase, StepState, StepStatus,
+    TraceContext, ValueState, WaitKind, WaitState,
 };
 pub use saga_model::recovery::LostPeriod;

@@ -1,11 +1,11 @@
 //! Replays exported journals against a saga's body in a test. It calls no step, and needs no store or runtime.
 
-use crate::authoring::SagaType;
+use crate::authoring::{SagaType, full_saga_readers};
 use crate::runtime::body::Body;
 use crate::runtime::registry::{definition_of, needs_history};
 use crate::storage::codec;
 use crate::storage::encoding::{Encoding, PayloadCodec};
-use saga_model::decide::{BodyState, Next, check_open_call, recorded_answer};
+use saga_model::decide::{BodyState, Next, check_open_call, recorded_answer, unread_answer, unread_input};
 use saga_model::definition::PartVersions;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::journal::Run;
@@ -114,6 +114,9 @@ impl<S: SagaType> Replay<'_, S> {
     }
 
     fn replay_with(run: &Run, parts: PartVersions) -> Result<(), String> {
+        if let Some(problem) = unread_input(run, definition_of::<S>(), full_saga_readers::<S>().inputs) {
+            return Err(problem);
+        }
         let mut body = Body::of::<S>(run.id, run.inputs.clone());
         body.set_part_versions(parts);
         if needs_history(run, S::DEFINITION.version, S::HAS_PARTS) {
@@ -128,7 +131,12 @@ impl<S: SagaType> Replay<'_, S> {
                 BodyState::Returned(..) | BodyState::Unknown => break,
             };
             match recorded_answer(run, requests) {
-                Some(Next::Answer(call, answer)) => body.answer(call, answer),
+                Some(Next::Answer(call, answer)) => {
+                    match unread_answer(run, definition_of::<S>(), requests, call, &answer) {
+                        Some(problem) => return Err(problem),
+                        None => body.answer(call, answer),
+                    }
+                }
                 Some(Next::Diverged(reason)) => return Err(reason),
                 _ => {
                     let open =

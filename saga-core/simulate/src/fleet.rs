@@ -16,6 +16,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
 
+/// A short search for a worker that can read a run keeps the schedules short.
+const MISSING_AFTER: Duration = Duration::from_millis(200);
+
 pub(crate) struct Fleet<'a> {
     context: Arc<Context>,
     setup: &'a Setup,
@@ -109,7 +112,8 @@ impl<'a> Fleet<'a> {
         settings.poll = Duration::from_secs(3_600);
         // With events, the invariants report any delay, so a run must never have to wait for a slot.
         settings.concurrency = if context.has_events { 256 } else { 4 };
-        settings.missing_after = Duration::from_secs(86_400);
+        // Without a deploy, no other worker can come for a run that this one cannot read.
+        settings.missing_after = if context.sagas.old_declarations.is_empty() { Duration::ZERO } else { MISSING_AFTER };
         let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {
             let declared = self.setup.declared_output(step.contract(), context.sagas.definition());
             Arc::new(FaultInjector {

@@ -100,7 +100,7 @@ impl<M: Signal> signal<M> {
         identity: Identity::of::<M>(M::NAME),
         shape: M::shape,
         answer_shape: M::ANSWER_SHAPE,
-        reads: SignalReader(super::waits::reads::<M>),
+        reads: super::waits::signal_reader::<M>(),
         form: M::FORM,
     };
 }
@@ -119,7 +119,7 @@ pub trait NotASignal {
         identity: Identity::of::<()>(""),
         shape: |_| JsonShape::Any,
         answer_shape: None,
-        reads: SignalReader(|_| Ok(None)),
+        reads: SignalReader::ANY,
         form: SignalForm::NONE,
     };
 }

@@ -5,7 +5,8 @@ use super::inputs::{InputReader, InputWriter};
 use super::step::{Attempt, Operation, Step};
 use saga_model::decide::StepReader;
 use saga_model::exchange::{
-    Answer, BodyFault, Callee, RequestKind, Reread, Saga, StepError, StepErrorRecord, Unanswered, ValueReader,
+    Answer, BodyFault, CallReaders, Callee, DecodeError, FullReader, RequestKind, Reread, Saga, StepError,
+    StepErrorRecord, Unanswered, ValueReader,
 };
 use saga_model::journaled::Journaled;
 use saga_model::run::CallNumber;
@@ -77,15 +78,30 @@ impl<'a, S: Step> Call<'a, S> {
     }
 }
 
+fn read_inputs<'r, S: Step>(inputs: &'r InputReader<'r>) -> Result<(), DecodeError> {
+    Attempt::<S>::prepared(inputs, Operation::Read).map(drop)
+}
+
 const fn inputs_reader<S: Step>() -> ValueReader {
-    ValueReader(|inputs, evidence| {
-        InputReader::reread(inputs, evidence, |inputs| Attempt::<S>::prepared(inputs, Operation::Read).map(drop))
-    })
+    ValueReader(|inputs, evidence| InputReader::reread(inputs, evidence, read_inputs::<S>))
+}
+
+const fn full_readers<S: Step>() -> CallReaders {
+    CallReaders {
+        inputs: FullReader(|inputs, evidence| InputReader::unread(inputs, evidence, read_inputs::<S>)),
+        output: FullReader::of::<S::Output>(),
+        error: FullReader::of::<S::Error>(),
+    }
 }
 
 /// Returns the functions that read the recorded calls of a step with its current types.
 pub(super) fn step_reader<S: Step>() -> StepReader {
-    StepReader { name: S::CONTRACT.name, inputs: inputs_reader::<S>(), output: Reread::of::<S::Output> }
+    StepReader {
+        name: S::CONTRACT.name,
+        inputs: inputs_reader::<S>(),
+        output: Reread::of::<S::Output>,
+        in_full: full_readers::<S>(),
+    }
 }
 
 /// Deserializes the answer to a call of a step or a child.
@@ -106,7 +122,7 @@ impl<S: Step> Future for Call<'_, S> {
     type Output = Result<Done<S>, StepError<S::Error>>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let callee = const { &Callee::of::<S>(inputs_reader::<S>()) };
+        let callee = const { &Callee::of::<S>(inputs_reader::<S>(), full_readers::<S>()) };
         let Call { saga, state, .. } = &mut *self;
         if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name, callee, context.waker()) {
             match step_result(call, answer) {

@@ -2,7 +2,7 @@
 
 use super::inputs::{InputReader, InputWriter};
 use super::step::Step;
-use saga_model::exchange::{DecodeError, EncodeError, Reread};
+use saga_model::exchange::{DecodeError, EncodeError};
 use saga_model::payload::decoded;
 use saga_model::run::{CallNumber, RunId};
 use serde::{Deserialize, Serialize};
@@ -122,8 +122,9 @@ impl InputReader<'_> {
         let Reference { done: call } = self.deserialize(name, decoded)?;
         let (_, payload) =
             self.evidence.iter().find(|(known, _)| *known == call).ok_or(DecodeError::NoEvidence { name, call })?;
-        let output = payload.read::<S::Output>().map_err(|source| DecodeError::Input { name, source })?;
-        self.note(name, &|| Reread::of::<S::Output>(payload));
-        Ok(recorded(self.run, call, output))
+        match payload.plain().and_then(|json| self.recall(name, json)) {
+            Ok(output) => Ok(recorded(self.run, call, output)),
+            Err(source) => Err(DecodeError::Input { name, source }),
+        }
     }
 }

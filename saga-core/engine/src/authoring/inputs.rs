@@ -3,7 +3,7 @@
 //! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
 use crate::sync::Mutex;
-use saga_model::exchange::{DecodeError, EncodeError, Evidence, Reread, WrittenInputs, catch_panic};
+use saga_model::exchange::{DecodeError, EncodeError, Evidence, Reread, Rewrite, Unread, WrittenInputs, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError, encoded, unreadable};
 use saga_model::run::{CallNumber, RunId};
@@ -117,9 +117,19 @@ pub struct InputReader<'a> {
     pub(super) evidence: &'a [(CallNumber, Payload)],
     /// Set if the reader only collects the names and shapes of the inputs.
     pub(super) shapes: Option<Mutex<Vec<(&'static str, ShapeOf)>>>,
-    /// Set if the reader collects the values that it deserializes.
-    values: Option<&'a Mutex<Vec<(String, Reread)>>>,
+    findings: Option<Findings<'a>>,
 }
+
+/// What a reader collects about the values that it deserializes.
+#[derive(Debug, Clone, Copy)]
+enum Findings<'a> {
+    Values(&'a Mutex<Vec<(String, Reread)>>),
+    /// The first part that a type does not read.
+    Unread(&'a OnceLock<Unread>),
+}
+
+/// Deserializes all inputs of a step or a saga.
+pub(super) type ReadAll = for<'r> fn(&'r InputReader<'r>) -> Result<(), DecodeError>;
 
 impl<'a> InputReader<'a> {
     /// Parses the inputs of a call. `evidence` has the outputs of the calls that they refer to.
@@ -129,27 +139,23 @@ impl<'a> InputReader<'a> {
             b"{}" => Members(Vec::new()),
             _ => serde_json::from_slice(text).map_err(|error| DecodeError::NotAnObject(unreadable(&error)))?,
         };
-        Ok(InputReader { run, members, evidence, shapes: None, values: None })
+        Ok(InputReader { run, members, evidence, shapes: None, findings: None })
     }
 
     /// Calls `read` with a reader that has no inputs, and returns the shapes that `read` records in the reader.
     pub(super) fn collect_shapes(read: impl FnOnce(&InputReader<'_>)) -> Vec<(&'static str, ShapeOf)> {
         let run = RunId(uuid::Uuid::nil());
         let reader =
-            InputReader { run, members: Vec::new(), evidence: &[], shapes: Some(Mutex::default()), values: None };
+            InputReader { run, members: Vec::new(), evidence: &[], shapes: Some(Mutex::default()), findings: None };
         read(&reader);
         reader.shapes.map_or_else(Vec::new, |shapes| std::mem::take(&mut shapes.lock()))
     }
 
     /// Returns the values that `read` deserializes from these inputs, beside the recorded ones.
-    pub(super) fn reread(
-        payload: &Payload,
-        evidence: &Evidence,
-        read: for<'r> fn(&'r InputReader<'r>) -> Result<(), DecodeError>,
-    ) -> Option<Reread> {
+    pub(super) fn reread(payload: &Payload, evidence: &Evidence, read: ReadAll) -> Option<Reread> {
         let values = Mutex::default();
         let reader = InputReader::new(RunId(uuid::Uuid::nil()), payload, evidence).ok()?;
-        let reader = InputReader { values: Some(&values), ..reader };
+        let reader = InputReader { findings: Some(Findings::Values(&values)), ..reader };
         catch_panic(|| read(&reader))?.ok()?;
         let mut values = std::mem::take(&mut *values.lock());
         // A `&str`, or a parameter that only another version has, is compared as JSON.
@@ -162,29 +168,54 @@ impl<'a> InputReader<'a> {
         Some(Reread::named(values))
     }
 
-    /// Collects an input during [`InputReader::reread`].
-    pub(super) fn note(&self, name: &str, reread: &dyn Fn() -> Option<Reread>) {
-        if let Some(values) = self.values {
-            values.lock().extend(reread().map(|value| (name.to_owned(), value)));
+    /// Returns what `read` does not read of these inputs. A parameter that only another version has does not count.
+    pub(super) fn unread(payload: &Payload, evidence: &Evidence, read: ReadAll) -> Option<Unread> {
+        let unread = OnceLock::new();
+        let read = || {
+            let reader = InputReader::new(RunId(uuid::Uuid::nil()), payload, evidence)?;
+            read(&InputReader { findings: Some(Findings::Unread(&unread)), ..reader })
+        };
+        match catch_panic(read)? {
+            Ok(()) => unread.into_inner(),
+            Err(error) => Some(Unread::Invalid(error.to_string())),
         }
     }
 
-    fn note_member(&self, name: &'static str, read: fn(&[u8]) -> Option<ValueTree>) {
-        self.note(name, &|| Reread::new(self.member(name).ok()?.text.get().as_bytes(), read));
+    /// Examines an input during [`InputReader::reread`] and [`InputReader::unread`].
+    fn note(&self, name: &'static str, json: &[u8], tree: fn(&[u8]) -> Option<ValueTree>, rewrite: Rewrite) {
+        match self.findings {
+            Some(Findings::Values(values)) => {
+                values.lock().extend(Reread::new(json, tree).map(|value| (name.to_owned(), value)));
+            }
+            Some(Findings::Unread(first)) => {
+                if let Some(unread) = Unread::find(name, json, rewrite) {
+                    first.get_or_init(|| unread);
+                }
+            }
+            None => {}
+        }
+    }
+
+    /// Deserializes the JSON of one value, which is an input or the output that an input refers to.
+    pub(super) fn recall<T: Journaled>(&self, name: &'static str, json: &[u8]) -> Result<T, PayloadError> {
+        self.note(name, json, |json| T::recall(json).ok()?.value_tree(), |json| T::recall(json)?.journal());
+        T::recall(json)
     }
 
     /// Deserializes an input that is one value.
     pub(super) fn value<T: Journaled>(&self, name: &'static str) -> Result<T, DecodeError> {
-        self.note_member(name, |json| T::recall(json).ok()?.value_tree());
-        self.deserialize(name, T::recall)
+        self.deserialize(name, |json| self.recall(name, json))
     }
 
     /// Deserializes an input that is a slice.
     pub(super) fn items<T: Journaled>(&self, name: &'static str) -> Result<Vec<T>, DecodeError> {
-        self.note_member(name, |json| {
+        let tree = |json: &[u8]| {
             T::recall_items(json).ok()?.iter().map(T::value_tree).collect::<Option<_>>().map(ValueTree::List)
-        });
-        self.deserialize(name, T::recall_items)
+        };
+        self.deserialize(name, |json| {
+            self.note(name, json, tree, |json| T::journal_items(&T::recall_items(json)?));
+            T::recall_items(json)
+        })
     }
 
     fn member(&self, name: &'static str) -> Result<&Member<'a>, DecodeError> {

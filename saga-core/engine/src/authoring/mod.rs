@@ -65,7 +65,7 @@ pub use part::{Part, WithParts, definition_of_part};
 pub use plain_failure::{Classify, PlainFailure, Unstored};
 pub use race::Race;
 pub use requests::{Answers, AskedOf, Reply, Request, Shows, answer_request, publish_state, request};
-pub(crate) use saga_inputs::saga_reader;
+pub(crate) use saga_inputs::{full_saga_readers, saga_reader};
 pub use saga_type::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, SignalShape, Start, continued};
 pub(crate) use saga_type::{can_begin, check_sent_to, check_signal_type, identity_of, shapes};
 pub use signals::{Matching, Signal, SignalForm, compared};

@@ -2,8 +2,8 @@
 
 use super::saga_type::SagaType;
 use super::signals::Signal;
-use super::waits::{SignalWait, Wait, ask, cannot_ask, nothing, reads, received};
-use saga_model::exchange::{EncodeError, RequestKind, Saga, SignalReader};
+use super::waits::{SignalWait, Wait, ask, cannot_ask, nothing, received, signal_reader};
+use saga_model::exchange::{EncodeError, RequestKind, Saga};
 use saga_model::journaled::Journaled;
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
@@ -74,7 +74,7 @@ pub fn request<M: Request>(saga: &mut Saga) -> SignalWait<'_, (M, Reply<M>)> {
     let read = |request, payload| {
         Ok(received::<M>(request, payload)?.map(|message| (message, Reply { request, of: PhantomData })))
     };
-    SignalWait { saga, name: M::NAME, matching: None, read, reads: SignalReader(reads::<M>) }
+    SignalWait { saga, name: M::NAME, matching: None, read, reads: signal_reader::<M>() }
 }
 
 /// Answers a request. The requester receives the answer after the run's next commit.

@@ -5,16 +5,16 @@
 use super::call::step_result;
 use super::evidence::Done;
 use super::inputs::InputWriter;
-use super::saga_inputs::saga_reader;
+use super::saga_inputs::{full_saga_readers, saga_reader};
 use super::saga_type::{SagaType, Start, can_begin};
 use super::signals::{Matching, Signal, compared};
 use super::step::Step;
 use saga_model::contract::duration::LONGEST;
 use saga_model::exchange::{
-    Answer, BodyFault, Callee, DecodeError, EncodeError, Limit, RequestKind, Saga, SignalReader, StepError,
+    Answer, BodyFault, Callee, DecodeError, EncodeError, FullReader, Limit, RequestKind, Saga, SignalReader, StepError,
     WrittenInputs,
 };
-use saga_model::payload::{Payload, PayloadError};
+use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use serde::Serialize;
 use std::borrow::Borrow;
@@ -57,7 +57,7 @@ pub(super) fn ask<'a, T: Send + 'a>(
 /// before the wait started.
 #[doc(alias("external_event", "awakeable", "recv"))]
 pub fn signal<M: Signal>(saga: &mut Saga) -> SignalWait<'_, M> {
-    SignalWait { saga, name: M::NAME, matching: None, read: received::<M>, reads: SignalReader(reads::<M>) }
+    SignalWait { saga, name: M::NAME, matching: None, read: received::<M>, reads: signal_reader::<M>() }
 }
 
 /// A wait for a signal that still needs its timeout: call [`SignalWait::within`], [`SignalWait::until`] or
@@ -134,8 +134,11 @@ impl<'a, M: Send + 'a> IntoFuture for SignalWait<'a, M> {
     }
 }
 
-pub(super) fn reads<M: Signal>(payload: &Payload) -> Result<Option<String>, PayloadError> {
-    payload.read::<M>().map(|message| message.chosen_by())
+pub(super) const fn signal_reader<M: Signal>() -> SignalReader {
+    SignalReader {
+        matching: |payload| payload.read::<M>().map(|message| message.chosen_by()),
+        in_full: FullReader::of::<M>(),
+    }
 }
 
 pub(super) fn received<M: Signal>(call: CallNumber, payload: Option<Payload>) -> Result<Option<M>, BodyFault> {
@@ -191,7 +194,7 @@ pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S
     let name = S::DEFINITION.name;
     match start.inputs() {
         Ok(payload) => {
-            let callee = Some(const { &Callee::of::<S>(saga_reader::<S>()) });
+            let callee = Some(const { &Callee::of::<S>(saga_reader::<S>(), full_saga_readers::<S>()) });
             let inputs = WrittenInputs { payload, needs: Vec::new(), consumes: Vec::new(), callee };
             ask(saga, RequestKind::Step { name, inputs }, step_result)
         }

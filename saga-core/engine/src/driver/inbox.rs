@@ -1,16 +1,17 @@
 //! The in-memory copy of a run's unconsumed inbox items.
 //!
-//! A signal that the body cannot deserialize does not block the run. If a program sent it, it stays in the store
-//! and is skipped, because a worker with newer code may be able to read it, and a review tells the owner. If an
-//! operator sent it, the journal records that it was discarded, so that the operator can send it again.
+//! A signal that the body cannot deserialize is first offered to the other workers. If none of them can read it either,
+//! it does not block the run. A program's signal stays in the store and is skipped, and a review tells the owner. For an
+//! operator's signal, the journal records that it was discarded, so that the operator can send it again.
 
 use saga_model::decide::directive::Directive;
+use saga_model::decide::handover::Unreadable;
 use saga_model::decide::unreadable_signals::Burst;
 use saga_model::decide::{BodyState, ChildReports, Command, Item};
 use saga_model::exchange::RequestKind;
 use saga_model::journal::{Entry, Run};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::InboxItem;
+use saga_store::{InboxItem, ReviewChange};
 use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
@@ -26,6 +27,10 @@ pub(super) struct Inbox {
     operators: BTreeMap<u64, String>,
     /// The latest burst of unreadable signals from programs.
     pub(super) unreadable: Burst,
+    /// An unreadable signal that is not skipped yet, because another worker may be able to read it.
+    pub(super) held_signal: Option<Unreadable>,
+    /// The reviews that open if no such worker comes.
+    pub(super) held_reviews: Vec<ReviewChange>,
     /// The highest item number read from the store.
     pub(super) seen: u64,
 }
@@ -48,8 +53,8 @@ impl Inbox {
         }
     }
 
-    pub(super) fn is_from_operator(&self, item: &Item) -> bool {
-        self.operators.contains_key(&item.number)
+    pub(super) fn is_from_operator(&self, item: u64) -> bool {
+        self.operators.contains_key(&item)
     }
 
     /// Removes the item that `entry` consumes, if any.
@@ -101,7 +106,7 @@ impl Inbox {
     /// them. Each is checked once.
     pub(super) fn skip_unreadable(&mut self, run: RunId, body: &BodyState) {
         let BodyState::Pending(requests) = body else { return };
-        if self.items.is_empty() || !requests.has_signal() {
+        if self.items.is_empty() || self.held_signal.is_some() || !requests.has_signal() {
             return;
         }
         for request in requests.iter() {
@@ -113,7 +118,7 @@ impl Inbox {
             let mut operators = std::mem::take(&mut self.operators);
             self.retain(|item, at| match &item.command {
                 Command::Signal { name: signal, payload } if item.number > checked && signal == name => {
-                    let Err(error) = reads.0(payload) else { return true };
+                    let Err(error) = (reads.matching)(payload) else { return true };
                     metrics::counter!("saga_signals_skipped_total", "signal" => *name).increment(1);
                     warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot deserialize: send it again with the expected type");
                     let discard = operators.remove(&item.number).map(|by| Directive::DiscardSignal { signal: signal.clone(), by, at });
@@ -139,10 +144,11 @@ mod tests {
     #[test]
     fn each_queued_signal_is_checked_once() {
         static READS: AtomicUsize = AtomicUsize::new(0);
-        let reads = SignalReader(|payload| {
+        let matching = |payload: &Payload| {
             READS.fetch_add(1, Ordering::Relaxed);
             payload.read::<u32>().map(|_| None)
-        });
+        };
+        let reads = SignalReader { matching, ..SignalReader::ANY };
         let kind = RequestKind::Signal { name: "go", matching: None, limit: None, reads };
         let body = BodyState::Pending([Request { call: CallNumber(0), kind, position: None }].into_iter().collect());
         let mut inbox = Inbox::default();

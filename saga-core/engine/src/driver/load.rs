@@ -27,6 +27,9 @@ impl RunDriver {
             stored_at: run.updated,
             inherited_calls: run.calls.len(),
             conversions: ConversionCache::default(),
+            has_own_input: false,
+            is_quarantined: false,
+            has_searched: false,
             run,
             registered,
             lease,
@@ -51,7 +54,12 @@ impl RunDriver {
         lease: Arc<HeldLease>,
     ) -> Box<Self> {
         let journal = JournalBuffer::of_new_run(first, std::mem::take(&mut create.run.entries));
-        Box::new(RunDriver { journal, create: Some(create), ..RunDriver::new(run, registered, lease) })
+        Box::new(RunDriver {
+            journal,
+            create: Some(create),
+            has_own_input: true,
+            ..RunDriver::new(run, registered, lease)
+        })
     }
 
     /// Loads a claimed run. `prefix` holds the journal entries that were already read.
@@ -76,6 +84,11 @@ impl RunDriver {
         driver.derive_non_blocking_reviews();
         driver.read_inbox(shared).await?;
         Ok(driver)
+    }
+
+    /// Records whether the store had the run in quarantine when it was claimed.
+    pub(crate) fn note_quarantine(&mut self, row: &RunRow) {
+        self.is_quarantined = row.quarantined.is_some();
     }
 
     /// Finds out until when the requests of the unfinished attempts may still arrive. `previous` is the worker that
@@ -194,7 +207,7 @@ impl RunDriver {
                 }
                 self.inbox.note_sender(&item, &stored);
                 if let Some(name) = self.unreadable_signal(&item) {
-                    Box::pin(self.review_unreadable(shared, name, &stored, &mut shared_until)).await?;
+                    Box::pin(self.hold_unreadable(shared, name, &stored, &mut shared_until)).await?;
                 }
                 self.inbox.push(item, stored.at);
             }

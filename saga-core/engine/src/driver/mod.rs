@@ -15,6 +15,7 @@ mod breakers;
 mod checkpoint;
 mod exclusive;
 pub(crate) mod execution;
+mod handover;
 mod inbox;
 mod incidents;
 mod journal_buffer;
@@ -46,9 +47,10 @@ use crate::storage::codec::{self, LoadError};
 use crate::storage::{family, metadata};
 use crate::telemetry::metrics::count_reviews;
 use crate::telemetry::{spans, terminal, trace};
+use saga_model::decide::handover::Unreadable;
 use saga_model::decide::{
-    Blocker, BodyState, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, Permits, Situation, StepTypes, arrivals,
-    child_effects, dropped_input, journal_limit, next, to_perform,
+    Blocker, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, Permits, Situation, StepTypes, arrivals,
+    child_effects, journal_limit, next, to_perform,
 };
 use saga_model::exchange::{DecodeError, catch_panic};
 use saga_model::journal::{Entry, Reason, RecoveryEvent, Run};
@@ -78,6 +80,12 @@ pub(crate) struct RunDriver {
     /// The number of calls that the run had when it was loaded.
     inherited_calls: usize,
     conversions: ConversionCache,
+    /// Whether this driver has started the run, so that its own types wrote the input.
+    has_own_input: bool,
+    /// Whether the store has the run in quarantine.
+    is_quarantined: bool,
+    /// Whether a search for a worker that can read a value has just ended, so that the next entry is written anyway.
+    has_searched: bool,
     /// The end of the lease of the worker whose attempts were unfinished at the claim, if it may not have passed yet.
     previous_lease_end: Option<Timestamp>,
     /// `Some` until the commit that creates the run.
@@ -118,6 +126,8 @@ enum WaitFor {
     Key(Option<Timestamp>),
     /// The registers of these calls' `once` claims. A wait for an attempt also ends at the given time.
     Claims(Vec<CallNumber>, Option<Timestamp>),
+    /// Another worker, which can read this value.
+    Reader(Box<Unreadable>),
     /// The commit that ends the run.
     End,
 }
@@ -272,6 +282,7 @@ impl RunDriver {
             WaitFor::Key(until) => Box::pin(self.wait_for_key(shared, until)).await,
             WaitFor::Until(_) if self.must_retain_key() => Box::pin(self.retain_key(shared)).await,
             WaitFor::Until(until) => self.suspend(shared, until).await,
+            WaitFor::Reader(unreadable) => Box::pin(self.hand_over(shared, &unreadable)).await,
             WaitFor::End => {
                 match self.registered.exclusive {
                     Some(_) => Box::pin(self.end_with_key(shared)).await?,
@@ -290,8 +301,8 @@ impl RunDriver {
                 self.request_permits(shared, &[]);
                 return Ok(Some(WaitFor::Until(Some(shared.clock.now().plus(crash_throttle::RECHECK)))));
             }
-            Next::Write(entries) if let Some(problem) = self.unreadable_attempt(&entries) => {
-                return self.quarantine_when_idle(&problem, self.journal.is_empty());
+            Next::Write(entries) if let Some(unreadable) = self.unreadable_for(shared, &entries) => {
+                return Ok(Some(self.wait_for_reader(unreadable)));
             }
             Next::Write(mut entries) => {
                 self.add_run_after_undo(shared, &mut entries)?;
@@ -331,7 +342,6 @@ impl RunDriver {
             }
             Next::Poll => self.poll(shared),
             Next::Answer(call, answer) => {
-                self.warn_of_dropped_input(call);
                 self.body.answer(call, answer);
                 self.poll(shared);
             }
@@ -348,27 +358,22 @@ impl RunDriver {
             }
             Next::Blocked { on: Blocker::Key, until } => return Ok(Some(WaitFor::Key(until))),
             Next::Blocked { on: Blocker::Claims(calls), until } => return Ok(Some(WaitFor::Claims(calls, until))),
-            Next::Diverged(divergence) => {
-                return self.quarantine_when_idle(&divergence, self.journal.facts().is_empty());
-            }
+            Next::Unreadable(unreadable) => return Ok(Some(self.wait_for_reader(unreadable))),
+            Next::Diverged(divergence) => return self.quarantine_when_idle(&divergence),
             Next::Ended => return Ok(Some(WaitFor::End)),
         }
         Ok(None)
     }
 
-    fn warn_of_dropped_input(&self, call: CallNumber) {
-        if (call.0 as usize) < self.inherited_calls
-            && let BodyState::Pending(requests) = self.body.state()
-            && let Some(field) = dropped_input(&self.run, self.registered.definition, requests, call)
-        {
-            warn!(run = %self.id(), call = call.0, field, "a changed type drops a recorded value: the run continues without it");
-        }
+    /// Leaving the run would lose the attempts in flight, so they end first.
+    fn wait_for_reader(&self, unreadable: Unreadable) -> WaitFor {
+        if self.attempts.has_any() { WaitFor::Until(None) } else { WaitFor::Reader(Box::new(unreadable)) }
     }
 
     /// A quarantine drops the attempts in flight and the buffered outcomes. The next claim would repeat those attempts, so
     /// finish them first.
-    fn quarantine_when_idle(&self, divergence: &str, is_committed: bool) -> Result<Option<WaitFor>, Stop> {
-        match (self.attempts.has_any(), is_committed) {
+    fn quarantine_when_idle(&self, divergence: &str) -> Result<Option<WaitFor>, Stop> {
+        match (self.attempts.has_any(), self.journal.facts().is_empty()) {
             (true, _) => Ok(Some(WaitFor::Until(None))),
             (false, false) => Ok(Some(WaitFor::Commit)),
             (false, true) => Err(self.diverged(divergence)),
@@ -425,11 +430,7 @@ impl RunDriver {
             run: &self.run,
             definition: self.registered.definition,
             keeps: self.registered.keeps,
-            types: StepTypes {
-                readers: &self.registered.types.readers,
-                inherited_calls: self.inherited_calls,
-                cache: Some(&self.conversions),
-            },
+            types: self.step_types(),
             body: self.body.state(),
             inbox: &self.inbox.items,
             arrived: &self.inbox.arrived,
@@ -445,6 +446,16 @@ impl RunDriver {
             retries: &shared.registry.retries,
         };
         next(&situation)
+    }
+
+    fn step_types(&self) -> StepTypes<'_> {
+        StepTypes {
+            readers: &self.registered.types.readers,
+            saga_inputs: (!self.has_own_input).then_some(self.registered.in_full.inputs),
+            unreadable_signal: self.inbox.held_signal.as_ref(),
+            inherited_calls: self.inherited_calls,
+            cache: Some(&self.conversions),
+        }
     }
 
     fn poll(&mut self, shared: &Shared) {
@@ -493,6 +504,7 @@ impl RunDriver {
             self.body = BodyDriver::default();
         }
         self.inbox.consume(&entry);
+        self.has_searched = false;
         self.journal.add(entry, encoded, related);
         Ok(true)
     }

@@ -141,7 +141,7 @@ impl RunDriver {
         let Some(signal) = self.registered.signals.iter().find(|signal| WaitName(wait).is_for(signal.name)) else {
             return Some(format!("this worker's saga does not wait for {wait}"));
         };
-        match signal.reads.0(answer) {
+        match (signal.reads.matching)(answer) {
             Ok(chosen) if wait == signal.name || WaitName::encode(signal.name, chosen.as_deref()) == wait => None,
             Ok(_) => Some(format!("the run waits for {wait}, but the answer is for another wait")),
             Err(error) => Some(describe::rejected_value(&error)),

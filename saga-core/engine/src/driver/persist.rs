@@ -71,7 +71,7 @@ impl RunDriver {
     }
 
     fn note_commit(&mut self, shared: &Shared, at: Timestamp) {
-        self.stored_at = at;
+        (self.stored_at, self.is_quarantined) = (at, false);
         shared.losses.note_commit(self.last_commit());
     }
 
@@ -90,6 +90,9 @@ impl RunDriver {
         shared.leases.notify_inbox(self.id(), last);
         let (known, reports) = (self.inbox.items.len(), self.inbox.reports.count());
         self.read_inbox(shared).await?;
+        if self.inbox.held_signal.is_some() {
+            return Err(Stop::Reload(self.journal.facts().to_vec()));
+        }
         let only_signals = self.inbox.items[known..].iter().all(|item| item.signal().is_some());
         let has_reports = self.inbox.reports.count() > reports;
         let waits = |entry: &Entry| {

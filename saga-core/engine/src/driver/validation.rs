@@ -5,6 +5,8 @@ use crate::authoring::InputReader;
 use crate::authoring::step_table::AttemptInput;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
+use saga_model::decide::handover::{Source, Unreadable};
+use saga_model::decide::unread_call;
 use saga_model::exchange::{catch_panic, cut};
 use saga_model::journal::{Amount, Decision, Entry, ReviewKind, StepState, describe};
 use saga_model::payload::{Payload, PayloadError};
@@ -41,13 +43,16 @@ impl RunDriver {
         Some(format!("the inputs of `{step}` cannot be deserialized from the journal: {error}"))
     }
 
-    /// Returns an error message if this code cannot read the values that an attempt in `entries` needs. Journaling
-    /// such an attempt would make it count as lost, although it is never sent.
-    pub(super) fn unreadable_attempt(&self, entries: &[Entry]) -> Option<String> {
-        entries.iter().find_map(|entry| match entry {
-            Entry::AttemptStarted { call, .. } => self.unreadable_values(self.run.step(*call)?),
-            _ => None,
-        })
+    /// Returns a value that `entries` would refuse or pass on, although another worker may be able to read it in full.
+    pub(super) fn unreadable_for(&self, shared: &Shared, entries: &[Entry]) -> Option<Unreadable> {
+        match entries.first() {
+            _ if self.has_searched => None,
+            Some(Entry::ReviewSettled { review, decision: Decision::MarkApplied { output }, .. }) => {
+                let problem = self.entered_mismatch(shared, *review, &mut output.clone())?;
+                Some(Unreadable { problem, source: Source::Person })
+            }
+            _ => self.unread_by_after_undo(entries),
+        }
     }
 
     /// Returns whether a cancel would make this code undo the run's effects.
@@ -55,16 +60,9 @@ impl RunDriver {
         let is_too_late = self.run.past_pivot() || self.run.cancel.is_some() || self.run.cause.is_some();
         let has_undo =
             |state: &StepState| self.registered.definition.step(&state.step).is_some_and(|step| step.is_compensable());
-        !is_too_late
-            && !self.run.unsettled_steps().any(|(_, state)| has_undo(state) && self.unreadable_values(state).is_some())
-    }
-
-    fn unreadable_values(&self, state: &StepState) -> Option<String> {
-        let (step, input) = (self.registered.steps.get(&state.step)?, self.attempt_input(state));
-        let output = || Some(format!("its output: {}", step.can_be_output(input.made.as_ref()?).err()?));
-        let problem = || step.can_read(self.id(), &input).err().map(|error| error.to_string()).or_else(output);
-        // A panic is left to the attempt, which reports it.
-        Some(format!("this code cannot read the recorded call of `{}`: {}", state.step, catch_panic(problem)??))
+        let is_unreadable =
+            |call, state| unread_call(&self.run, self.registered.definition, &self.step_types(), call, state).is_some();
+        !is_too_late && !self.run.unsettled_steps().any(|(call, state)| has_undo(state) && is_unreadable(call, state))
     }
 
     pub(super) fn attempt_input(&self, state: &StepState) -> AttemptInput {
@@ -82,12 +80,16 @@ impl RunDriver {
         else {
             return entries;
         };
-        let mismatch = match ReviewKind::of(*review) {
+        let Some(why) = self.entered_mismatch(shared, *review, output) else { return entries };
+        vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why: cut(&why) }]
+    }
+
+    /// Returns the reason that the value of a `MarkApplied` decision does not fit its review, if any.
+    fn entered_mismatch(&self, shared: &Shared, review: u32, output: &mut Payload) -> Option<String> {
+        match ReviewKind::of(review) {
             ReviewKind::Signal(call) => self.answer_mismatch(call, output),
             _ => self.check_output(shared, output).err().map(|error| describe::rejected_value(&error)),
-        };
-        let Some(why) = mismatch else { return entries };
-        vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why: cut(&why) }]
+        }
     }
 
     /// Encodes an output that a person has entered, and checks that it fits the step or child under review.

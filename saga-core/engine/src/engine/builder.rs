@@ -293,7 +293,10 @@ impl EngineBuilder<()> {
     }
 
     async fn check_and_spawn(mut self) -> Result<Started, BuildError> {
-        validate_settings(&self.settings)?;
+        // The simulator chooses its own settings.
+        if !self.random.is_simulated() {
+            validate_settings(&self.settings)?;
+        }
         validate_retry(self.registry.retries.of(Phase::Forward))?;
         self.check_registry()?;
         let invalid = |setting, range| BuildError::Setting { setting, range };

@@ -17,7 +17,7 @@ use saga_model::definition::{
     Definition, LimitNotes, NodeKind, On, Origin, ResultShapes, Revealed, Revision, SignalNotes, StepNotes,
     StoredDefinition, Values,
 };
-use saga_model::exchange::DecodeError;
+use saga_model::exchange::{CallReaders, DecodeError};
 use saga_model::journal::{Entry, RulesVersion, Run};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
@@ -61,6 +61,8 @@ pub(crate) struct RegisteredSaga {
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
     /// Checks that the payload deserializes as the saga's output.
     pub(crate) can_be_output: fn(&Payload) -> Result<(), PayloadError>,
+    /// Finds the parts of a run's input and error that the saga does not read.
+    pub(crate) in_full: CallReaders,
     pub(super) input_shapes: fn() -> Vec<(&'static str, ShapeOf)>,
     pub(super) output_shape: ShapeOf,
     pub(super) error_shape: ShapeOf,
@@ -98,6 +100,7 @@ impl RegisteredSaga {
             build: Body::of::<S>,
             can_begin: can_begin::<S>,
             can_be_output: |output| output.read::<S::Output>().map(drop),
+            in_full: authoring::full_saga_readers::<S>(),
             input_shapes: authoring::shapes::<S>,
             output_shape: S::Output::shape,
             error_shape: S::Error::shape,

@@ -25,8 +25,9 @@ pub struct Settings {
     pub concurrency: usize,
     /// The most runs of one tenant that all workers of the store execute at once. By default there is no limit.
     pub tenants: TenantLimits,
-    /// How long a run may be due while no live worker has its saga. After that, the run is quarantined and a review is
-    /// opened for its owner. Set it longer than a deployment takes. Defaults to 60 seconds.
+    /// How long a run may be due while no live worker has its saga, or can read its values in full. After that, the run
+    /// is quarantined and a review is opened for its owner. Set it longer than a deploy takes to start its first worker.
+    /// Defaults to 60 seconds.
     pub missing_after: Duration,
     /// The timeout for one call of the notifier. It is also the first retry delay after a failure or a crash. That
     /// delay doubles with each attempt, up to an hour. Defaults to 30 seconds.

@@ -164,6 +164,7 @@ async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Bo
                     Some(cached) => cached.reclaim(shared, &row, lease).await?,
                     None => Box::new(RunDriver::load(shared, registered, &row, lease, prefix).await?),
                 };
+                driver.note_quarantine(&row);
                 driver.note_previous_lease(shared, previous_lease).await?;
                 driver.note_raised_timeouts(shared).await?;
                 driver.note_lost_key_forms(shared).await?;

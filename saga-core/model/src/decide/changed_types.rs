@@ -1,8 +1,9 @@
-//! Attempts whose recorded values a deploy has converted, for example by adding or removing a field.
+//! Attempts whose recorded values a deploy has converted, for example by adding a field with a default.
 //!
 //! An attempt deserializes the journal with the current types, so it may send another request than the attempt before
-//! it. That matters in two cases: the earlier request is in doubt under the same key, or a check or an undo lacks a
-//! value with which the effect was made. The journal records each conversion, so the same code can retry freely.
+//! it. Under the call's key that is safe: the service either replays its answer, or refuses the retry, which leaves the
+//! step in doubt. It matters only where the values identify the effect: in a retry that does not rely on that key, in a
+//! check and in an undo. The journal records each conversion, so the same code can retry freely.
 
 use super::step_types::{CallValues, Conversion};
 use super::{Next, Situation};
@@ -64,16 +65,25 @@ pub(super) fn risk_of_step(
     if !contract.may_be_sent_again() {
         let risk =
             "the check could miss the effect: verify with the earlier code, or look the effect up and mark the step";
-        return (new.may_miss_effect() && contract.verification.is_some()).then(|| report(contract, &new, risk));
+        return (new.may_miss_effect && contract.verification.is_some()).then(|| report(contract, &new, risk));
     }
-    // Without a key, the service recognizes a repetition by its values.
-    let is_harmless = contract.idempotency == Idempotency::Idempotent
-        && at.run.key_forms(call, Phase::Forward).is_empty()
-        && at.run.converted(call, Phase::Forward).digest.is_none()
-        && !new.changes_values;
     let risk = "a retry could differ from the request that may have taken effect: look the effect up and mark the \
                 step, or retry if the request is unaffected or the earlier code is back";
-    (!is_harmless).then(|| report(contract, &new, risk))
+    may_count_as_new(at, call, contract, Phase::Forward, &new).then(|| report(contract, &new, risk))
+}
+
+/// Returns whether the service could take a retry for a new request. That takes other values, and a service that goes by
+/// them: because the step needs no key, or derives keys from its items.
+fn may_count_as_new(
+    at: &Situation<'_>,
+    call: CallNumber,
+    contract: &StepContract,
+    phase: Phase,
+    new: &Conversion,
+) -> bool {
+    let is_keyless = phase == Phase::Forward && contract.idempotency == Idempotency::Idempotent;
+    let goes_by_values = is_keyless || at.run.key_forms(call, phase).items;
+    goes_by_values && (new.changes_values || at.run.converted(call, phase).is_lossy)
 }
 
 /// Returns whether a step in doubt is checked before it is retried, because a retry may list a set in another order.
@@ -96,10 +106,11 @@ pub(super) fn risk_of_undo(
     contract: &StepContract,
 ) -> Option<FailureReport> {
     let new = unaccepted(at, call, step, Phase::Undo)?;
-    let risk = if at.run.undo_began(call).is_some() && !step.transactional {
+    let is_in_doubt = at.run.undo_began(call).is_some() && !step.transactional;
+    let risk = if is_in_doubt && may_count_as_new(at, call, contract, Phase::Undo, &new) {
         "the undo could differ from an earlier attempt that may have taken effect"
     } else {
-        new.may_miss_effect().then_some("the undo could miss the effect")?
+        new.may_miss_effect.then_some("the undo could miss the effect")?
     };
     let advice = "retry if the undo is unaffected or the earlier code is back, or else make sure that the effect is \
                   undone and mark the step";
@@ -107,15 +118,14 @@ pub(super) fn risk_of_undo(
 }
 
 fn report(contract: &StepContract, conversion: &Conversion, risk: &str) -> FailureReport {
-    let change = match (&conversion.dropped, &conversion.changed) {
-        (Some(field), _) => format!("drops the recorded value of `{}`", visible_path(contract, field)),
-        (None, Some(field)) => format!("converts `{}`", visible_path(contract, field)),
-        (None, None) => "reads other values than the last attempt received".to_owned(),
+    let change = match &conversion.changed {
+        Some(field) => format!("converts `{}`", visible_path(contract, field)),
+        None => "reads other values than the last attempt received".to_owned(),
     };
     FailureReport::internal(Class::Unknown, TYPE_CHANGED, format!("a changed type {change}, so {risk}"))
 }
 
 /// Cuts a path into a redacted value down to the value's name. A key that only the journal has could be data.
-pub(super) fn visible_path<'a>(contract: &StepContract, path: &'a str) -> &'a str {
+fn visible_path<'a>(contract: &StepContract, path: &'a str) -> &'a str {
     path.split(['.', '[']).next().filter(|input| !contract.shows(input)).unwrap_or(path)
 }

@@ -20,6 +20,7 @@ mod early_undo;
 pub mod effect_reports;
 mod failures;
 mod forward;
+pub mod handover;
 mod identities;
 mod inbox;
 mod journal_limit;
@@ -50,6 +51,7 @@ mod takeover;
 mod tests;
 mod undo;
 mod unknown_outcome;
+mod unread_values;
 pub mod unreadable_signals;
 mod unwind;
 mod waits;
@@ -70,12 +72,13 @@ pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
 pub use reports::ChildReports;
 pub use requested_review::retrying_calls;
-pub use requests::{check_open_call, dropped_input, recorded_answer};
+pub use requests::{check_open_call, recorded_answer};
 pub use retries::RetryDefaults;
 pub use step_types::{ConversionCache, StepReader, StepTypes};
 pub use summary::{RunSummary, State};
 #[doc(hidden)]
 pub use takeover::EARLY_TAKEOVERS;
+pub use unread_values::{unread_answer, unread_call, unread_input};
 
 use crate::contract::{Class, Keep, StepContract};
 use crate::definition::Definition;
@@ -84,6 +87,7 @@ use crate::journal::{Action, Cause, Entry, Phase, Reason, Run, RunPhase, StepSta
 use crate::payload::Payload;
 use crate::recovery::Recovery;
 use crate::run::{CallNumber, Timestamp};
+use handover::Unreadable;
 use uuid::Uuid;
 
 /// A crash-loop review opens when this many consecutive attempts of one call are lost with their worker.
@@ -176,6 +180,8 @@ pub enum Next {
     },
     /// The body's requests do not match the journal: its code changed, or it is not deterministic.
     Diverged(String),
+    /// This worker cannot read one of the run's values in full. [`handover::Search`] decides what follows.
+    Unreadable(Unreadable),
     /// The run has ended.
     Ended,
 }
@@ -189,6 +195,7 @@ impl Next {
 /// Decides what the run does next.
 pub fn next(at: &Situation<'_>) -> Next {
     let next = once::settle_first(at, permits::require_key(at, late_requests::keep_order(at, next_with_key(at))));
+    let next = unread_values::end_handover(at, unread_values::guard(at, next));
     changed_types::record(at, next)
 }
 
@@ -225,6 +232,9 @@ fn next_with_key(at: &Situation<'_>) -> Next {
 /// Writes the start of an attempt, unless it lacks a claim, a pass or a permit. The same worker performs it: see
 /// [`to_perform`].
 fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Next {
+    if let Some(problem) = unread_call(at.run, at.definition, &at.types, call, step) {
+        return Next::Unreadable(Unreadable::recorded(problem));
+    }
     at.not_before(takeover::earliest_retry(at, call, phase, step), || {
         if let Some(next) = (phase == Phase::Forward).then(|| once::hold_back(at, call, step)).flatten() {
             return next;

@@ -160,7 +160,7 @@ fn not_found(
         let next_delay = next_check_delay(step, contract, jitter);
         (Look::NotYet, Some(next_delay.map_or(remaining, |delay| delay.min(remaining))))
     } else if run.converted(call, Phase::Check).is_lossy {
-        // A changed type has dropped one of the step's inputs, so the check may have looked in the wrong place.
+        // A changed type gives the check a value that the step lacked, so it may have looked in the wrong place.
         (Look::CannotTell, None)
     } else {
         (Look::NotApplied, None)

@@ -1,10 +1,8 @@
 //! Serves the body's requests: replays an answer from the journal, or starts a new call.
 
-use super::changed_types::visible_path;
 use super::journal_limit::check_call;
 use super::{Next, PendingRequests, Situation, declarations, identities, lost_inputs};
 use crate::contract::Class;
-use crate::definition::Definition;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind, WrittenInputs};
 use crate::journal::{By, CallState, Entry, Reason, Run, StepState, StepStatus, ValueKind, WaitKind, WaitName};
 use crate::payload::Payload;
@@ -154,19 +152,6 @@ fn input_difference(run: &Run, step: &StepState, inputs: &WrittenInputs) -> Opti
         }
         _ => Some("this code cannot deserialize them".to_owned()),
     }
-}
-
-/// Returns the path of a field that has a value in the recorded inputs of a replayed call, but not in the current type.
-pub fn dropped_input(
-    run: &Run,
-    definition: &Definition,
-    requests: &PendingRequests,
-    call: CallNumber,
-) -> Option<String> {
-    let RequestKind::Step { name, inputs } = &requests.get(call)?.kind else { return None };
-    let step = run.step(call).filter(|step| step.inputs != inputs.payload)?;
-    let recorded = inputs.callee?.inputs.0(&step.inputs, &run.outputs(step.needs.iter().chain(&step.consumes)))?;
-    Some(visible_path(definition.step(name)?, &recorded.dropped_field()?).to_owned())
 }
 
 fn answer(run: &Run, request: &Request, known: &CallState) -> Next {

@@ -1,6 +1,7 @@
 //! How the current types of the steps convert the values that other code has recorded.
 
-use crate::exchange::{Reread, ValueReader};
+use super::handover::Unreadable;
+use crate::exchange::{CallReaders, FullReader, Reread, ValueReader};
 use crate::journal::{By, ConvertedValues, Phase, Run, StepState, StepStatus};
 use crate::payload::{Payload, hex};
 use crate::run::CallNumber;
@@ -16,6 +17,8 @@ pub struct StepReader {
     pub inputs: ValueReader,
     /// Reads its output.
     pub output: fn(&Payload) -> Option<Reread>,
+    /// Finds the parts of its values that its types do not read.
+    pub in_full: CallReaders,
 }
 
 /// The current types of a saga's steps. The default converts nothing.
@@ -23,15 +26,35 @@ pub struct StepReader {
 pub struct StepTypes<'a> {
     /// One reader for each step.
     pub readers: &'a [StepReader],
+    /// Reads the run's input. `None` if this worker has started the run.
+    pub saga_inputs: Option<FullReader>,
+    /// A signal in the inbox that the saga cannot deserialize, and for which no other worker has been tried yet.
+    pub unreadable_signal: Option<&'a Unreadable>,
     /// The number of calls that the journal had when it was loaded. The current types wrote all later ones.
     pub inherited_calls: usize,
     /// Without a cache, each decision reads the values of every step that waits for a retry.
     pub cache: Option<&'a ConversionCache>,
 }
 
-/// The conversions for the next attempts of one run.
+/// What the current types make of the values for the next attempts of one run.
 #[derive(Debug, Default)]
-pub struct ConversionCache(Mutex<BTreeMap<NextAttempt, Arc<Conversion>>>);
+pub struct ConversionCache {
+    conversions: Mutex<BTreeMap<NextAttempt, Arc<Conversion>>>,
+    /// What they do not read of each call, before and after it has an output.
+    unread: Mutex<BTreeMap<(CallNumber, bool), Option<String>>>,
+}
+
+impl ConversionCache {
+    pub(super) fn unread(
+        &self,
+        call: CallNumber,
+        step: &StepState,
+        read: impl FnOnce() -> Option<String>,
+    ) -> Option<String> {
+        let mut unread = self.unread.lock().unwrap_or_else(PoisonError::into_inner);
+        unread.entry((call, step.output().is_some())).or_insert_with(read).clone()
+    }
+}
 
 /// A call, the name of a phase, the number of its attempts so far, and whether the call has an output.
 type NextAttempt = (CallNumber, &'static str, u32, bool);
@@ -41,12 +64,8 @@ type NextAttempt = (CallNumber, &'static str, u32, bool);
 pub(super) struct Conversion {
     /// The path of the first field that differs.
     pub(super) changed: Option<String>,
-    /// The path of a field whose value the step had, but the attempt would lack.
-    pub(super) dropped: Option<String>,
-    /// Whether the inputs lack a recorded value, even one that the step did not receive either.
-    lacks_input: bool,
     /// Whether the attempt would receive a value that the step did not, and that may identify another effect.
-    has_other_input: bool,
+    pub(super) may_miss_effect: bool,
     /// Whether more differs than names and empty fields.
     pub(super) changes_values: bool,
     pub(super) has_random_order: bool,
@@ -61,13 +80,8 @@ impl Conversion {
 
     /// Returns the part that the journal records.
     pub(super) fn record(&self, phase: Phase) -> ConvertedValues {
-        let is_lossy = if phase == Phase::Forward { self.lacks_input } else { self.may_miss_effect() };
+        let is_lossy = if phase == Phase::Check { self.may_miss_effect } else { self.changes_values };
         ConvertedValues { digest: self.digest(), is_lossy }
-    }
-
-    /// Returns whether only one of the step and this attempt has a value.
-    pub(super) fn may_miss_effect(&self) -> bool {
-        self.dropped.is_some() || self.has_other_input
     }
 
     /// Returns whether the latest attempt of this phase received the same values.
@@ -75,13 +89,11 @@ impl Conversion {
         run.converted(call, phase).digest == self.digest()
     }
 
-    /// Adds the differences of `values`, and returns whether they have any.
-    fn add(&mut self, values: &Reread) -> bool {
-        let Some(field) = values.changed_field() else { return false };
+    fn add(&mut self, values: &Reread) {
+        let Some(field) = values.changed_field() else { return };
         self.changed.get_or_insert(field);
         self.changes_values |= !values.keeps_values();
         self.digests.push(hex(&values.current.digest()));
-        true
     }
 }
 
@@ -106,8 +118,17 @@ fn has_entered_output(step: &StepState) -> bool {
     matches!(step.status, StepStatus::Done { by, .. } if !matches!(by, By::Reply | By::Check))
 }
 
+/// Returns whether the result of a call was serialized by the worker that made its last attempt.
+pub(super) fn is_own_result(step: &StepState) -> bool {
+    step.child.is_none() && !has_entered_output(step)
+}
+
 impl StepTypes<'_> {
-    fn reader(&self, step: &str) -> Option<&StepReader> {
+    pub(super) fn is_inherited(&self, call: CallNumber) -> bool {
+        (call.0 as usize) < self.inherited_calls
+    }
+
+    pub(super) fn reader(&self, step: &str) -> Option<&StepReader> {
         self.readers.iter().find(|reader| reader.name == step)
     }
 
@@ -119,16 +140,17 @@ impl StepTypes<'_> {
     /// Returns whether anything but the current types may have written one of the values.
     pub(super) fn may_convert(&self, run: &Run, values: CallValues<'_>) -> bool {
         let mut calls = values.evidence.into_iter().flatten().chain([&values.call]);
-        calls.any(|call| (call.0 as usize) < self.inherited_calls || run.step(*call).is_some_and(has_entered_output))
+        calls.any(|call| self.is_inherited(*call) || run.step(*call).is_some_and(has_entered_output))
     }
 
-    /// Returns the conversion for the next attempt of a phase. The driver starts no attempt with unreadable values.
+    /// Returns the conversion for the next attempt of a phase. No attempt starts with unreadable values.
     pub(super) fn conversion(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Arc<Conversion> {
         let convert = || Arc::new(self.convert(run, values, phase).unwrap_or_default());
         let Some((cache, step)) = self.cache.zip(run.step(values.call)) else { return convert() };
         // A default can be random, so a conversion holds for only one attempt.
         let attempt = (values.call, phase.name(), step.attempts(phase).started, step.output().is_some());
-        cache.0.lock().unwrap_or_else(PoisonError::into_inner).entry(attempt).or_insert_with(convert).clone()
+        let mut conversions = cache.conversions.lock().unwrap_or_else(PoisonError::into_inner);
+        conversions.entry(attempt).or_insert_with(convert).clone()
     }
 
     fn convert(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Option<Conversion> {
@@ -140,24 +162,19 @@ impl StepTypes<'_> {
         if !self.may_convert(run, values) {
             return Some(conversion);
         }
-        let dropped = conversion.add(&inputs).then(|| inputs.dropped_field()).flatten();
-        conversion.lacks_input = dropped.is_some();
-        // The effect cannot depend on a field that the step did not receive either.
+        conversion.add(&inputs);
         if !conversion.repeats(run, values.call, Phase::Forward) {
-            conversion.dropped = dropped;
-            // A constant default is what the old value means. A wrong `NotApplied` doubles the effect, so a check is
-            // not trusted even with that.
-            let is_other =
-                if phase == Phase::Undo { read()?.current != inputs.current } else { !inputs.keeps_exact_values() };
-            conversion.has_other_input = is_other || run.converted(values.call, Phase::Forward).is_lossy;
+            // A constant default is what the old value means, so only a random one stops an undo. A wrong `NotApplied`
+            // doubles the effect, so a check is not trusted with any default.
+            conversion.may_miss_effect = match phase {
+                Phase::Undo => read()?.current != inputs.current,
+                _ => !inputs.keeps_exact_values() || run.converted(values.call, Phase::Forward).is_lossy,
+            };
         }
-        if let Some(step) = run.step(values.call).filter(|_| phase == Phase::Undo)
-            && let Some(output) = step.output()
+        if phase == Phase::Undo
+            && let Some(output) = run.step(values.call).and_then(StepState::output)
         {
-            let output = Reread::named([("output".to_owned(), (reader.output)(output)?)]);
-            if conversion.add(&output) && !has_entered_output(step) && conversion.dropped.is_none() {
-                conversion.dropped = output.dropped_field();
-            }
+            conversion.add(&Reread::named([("output".to_owned(), (reader.output)(output)?)]));
         }
         Some(conversion)
     }

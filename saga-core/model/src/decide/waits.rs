@@ -54,7 +54,7 @@ fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, 
             match requests.get(call).map(|asked| &asked.kind) {
                 Some(RequestKind::Signal { matching, reads, .. }) => {
                     let is_match = |payload: &Payload| {
-                        reads.0(payload).is_ok_and(|value| matching.is_none() || *matching == value)
+                        (reads.matching)(payload).is_ok_and(|value| matching.is_none() || *matching == value)
                     };
                     std::iter::once(first).chain(signals).find(|(_, payload)| is_match(payload))?
                 }

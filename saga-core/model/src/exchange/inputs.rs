@@ -1,6 +1,7 @@
 //! The serialized inputs of a call, and the errors from serializing and deserializing them.
 
 use super::reread::ValueReader;
+use super::unread::CallReaders;
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId};
 use std::any::{TypeId, type_name};
@@ -84,12 +85,14 @@ pub struct Callee {
     pub path: fn() -> &'static str,
     /// Reads its inputs.
     pub inputs: ValueReader,
+    /// Finds the parts of its recorded values that its types do not read.
+    pub in_full: CallReaders,
 }
 
 impl Callee {
     /// Describes the type `T`.
-    pub const fn of<T: 'static>(inputs: ValueReader) -> Callee {
-        Callee { id: TypeId::of::<T>(), path: type_name::<T>, inputs }
+    pub const fn of<T: 'static>(inputs: ValueReader, in_full: CallReaders) -> Callee {
+        Callee { id: TypeId::of::<T>(), path: type_name::<T>, inputs, in_full }
     }
 }
 

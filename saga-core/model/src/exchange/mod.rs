@@ -10,6 +10,7 @@ mod inputs;
 mod part_stubs;
 mod positions;
 mod reread;
+mod unread;
 
 pub use failure::{
     BLOB_STORE_FAILED, Basis, CheckResult, Failure, FailureReport, IN_PROGRESS, KEY_FORGOTTEN, KEY_MISMATCH,
@@ -19,6 +20,7 @@ pub use fan_outs::FanOuts;
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
 pub use part_stubs::PartStubs;
 pub use reread::{Evidence, Reread, ValueReader};
+pub use unread::{CallReaders, FullReader, Rewrite, Unread};
 
 use crate::definition::PartVersions;
 use crate::identity::Position;
@@ -128,9 +130,19 @@ pub enum Limit {
     At(Timestamp),
 }
 
-/// Deserializes a signal as the type that a wait expects, and returns the value that waits match on, if any.
+/// Reads a signal as the type that a wait expects.
 #[derive(Clone, Copy)]
-pub struct SignalReader(pub fn(&Payload) -> Result<Option<String>, PayloadError>);
+pub struct SignalReader {
+    /// Deserializes the signal, and returns the value that waits match on, if any.
+    pub matching: fn(&Payload) -> Result<Option<String>, PayloadError>,
+    /// Finds a part of the signal that the type does not read.
+    pub in_full: FullReader,
+}
+
+impl SignalReader {
+    /// Accepts every signal.
+    pub const ANY: SignalReader = SignalReader { matching: |_| Ok(None), in_full: FullReader::ANY };
+}
 
 impl fmt::Debug for SignalReader {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -71,6 +71,7 @@ impl Entry {
             Entry::ClaimReleased { .. } => "claim_released",
             Entry::DeadlineSet { .. } => "deadline_set",
             Entry::Recovery(_) => "recovery",
+            Entry::Handover(_) => "handover",
         }
     }
 
@@ -153,6 +154,7 @@ impl Entry {
             | Entry::FailureIdentified { .. }
             | Entry::DeadlineSet { .. }
             | Entry::Recovery(_)
+            | Entry::Handover(_)
             | Entry::StepIntended { .. }
             | Entry::StepQueued { .. }
             | Entry::BreakerAwaited(_)

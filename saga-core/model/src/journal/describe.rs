@@ -133,6 +133,7 @@ pub fn entry(entry: &Entry) -> String {
         }
         Entry::ClaimReleased { .. } => "releases its claim".to_owned(),
         Entry::Recovery(event) => event.describe(),
+        Entry::Handover(event) => event.describe(),
         Entry::DeadlineSet { until, .. } => format!("newer code sets the deadline to {until}"),
         Entry::BackoffEnded { by, .. } => format!("{by} asks to retry now"),
         Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),

@@ -6,6 +6,7 @@ use super::amount::Amount;
 use super::breaker_wait::{BreakerHold, BreakerPass};
 use super::catch_up::RecoveryEvent;
 use super::entry_fields::{By, Cause, ChildReport, Delay, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
+use super::handover_event::HandoverEvent;
 use super::label::LabelValue;
 use super::review::{Action, Decision, Discrepancy, Reason};
 use super::trace::TraceContext;
@@ -572,7 +573,7 @@ pub enum Entry {
         /// Identifies the values; `None` if they are the recorded ones. It is a payload, so a codec encodes it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         digest: Option<Payload>,
-        /// For a step: whether it lacks a recorded value. For a check or undo: whether only it or only the step does.
+        /// Whether the difference matters: more than names and empty fields, or for a check, a value that its step lacked.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         is_lossy: bool,
     },
@@ -588,4 +589,6 @@ pub enum Entry {
     },
     /// The run recovers from a loss of commits. Since journal format 14.
     Recovery(RecoveryEvent),
+    /// The run looks for a worker that can read its values in full. Since journal format 17.
+    Handover(HandoverEvent),
 }

@@ -89,6 +89,7 @@ impl Run {
         self.count_entry(entry);
         self.index_identity(entry);
         self.track_delays(entry, at);
+        self.track_handover(entry, at);
         self.track_recovery(entry, at, counts_before);
         self.note_large_payload(sequence, entry);
         self.length = sequence;
@@ -154,6 +155,7 @@ impl Run {
                 | Entry::ClaimTaken { .. }
                 | Entry::ClaimDenied { .. }
                 | Entry::ClaimReleased { .. }
+                | Entry::Handover(_)
                 | Entry::Recovery(RecoveryEvent::Started(_) | RecoveryEvent::ChildCaughtUp { .. })
         );
         if !allowed_in_review && self.open_review().is_some() {
@@ -339,6 +341,7 @@ impl Run {
             }
             Entry::ClaimReleased { call } => self.release_claim(*call)?,
             Entry::Recovery(event) => self.recover(*event, at)?,
+            Entry::Handover(_) => {}
             Entry::DeadlineSet { until } => self.deadline = Some(*until),
             Entry::StateShown { call, state } => self.show(*call, state)?,
             Entry::RequestAnswered { call, request, .. } => self.answer(*call, *request)?,

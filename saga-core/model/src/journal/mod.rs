@@ -21,6 +21,8 @@ mod entry_fields;
 mod error;
 mod failing;
 mod fold;
+mod handover_event;
+mod handovers;
 mod identities;
 mod index;
 mod inherited;
@@ -61,6 +63,7 @@ pub use entry_fields::{
 pub use error::Broken;
 pub use failing::FailingCall;
 pub(crate) use fold::lost;
+pub use handover_event::HandoverEvent;
 pub use label::LabelValue;
 pub use length::JOURNAL_LIMIT_CODE;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};

@@ -66,6 +66,7 @@ impl Entry {
             | Entry::FailureIdentified { .. }
             | Entry::DeadlineSet { .. }
             | Entry::Recovery(_)
+            | Entry::Handover(_)
             | Entry::WentBack { .. }
             | Entry::BackoffEnded { .. }
             | Entry::Dismissed { .. }

@@ -16,6 +16,8 @@ impl RulesVersion {
     pub const SINCE_IN_PARTS: RulesVersion = RulesVersion(2);
     /// If a step's call number depends on the order of replies, its key has its position instead.
     pub const POSITIONAL_KEYS: RulesVersion = RulesVersion(3);
+    /// The body receives no recorded value that has an unknown field or variant.
+    pub const VALUES_IN_FULL: RulesVersion = RulesVersion(4);
     /// The version of new runs.
-    pub const CURRENT: RulesVersion = RulesVersion::POSITIONAL_KEYS;
+    pub const CURRENT: RulesVersion = RulesVersion::VALUES_IN_FULL;
 }

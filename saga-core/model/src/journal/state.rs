@@ -5,6 +5,7 @@ use super::breaker_wait::Delayed;
 use super::call_failures::CallFailures;
 use super::catch_up::CatchUp;
 use super::entry_fields::{By, Cause, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
+use super::handover_event::Handover;
 use super::label::LabelValue;
 use super::review::Review;
 use super::rules_version::RulesVersion;
@@ -474,6 +475,7 @@ pub(super) struct Rare {
     pub(super) pending_claims: BTreeSet<CallNumber>,
     /// See [`Run::converted`]. The key has the name of the phase.
     pub(super) conversions: BTreeMap<(CallNumber, &'static str), ConvertedValues>,
+    pub(super) handover: Option<Handover>,
 }
 
 /// The values that an attempt received instead of the recorded ones. See the entry `values_converted`.

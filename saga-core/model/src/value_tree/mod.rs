@@ -7,4 +7,4 @@ mod serializer;
 mod tree;
 
 pub use tree::ValueTree;
-pub(crate) use tree::{Key, trimmed};
+pub(crate) use tree::{Key, Segment};

@@ -39,13 +39,20 @@ impl Key {
     }
 
     /// Returns the key as a segment of a path.
-    pub(crate) fn segment(self, name: &str) -> String {
+    fn segment(self, name: &str) -> String {
         format!(".{}", if self.is_data() { "*" } else { name })
     }
 }
 
+/// One step on the way from the root of a tree to a place in it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Segment<'a> {
+    Key(&'a str),
+    Index(usize),
+}
+
 /// Tidies a path that was joined from segments.
-pub(crate) fn trimmed(path: &str) -> String {
+fn trimmed(path: &str) -> String {
     path.trim_end_matches(".*").trim_start_matches('.').to_owned()
 }
 
@@ -107,7 +114,8 @@ impl ValueTree {
         }
     }
 
-    fn without_order(&self) -> ValueTree {
+    /// Returns the tree with each list as a set, and without the kinds of its keys.
+    pub(crate) fn without_order(&self) -> ValueTree {
         match self {
             ValueTree::Scalar(_) => self.clone(),
             ValueTree::List(items) | ValueTree::Set(items) => {
@@ -148,18 +156,63 @@ impl ValueTree {
             }
     }
 
-    /// Returns the JSON, with sorted sets and objects. `replaced` is a path in every list item, and the JSON to put there.
-    pub(crate) fn json(&self, replaced: Option<(&[&str], &str)>) -> String {
+    /// Returns the part of the tree at this place, if there is one.
+    pub(crate) fn at(&self, place: &[Segment<'_>]) -> Option<&ValueTree> {
+        match (self, place) {
+            (_, []) => Some(self),
+            (ValueTree::Object(members), [Segment::Key(name), rest @ ..]) => members.get(*name)?.1.at(rest),
+            (ValueTree::List(items), [Segment::Index(index), rest @ ..]) => items.get(*index)?.at(rest),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_text(&self) -> bool {
+        matches!(self, ValueTree::Scalar(json) if json.starts_with('"'))
+    }
+
+    /// Calls `visit` with the place and the JSON of each scalar and each empty collection.
+    pub(crate) fn for_each_leaf<'a>(&'a self, visit: &mut dyn FnMut(&[Segment<'a>], &'a str)) {
+        self.visit_leaves(&mut Vec::new(), visit);
+    }
+
+    fn visit_leaves<'a>(&'a self, place: &mut Vec<Segment<'a>>, visit: &mut dyn FnMut(&[Segment<'a>], &'a str)) {
+        match self {
+            ValueTree::Scalar(json) => visit(place, json),
+            ValueTree::List(items) | ValueTree::Set(items) if items.is_empty() => visit(place, "[]"),
+            ValueTree::Object(members) if members.is_empty() => visit(place, "{}"),
+            ValueTree::List(items) | ValueTree::Set(items) => {
+                for (index, item) in items.iter().enumerate() {
+                    place.push(Segment::Index(index));
+                    item.visit_leaves(place, visit);
+                    place.pop();
+                }
+            }
+            ValueTree::Object(members) => {
+                for (name, (_, value)) in members {
+                    place.push(Segment::Key(name));
+                    value.visit_leaves(place, visit);
+                    place.pop();
+                }
+            }
+        }
+    }
+
+    /// Returns the JSON, with sorted sets and objects. `replaced` is a place, and the JSON to put there.
+    pub(crate) fn json(&self, replaced: Option<(&[Segment<'_>], &str)>) -> String {
+        let inner = |value: &ValueTree, segment: Segment<'_>| match replaced {
+            Some(([first, rest @ ..], json)) if *first == segment => value.json(Some((rest, json))),
+            _ => value.json(None),
+        };
         match (self, replaced) {
             (_, Some(([], replacement))) => replacement.to_owned(),
             (ValueTree::Scalar(text), _) => text.clone(),
             (ValueTree::List(items) | ValueTree::Set(items), _) => {
-                format!("[{}]", Vec::from_iter(items.iter().map(|item| item.json(replaced))).join(","))
+                let items = items.iter().enumerate().map(|(index, item)| inner(item, Segment::Index(index)));
+                format!("[{}]", Vec::from_iter(items).join(","))
             }
             (ValueTree::Object(members), _) => {
                 let members = members.iter().map(|(name, (_, value))| {
-                    let inner = replaced.and_then(|(path, json)| Some((path.strip_prefix(&[name.as_str()])?, json)));
-                    format!("{}:{}", serde_json::Value::from(name.as_str()), value.json(inner))
+                    format!("{}:{}", serde_json::Value::from(name.as_str()), inner(value, Segment::Key(name)))
                 });
                 format!("{{{}}}", Vec::from_iter(members).join(","))
             }

@@ -200,6 +200,7 @@ impl<'a> Driver<'a> {
                 Next::Suspend { .. } if turn.run.open_review().is_some() => return Ok((turn.run, None)),
                 Next::Suspend { until } | Next::Blocked { until, .. } => self.wait(&mut turn, until)?,
                 Next::Diverged(reason) => return Err(reason),
+                Next::Unreadable(unreadable) => return Err(unreadable.problem),
                 Next::Ended => return Ok((turn.run, turn.next_inputs)),
             }
             if let BodyState::Stuck(reason) = &turn.body.state {

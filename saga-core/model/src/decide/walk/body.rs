@@ -35,7 +35,7 @@ impl Body {
             },
         };
         let wait = || {
-            let (limit, reads) = (Some(Limit::After(Duration::from_secs(60))), SignalReader(|_| Ok(None)));
+            let (limit, reads) = (Some(Limit::After(Duration::from_secs(60))), SignalReader::ANY);
             RequestKind::Signal { name: "go", matching: None, limit, reads }
         };
         let (mut concurrent, mut sequential) = (Vec::new(), Vec::new());

@@ -24,6 +24,7 @@ pub fn ask(at: &Situation<'_>) -> Next {
             assert!(until.is_none_or(|until| until > at.now), "suspending until a past time is a busy loop");
         }
         Next::Ended => assert!(run.ended().is_some(), "`Next::Ended` for an open run"),
+        Next::Unreadable(unreadable) => assert!(!unreadable.problem.is_empty()),
         Next::Diverged(reason) => assert!(!reason.is_empty()),
     }
     assert_eq!(run.ended().is_some(), decided == Next::Ended, "an ended run must stay ended");

@@ -227,6 +227,7 @@ impl Walk {
             Next::Suspend { until: None } if self.run.open_review().is_some() => self.answer_review(),
             Next::Suspend { until: None } => assert!(self.waits_for_family(), "suspended forever: {:?}", self.journal),
             Next::Blocked { on, .. } => panic!("is blocked on {on:?}, although it needs no permit"),
+            Next::Unreadable(unreadable) => panic!("{unreadable:?}: {:?}", self.journal),
             Next::Diverged(reason) => panic!("{reason}: {:?}", self.journal),
         }
         false

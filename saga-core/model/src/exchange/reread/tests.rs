@@ -97,83 +97,27 @@ fn a_value_that_its_own_type_wrote_is_unchanged() {
         RawValue::from_string(r#"{ "a": "\u00e9" }"#.to_owned()).unwrap(),
     );
     let reread = round_trip(&value);
-    assert_eq!((reread.changed_field(), reread.dropped_field()), (None, None));
+    assert_eq!(reread.changed_field(), None);
 }
 
 #[test]
-fn only_a_field_with_a_value_and_without_a_new_name_counts_as_dropped() {
-    for (json, dropped) in [
-        (r#"{"cents":5,"coupon":null,"notes":[]}"#, None),
-        (r#"{"total":5,"gift":false}"#, Some("gift")),
-        (r#"{"payment":{"Card":{"digits":1}}}"#, None),
-        (r#"{"method":{"Card":{"digits":1}}}"#, None),
-        (r#"{"payment":{"Credit":{"digits":1}}}"#, Some("payment")),
-        (r#"{"method":{"Credit":{"digits":1}}}"#, Some("method")),
-        (r#"{"mode":{"Express":{}}}"#, Some("mode")),
-        (r#"{"rooms":{"berlin":[]}}"#, Some("rooms")),
-        (r#"{"cents":0}"#, None),
-        (r#"{"shard":0}"#, Some("shard")),
-        (r#"{"lines":[{"count":1},{"shard":0}]}"#, Some("lines.shard")),
-        (r#"{"by_card":{"a\"":{"origin":{"shard":0}}}}"#, Some("by_card.*.origin")),
-        (r#"{"total":5,"tip":5}"#, Some("tip")),
-        (r#"{"cents":5,"tip":5}"#, Some("tip")),
-        (r#"{"by_card":{"4242":{"limits":{"anna":1}}}}"#, Some("by_card.*.limits")),
+fn a_renamed_or_empty_field_keeps_the_values_but_a_renamed_variant_does_not() {
+    for (json, keeps_values) in [
+        (r#"{"cents":5,"coupon":null,"notes":[]}"#, true),
+        (r#"{"method":{"Card":{"digits":1}}}"#, true),
+        (r#"{"payment":{"Credit":{"digits":1}}}"#, false),
+        (r#"{"method":{"Credit":{"digits":1}}}"#, false),
+        (r#"{"total":5,"tip":5}"#, false),
     ] {
-        let reread = read::<Cart>(json);
-        assert_eq!((reread.dropped_field().as_deref(), reread.keeps_values()), (dropped, dropped.is_none()), "{json}");
+        assert_eq!(read::<Cart>(json).keeps_values(), keeps_values, "{json}");
     }
 }
 
 #[test]
-fn another_item_does_not_hide_a_dropped_field() {
-    #[derive(Serialize, Deserialize)]
-    #[serde(tag = "kind")]
-    enum Item {
-        Room { region: u8 },
-        Car,
-    }
-    let items = read::<Vec<Item>>(r#"[{"kind":"Room","region":7},{"kind":"Car","region":7}]"#);
-    assert_eq!(items.dropped_field().as_deref(), Some("region"));
-}
-
-#[test]
-fn a_merged_map_key_or_variant_is_dropped_without_being_named() {
-    #[derive(Serialize, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
-    enum City {
-        #[serde(alias = "Paris")]
-        Other,
-    }
-    for json in [r#"{"Paris":[3]}"#, r#"{"Other":[],"Paris":[]}"#] {
-        assert_eq!(read::<BTreeMap<City, Vec<u8>>>(json).dropped_field().as_deref(), Some(""), "{json}");
-    }
-    let payments = read::<Vec<Payment>>(r#"[{"Card":{"digits":1}},{"Credit":{"digits":1}}]"#);
-    assert_eq!(payments.dropped_field().as_deref(), Some(""));
-}
-
-#[test]
-fn a_flattened_variant_is_a_value_but_a_flattened_field_is_named() {
-    assert_eq!(read::<Flat>(r#"{"Credit":{"digits":1}}"#).dropped_field().as_deref(), Some("Credit"));
-    assert_eq!(read::<Flat>(r#"{"Card":{"digits":1},"coupon":null}"#).dropped_field(), None);
+fn a_flattened_field_is_named() {
     let difference = |left, right| read::<Flat>(left).current.difference(&read::<Flat>(right).current);
     assert_eq!(difference(r#"{"count":1}"#, r#"{"count":2}"#).as_deref(), Some("count"));
     assert_eq!(difference(r#"{"tags":[1,2,3,4,5,6]}"#, r#"{"tags":[6,5,4,3,2,1]}"#), None);
-}
-
-#[test]
-fn a_new_default_with_data_makes_no_other_change_a_loss() {
-    #[derive(Serialize, Deserialize)]
-    struct Order {
-        #[serde(alias = "first")]
-        line: Line,
-        #[serde(default = "voucher")]
-        payment: Payment,
-    }
-    fn voucher() -> Payment {
-        Payment::Voucher(Line::default())
-    }
-    for json in [r#"{"first":{"count":1}}"#, r#"{"line":{},"coupon":null}"#] {
-        assert_eq!(read::<Order>(json).dropped_field(), None, "{json}");
-    }
 }
 
 #[test]
@@ -234,15 +178,6 @@ fn a_key_with_flatten_keeps_its_json_if_no_collection_is_hidden() {
     for leg in [Leg::Between(4, 3), Leg::Via(Stops { via: vec![4, 3] }), Leg::Move { to: 1, from: (4, 3) }] {
         let route = Route { stops: vec![2, 1], fares: BTreeMap::from([(2, 0), (10, 0)]), leg };
         assert_eq!(Payload::of_key(&route).unwrap(), Payload::written(&route).unwrap());
-    }
-}
-
-#[test]
-fn the_last_entry_of_a_large_map_is_judged_like_the_first() {
-    let entries = String::from_iter((0..100).map(|key| format!(r#""{key}":{{"cents":5}},"#)));
-    for (last, dropped) in [(r#"{"cents":5}"#, None), (r#"{"shard":0}"#, Some("*.shard"))] {
-        let carts = read::<HashMap<String, Cart>>(&format!(r#"{{{entries}"last":{last}}}"#));
-        assert_eq!(carts.dropped_field().as_deref(), dropped);
     }
 }
 

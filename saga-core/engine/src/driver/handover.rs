@@ -1,0 +1,64 @@
+//! Leaves a run to another worker, because this one cannot read one of its values in full.
+
+use super::{RunDriver, Stop};
+use crate::runtime::shared::Shared;
+use saga_model::decide::Command;
+use saga_model::decide::handover::{Leave, Search, Source, Unreadable};
+use saga_model::exchange::cut;
+use saga_store::{DefinitionRow, Due, LeaseAction, StoreError, WorkerRow};
+
+impl RunDriver {
+    /// Releases the run. If no worker that can read the value has come, either fails with the cause of a quarantine, or
+    /// lets the next decision go on without the value.
+    pub(super) async fn hand_over(&mut self, shared: &Shared, unreadable: &Unreadable) -> Result<(), Stop> {
+        // A quarantine drops the buffered outcomes, and a commit may have ended one.
+        if !self.journal.is_empty() {
+            return self.persist(shared, LeaseAction::Keep, true).await;
+        }
+        let search = Search {
+            run: &self.run,
+            unreadable,
+            worker: &shared.worker.0,
+            now: shared.clock.now(),
+            missing_after: shared.settings.missing_after,
+            is_quarantined: self.is_quarantined,
+        };
+        let live =
+            if search.depends_on_workers() { live_workers(shared, &self.registered.row).await? } else { Vec::new() };
+        match search.next(&live) {
+            Some(leave) => self.leave(shared, &unreadable.problem, leave).await,
+            None if unreadable.source == Source::Run => Err(self.diverged(&unreadable.problem)),
+            None => {
+                self.report_unreadable_signals();
+                self.has_searched = true;
+                Ok(())
+            }
+        }
+    }
+
+    async fn leave(&mut self, shared: &Shared, problem: &str, Leave { entry, delay }: Leave) -> Result<(), Stop> {
+        if let Some(entry) = entry {
+            info!(run = %self.id(), saga = self.run.saga, problem, "left a run to a worker that can read it");
+            self.write(shared, entry)?;
+        }
+        // A store makes a run with a pending decision due at once, so wait here instead of claiming it in a loop.
+        if self.inbox.items.iter().any(|item| !matches!(item.command, Command::Signal { .. })) {
+            tokio::select! {
+                () = tokio::time::sleep(delay) => {}
+                () = shared.stop_requested() => {}
+            }
+        }
+        let due = shared.clock.now().plus(delay);
+        shared.paused_time.note_due(due);
+        self.journal.wait_reason = Some(cut(&format!("waits for another worker: {problem}")));
+        self.persist(shared, LeaseAction::Release(Due::At(due)), true).await?;
+        Err(Stop::Gone)
+    }
+}
+
+/// Returns the names of the workers that can claim the runs of a definition.
+async fn live_workers(shared: &Shared, definition: &DefinitionRow) -> Result<Vec<String>, StoreError> {
+    let (workers, now) = (shared.store.workers().await?, shared.clock.now());
+    let has_saga = |worker: &WorkerRow| worker.until > now && worker.definitions.contains(definition);
+    Ok(workers.into_iter().filter(has_saga).map(|row| row.worker.0).collect())
+}

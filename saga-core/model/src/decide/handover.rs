@@ -1,0 +1,108 @@
+//! Decides how long a run that a worker cannot read waits for another worker.
+//!
+//! The worker releases the run, and any worker may claim it next. The journal lists those that have left it. The search
+//! ends when `missing_after` has passed and every live worker of the saga is on that list, so a slow deploy tells nobody.
+
+use crate::exchange::cut;
+use crate::journal::{Entry, HandoverEvent, Run};
+use crate::run::Timestamp;
+use std::time::Duration;
+
+/// A live worker may never claim the run, for example because its slots stay full. The search then ends after this
+/// multiple of `missing_after`.
+const LONGEST_SEARCH: u32 = 10;
+
+/// The bounds of the time between two claims, which grows with the length of the search.
+const FIRST_DELAY: Duration = Duration::from_millis(100);
+const LONGEST_DELAY: Duration = Duration::from_secs(5);
+
+/// A value that this worker cannot read in full.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Unreadable {
+    /// What the worker cannot read. It has no part of the value.
+    pub problem: String,
+    /// Where the value comes from.
+    pub source: Source,
+}
+
+/// The origin of an unreadable value, which determines what happens if no worker can read it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Source {
+    /// The run needs the value, so it is quarantined.
+    Run,
+    /// The run can go on without it, as without a signal that is skipped and reviewed.
+    Program,
+    /// A person has entered it, and is waiting to hear that it is refused. It was checked against the types of a worker
+    /// that has started, so only the live workers are tried.
+    Person,
+}
+
+impl Unreadable {
+    /// Describes a value without which the run cannot continue.
+    pub fn recorded(problem: String) -> Unreadable {
+        Unreadable { problem, source: Source::Run }
+    }
+}
+
+/// The inputs of the decision about a run with an unreadable value.
+#[derive(Debug, Clone, Copy)]
+pub struct Search<'a> {
+    /// The run.
+    pub run: &'a Run,
+    /// The value.
+    pub unreadable: &'a Unreadable,
+    /// The name of this worker.
+    pub worker: &'a str,
+    /// The current time by the store's clock.
+    pub now: Timestamp,
+    /// How long a run waits for a worker that has not started yet.
+    pub missing_after: Duration,
+    /// Whether a person has been told already. Releasing the run would close that review.
+    pub is_quarantined: bool,
+}
+
+/// The decision to release a run for another worker.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Leave {
+    /// The entry to write, unless this worker has left the run before.
+    pub entry: Option<Entry>,
+    /// The time after which the run is due.
+    pub delay: Duration,
+}
+
+impl Search<'_> {
+    /// Returns whether [`Search::next`] needs the names of the live workers.
+    pub fn depends_on_workers(&self) -> bool {
+        !self.is_over() && !self.expects_new_worker()
+    }
+
+    /// Returns how to leave the run, or `None` if no worker that can read it has come. `live` has the names of the
+    /// workers that have the run's saga.
+    pub fn next(&self, live: &[String]) -> Option<Leave> {
+        let has_untried_worker = live.iter().any(|worker| worker != self.worker && !self.was_left_by(worker));
+        if self.is_over() || !(self.expects_new_worker() || has_untried_worker) {
+            return None;
+        }
+        let left = HandoverEvent::Left { worker: self.worker.to_owned(), problem: cut(&self.unreadable.problem) };
+        Some(Leave {
+            entry: (!self.was_left_by(self.worker)).then_some(Entry::Handover(left)),
+            delay: (self.length() / 4).clamp(FIRST_DELAY, LONGEST_DELAY),
+        })
+    }
+
+    fn length(&self) -> Duration {
+        self.run.handover().map_or(Duration::ZERO, |handover| self.now.since(handover.since))
+    }
+
+    fn is_over(&self) -> bool {
+        self.is_quarantined || self.length() >= self.missing_after * LONGEST_SEARCH
+    }
+
+    fn expects_new_worker(&self) -> bool {
+        self.unreadable.source != Source::Person && self.length() < self.missing_after
+    }
+
+    fn was_left_by(&self, worker: &str) -> bool {
+        self.run.handover().is_some_and(|handover| handover.workers.iter().any(|known| known == worker))
+    }
+}

@@ -1,0 +1,130 @@
+//! Keeps a worker from acting on a value that it cannot read in full.
+//!
+//! For example, a deploy adds a discount to an order. An old worker would ignore the field, and charge the full price.
+//! So each value that other code may have written is checked before the body or an attempt receives it. If a part of it
+//! is unread, the worker [leaves the run](super::handover) to another one.
+
+use super::handover::Unreadable;
+use super::step_types::{CallValues, StepTypes, is_own_result};
+use super::{BodyState, Next, PendingRequests, Situation};
+use crate::definition::Definition;
+use crate::exchange::{Answer, FullReader, RequestKind, StepErrorRecord, Unread};
+use crate::journal::{Entry, HandoverEvent, RulesVersion, Run, StepState};
+use crate::run::CallNumber;
+
+/// Replaces a decision that gives the body an unread value, or that passes over an unreadable signal.
+pub(super) fn guard(at: &Situation<'_>, next: Next) -> Next {
+    if next == Next::Ended {
+        return next;
+    }
+    match unreadable_signal(at, &next).or_else(|| unread_by_body(at, &next).map(Unreadable::recorded)) {
+        Some(unreadable) => Next::Unreadable(unreadable),
+        None => next,
+    }
+}
+
+/// Ends the search for another worker before the run waits for something else. Otherwise an old worker that gets the
+/// run an hour later would conclude that no worker has come in that hour.
+pub(super) fn end_handover(at: &Situation<'_>, next: Next) -> Next {
+    match next {
+        Next::Suspend { .. } | Next::Blocked { .. } if at.run.handover().is_some() => {
+            Next::Write(vec![Entry::Handover(HandoverEvent::Ended)])
+        }
+        next => next,
+    }
+}
+
+/// A cancel and an operator's requests do not wait for the worker that can read a signal.
+fn unreadable_signal(at: &Situation<'_>, next: &Next) -> Option<Unreadable> {
+    let is_signal = |number: u64| at.inbox.iter().any(|item| item.number == number && item.signal().is_some());
+    let takes_command = |entry: &Entry| entry.inbox_item().is_some_and(|number| !is_signal(number));
+    let signal = at.types.unreadable_signal?;
+    match next {
+        Next::Write(entries) if entries.iter().any(takes_command) => None,
+        _ => Some(signal.clone()),
+    }
+}
+
+fn unread_by_body(at: &Situation<'_>, next: &Next) -> Option<String> {
+    match (next, at.body) {
+        (Next::Poll, _) => unread_input(at.run, at.definition, at.types.saga_inputs?),
+        (Next::Answer(call, answer), BodyState::Pending(requests)) => {
+            let is_own = !at.types.is_inherited(*call) && at.run.step(*call).is_some_and(is_own_result);
+            if is_own { None } else { unread_answer(at.run, at.definition, requests, *call, answer) }
+        }
+        // A signal is new, even if an earlier release has started its run.
+        (Next::Write(entries), BodyState::Pending(requests)) => {
+            let Entry::SignalReceived { call, payload, .. } = entries.last()? else { return None };
+            let RequestKind::Signal { name, reads, .. } = &requests.get(*call)?.kind else { return None };
+            let unread = reads.in_full.0(payload, &[]).filter(|unread| !matches!(unread, Unread::Invalid(_)))?;
+            Some(format!("this code cannot read the signal `{name}`: {}", unread.describe(at.definition.redacts())))
+        }
+        _ => None,
+    }
+}
+
+/// Describes what a saga's body would not read of the run's input.
+pub fn unread_input(run: &Run, definition: &Definition, reader: FullReader) -> Option<String> {
+    let unread = reader.0(&run.inputs, &[]).filter(|unread| stops_body(run, unread))?;
+    Some(format!("this code cannot read the run's input: {}", unread.describe(definition.redacts())))
+}
+
+/// Describes what a saga's body would not read of a recorded call: of its result, or of the inputs that it had.
+pub fn unread_answer(
+    run: &Run,
+    definition: &Definition,
+    requests: &PendingRequests,
+    call: CallNumber,
+    answer: &Answer,
+) -> Option<String> {
+    let unread = match (&requests.get(call)?.kind, answer) {
+        (RequestKind::Signal { reads, .. }, Answer::Signal(Some(payload))) => reads.in_full.0(payload, &[]),
+        (RequestKind::Step { inputs, .. }, _) => {
+            let (readers, step) = (inputs.callee?.in_full, run.step(call)?);
+            let result = match answer {
+                Answer::Done(output) => readers.output.0(output, &[]),
+                Answer::Failed(StepErrorRecord::Failed(error)) => readers.error.0(error, &[]),
+                _ => None,
+            };
+            if result.is_none() && step.inputs != inputs.payload {
+                readers.inputs.0(&step.inputs, &run.outputs(step.needs.iter().chain(&step.consumes)))
+            } else {
+                result
+            }
+        }
+        _ => None,
+    };
+    let problem = unread.filter(|unread| stops_body(run, unread))?.describe(definition.redacts());
+    Some(format!("what call {call} recorded cannot be read by this code: {problem}"))
+}
+
+/// A run of an earlier release may have a field that was removed on purpose, when that needed no further step.
+fn stops_body(run: &Run, unread: &Unread) -> bool {
+    matches!(unread, Unread::Invalid(_)) || run.rules >= RulesVersion::VALUES_IN_FULL
+}
+
+/// Describes what the next attempt of a call would not read of its inputs, its evidence or its output.
+pub fn unread_call(
+    run: &Run,
+    definition: &Definition,
+    types: &StepTypes<'_>,
+    call: CallNumber,
+    step: &StepState,
+) -> Option<String> {
+    if !types.may_convert(run, CallValues::of(call, step)) {
+        return None;
+    }
+    let readers = types.reader(&step.step)?.in_full;
+    let read = || {
+        let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
+        let problem = match readers.inputs.0(&step.inputs, &evidence) {
+            Some(unread) => unread.describe(definition.redacts()),
+            None => format!("its output: {}", readers.output.0(step.output()?, &[])?.describe(definition.redacts())),
+        };
+        Some(format!("this code cannot read the recorded call of `{}`: {problem}", step.step))
+    };
+    match types.cache {
+        Some(cache) => cache.unread(call, step, read),
+        None => read(),
+    }
+}
