@@ -1,17 +1,22 @@
-//! Leaves a run to another worker, because this one cannot read one of its values in full.
+//! Leaves a run to another worker, because this one cannot read one of its values in full, or makes other calls.
 
 use super::{RunDriver, Stop};
 use crate::runtime::shared::Shared;
 use saga_model::decide::Command;
-use saga_model::decide::handover::{Leave, Search, Source, Unreadable};
-use saga_model::exchange::cut;
+use saga_model::decide::handover::{Leave, Search, Unreadable};
+use saga_model::exchange::{DecodeError, catch_panic, cut};
+use saga_model::journal::Reason;
+use saga_model::payload::PayloadError;
 use saga_store::{DefinitionRow, Due, LeaseAction, StoreError, WorkerRow};
 
 impl RunDriver {
     /// Releases the run. If no worker that can read the value has come, either fails with the cause of a quarantine, or
     /// lets the next decision go on without the value.
     pub(super) async fn hand_over(&mut self, shared: &Shared, unreadable: &Unreadable) -> Result<(), Stop> {
-        // A quarantine drops the buffered outcomes, and a commit may have ended one.
+        if self.create.is_some() {
+            return Err(self.diverged(&unreadable.problem));
+        }
+        // A quarantine would drop the buffered entries.
         if !self.journal.is_empty() {
             return self.persist(shared, LeaseAction::Keep, true).await;
         }
@@ -27,13 +32,29 @@ impl RunDriver {
             if search.depends_on_workers() { live_workers(shared, &self.registered.row).await? } else { Vec::new() };
         match search.next(&live) {
             Some(leave) => self.leave(shared, &unreadable.problem, leave).await,
-            None if unreadable.source == Source::Run => Err(self.diverged(&unreadable.problem)),
+            None if unreadable.stops_run() => Err(self.diverged(&unreadable.problem)),
             None => {
                 self.report_unreadable_signals();
                 self.has_searched = true;
                 Ok(())
             }
         }
+    }
+
+    /// Returns the cause of the quarantine, with its remedies.
+    fn diverged(&self, divergence: &str) -> Stop {
+        if self.run.calls.is_empty()
+            && let Some(Err(DecodeError::Input { name, source: PayloadError::Decode { what, why } })) =
+                catch_panic(|| (self.registered.can_begin)(self.id(), &self.run.inputs))
+        {
+            let message = format!(
+                "invalid input: `{name}` is not a `{what}` ({why}). The run has done nothing: cancel it and start \
+                 another, or deploy code that accepts the input"
+            );
+            return Stop::Broken(Reason::JournalBroken, message);
+        }
+        let cancel_hint = if self.can_be_cancelled() { ", or cancel the run, which undoes what it did" } else { "" };
+        Stop::Broken(Reason::JournalBroken, format!("{divergence}: run the code that fits the journal{cancel_hint}"))
     }
 
     async fn leave(&mut self, shared: &Shared, problem: &str, Leave { entry, delay }: Leave) -> Result<(), Stop> {

@@ -47,14 +47,12 @@ use crate::storage::codec::{self, LoadError};
 use crate::storage::{family, metadata};
 use crate::telemetry::metrics::count_reviews;
 use crate::telemetry::{spans, terminal, trace};
-use saga_model::decide::handover::Unreadable;
+use saga_model::decide::handover::{Source, Unreadable};
 use saga_model::decide::{
     Blocker, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, Permits, Situation, StepTypes, arrivals,
     child_effects, journal_limit, next, to_perform,
 };
-use saga_model::exchange::{DecodeError, catch_panic};
 use saga_model::journal::{Entry, Reason, RecoveryEvent, Run};
-use saga_model::payload::PayloadError;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{Due, LeaseAction, NewRun, Refused, ReviewChange, RunRow, StoreError};
 use std::sync::Arc;
@@ -359,7 +357,9 @@ impl RunDriver {
             Next::Blocked { on: Blocker::Key, until } => return Ok(Some(WaitFor::Key(until))),
             Next::Blocked { on: Blocker::Claims(calls), until } => return Ok(Some(WaitFor::Claims(calls, until))),
             Next::Unreadable(unreadable) => return Ok(Some(self.wait_for_reader(unreadable))),
-            Next::Diverged(divergence) => return self.quarantine_when_idle(&divergence),
+            Next::Diverged(problem) => {
+                return Ok(Some(self.wait_for_reader(Unreadable { problem, source: Source::Worker })));
+            }
             Next::Ended => return Ok(Some(WaitFor::End)),
         }
         Ok(None)
@@ -368,31 +368,6 @@ impl RunDriver {
     /// Leaving the run would lose the attempts in flight, so they end first.
     fn wait_for_reader(&self, unreadable: Unreadable) -> WaitFor {
         if self.attempts.has_any() { WaitFor::Until(None) } else { WaitFor::Reader(Box::new(unreadable)) }
-    }
-
-    /// A quarantine drops the attempts in flight and the buffered outcomes. The next claim would repeat those attempts, so
-    /// finish them first.
-    fn quarantine_when_idle(&self, divergence: &str) -> Result<Option<WaitFor>, Stop> {
-        match (self.attempts.has_any(), self.journal.facts().is_empty()) {
-            (true, _) => Ok(Some(WaitFor::Until(None))),
-            (false, false) => Ok(Some(WaitFor::Commit)),
-            (false, true) => Err(self.diverged(divergence)),
-        }
-    }
-
-    fn diverged(&self, divergence: &str) -> Stop {
-        if self.run.calls.is_empty()
-            && let Some(Err(DecodeError::Input { name, source: PayloadError::Decode { what, why } })) =
-                catch_panic(|| (self.registered.can_begin)(self.id(), &self.run.inputs))
-        {
-            let message = format!(
-                "invalid input: `{name}` is not a `{what}` ({why}). The run has done nothing: cancel it and start \
-                 another, or deploy code that accepts the input"
-            );
-            return Stop::Broken(Reason::JournalBroken, message);
-        }
-        let cancel_hint = if self.can_be_cancelled() { ", or cancel the run, which undoes what it did" } else { "" };
-        Stop::Broken(Reason::JournalBroken, format!("{divergence}: run the code that fits the journal{cancel_hint}"))
     }
 
     /// Returns whether the crash throttle allows the attempts in `entries` to start.

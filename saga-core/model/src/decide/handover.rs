@@ -25,15 +25,16 @@ pub struct Unreadable {
     pub source: Source,
 }
 
-/// The origin of an unreadable value, which determines what happens if no worker can read it.
+/// The origin of an unreadable value. It determines how long the search lasts, and what follows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Source {
-    /// The run needs the value, so it is quarantined.
+    /// The run has recorded the value, and cannot continue without it.
     Run,
-    /// The run can go on without it, as without a signal that is skipped and reviewed.
+    /// Other code has made the run's calls, such as a later version that continues this one.
+    Worker,
+    /// A program has sent the value. The run can go on without it, as without a signal that is skipped and reviewed.
     Program,
-    /// A person has entered it, and is waiting to hear that it is refused. It was checked against the types of a worker
-    /// that has started, so only the live workers are tried.
+    /// A person has entered the value, and is told if it is refused.
     Person,
 }
 
@@ -41,6 +42,17 @@ impl Unreadable {
     /// Describes a value without which the run cannot continue.
     pub fn recorded(problem: String) -> Unreadable {
         Unreadable { problem, source: Source::Run }
+    }
+
+    /// Returns whether the run is quarantined if no worker can read the value.
+    pub fn stops_run(&self) -> bool {
+        matches!(self.source, Source::Run | Source::Worker)
+    }
+
+    /// Returns whether the value can be newer than every worker. A program may be deployed before its workers, whereas
+    /// a person's value was checked against the types of a worker that has started.
+    fn may_precede_its_worker(&self) -> bool {
+        matches!(self.source, Source::Run | Source::Program)
     }
 }
 
@@ -99,7 +111,7 @@ impl Search<'_> {
     }
 
     fn expects_new_worker(&self) -> bool {
-        self.unreadable.source != Source::Person && self.length() < self.missing_after
+        self.unreadable.may_precede_its_worker() && self.length() < self.missing_after
     }
 
     fn was_left_by(&self, worker: &str) -> bool {
