@@ -5,6 +5,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod boundaries;
+mod deploy;
 mod failing_undo;
 mod graceful_stop;
 mod killed_start;

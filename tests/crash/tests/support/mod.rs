@@ -70,7 +70,7 @@ impl Fixture {
     fn start(&self, mut command: Command, store: &str, arguments: &[&str]) -> Worker {
         command.args(["--store", store]).args(self.address.schema.iter().flat_map(|schema| ["--schema", schema]));
         command.arg("--ledger").arg(self.folder.path().join("ledger.db")).args(arguments);
-        Worker { process: WorkerProcess(command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap()) }
+        Worker::spawn(command)
     }
 }
 
@@ -106,6 +106,10 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
+    pub(crate) fn spawn(mut command: Command) -> Worker {
+        Worker { process: WorkerProcess(command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap()) }
+    }
+
     /// Waits for the process to exit. Returns `None` on timeout.
     pub(crate) async fn ended_within(&mut self, limit: Duration) -> Option<ExitStatus> {
         let deadline = Instant::now() + limit;
