@@ -118,10 +118,11 @@ pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
     }
 }
 
-/// Generates an entry of the `once` protocol, or about converted values. Other crates can only deserialize most of them.
+/// Generates an entry of the `once` protocol, about converted values, or of a handover. Other crates can only
+/// deserialize most of them.
 fn claim(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
     let call = call(bytes, run);
-    let entry = match bytes.below(6) {
+    let entry = match bytes.below(8) {
         0 => return Entry::StepQueued { call },
         1 => {
             let (name, key) = (bytes.text(), bytes.text());
@@ -133,6 +134,11 @@ fn claim(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
             let (phase, digest) = (phase(bytes), bytes.flag().then(|| bytes.text()));
             json!({"values_converted": {"call": call, "phase": phase, "digest": digest, "is_lossy": bytes.flag()}})
         }
+        5 => {
+            let (worker, problem) = (bytes.text(), bytes.text());
+            json!({"handover": {"left": {"worker": worker, "problem": problem}}})
+        }
+        6 => json!({"handover": "ended"}),
         _ => {
             let holder = json!({"run": run.id, "call": self::call(bytes, run)});
             json!({"claim_denied": {"call": call, "holder": holder, "in_progress": bytes.flag()}})
