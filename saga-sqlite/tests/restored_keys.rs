@@ -165,7 +165,7 @@ fn positional(keys: &Keys) -> Vec<&str> {
 async fn only_calls_whose_numbers_can_vary_have_positions_and_only_in_new_runs() {
     for (rules, expected) in [(3, &["deposit", "fare", "guide!", "void deposit", "void fare"][..]), (2, &[])] {
         let db = started(tour()).await;
-        let body = format!(r#"CAST(replace(CAST(body AS TEXT), '"rules":3', '"rules":{rules}') AS BLOB)"#);
+        let body = format!(r#"CAST(replace(CAST(body AS TEXT), '"rules":4', '"rules":{rules}') AS BLOB)"#);
         db.change(&format!("UPDATE saga_journal SET body = {body}")).await;
         assert_eq!(positional(&finish::<tour>(&db.store, Provider::new(KeyForm::Long, None)).await), expected);
         // Earlier workers expect a string, and so refuse these entries.

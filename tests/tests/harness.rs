@@ -4,8 +4,9 @@
 use crate::fixtures::{FakeRemote, RemoteError, settings, virtual_store};
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, ReviewView, Role};
 use saga_core::store::audit::{ActorKind, AuditFilter};
-use saga_core::store::{MemoryStore, OperatorStore, Page, ReviewFilter};
+use saga_core::store::{MemoryStore, OperatorStore, Page, ReviewFilter, Store, Write};
 use saga_core::{Engine, EngineBuilder, RunId, Signal, StepCx, StepError, StepOutput, UndoCx, step};
+use saga_faults::intercept::{CommitFuture, Interceptor};
 use saga_faults::{person, wait_for};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -97,6 +98,20 @@ impl Harness {
             format!("{} {}{refused}", recorded.deed.actor.id, recorded.deed.action)
         });
         lines.collect()
+    }
+}
+
+/// Stores new runs with this version of the rules, as an earlier release of the library does.
+pub struct EarlierRules(pub u32);
+
+impl Interceptor for EarlierRules {
+    fn commit<'a>(&'a self, store: &'a dyn Store, mut writes: Vec<Write>) -> CommitFuture<'a> {
+        if let [Write::Create(new)] = &mut writes[..] {
+            let mut entry: serde_json::Value = serde_json::from_slice(&new.entries[0].body).unwrap();
+            entry["started"]["rules"] = self.0.into();
+            new.entries[0].body = serde_json::to_vec(&entry).unwrap();
+        }
+        store.commit(writes)
     }
 }
 

@@ -115,7 +115,9 @@ async fn logs_listings_metrics_and_errors_never_contain_a_payload() {
     let _ = done.outcome().await.unwrap();
     engine.stop(Duration::from_secs(1)).await;
     let builder = Engine::builder(store.clone(), ()).saga::<after::waiting>().saga::<after::done>();
-    let engine = builder.start().await.unwrap();
+    let mut settings = saga_core::Settings::default();
+    settings.missing_after = Duration::from_millis(200);
+    let engine = builder.settings(settings).start().await.unwrap();
     for run in [&waiting, &numbers] {
         let refused = run.send(before::Go(SECRET.to_owned())).await.unwrap_err();
         messages += &format!("{refused} {refused:?}");

@@ -1,7 +1,7 @@
 //! Values that only a worker can reject, and runs whose journal cannot be read.
 
 use super::idempotency::keyed;
-use super::{assert_problem, ok};
+use super::{assert_problem, ok, short_search, worker};
 use crate::company::sagas::seating;
 use crate::company::{ADMIN, Company};
 use saga_core::store::Store;
@@ -19,6 +19,7 @@ async fn a_rejected_value_is_reported_to_its_sender_and_in_the_audit_list() {
     assert_problem(&keyed(&company.api, ADMIN, "first", &answer(13)).await, 409, "not-carried-out");
     assert_eq!(keyed(&company.api, ADMIN, "second", &answer(7)).await.json()["result"], "carried_out");
 
+    let _worker = worker(&company).settings(short_search()).saga::<seating>().start().await.unwrap();
     let ask = |wait: u32| format!(r#"POST /v1/runs/{run}/requests/Move {{"value":13,"wait":{wait}}}"#);
     assert_eq!(ok(&company, "program/operator//", &ask(0)).await["reply"]["state"], "pending");
     let reply = ok(&company, ADMIN, &ask(30)).await["reply"].clone();

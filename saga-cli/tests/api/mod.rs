@@ -39,6 +39,14 @@ fn worker(company: &Company) -> EngineBuilder<FakeRemote> {
     Engine::builder(company.store.clone(), company.bank.clone()).settings(settings)
 }
 
+/// Returns settings under which a worker soon stops waiting for another one that can read a value.
+fn short_search() -> Settings {
+    let mut settings = Settings::default();
+    settings.poll = std::time::Duration::from_millis(20);
+    settings.missing_after = std::time::Duration::from_millis(200);
+    settings
+}
+
 /// Starts a run.
 async fn start(company: &Company, user: &str, saga: &str, input: Value) -> RunId {
     let started = ok(company, user, &format!("POST /v1/sagas/{saga}/runs {}", json!({"input": input}))).await;

@@ -1,6 +1,6 @@
 //! Tagged and untagged enums and flattened structs, with and without a declared schema.
 
-use super::{SHOP, assert_problem, ok, outcome, start, worker};
+use super::{SHOP, assert_problem, ok, outcome, short_search, start, worker};
 use crate::company::Company;
 use saga_core::{PlainFailure, Saga, Signal, StepCx, StepError, answer_request, request, saga, signal, step};
 use saga_faults::{Act, FakeRemote, RemoteError};
@@ -117,7 +117,7 @@ async fn assert_valid_baskets_complete(company: &Company) {
         json!({"methods": [{"type": "card", "token": "t"}, {"type": "transfer", "id": 1}, {"type": "coins"}]}),
         json!({"methods": [{"type": "split", "parts": [{"type": "cash"}]}], "discount": null, "refund": null}),
         json!({"discount": {"kind": "Percent", "with": 5}, "buyer": {"who": 7, "age": 30}}),
-        json!({"discount": {"kind": "Voucher"}, "buyer": {"customer": {"name": "Ida"}, "age": 30}}),
+        json!({"discount": {"kind": "Free"}, "buyer": {"customer": {"name": "Ida"}, "age": 30}}),
         json!({"refund": {"cents": 1, "type": "transfer", "id": 1}, "metadata": {"source": "web", "more": [1]}}),
     ] {
         let run = start(company, SHOP, "checkout", json!({"basket": basket})).await;
@@ -128,7 +128,7 @@ async fn assert_valid_baskets_complete(company: &Company) {
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_schema_the_tag_is_checked_and_the_worker_names_an_invalid_parameter() {
     let company = Company::open().await;
-    let _worker = worker(&company).saga::<checkout>().start().await.unwrap();
+    let _worker = worker(&company).settings(short_search()).saga::<checkout>().start().await.unwrap();
     assert_valid_baskets_complete(&company).await;
     for (basket, message) in [
         (json!({"methods": [{"type": "paypal"}]}), "`basket.methods.0.type` must be one of"),

@@ -1,6 +1,6 @@
 //! Signals from programs that only a worker can find unreadable.
 
-use super::{PROGRAM, ok, outcome, start, worker};
+use super::{PROGRAM, ok, outcome, short_search, start, worker};
 use crate::company::{ADMIN, Company};
 use saga_core::{
     Notice, Notifier, NotifyError, PlainFailure, RunId, Saga, Signal, child, continue_as_new, saga, signal,
@@ -70,7 +70,8 @@ async fn open_reviews(company: &Company) -> usize {
 async fn an_unreadable_signal_shows_on_the_run_reaches_its_owner_and_is_read_after_a_deploy() {
     let company = Company::open().await;
     let (notify, mut notices) = tokio::sync::mpsc::unbounded_channel();
-    let old = worker(&company).saga::<old::listen>().notify(Pager(notify)).start().await.unwrap();
+    let old =
+        worker(&company).settings(short_search()).saga::<old::listen>().notify(Pager(notify)).start().await.unwrap();
     let run = start(&company, PROGRAM, "listen", json!({})).await;
     send(&company, run, json!("SECRET")).await;
     let notice = wait_for!(notices.try_recv().ok(), seconds = 20);
@@ -100,7 +101,8 @@ async fn an_unreadable_signal_shows_on_the_run_reaches_its_owner_and_is_read_aft
 #[tokio::test(flavor = "multi_thread")]
 async fn the_reviews_of_a_flooded_child_are_bounded_and_outlive_it() {
     let company = Company::open().await;
-    let _worker = worker(&company).saga::<parent>().saga::<old::listen>().start().await.unwrap();
+    let _worker =
+        worker(&company).settings(short_search()).saga::<parent>().saga::<old::listen>().start().await.unwrap();
     let run = start(&company, PROGRAM, "parent", json!({})).await;
     let steps = async || ok(&company, PROGRAM, &format!("GET /v1/runs/{run}")).await["steps"].clone();
     let child: RunId = wait_for!(steps().await[0]["child"].as_str().map(|id| id.parse().unwrap()), seconds = 20);
@@ -115,7 +117,7 @@ async fn the_reviews_of_a_flooded_child_are_bounded_and_outlive_it() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unreadable_signal_gets_one_review_in_all_turns() {
     let company = Company::open().await;
-    let _worker = worker(&company).saga::<turns>().start().await.unwrap();
+    let _worker = worker(&company).settings(short_search()).saga::<turns>().start().await.unwrap();
     let run = start(&company, PROGRAM, "turns", json!({})).await;
     for _ in 0..3 {
         let turn = async || company.operator(ADMIN).latest_turn(run).await.unwrap();
@@ -132,7 +134,12 @@ async fn an_unreadable_signal_gets_one_review_in_all_turns() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_newer_rust_client_can_send_a_variant_that_the_workers_lack() {
     let store = std::sync::Arc::new(saga_core::store::MemoryStore::new());
-    let old = saga_core::Engine::builder(store.clone(), ()).saga::<old::listen>().start().await.unwrap();
+    let old = saga_core::Engine::builder(store.clone(), ())
+        .settings(short_search())
+        .saga::<old::listen>()
+        .start()
+        .await
+        .unwrap();
     old.start(old::listen()).key("k").await.unwrap();
     let run = saga_core::Client::new(store).find::<new::listen>("k").await.unwrap().unwrap();
     run.send(new::Event::Refunded).await.unwrap();
@@ -142,7 +149,7 @@ async fn a_newer_rust_client_can_send_a_variant_that_the_workers_lack() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_flood_opens_another_review_whenever_its_shared_one_is_closed() {
     let company = Company::open().await;
-    let _worker = worker(&company).saga::<turns>().start().await.unwrap();
+    let _worker = worker(&company).settings(short_search()).saga::<turns>().start().await.unwrap();
     let run = start(&company, PROGRAM, "turns", json!({})).await;
     for (signals, reviews, ends_turn) in [(35, 32, false), (1, 1, true), (3, 1, true), (0, 0, true)] {
         for _ in 0..signals {

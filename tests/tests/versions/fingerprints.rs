@@ -91,7 +91,7 @@ async fn a_changed_output_type_quarantines_the_run_until_a_rollback() {
     handle.send(Note(1)).await.unwrap();
     let new = start(builder().saga::<strings::counting>()).await;
     let reviews = async || store.reviews(true, Page::first(9)).await.unwrap();
-    wait_until!(!reviews().await.is_empty());
+    wait_until!(!reviews().await.is_empty(), seconds = 120);
     let review = reviews().await.remove(0);
     assert_eq!((review.run, review.review, review.reason), (run, 0, Reason::JournalBroken));
     let message = review.last.message;

@@ -44,9 +44,30 @@ macro_rules! same_calls {
 }
 
 same_calls! {
-    moves_the_module renames_an_undo renames_the_part changes_a_timeout adds_an_optional_field
-    adds_a_field_with_a_default renames_a_step renames_a_parameter validates_an_input extracts_a_part adds_a_check
+    moves_the_module renames_an_undo renames_the_part changes_a_timeout
+    renames_a_step renames_a_parameter validates_an_input extracts_a_part adds_a_check
 }
+
+/// The release continues old runs. After a rollback, a run that has a value in the new field waits for the release.
+macro_rules! new_field {
+    ($($release:ident)*) => {$(
+        #[tokio::test(start_paused = true)]
+        async fn $release() {
+            let harness = Harness::new();
+            let (old, new) = (open(&harness, first::order()).await, open(&harness, library::$release::order()).await);
+            let rolled_back = harness.worker().saga::<first::order>().start().await.unwrap();
+            new.send(Go).await.unwrap();
+            tokio::time::sleep(minutes(2)).await;
+            assert_eq!((harness.remote.count("ship"), harness.reviews(new.id()).await.len()), (0, 1));
+            assert!(rolled_back.stop(seconds(1)).await);
+            let _upgraded = harness.worker().saga::<library::$release::order>().start().await.unwrap();
+            finish(&old).await;
+            assert_eq!(outcome!(new), RunOutcome::Completed(()));
+        }
+    )*};
+}
+
+new_field! { adds_an_optional_field adds_a_field_with_a_default }
 
 #[tokio::test(start_paused = true)]
 async fn a_caller_may_handle_the_error_of_the_part() {

@@ -156,7 +156,7 @@ async fn a_rename_can_be_rolled_back_only_to_a_release_with_the_alias() {
 
     let too_old = harness.worker().saga::<original::booking>().start().await.unwrap();
     new.send(Go).await.unwrap();
-    let_workers_run().await;
+    tokio::time::sleep(seconds(120)).await;
     assert!(harness.store.run(new.id()).await.unwrap().unwrap().quarantined.is_some());
     assert!(too_old.stop(seconds(1)).await);
 

@@ -1,10 +1,9 @@
 //! A shared part guards a call with `since(cx, 2)`, and a saga of version 1 calls it.
 
-use crate::harness::{Failed, Go, Harness, charge, let_workers_run, outcome, ship};
-use saga_core::store::{Store, Write};
+use crate::harness::{EarlierRules, Failed, Go, Harness, charge, let_workers_run, outcome, ship};
 use saga_core::time::seconds;
 use saga_core::{Client, RunOutcome, Saga, part, saga, signal, since};
-use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
+use saga_faults::intercept::InterceptedStore;
 use std::sync::Arc;
 
 #[part]
@@ -44,23 +43,10 @@ async fn the_call_is_skipped_before_and_after_the_next_version_takes_over() {
     assert_eq!(harness.remote.sent(), ["ship"]);
 }
 
-/// Stores new runs as version 0.1.2 of the library does.
-struct EarlierRules;
-
-impl Interceptor for EarlierRules {
-    fn commit<'a>(&'a self, store: &'a dyn Store, mut writes: Vec<Write>) -> CommitFuture<'a> {
-        if let [Write::Create(new)] = &mut writes[..] {
-            let started = &mut new.entries[0].body;
-            *started = String::from_utf8_lossy(started).replace(r#""rules":3"#, r#""rules":1"#).into_bytes();
-        }
-        store.commit(writes)
-    }
-}
-
 #[tokio::test(start_paused = true)]
 async fn a_run_of_an_earlier_release_keeps_the_answer_that_its_journal_has() {
     let harness = Harness::new();
-    let client = Client::new(Arc::new(InterceptedStore::new(harness.store.clone(), Arc::new(EarlierRules))));
+    let client = Client::new(Arc::new(InterceptedStore::new(harness.store.clone(), Arc::new(EarlierRules(1)))));
     let run = client.start(order()).await.unwrap();
     let first = harness.worker().saga::<order>().start().await.unwrap();
     let_workers_run().await;

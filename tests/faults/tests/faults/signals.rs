@@ -135,7 +135,8 @@ pub(crate) fn unconsumed_signals_are_counted_and_late_ones_are_rejected() {
 /// Found while testing this engine. The first signal comes from another version of the program.
 #[test]
 pub(crate) fn malformed_signal_is_skipped() {
-    on_all_stores(|store, remote| async move {
+    on_all_stores(|mut store, remote| async move {
+        store.settings.missing_after = saga_core::time::millis(300);
         let _workers = store.workers(&remote, sagas).await;
         let client = store.client();
         let run = client.start(reading(1)).await.unwrap();

@@ -198,7 +198,8 @@ release!(new, String);
 #[test]
 fn an_undo_that_cannot_read_its_output_uses_no_attempt_and_runs_after_the_rollback() {
     with_jumping_clock(|store, remote| async move {
-        let store = store.short_leases();
+        let mut store = store.short_leases();
+        store.settings.missing_after = saga_core::time::millis(300);
         let (worker, client) = (store.worker(&remote, |builder| builder.saga::<old::sale>()).await, store.client());
         let run = client.start(old::sale()).await.unwrap();
         until_state(&client, run.id(), "waiting").await;
