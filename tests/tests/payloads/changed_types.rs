@@ -1,9 +1,8 @@
-//! Open runs survive compatible changes of their types, and no such change alters a request that is in doubt.
+//! Open runs survive compatible changes of their types, and a call in doubt needs a review only if its values matter.
 
 use super::codec::cipher;
 use super::releases::{
-    Route, Service, Site, defaulted, first, merged, random, regional, renamed, reversing, routed, seated, second,
-    skipping, strict, zoned,
+    Route, Service, Site, defaulted, first, merged, random, renamed, reversing, routed, second, skipping,
 };
 use crate::harness::{Go, Harness, assert_done, let_workers_run};
 use saga_core::blobs::{Blobs, MemoryBlobs};
@@ -12,7 +11,7 @@ use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Report, Reported, Role};
 use saga_core::store::{Page, ReviewRow, RunFilter, Store};
 use saga_core::time::{hours, seconds};
-use saga_core::{Engine, EngineBuilder, Handle, Payload, SagaType, Start, replay};
+use saga_core::{Awaits, Engine, EngineBuilder, Handle, Payload, SagaType, Start, replay};
 
 type Release = fn(&Site) -> EngineBuilder<Service>;
 
@@ -101,9 +100,7 @@ async fn a_run_survives_a_new_field_and_an_alias() {
 
 #[tokio::test(start_paused = true)]
 async fn a_run_survives_a_rollback_and_a_restart_with_a_set() {
-    for (cart, release) in
-        [(upgraded(), first::worker as Release), (with_coupon(), first::worker), (with_set(), second::worker)]
-    {
+    for (cart, release) in [(upgraded(), first::worker as Release), (with_set(), second::worker)] {
         let mut order = Deployment::start(second::worker, second::order(cart), "").await;
         order.deploy(release).await;
         order.run.send(Go).await.unwrap();
@@ -112,14 +109,26 @@ async fn a_run_survives_a_rollback_and_a_restart_with_a_set() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_type_that_denies_unknown_fields_keeps_the_run_for_the_newer_code() {
-    let mut order = Deployment::start(second::worker, second::order(with_coupon()), "").await;
-    order.deploy(strict::worker).await;
-    order.run.send(Go).await.unwrap();
-    order.review(Reason::JournalBroken, "`cart`").await;
-    order.deploy(second::worker).await;
-    order.assert_state(State::Completed).await;
-    assert!(order.site.service.bodies("capture")[0].contains("SECRET"));
+async fn after_a_rollback_a_run_with_a_new_value_waits_and_its_review_names_no_redacted_field() {
+    // The old code meets the value in the body, in a retry and in an undo.
+    for (unanswered, next, state) in
+        [("", "capture", State::Completed), ("hold", "hold", State::Completed), ("", "unhold", State::Cancelled)]
+    {
+        let mut order = Deployment::start(second::worker, second::order(with_coupon()), unanswered).await;
+        let sent = order.sent(next);
+        order.deploy(first::worker).await;
+        if state == State::Cancelled {
+            let _ = order.run.cancel("anna", "test").await.unwrap();
+        } else {
+            order.run.send(Go).await.unwrap();
+        }
+        let review = order.review(Reason::JournalBroken, "`cart` has an unknown field").await;
+        assert!(!review.last.message.contains("coupon"), "{review:?}");
+        assert_eq!(order.sent(next), sent);
+        order.deploy(second::worker).await;
+        order.assert_state(state).await;
+        assert!(order.site.service.bodies(next)[sent].contains("SECRET"));
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -166,61 +175,68 @@ async fn a_repeated_start_and_a_report_may_list_a_set_in_another_order() {
     assert_eq!(order.operators().program(Role::Operator).report(report).await.unwrap(), Reported::Agrees);
 }
 
+/// Asserts that the release `new` retries a keyed step and an undo that `old` has left in doubt, and opens no review.
+async fn assert_retried_after_deploy<S: SagaType + Awaits<Go>>(old: Release, start: fn() -> Start<S>, new: Release) {
+    let mut order = Deployment::start(old, start(), "hold").await;
+    order.deploy(new).await;
+    order.run.send(Go).await.unwrap();
+    order.assert_state(State::Completed).await;
+    assert_eq!(order.sent("hold"), 2);
+
+    let mut order = Deployment::start(old, start(), "unhold").await;
+    let _ = order.run.cancel("anna", "test").await.unwrap();
+    let_workers_run().await;
+    order.deploy(new).await;
+    order.assert_state(State::Cancelled).await;
+    assert_eq!(order.sent("unhold"), 2);
+}
+
 #[tokio::test(start_paused = true)]
-async fn a_changed_request_in_doubt_waits_for_an_operator_who_can_resolve_it() {
-    let applied = Decision::MarkApplied { output: Payload::of(&upgraded()).unwrap() };
-    for (decision, sent, state) in [
-        (Decision::Retry, 2, State::Completed),
-        (applied, 1, State::Completed),
-        (Decision::MarkNotApplied, 1, State::Refused),
-        (Decision::Compensate, 1, State::Refused),
-    ] {
-        let mut order = Deployment::start(first::worker, first::order(plain()), "hold").await;
-        order.deploy(second::worker).await;
-        order.run.send(Go).await.unwrap();
-        let review = order.review(Reason::UnknownOutcome, "converts `cart.coupon`").await;
-        assert_eq!((order.sent("hold"), review.last.code.as_deref()), (1, Some("type_changed")));
-        order.decide(&review, decision).await;
-        order.assert_state(state).await;
-        assert_eq!(order.sent("hold"), sent);
+async fn a_keyed_step_and_an_undo_in_doubt_are_retried_after_a_new_option_or_default() {
+    for release in [second::worker as Release, defaulted::worker] {
+        assert_retried_after_deploy(first::worker, || first::order(plain()), release).await;
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_changed_request_in_doubt_is_checked_and_sent_again_only_if_it_is_absent() {
-    for is_absent in [false, true] {
-        let mut order = Deployment::start(first::worker, first::order(plain()), "announce").await;
-        order.site.service.set_empty(is_absent);
-        order.deploy(second::worker).await;
-        order.run.send(Go).await.unwrap();
-        order.assert_state(State::Completed).await;
-        assert_eq!(order.sent("announce"), 1 + usize::from(is_absent));
-    }
+async fn a_keyed_step_and_an_undo_in_doubt_are_retried_after_a_variant_is_renamed() {
+    let in_the_uk = || routed::order(routed::Cart { route: Route::Uk(1), ..Default::default() });
+    assert_retried_after_deploy(routed::worker, in_the_uk, merged::worker).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_check_that_lacks_a_recorded_value_does_not_prove_absence() {
-    let mut listing = Deployment::start(second::worker, second::listing(with_coupon()), "announce").await;
-    listing.site.service.set_empty(true);
-    listing.deploy(first::worker).await;
-    let review = listing.review(Reason::UnknownOutcome, "drops the recorded value of `cart.coupon`").await;
-    listing.site.service.set_empty(false);
-    listing.deploy(second::worker).await;
-    listing.decide(&review, Decision::Verify).await;
-    listing.assert_state(State::Completed).await;
-    assert_eq!(listing.sent("announce"), 1);
+async fn the_effect_is_undone_if_the_service_refuses_a_retry_with_a_new_field() {
+    let mut order = Deployment::start(first::worker, first::order(plain()), "hold").await;
+    order.site.service.compare_bodies();
+    order.deploy(second::worker).await;
+    order.assert_state(State::Refused).await;
+    assert_eq!((order.sent("hold"), order.sent("unhold")), (1, 1));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_step_without_a_key_is_retried_unless_a_value_changes() {
+async fn a_step_without_a_key_is_retried_if_only_names_and_empty_fields_change() {
     for release in [second::worker, renamed::worker] {
         let mut listing = Deployment::start(first::worker, first::listing(plain()), "save").await;
         listing.deploy(release).await;
         listing.assert_state(State::Completed).await;
+        assert_eq!(listing.sent("save"), 2);
     }
-    let mut listing = Deployment::start(second::worker, second::listing(with_coupon()), "save").await;
-    listing.deploy(first::worker).await;
-    listing.review(Reason::UnknownOutcome, "drops the recorded value of `carts`,").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_without_a_key_waits_for_an_operator_if_a_value_changes() {
+    let [old, new]: [Release; 2] =
+        [|site| first::worker(site).codec(cipher(7)), |site| defaulted::worker(site).codec(cipher(7))];
+    let applied = Decision::MarkApplied { output: Payload::of(&()).unwrap() };
+    for (decision, sent) in [(Decision::Retry, 2), (applied, 1)] {
+        let mut listing = Deployment::start(old, first::listing(plain()), "save").await;
+        listing.deploy(new).await;
+        let review = listing.review(Reason::UnknownOutcome, "converts `carts`,").await;
+        assert_eq!((listing.sent("save"), review.last.code.as_deref()), (1, Some("type_changed")));
+        listing.decide(&review, decision).await;
+        listing.assert_state(State::Completed).await;
+        assert_eq!(listing.sent("save"), sent);
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -232,69 +248,6 @@ async fn a_step_with_a_set_is_checked_if_it_can_be_and_otherwise_retried() {
         order.assert_state(State::Completed).await;
         assert_eq!(order.sent(step), sent);
     }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_retry_is_compared_with_the_last_attempt_and_not_with_the_recorded_evidence() {
-    let [old, new]: [Release; 2] =
-        [|site| first::worker(site).codec(cipher(7)), |site| second::worker(site).codec(cipher(7))];
-    for rolls_back in [false, true] {
-        let mut order = Deployment::start(old, first::order(plain()), "capture").await;
-        order.deploy(new).await;
-        order.run.send(Go).await.unwrap();
-        let_workers_run().await;
-        order.deploy(if rolls_back { old } else { new }).await;
-        if rolls_back {
-            let review = order.review(Reason::UnknownOutcome, "other values than the last attempt").await;
-            order.deploy(new).await;
-            order.decide(&review, Decision::Retry).await;
-        }
-        order.assert_state(State::Completed).await;
-        assert_eq!(order.site.service.bodies("capture"), [r#"{"coupon":null,"cents":5,"lines":[1,2]}"#; 2]);
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_undo_in_doubt_is_retried_only_by_code_that_reads_the_same_values() {
-    for (sender, is_same) in [(second::worker as Release, true), (first::worker, false)] {
-        let mut order = Deployment::start(first::worker, first::order(plain()), "unhold").await;
-        order.deploy(sender).await;
-        let _ = order.run.cancel("anna", "test").await.unwrap();
-        let_workers_run().await;
-        order.deploy(second::worker).await;
-        if !is_same {
-            let review = order.review(Reason::UndoFailed, "could differ from an earlier attempt").await;
-            order.decide(&review, Decision::MarkUndone).await;
-        }
-        order.assert_state(State::Cancelled).await;
-        assert_eq!(order.sent("unhold"), 1 + usize::from(is_same));
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_undo_that_lacks_a_recorded_value_needs_one_decision() {
-    for cart in [upgraded(), with_coupon()] {
-        let mut order = Deployment::start(second::worker, second::order(cart.clone()), "unhold").await;
-        order.deploy(first::worker).await;
-        let _ = order.run.cancel("anna", "test").await.unwrap();
-        if cart.coupon.is_some() {
-            let review = order.review(Reason::UndoFailed, "`cart.coupon`, so the undo could miss the effect").await;
-            assert_eq!(order.sent("unhold"), 0);
-            order.decide(&review, Decision::Retry).await;
-        }
-        order.assert_state(State::Cancelled).await;
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_undo_that_has_a_value_which_its_step_lacked_opens_a_review() {
-    let mut order = Deployment::start(second::worker, second::order(with_coupon()), "hold").await;
-    order.deploy(first::worker).await;
-    order.decide(&order.review(Reason::UnknownOutcome, "`cart.coupon`").await, Decision::Retry).await;
-    let_workers_run().await;
-    order.deploy(second::worker).await;
-    let _ = order.run.cancel("anna", "test").await.unwrap();
-    order.review(Reason::UndoFailed, "the undo could miss the effect").await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -342,12 +295,16 @@ async fn the_outcome_of_a_retry_is_stored_before_a_divergence_quarantines_the_ru
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_check_with_a_new_default_does_not_prove_absence() {
-    let mut listing = Deployment::start(first::worker, first::listing(plain()), "announce").await;
-    listing.site.service.set_empty(true);
-    listing.deploy(defaulted::worker).await;
-    listing.review(Reason::UnknownOutcome, "`cart.shard`").await;
-    assert_eq!(listing.sent("announce"), 1);
+async fn a_check_proves_absence_with_a_new_null_but_not_with_a_new_default() {
+    let mut posting = Deployment::start(first::worker, first::posting(plain()), "post").await;
+    posting.deploy(second::worker).await;
+    posting.assert_state(State::Completed).await;
+    assert_eq!(posting.sent("post"), 2);
+
+    let mut posting = Deployment::start(first::worker, first::posting(plain()), "post").await;
+    posting.deploy(defaulted::worker).await;
+    posting.review(Reason::UnknownOutcome, "converts `cart.shard`, so the check could miss the effect").await;
+    assert_eq!(posting.sent("post"), 1);
 }
 
 #[tokio::test(start_paused = true)]
@@ -358,44 +315,6 @@ async fn an_undo_runs_with_a_constant_default_but_not_with_a_random_one() {
         let _ = order.run.cancel("anna", "test").await.unwrap();
         assert_eq!((order.settle().await.len(), order.sent("unhold")), (1 - undos, undos));
     }
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_undo_waits_for_a_person_if_a_variant_or_a_map_key_is_lost() {
-    for (region, seat, field) in [("Us", None, "`cart.region`"), ("Eu", Some(("12A".to_owned(), None)), "`cart.seats`")]
-    {
-        let cart = seated::Cart { region: region.to_owned(), seats: seat.into_iter().collect(), ..Default::default() };
-        let mut order = Deployment::start(seated::worker, seated::order(cart), "").await;
-        order.deploy(regional::worker).await;
-        let _ = order.run.cancel("anna", "test").await.unwrap();
-        order.review(Reason::UndoFailed, field).await;
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_lost_name_counts_as_a_value_even_if_its_content_is_kept_or_empty() {
-    let in_the_uk = routed::Cart { route: Route::Uk(1), ..Default::default() };
-    let with_a_room = routed::Cart { rooms: [("12A".to_owned(), Vec::new())].into(), ..Default::default() };
-    for (cart, field) in [(in_the_uk, "`cart.route`"), (with_a_room, "`cart.rooms`")] {
-        let mut order = Deployment::start(routed::worker, routed::order(cart.clone()), "").await;
-        order.deploy(merged::worker).await;
-        let _ = order.run.cancel("anna", "test").await.unwrap();
-        order.review(Reason::UndoFailed, field).await;
-
-        let mut listing = Deployment::start(routed::worker, routed::listing(cart), "announce").await;
-        listing.site.service.set_empty(true);
-        listing.deploy(merged::worker).await;
-        listing.review(Reason::UnknownOutcome, field).await;
-        assert_eq!(listing.sent("announce"), 1);
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_dropped_value_that_equals_a_new_default_is_not_taken_for_a_rename() {
-    let mut order = Deployment::start(zoned::worker, zoned::order(zoned::Cart::default()), "").await;
-    order.deploy(defaulted::worker).await;
-    let _ = order.run.cancel("anna", "test").await.unwrap();
-    order.review(Reason::UndoFailed, "drops the recorded value of `cart.zone`").await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -6,4 +6,6 @@ pub mod codec;
 pub mod large;
 pub mod redaction;
 pub mod releases;
+pub mod rolling_deploys;
 pub mod shared_inputs;
+pub mod two_releases;

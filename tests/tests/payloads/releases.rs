@@ -19,7 +19,6 @@ struct Requests {
     seen: Vec<(&'static str, String)>,
     unanswered: Option<&'static str>,
     keys: BTreeMap<&'static str, String>,
-    is_empty: bool,
     compares_bodies: bool,
 }
 
@@ -27,11 +26,6 @@ impl Service {
     /// Loses the reply to the next request of this name.
     pub fn lose_reply(&self, name: &'static str) {
         self.0.lock().unwrap().unanswered = Some(name);
-    }
-
-    /// Sets whether lookups find nothing.
-    pub fn set_empty(&self, is_empty: bool) {
-        self.0.lock().unwrap().is_empty = is_empty;
     }
 
     /// Refuses a repeated request that has another body, as Stripe does.
@@ -48,15 +42,10 @@ impl Service {
     }
 
     fn find(&self, key: &str) -> CheckResult<()> {
-        let requests = self.0.lock().unwrap();
-        if requests.is_empty || requests.keys["announce"] != key {
-            CheckResult::NotApplied
-        } else {
-            CheckResult::Applied(())
-        }
+        if self.key("announce") == key { CheckResult::Applied(()) } else { CheckResult::NotApplied }
     }
 
-    fn send(&self, name: &'static str, key: &str, body: &impl Serialize) -> Result<(), PlainFailure> {
+    pub fn send(&self, name: &'static str, key: &str, body: &impl Serialize) -> Result<(), PlainFailure> {
         let mut requests = self.0.lock().unwrap();
         requests.keys.insert(name, key.to_owned());
         let body = serde_json::to_string(body).unwrap();
@@ -80,12 +69,11 @@ impl Default for Site {
 }
 
 macro_rules! release {
-    ($name:ident $(#[$attribute:meta])? { $($fields:tt)* }) => {
+    ($name:ident { $($fields:tt)* }) => {
         pub mod $name {
             use super::*;
 
             #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-            $(#[$attribute])?
             pub struct Cart { $($fields)* }
 
             #[step(
@@ -122,6 +110,24 @@ macro_rules! release {
                 cx.env().send("capture", cx.key(), &*held)
             }
 
+            #[step(
+                irreversible, not_idempotent, verifiable(check = find_post, settle = "1s"), timeout = "1m",
+                retry(max_attempts = 9, initial_interval = "1h", max_interval = "1h")
+            )]
+            pub async fn post(cx: &StepCx<Service>, cart: Cart) -> Result<(), PlainFailure> {
+                cx.env().send("post", cx.key(), &cart)
+            }
+
+            async fn find_post(_cx: &StepCx<Service>, _cart: Cart) -> Result<CheckResult<()>, PlainFailure> {
+                Ok(CheckResult::NotApplied)
+            }
+
+            #[saga(version = 1, owner = "shop")]
+            pub async fn posting(cx: &mut Saga, cart: Cart) -> Result<(), PlainFailure> {
+                post(cx, cart).await?;
+                Ok(())
+            }
+
             #[saga(version = 1, owner = "shop")]
             pub async fn listing(cx: &mut Saga, cart: Cart) -> Result<(), PlainFailure> {
                 save(cx, std::slice::from_ref(&cart)).await?;
@@ -146,7 +152,7 @@ macro_rules! release {
 
             pub fn worker(site: &Site) -> EngineBuilder<Service> {
                 let builder = Engine::builder(site.store.clone(), site.service.clone()).settings(settings());
-                builder.saga::<order>().saga::<listing>().saga::<standing_order>()
+                builder.saga::<order>().saga::<listing>().saga::<posting>().saga::<standing_order>()
             }
         }
     };
@@ -154,7 +160,6 @@ macro_rules! release {
 
 release!(first { pub cents: u64, pub lines: Vec<u8> });
 release!(reversing { pub cents: u64, pub lines: Vec<u8> });
-release!(strict #[serde(deny_unknown_fields)] { pub cents: u64, pub lines: Vec<u8> });
 release!(second {
     #[serde(default)]
     pub coupon: Option<String>,
@@ -179,21 +184,9 @@ fn prepared<T: std::any::Any>(mut cart: T) -> T {
     cart
 }
 
-release!(defaulted { pub cents: u64, pub lines: Vec<u8>, #[serde(default)] pub shard: u8 });
-release!(zoned { pub cents: u64, pub lines: Vec<u8>, pub zone: u8 });
+release!(defaulted { pub cents: u64, pub lines: Vec<u8>, #[serde(default = "first_shard")] pub shard: u8 });
 release!(random { pub cents: u64, pub lines: Vec<u8>, #[serde(default = "fresh_id")] pub id: String });
-release!(seated { pub cents: u64, pub lines: Vec<u8>, pub seats: BTreeMap<String, Option<u8>>, pub region: String });
-release!(regional { pub cents: u64, pub lines: Vec<u8>, pub region: Region });
-
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub enum Region {
-    #[default]
-    Eu,
-    #[serde(other)]
-    Unknown,
-}
-
-release!(routed { pub cents: u64, pub lines: Vec<u8>, pub route: Route, pub rooms: BTreeMap<String, Vec<u8>> });
+release!(routed { pub cents: u64, pub lines: Vec<u8>, pub route: Route });
 release!(merged { pub cents: u64, pub lines: Vec<u8>, pub route: MergedRoute });
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -209,6 +202,10 @@ pub enum MergedRoute {
     Local,
     #[serde(alias = "Uk")]
     Eu(u8),
+}
+
+fn first_shard() -> u8 {
+    1
 }
 
 fn fresh_id() -> String {
