@@ -8,6 +8,8 @@ pub mod answers;
 pub mod blobs;
 #[path = "../examples/branches.rs"]
 pub mod branches;
+#[path = "../examples/changing_types.rs"]
+pub mod changing_types;
 #[path = "../examples/children.rs"]
 pub mod children;
 #[path = "../examples/cluster.rs"]
