@@ -19,6 +19,6 @@
 //! are left out, because they do not affect what a saga does.
 //!
 //! [`Explore::everything`] also simulates operators, reports from remote services and competing runs, and
-//! [`Explore::deploy_from`] simulates a deploy. They act through the same functions as in production.
+//! [`Explore::deploy_from`] simulates a rolling deploy. They act through the same functions as in production.
 
 pub use saga_simulate::{Choice, Counterexample, End, Event, Explore, Fault, Summary, World, explore};

@@ -12,4 +12,5 @@ pub mod http_recipes;
 pub mod metrics;
 pub mod readme;
 pub mod recipes;
+pub mod rolling_deploy;
 pub mod stripe;

@@ -181,9 +181,10 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Also simulates a deploy: the run starts on workers with this earlier version, and new workers then bring the
-    /// explored version. Write `.deploy_from(|| v1::order(7))`. Old and new workers overlap, and the deploy may be
-    /// rolled back. Implies [`Explore::everything`].
+    /// Also simulates a rolling deploy from this earlier release to the explored one: `.deploy_from(|| v1::order(7))`.
+    ///
+    /// Either release may start the run, an old worker may make any claim, and the deploy may be rolled back. Each such
+    /// claim counts as an [event](Explore::events). Implies [`Explore::everything`].
     pub fn deploy_from<Old: RunsOn<P>>(mut self, start: impl Fn() -> Start<Old> + Send + Sync + 'static) -> Self
     where
         P: Send + Sync + 'static,

@@ -165,6 +165,10 @@ impl Chooser {
         self.inner().visited.iter().any(|visited| fits(visited.taken))
     }
 
+    pub(crate) fn last_choice(&self) -> Option<Choice> {
+        self.inner().visited.last().map(|visited| visited.taken)
+    }
+
     pub(crate) fn has_frozen_a_worker(&self) -> bool {
         self.has_taken(|choice| matches!(choice, Choice::Freeze | Choice::Disconnect | Choice::KeyForgotten))
     }

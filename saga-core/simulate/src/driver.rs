@@ -6,7 +6,7 @@ use super::choice::{Budget, Choice, Schedule};
 use super::chooser::{Chooser, Strategy};
 use super::context::{Context, FIXED_ID};
 use super::events::adoption::Adoptable;
-use super::events::{self, pauses, restores};
+use super::events::{self, handovers, pauses, restores};
 use super::fleet::Fleet;
 use super::invariants;
 use super::invariants::base::{self, End};
@@ -15,13 +15,13 @@ use super::network::real_io::BlockingThreads;
 use super::notation::{Mode, Version};
 use super::other_store::OtherStore;
 use super::pace::{HORIZON, Pace};
-use super::record::Record;
+use super::record::{Record, Rollout};
 use super::runs::{Runs, signal_waits, timers};
 use super::sagas::SagaSet;
 use super::search::{ChoicePoint, ExploredStates};
 use super::setup::{Setup, Starter};
 use super::transactional_start::start_in_a_transaction;
-use super::world::World;
+use super::world::{KEY, World};
 use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::exchange::catch_panic;
@@ -258,7 +258,13 @@ impl<'a> Driver<'a> {
                 _ => {}
             }
         }
+        let is_overlap = context.record().rollout == Rollout::Overlap;
         match setup.starter {
+            // A worker would keep the run that it starts, so the start comes from a process without one.
+            Starter::Worker if is_overlap => {
+                let started = context.sagas.start(&context.operators.client, KEY, None).await;
+                started.map(drop).map_err(|error| format!("the saga cannot be started: {error}"))
+            }
             Starter::Worker => Ok(()),
             Starter::Caller(delay) => start_in_a_transaction(context, delay).await,
             #[cfg(feature = "schedules")]
@@ -313,7 +319,7 @@ impl<'a> Driver<'a> {
             self.fleet.poll_now();
             return Ok(Next::Again);
         }
-        if !self.fleet.has_started {
+        if !self.fleet.has_started || due.is_some() && handovers::is_under_way(context, &runs) {
             return Ok(self.sleep_until(due));
         }
         let changes = context.pace().changes;

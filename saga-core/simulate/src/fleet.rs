@@ -1,11 +1,12 @@
 //! The workers of one execution. A worker that dies, stalls or stops is replaced. The newest worker starts the run.
 
 use super::context::Context;
+use super::events::handovers;
 use super::events::reports::LATENCY;
 use super::fault_injector::{FaultInjector, FirstSenders};
 use super::network::real_io::BlockingThreads;
 use super::real_step::Outside;
-use super::record::Generation;
+use super::record::{Generation, Rollout};
 use super::setup::Setup;
 use super::store::SimulatedStore;
 use super::world::KEY;
@@ -15,9 +16,6 @@ use saga_engine::{BuildError, CreateResult, Engine, EngineBuilder, Settings};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
-
-/// A short search for a worker that can read a run keeps the schedules short.
-const MISSING_AFTER: Duration = Duration::from_millis(200);
 
 pub(crate) struct Fleet<'a> {
     context: Arc<Context>,
@@ -112,8 +110,7 @@ impl<'a> Fleet<'a> {
         settings.poll = Duration::from_secs(3_600);
         // With events, the invariants report any delay, so a run must never have to wait for a slot.
         settings.concurrency = if context.has_events { 256 } else { 4 };
-        // Without a deploy, no other worker can come for a run that this one cannot read.
-        settings.missing_after = if context.sagas.old_declarations.is_empty() { Duration::ZERO } else { MISSING_AFTER };
+        settings.missing_after = handovers::missing_after(generation);
         let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {
             let declared = self.setup.declared_output(step.contract(), context.sagas.definition());
             Arc::new(FaultInjector {
@@ -134,10 +131,21 @@ impl<'a> Fleet<'a> {
         let builder = builder.deriving_ids(context.backups.is_some());
         let engine =
             builder.simulating_events(context.has_events).with_plain_store(context.store.clone()).start().await;
+        // Where new code has started the run, the first old worker stands for one that was up before the deploy.
+        let is_late =
+            generation == Generation::Old && !self.workers.is_empty() && self.workers_of(generation).next().is_none();
+        if is_late && engine.is_err() {
+            // It refuses the open runs' definitions, so it would not have claimed them. `start-old` finds other errors.
+            context.record().rollout = Rollout::Deployed;
+            return Ok(());
+        }
         let engine = Arc::new(engine.map_err(|error| describe_build_error(&error, generation))?);
         if context.has_events {
             let described = self.setup.described[generation as usize].get_or_init(|| engine.described());
             describe(&*context.store, described.clone()).await.map_err(|error| error.to_string())?;
+        }
+        if is_late && let Some(newer) = self.setup.described[Generation::New as usize].get() {
+            describe(&*context.store, newer.clone()).await.map_err(|error| error.to_string())?;
         }
         context.add_worker(&engine);
         self.workers.push((engine, generation));

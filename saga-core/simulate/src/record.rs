@@ -65,7 +65,12 @@ pub(crate) struct Record {
     pub(crate) active: HashMap<RunId, Generation>,
     pub(crate) rollout: Rollout,
     pub(crate) has_rolled_back: bool,
+    /// Empty until an old worker has started.
     pub(crate) old_definitions: Vec<DefinitionRow>,
+    /// The new worker that started last.
+    pub(crate) new_worker: Option<WorkerId>,
+    /// The runs that an old worker has left to another one, until they continue or are quarantined.
+    pub(crate) handed_over: BTreeSet<RunId>,
     /// The generation whose workers must stop cleanly.
     pub(crate) stopping: Option<Generation>,
     pub(crate) restarts: u32,
@@ -179,7 +184,7 @@ pub(crate) enum Generation {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Rollout {
-    /// The execution has no old workers.
+    /// The execution has had no old workers so far.
     #[default]
     None,
     Before,
@@ -229,7 +234,11 @@ impl Record {
         self.rollout.generations().contains(&generation)
             && match generation {
                 Generation::Old => is_known_to_old,
-                Generation::New => self.rollout != Rollout::Overlap || !is_known_to_old,
+                // An overlap can begin before the first old worker has told which sagas it has.
+                Generation::New if self.rollout == Rollout::Overlap => {
+                    !self.old_definitions.is_empty() && !is_known_to_old
+                }
+                Generation::New => true,
             }
     }
 

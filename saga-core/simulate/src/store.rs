@@ -8,14 +8,14 @@
 use super::choice::Choice;
 use super::context::Context;
 use super::events::restores::{self, Unnoticed};
-use super::events::{self, deploys};
-use super::invariants::{self, Commit};
+use super::events::{self, deploys, handovers};
+use super::invariants::{self, Commit, quarantines};
 use super::record::{Generation, Killed, Rollout};
 use super::reduction;
 use saga_model::decide::State;
 use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::definition::Definition;
-use saga_model::journal::{Holder, Reason};
+use saga_model::journal::Holder;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Operation, OperationStore, Outcome};
 use saga_store::{
@@ -102,6 +102,7 @@ impl SimulatedStore {
             Some(Write::Create(new)) => (new.run, &new.entries),
             Some(Write::Append(append))
                 if !context.pace().is_poll(append)
+                    && !handovers::leaves_run(append)
                     && events::is_explored(context, append.run)
                     && !context.record().long_retries.skips_commit(append) =>
             {
@@ -187,7 +188,10 @@ impl SimulatedStore {
         };
         for (write, _) in writes.iter().zip(&results).filter(|(_, result)| result.is_ok()) {
             match write {
-                Write::Append(append) => context.pace().appended(append, context.now()),
+                Write::Append(append) => {
+                    context.pace().appended(append, context.now());
+                    handovers::note_append(context, append);
+                }
                 _ => context.change(),
             }
             if let Write::Append(append) = write
@@ -233,6 +237,7 @@ impl SimulatedStore {
     async fn note_claim(&self, worker: &WorkerId) -> Result<(), StoreError> {
         let context = &self.context;
         context.pace().claim(context.now());
+        handovers::announce_new_worker(context, self.generation).await?;
         deploys::claimed(context, self.generation);
         // Renew now, because an idle simulated worker does not renew. Other workers would otherwise consider this worker
         // lost, and take its share of a limit.
@@ -475,26 +480,23 @@ impl Store for SimulatedStore {
     fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         Box::pin(async move {
             self.context.chooser.gate(self.worker).await;
-            // An old worker may have to quarantine a run that a new worker has advanced.
-            let is_outdated = self.generation == Generation::Old && self.context.record().rollout != Rollout::Before;
+            let context = &self.context;
+            let rollout = context.record().rollout;
+            let is_outdated = self.generation == Generation::Old && rollout != Rollout::Before;
+            let was_quarantined = context.store.run(request.run).await?.is_some_and(|row| row.quarantined.is_some());
             // A worker that was frozen may have lost the run, in which case the store refuses the quarantine.
-            let result = self.context.store.quarantine(request.clone(), retry_in).await;
+            let result = context.store.quarantine(request.clone(), retry_in).await;
             if is_outdated {
-                self.context.record().excuse_until(self.context.now().plus(retry_in));
-                self.context.chooser.wake_driver.notify_one();
-            } else if request.reason != Reason::CrashLoop && matches!(result, Ok(Ok(()))) {
-                // Only a crash loop may quarantine a run: all journals are readable, and all sagas are registered.
-                let other_cause = match self.context.record().rollout {
-                    Rollout::None | Rollout::Before => "",
-                    _ => "; or the deploy has changed a call or a type that open runs depend on",
-                };
-                self.context.chooser.report_violation(match request.cause.split_once(": run the code that fits") {
-                    Some((difference, _)) => format!(
-                        "the run was quarantined, because its body behaved differently on replay: {difference}. The \
-                         body reads something that changes, like a counter or a setting: read that in a step{other_cause}"
-                    ),
-                    None => format!("the run was quarantined: {}", request.cause),
-                });
+                context.record().excuse_until(context.now().plus(retry_in));
+                context.chooser.wake_driver.notify_one();
+            }
+            if matches!(result, Ok(Ok(()))) {
+                context.record().handed_over.remove(&request.run);
+                // An old worker that meets a run in quarantine leaves it there, which tells nobody anything new.
+                let is_repeated = is_outdated && was_quarantined;
+                if !is_repeated && let Some(violation) = quarantines::check(&request, self.generation, rollout) {
+                    context.chooser.report_violation(violation);
+                }
             }
             result
         })
@@ -522,8 +524,9 @@ impl Store for SimulatedStore {
     }
 
     fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
-        if self.generation == Generation::Old {
-            self.context.record().old_definitions.clone_from(&definitions);
+        match self.generation {
+            Generation::Old => self.context.record().old_definitions.clone_from(&definitions),
+            Generation::New => self.context.record().new_worker = Some(worker.clone()),
         }
         self.context.store.enroll(worker, definitions, lease)
     }

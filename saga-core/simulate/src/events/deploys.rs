@@ -5,12 +5,39 @@
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
 use crate::record::{Generation, Record, Rollout};
-use crate::runs::Runs;
+use crate::runs::{RunSnapshot, Runs};
 use crate::world::KEY;
 use saga_engine::ClientError;
+use saga_store::Append;
 
 pub(super) fn before_start(context: &Context) -> Option<Event> {
     (!context.sagas.old_declarations.is_empty()).then(|| Kind::StartOld.event())
+}
+
+/// Lets an old worker make the first claim of a run that a caller with the new code starts.
+pub(super) fn overlap_at_start(context: &Context) -> Option<Event> {
+    let new = context.sagas.definition();
+    context.sagas.old_declarations.iter().any(|old| old.runs(new.name, new.version)).then(|| Kind::Overlap.event())
+}
+
+/// Lets an old worker claim the child, the parent or the next turn that this commit makes due. The workers are not idle
+/// before that claim.
+pub(super) fn overlap_at_commit(context: &Context, runs: &Runs, append: &Append) -> Option<Event> {
+    let is_endless = |run: &RunSnapshot| context.declarations(run).is_some_and(|saga| saga.definition.is_endless());
+    let may_start_turn = append.head.state.is_terminal() && runs.by_id(append.run).is_some_and(is_endless);
+    let wakes_a_run = !append.relatives.is_empty() || may_start_turn;
+    (wakes_a_run && can_overlap(context)).then(|| Kind::Overlap.event())
+}
+
+/// Whether new workers serve all runs, while old ones could still be up or come back.
+fn is_deployed(context: &Context) -> bool {
+    let rollout = context.record().rollout;
+    let has_old_code = !context.sagas.old_declarations.is_empty() && !context.is_scheduled;
+    rollout == Rollout::Deployed || rollout == Rollout::None && has_old_code
+}
+
+fn can_overlap(context: &Context) -> bool {
+    is_deployed(context) && context.record().handed_over.is_empty()
 }
 
 pub(super) fn next_step(context: &Context, runs: &Runs) -> Option<Event> {
@@ -21,8 +48,8 @@ pub(super) fn options(context: &Context, runs: &Runs) -> Vec<Event> {
     let mut kinds = Vec::new();
     if runs.iter().any(|run| run.is_open()) {
         let can_stop = runs.iter().all(|run| run.row.worker.is_none());
-        if context.record().rollout == Rollout::Deployed {
-            kinds.push(Kind::Overlap);
+        if is_deployed(context) {
+            kinds.extend(can_overlap(context).then_some(Kind::Overlap));
             kinds.extend(can_stop.then_some(Kind::Rollback));
         }
         // Restarting an idle worker can only affect rate limits.

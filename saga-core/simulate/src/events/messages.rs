@@ -152,7 +152,9 @@ pub(super) async fn close_unreadable(context: &Context, review: &ReviewRow) -> R
     let is_expected = {
         let mut record = context.record();
         // The signal may have moved to a later turn. An archived turn takes its review with it.
-        record.unreadable.pop().is_some() || !record.archived.is_empty() || record.rollout != Rollout::None
+        let was_sent = record.unreadable.pop().is_some() || !record.archived.is_empty();
+        // After a rollback, no worker may be left that can read a signal of the new release.
+        was_sent || record.rollout == Rollout::RolledBack
     };
     if !is_expected {
         context.chooser.report_violation(format!("an unexpected or repeated review: {}", review.last.message));

@@ -7,6 +7,7 @@ pub(super) mod adoption;
 mod archive;
 pub(super) mod competitors;
 pub(super) mod deploys;
+pub(super) mod handovers;
 mod messages;
 pub(super) mod outages;
 pub(super) mod pauses;
@@ -39,6 +40,7 @@ pub(super) fn before_start(context: &Context, adoptable: &adoption::Adoptable) -
         events.extend(outages::options(context));
         let other_path = if context.record().has_direct_claims { Kind::SeparateClaims } else { Kind::DirectClaims };
         events.extend(context.sagas.can_use_direct_claims().then(|| other_path.event()));
+        events.extend(deploys::overlap_at_start(context));
     }
     events.into_iter().map(Choice::Event).collect()
 }
@@ -49,6 +51,7 @@ pub(super) async fn before_commit(context: &Context, append: &Append) -> Vec<Cho
     }
     let runs = context.runs().await;
     let mut events = at_any_time(context, &runs);
+    events.extend(deploys::overlap_at_commit(context, &runs, append));
     reduction::filter_commit_events(context, &runs, &mut events);
     events.into_iter().map(Choice::Event).collect()
 }

@@ -1,8 +1,8 @@
 //! The invariants, and when each is checked.
 //!
 //! They compare the journals with the world and the simulator's own record, and return a message on a violation.
-//! `base`, `backoff`, `compounds`, `declarations`, `once` and `violations` apply to every exploration, and the others
-//! need [`Explore::everything`](super::Explore::everything).
+//! `base`, `backoff`, `compounds`, `declarations`, `once`, `quarantines` and `violations` apply to every exploration, and
+//! the others need [`Explore::everything`](super::Explore::everything).
 
 mod accepted;
 pub(super) mod approvals;
@@ -21,6 +21,7 @@ pub(super) mod liveness;
 pub(super) mod once;
 pub(super) mod pauses;
 mod pivots;
+pub(super) mod quarantines;
 pub(super) mod restores;
 mod reviews;
 mod rewinds;

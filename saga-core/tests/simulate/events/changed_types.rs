@@ -1,161 +1,287 @@
-//! Deploys and rollbacks that change the type of a step's input and output.
+//! Rolling deploys and rollbacks that change the type of an input, a signal or an output.
+#![allow(dead_code, reason = "each release has all sagas, and a test uses only some")]
 
-use super::observe;
-use crate::sampling::is_short;
+use super::{assert_simulated, observe};
 use saga_core::simulate::{End, Explore, World, explore};
-use saga_core::{PlainFailure, RunsOn, Saga, StepCx, UndoCx, child, continue_as_new, saga, sleep, step, time::hours};
+use saga_core::time::hours;
+use saga_core::{
+    PlainFailure, RunsOn, Saga, Signal, StepCx, UndoCx, child, continue_as_new, saga, signal, sleep, step,
+};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Mutex;
 
-/// The distinct bodies that the service has received under each key.
-type Bodies = Mutex<BTreeMap<String, BTreeSet<String>>>;
+/// What the offer of each release comes to.
+const TOTAL: u64 = 80;
 
-fn receive(world: &World, key: &str, body: &impl Serialize) {
-    let body = serde_json::to_string(body).unwrap();
-    world.state::<Bodies>().lock().unwrap().entry(key.to_owned()).or_default().insert(body);
+/// The amounts that the service has received.
+type Amounts = Mutex<BTreeSet<u64>>;
+
+fn receive(world: &World, cents: u64) {
+    world.state::<Amounts>().lock().unwrap().insert(cents);
+}
+
+fn amounts(end: &End) -> BTreeSet<u64> {
+    end.world.state::<Amounts>().lock().unwrap().clone()
 }
 
 macro_rules! release {
-    ($name:ident { $($fields:tt)* }) => {
+    ($name:ident, $price:item, offer = $offer:expr, total = $total:expr) => {
         mod $name {
             use super::*;
 
-            #[derive(Clone, Default, Serialize, Deserialize)]
-            pub struct Cart { $($fields)* }
+            #[derive(Debug, Clone, Serialize, Deserialize)]
+            $price
 
-            #[step(compensable(undo = unhold), idempotent(key))]
-            pub async fn hold(cx: &StepCx<World>, cart: &Cart) -> Result<Cart, PlainFailure> {
-                receive(cx.env(), cx.key(), cart);
-                cx.env().apply(cx.key());
-                Ok(cart.clone())
+            pub fn offer() -> Price {
+                $offer
             }
 
-            async fn unhold(cx: &UndoCx<World>, cart: &Cart, _: Option<&Cart>) -> Result<(), PlainFailure> {
-                receive(cx.env(), cx.undo_key(), cart);
+            fn total(price: &Price) -> u64 {
+                let total: fn(&Price) -> u64 = $total;
+                total(price)
+            }
+
+            #[derive(Debug, Serialize, Deserialize, Signal)]
+            pub struct Offer(pub Price);
+
+            #[step(no_undo, idempotent(key))]
+            pub async fn bill(cx: &StepCx<World>, cents: u64) -> Result<(), PlainFailure> {
+                receive(cx.env(), cents);
+                cx.env().apply(cx.key());
+                Ok(())
+            }
+
+            #[step(read_only, idempotent)]
+            pub async fn quote(_cx: &StepCx<World>) -> Result<Price, PlainFailure> {
+                Ok(offer())
+            }
+
+            #[step(compensable(undo = unhold), idempotent(key))]
+            pub async fn hold(cx: &StepCx<World>, price: &Price) -> Result<Price, PlainFailure> {
+                receive(cx.env(), total(price));
+                cx.env().apply(cx.key());
+                Ok(price.clone())
+            }
+
+            async fn unhold(cx: &UndoCx<World>, price: &Price, _: Option<&Price>) -> Result<(), PlainFailure> {
+                receive(cx.env(), total(price));
                 cx.env().revert(cx.effect_key());
                 Ok(())
             }
 
             #[saga(version = 1, owner = "shop")]
-            pub async fn order(cx: &mut Saga, cart: Cart) -> Result<(), PlainFailure> {
-                hold(cx, &cart).await?;
+            pub async fn purchase(cx: &mut Saga, price: Price) -> Result<(), PlainFailure> {
+                bill(cx, total(&price)).await?;
+                Ok(())
+            }
+
+            #[saga(version = 1, owner = "shop")]
+            pub async fn order(cx: &mut Saga, price: Price) -> Result<(), PlainFailure> {
+                hold(cx, &price).await?;
                 sleep(cx, hours(1)).await;
                 Err(PlainFailure::refused("sold out"))
             }
 
             #[saga(version = 1, owner = "shop")]
-            pub async fn reservation(cx: &mut Saga, cart: Cart) -> Result<Cart, PlainFailure> {
-                Ok(hold(cx, &cart).await?.into_inner())
+            pub async fn quotation(cx: &mut Saga) -> Result<Price, PlainFailure> {
+                let price = quote(cx).await?.into_inner();
+                sleep(cx, hours(1)).await;
+                Ok(price)
             }
 
+            /// Passes a step's output through the output of one child and the input of another.
             #[saga(version = 1, owner = "shop")]
             pub async fn checkout(cx: &mut Saga) -> Result<(), PlainFailure> {
-                child(cx, reservation(Cart::default())).await?;
-                sleep(cx, hours(1)).await;
-                Err(PlainFailure::refused("sold out"))
+                let price = child(cx, quotation()).await?;
+                child(cx, purchase(price)).await?;
+                Ok(())
             }
 
+            /// Passes a signal to the input of its next turn.
             #[saga(version = 1, owner = "shop")]
-            pub async fn preorder(cx: &mut Saga, cart: Cart, is_due: bool) -> Result<(), PlainFailure> {
-                if is_due {
-                    hold(cx, &cart).await?;
-                    sleep(cx, hours(1)).await;
-                    return Err(PlainFailure::refused("sold out"));
+            pub async fn renewal(cx: &mut Saga, due: Option<Price>) -> Result<(), PlainFailure> {
+                if let Some(price) = due {
+                    bill(cx, total(&price)).await?;
+                    return Ok(());
                 }
-                sleep(cx, hours(1)).await;
-                continue_as_new(cx, preorder(cart, true)).await
+                let Offer(price) = signal::<Offer>(cx).forever().await;
+                continue_as_new(cx, renewal(Some(price))).await
             }
         }
     };
 }
 
-release!(old { cents: u64 });
-release!(new { cents: u64, coupon: Option<String> });
-release!(routed { route: Route });
-release!(merged { route: MergedRoute });
-
-#[derive(Clone, Serialize, Deserialize)]
-pub enum Route {
-    Uk(u8),
-}
-
-impl Default for Route {
-    fn default() -> Route {
-        Route::Uk(1)
+release!(
+    plain,
+    pub struct Price {
+        cents: u64,
+    },
+    offer = Price { cents: TOTAL },
+    total = |price| price.cents
+);
+release!(
+    discounted,
+    pub struct Price {
+        cents: u64,
+        discount: Option<u64>,
+    },
+    offer = Price { cents: TOTAL + 20, discount: Some(20) },
+    total = |price| price.cents - price.discount.unwrap_or(0)
+);
+// It reads the discount, so only a check of the amounts shows that it does not apply it.
+release!(
+    careless,
+    pub struct Price {
+        cents: u64,
+        discount: Option<u64>,
+    },
+    offer = Price { cents: TOTAL, discount: None },
+    total = |price| price.cents
+);
+release!(
+    retiring,
+    pub struct Price {
+        cents: u64,
+        #[serde(default, skip_serializing)]
+        discount: Option<u64>,
+    },
+    offer = Price { cents: TOTAL, discount: None },
+    total = |price| price.cents - price.discount.unwrap_or(0)
+);
+release!(
+    taxed,
+    pub struct Price {
+        cents: u64,
+        tax: u64,
+    },
+    offer = Price { cents: TOTAL - 10, tax: 10 },
+    total = |price| price.cents + price.tax
+);
+release!(
+    fixed,
+    pub enum Price {
+        Fixed(u64),
+    },
+    offer = Price::Fixed(TOTAL),
+    total = |Price::Fixed(cents)| *cents
+);
+release!(
+    reduced,
+    pub enum Price {
+        Fixed(u64),
+        Halved(u64),
+    },
+    offer = Price::Halved(TOTAL * 2),
+    total = |price| match price {
+        Price::Fixed(cents) => *cents,
+        Price::Halved(cents) => cents / 2,
     }
+);
+release!(
+    renamed,
+    pub enum Price {
+        #[serde(alias = "Fixed")]
+        Net(u64),
+    },
+    offer = Price::Net(TOTAL),
+    total = |Price::Net(cents)| *cents
+);
+
+macro_rules! deploy {
+    ($saga:ident, $old:ident => $new:ident) => {
+        explore(|| $new::$saga($new::offer())).environment(World::clone).deploy_from(|| $old::$saga($old::offer()))
+    };
 }
 
-/// Reads `Uk(1)` without an error, but loses its name.
-#[derive(Clone, Serialize, Deserialize)]
-pub enum MergedRoute {
-    #[serde(alias = "Uk")]
-    Eu(u8),
+fn has_no_review(end: &End) -> bool {
+    end.review.is_none() && end.run.reviews.is_empty() && end.children.iter().all(has_no_review)
 }
 
-impl Default for MergedRoute {
-    fn default() -> MergedRoute {
-        MergedRoute::Eu(1)
+/// The simulator itself fails if an unreadable value reaches a person before a rollback.
+#[track_caller]
+fn assert_right_amounts<S: RunsOn<World>>(deploy: Explore<S, World>) {
+    let (summary, received) = observe(deploy.faults(0), |end| Some(amounts(end)));
+    assert_simulated(&summary, &["start-old", "overlap", "rollback"]);
+    assert_eq!(BTreeSet::from_iter(received.into_iter().flatten()), [TOTAL].into());
+}
+
+macro_rules! rolling_deploys {
+    ($($change:ident: $old:ident => $new:ident;)*) => {$(
+        mod $change {
+            use super::*;
+
+            #[test]
+            fn in_an_input() {
+                assert_right_amounts(deploy!(order, $old => $new));
+            }
+
+            #[test]
+            fn in_outputs_and_children() {
+                let new = explore($new::checkout).environment(World::clone).with_children();
+                let deploy = new.deploy_from($old::checkout).old_child::<$old::quotation>();
+                assert_right_amounts(deploy.old_child::<$old::purchase>());
+            }
+
+            #[test]
+            fn in_a_signal_and_a_later_turn() {
+                let new = explore(|| $new::renewal(None)).environment(World::clone).signal($new::Offer($new::offer()));
+                assert_right_amounts(new.deploy_from(|| $old::renewal(None)));
+            }
+
+            #[test]
+            fn reaches_an_old_worker_first_and_needs_no_review() {
+                let deploy = deploy!(purchase, $old => $new).check("no review", has_no_review);
+                deploy.check("it is billed", |end| amounts(end) == BTreeSet::from([TOTAL])).replay("0=overlap").unwrap();
+            }
+        }
+    )*};
+}
+
+rolling_deploys! {
+    a_new_field: plain => discounted;
+    a_new_variant: fixed => reduced;
+}
+
+#[test]
+fn a_check_finds_the_wrong_amount_of_an_old_worker_that_claims_a_new_run() {
+    let deploy = deploy!(purchase, careless => discounted).faults(0);
+    let found = deploy.check("the amount is right", |end| amounts(end).iter().all(|cents| *cents == TOTAL)).run();
+    let found = found.unwrap_err();
+    assert_eq!((&*found.fault, &*found.schedule), ("not so: the amount is right", "0=overlap"));
+}
+
+#[test]
+fn a_call_in_doubt_is_retried_under_its_key_after_a_deploy() {
+    let is_warned =
+        |end: &End| end.run.reviews.iter().any(|review| review.last.code.as_deref() == Some("type_changed"));
+    let (summary, warned) =
+        observe(deploy!(order, plain => discounted).faults(1).events(0), move |end| Some(is_warned(end)));
+    assert_simulated(&summary, &["deploy"]);
+    assert_eq!(warned, [false].into());
+}
+
+#[test]
+fn a_variant_can_be_renamed_with_an_alias() {
+    assert_right_amounts(deploy!(order, fixed => renamed));
+}
+
+#[test]
+fn a_field_that_is_no_longer_written_is_still_read() {
+    let deploy = deploy!(order, discounted => retiring).faults(0).events(0);
+    let (summary, received) = observe(deploy, |end| amounts(end).into_iter().find(|cents| *cents != TOTAL));
+    assert_simulated(&summary, &["deploy"]);
+    assert!(received.is_empty(), "{received:?}");
+}
+
+#[test]
+fn a_run_that_the_new_release_cannot_read_is_a_finding_with_a_remedy() {
+    let removed = deploy!(order, discounted => plain).faults(0).run().unwrap_err();
+    let required = deploy!(order, plain => taxed).faults(0).run().unwrap_err();
+    for (found, field, remedy) in [(removed, "discount", "skip_serializing"), (required, "tax", "a default")] {
+        for expected in ["the new release cannot read it", field, remedy] {
+            assert!(found.fault.contains(expected), "{found}");
+        }
+        assert_eq!(format!("{found:?}"), found.to_string(), "`unwrap` shows the trace");
     }
-}
-
-/// Returns the saga and turn of the first run with a `type_changed` review, and the review's reason.
-fn warning(end: &End) -> Option<(String, u64, &'static str)> {
-    let review = end.run.reviews.iter().find(|review| review.last.code.as_deref() == Some("type_changed"));
-    let own = review.map(|review| (end.run.saga.to_string(), end.run.turn, review.reason.name()));
-    own.or_else(|| end.children.iter().find_map(warning))
-}
-
-/// Also asserts that a deploy came between two attempts of this run's step, and between two of its undo.
-#[track_caller]
-fn assert_no_silent_change<S: RunsOn<World>>(deploy: Explore<S, World>, saga: &str, turn: u64) {
-    let deploy = deploy.faults(1).check("a key has one request", |end| {
-        warning(end).is_some() || end.world.state::<Bodies>().lock().unwrap().values().all(|sent| sent.len() == 1)
-    });
-    let expected = ["unknown_outcome", "undo_failed"].map(|reason| (saga.to_owned(), turn, reason));
-    assert_eq!(observe(deploy, warning).1, expected.into());
-}
-
-#[test]
-fn no_deploy_changes_a_request_under_its_key_unless_an_operator_was_warned() {
-    let order = explore(|| new::order(new::Cart::default())).environment(World::clone);
-    let order = order.events(if is_short() { 0 } else { 1 });
-    assert_no_silent_change(order.deploy_from(|| old::order(old::Cart::default())), "order", 1);
-}
-
-#[test]
-fn no_deploy_silently_changes_a_request_of_a_child() {
-    let checkout = explore(new::checkout).environment(World::clone).child::<new::reservation>().events(0);
-    assert_no_silent_change(checkout.deploy_from(old::checkout).old_child::<old::reservation>(), "reservation", 1);
-}
-
-#[test]
-fn no_deploy_silently_changes_a_request_of_a_later_turn() {
-    let preorder = explore(|| new::preorder(new::Cart::default(), false)).environment(World::clone).events(0);
-    assert_no_silent_change(preorder.deploy_from(|| old::preorder(old::Cart::default(), false)), "preorder", 2);
-}
-
-#[track_caller]
-fn assert_loss_is_found<S: RunsOn<World>>(deploy: Explore<S, World>) {
-    let found = deploy.run().unwrap_err();
-    assert!(found.fault.contains("a changed type drops the recorded value of `cart.route`"), "{found}");
-    assert_eq!(format!("{found:?}"), found.to_string(), "`unwrap` shows the trace");
-}
-
-#[test]
-fn a_deploy_that_loses_the_name_of_a_variant_is_a_finding() {
-    let order = explore(|| merged::order(merged::Cart::default())).environment(World::clone).events(0);
-    assert_loss_is_found(order.deploy_from(|| routed::order(routed::Cart::default())));
-}
-
-#[test]
-fn a_variant_that_loses_its_name_in_a_child_is_a_finding() {
-    let checkout = explore(merged::checkout).environment(World::clone).child::<merged::reservation>().events(0);
-    assert_loss_is_found(checkout.deploy_from(routed::checkout).old_child::<routed::reservation>());
-}
-
-#[test]
-fn a_variant_that_loses_its_name_in_a_later_turn_is_a_finding() {
-    let preorder = explore(|| merged::preorder(merged::Cart::default(), false)).environment(World::clone).events(0);
-    assert_loss_is_found(preorder.deploy_from(|| routed::preorder(routed::Cart::default(), false)));
 }

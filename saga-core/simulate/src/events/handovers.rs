@@ -1,0 +1,74 @@
+//! An old worker leaves a run whose values it cannot read, and a new worker takes it.
+//!
+//! A hand-over has no choice points, and no event occurs until it is over. So it adds no schedules, and the state hash
+//! and the invariants of idle workers never see one.
+
+use crate::choice::Choice;
+use crate::choice::event::Kind;
+use crate::context::Context;
+use crate::record::{Generation, Rollout};
+use crate::runs::Runs;
+use saga_model::journal::{Entry, HandoverEvent};
+use saga_store::{Append, NewEntry, StoreError};
+use std::time::Duration;
+
+/// The longest time for which an old worker keeps leaving a run, given the pace of its polls.
+const LONGEST_HANDOVER: Duration = Duration::from_secs(2);
+
+/// Returns how long a worker waits for another one that can read a run.
+pub(crate) fn missing_after(generation: Generation) -> Duration {
+    match generation {
+        Generation::Old => Duration::from_millis(100),
+        // Old workers go away, so nobody is worth waiting for.
+        Generation::New => Duration::ZERO,
+    }
+}
+
+pub(crate) fn leaves_run(append: &Append) -> bool {
+    let is_left = |entry: &NewEntry| {
+        entry.kind == "handover"
+            && matches!(Entry::from_stored(&entry.body), Ok(Entry::Handover(HandoverEvent::Left { .. })))
+    };
+    append.entries.iter().any(is_left)
+}
+
+/// Records an accepted append, and gives the next claim to a new worker if the append leaves its run.
+pub(crate) fn note_append(context: &Context, append: &Append) {
+    if !leaves_run(append) {
+        if !append.entries.is_empty() {
+            context.record().handed_over.remove(&append.run);
+        }
+        return;
+    }
+    let is_unreadable_for_all = matches!(
+        context.chooser.last_choice(),
+        Some(Choice::Event(event)) if matches!(event.kind, Kind::UnreadableSignal | Kind::UnreadableFromProgram)
+    );
+    let mut record = context.record();
+    record.handed_over.insert(append.run);
+    record.excuse_until(context.now().plus(LONGEST_HANDOVER));
+    // The test's signals have the new types, so one that arrives before `deploy` shows that the deploy has begun.
+    let has_deploy_begun = record.rollout == Rollout::Before && !is_unreadable_for_all;
+    if has_deploy_begun || record.rollout == Rollout::Overlap {
+        record.rollout = Rollout::Deployed;
+    }
+}
+
+/// Whether a run waits for the claim that follows a hand-over.
+pub(crate) fn is_under_way(context: &Context, runs: &Runs) -> bool {
+    let record = context.record();
+    let mut left = record.handed_over.iter().filter_map(|run| runs.by_id(*run));
+    left.any(|run| run.row.due.is_some() && record.can_be_claimed(&run.row))
+}
+
+/// Shows an old worker that a new one is live during an overlap. An idle simulated worker does not renew by itself.
+pub(crate) async fn announce_new_worker(context: &Context, claimant: Generation) -> Result<(), StoreError> {
+    let new_worker = {
+        let record = context.record();
+        record.new_worker.clone().filter(|_| (claimant, record.rollout) == (Generation::Old, Rollout::Overlap))
+    };
+    if let Some(worker) = new_worker {
+        context.store.renew(&worker, context.lease).await?;
+    }
+    Ok(())
+}
