@@ -6,6 +6,7 @@
 
 mod combined;
 mod declared;
+mod deployed;
 mod failing;
 mod providers;
 mod restored;
@@ -16,11 +17,12 @@ use combined::{
 };
 use declared::wrapped::{undone_too_late, unpaid};
 use declared::{bill, bills, forgetful, mailed_bill, order, refunded, reminders, tracked, unshipped};
+use deployed::{has_right_amounts, new, old};
 use failing::{checkout, cluster, database, tenant, wire};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
 use restored::{parked, postponed, send_after, send_and_wait, sold_out};
-use saga_core::CallNumber;
-use saga_core::simulate::{Counterexample, End, Summary, World, explore};
+use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
+use saga_core::{CallNumber, RunsOn};
 use sagas::{
     Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, undone, waiting, waiting_payment,
 };
@@ -97,7 +99,32 @@ const EXPLORATIONS: &[Exploration] = &[
     ("send_and_wait", || explore(send_and_wait).environment(World::clone).faults(0).restores().run()),
     ("sold_out", || explore(sold_out).environment(World::clone).faults(0).restores().run()),
     ("parked", || explore(parked).environment(World::clone).faults(0).restores().walks(100, 1).run()),
+    ("purchase", || {
+        let setup = explore(|| new::purchase(new::Price::offer())).environment(World::clone);
+        check_amounts(setup.deploy_from(|| old::purchase(old::Price::offer())))
+    }),
+    ("basket", || {
+        let setup = explore(|| new::basket(new::Price::offer())).environment(World::clone).child::<new::purchase>();
+        check_amounts(setup.deploy_from(|| old::basket(old::Price::offer())).old_child::<old::purchase>())
+    }),
+    ("renewal", || {
+        let setup = explore(|| new::renewal(false)).environment(World::clone).signal(new::Offer(new::Price::offer()));
+        check_amounts(setup.deploy_from(|| old::renewal(false)))
+    }),
+    ("quoted", || check_amounts(explore(new::quoted).environment(World::clone).deploy_from(old::quoted))),
+    ("brokered", || {
+        let setup = explore(new::brokered).environment(World::clone).child::<new::quotation>();
+        check_amounts(setup.deploy_from(old::brokered).old_child::<old::quotation>())
+    }),
+    ("repaid", || {
+        let setup = explore(|| new::repaid(new::Price::offer())).environment(World::clone);
+        check_amounts(setup.deploy_from(|| old::repaid(old::Price::offer())))
+    }),
 ];
+
+fn check_amounts<S: RunsOn<World>>(deploy: Explore<S, World>) -> ExploreResult {
+    deploy.check("every amount is right", has_right_amounts).faults(0).run()
+}
 
 /// Accepts the review with which a correct engine stops a saga's mistake, or a request that never ends.
 fn stopped_by_a_review(result: ExploreResult) -> ExploreResult {

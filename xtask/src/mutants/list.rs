@@ -4,6 +4,7 @@
 
 mod claims;
 mod declarations;
+mod deploys;
 mod doubts;
 mod events;
 mod journal;
@@ -36,6 +37,7 @@ pub(super) fn all() -> Vec<Mutant> {
         events::MUTANTS,
         claims::MUTANTS,
         restores::MUTANTS,
+        deploys::MUTANTS,
     ]
     .concat()
 }
