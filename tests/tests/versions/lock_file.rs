@@ -37,7 +37,7 @@ verdicts! {
     renames_an_undo: false, "";
     renames_the_part: false, "";
     changes_a_timeout: false, "";
-    adds_an_optional_field: false, "the output of `hold` has changed, so calls in doubt may need a review. After a rollback, the field `fee` is ignored";
+    adds_an_optional_field: false, "the output of `hold` has changed. For old workers, the field `fee` is unknown. During the deploy, they leave runs with such a value to new workers. After a rollback, those runs wait, and are then quarantined";
     adds_a_field_with_a_default: false, "`fee`";
     renames_a_step: false, "";
     renames_a_parameter: false, "";

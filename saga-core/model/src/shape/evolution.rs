@@ -7,11 +7,14 @@ use super::{Format, JsonShape, Member, Presence, join};
 pub struct Loss {
     /// The change, with the path of the field.
     pub change: String,
-    /// The way to keep stored values readable. `None` if they are readable, and only this field is ignored.
-    pub remedy: Option<&'static str>,
+    /// The way to keep stored values readable in full.
+    pub remedy: &'static str,
 }
 
 const ALIAS: &str = "keep the old name with `#[serde(rename)]` or `#[serde(alias)]`, or with `#[name]` on a parameter";
+
+const RETIRE: &str = "keep it with `#[serde(default, skip_serializing)]`, and delete it in a later release, once \
+                      `replay` shows that no open run has it";
 
 impl JsonShape {
     /// Returns what a type of this shape loses of the values of `stored`. An unknown shape is assumed to read itself.
@@ -21,16 +24,29 @@ impl JsonShape {
         losses.0
     }
 
+    /// Like [`JsonShape::losses`], for two lists of parameters. A parameter that only `stored` has is no loss.
+    pub fn parameter_losses(&self, stored: &JsonShape) -> Vec<Loss> {
+        let mut losses = self.losses(stored);
+        if let JsonShape::Object(parameters) = stored {
+            losses.retain(|loss| parameters.iter().all(|parameter| loss.change != unknown_field(&parameter.name)));
+        }
+        losses
+    }
+
     /// Returns whether inference could not look inside the type. A struct with `flatten` looks like a map of anything.
     pub(super) fn is_opaque(&self) -> bool {
         *self == JsonShape::Any || *self == JsonShape::Map(Box::default(), Box::default())
     }
 }
 
+fn unknown_field(path: &str) -> String {
+    format!("the field `{path}` is unknown")
+}
+
 struct Losses(Vec<Loss>);
 
 impl Losses {
-    fn add(&mut self, change: String, remedy: Option<&'static str>) {
+    fn add(&mut self, change: String, remedy: &'static str) {
         self.0.push(Loss { change, remedy });
     }
 
@@ -60,19 +76,20 @@ impl Losses {
                     match (variants.iter().find(|(known, _)| known == name), content) {
                         (Some((_, Some(reader))), Some(stored)) => self.compare(reader, stored, &path),
                         (Some((_, None)), None) => {}
-                        (Some(_), _) => self
-                            .add(format!("the variant `{path}` has other content"), Some("add a new variant instead")),
-                        (None, _) => self.add(format!("the variant `{path}` is unknown"), Some(ALIAS)),
+                        (Some(_), _) => {
+                            self.add(format!("the variant `{path}` has other content"), "add a new variant instead")
+                        }
+                        (None, _) => self.add(format!("the variant `{path}` is unknown"), ALIAS),
                     }
                 }
             }
             _ if reader.is_opaque() || stored.is_opaque() => self.add(
                 format!("{subject} has another type, and one of the two has no known shape"),
-                Some("restore the type, or test it with `replay` on the open runs"),
+                "restore the type, or test it with `replay` on the open runs",
             ),
             _ => self.add(
                 format!("{subject} must be {reader}, but is stored as {stored}"),
-                Some("restore the type, and add a new field or step for the new one"),
+                "restore the type, and add a new field or step for the new one",
             ),
         }
     }
@@ -89,32 +106,30 @@ impl Losses {
             ) {
                 (Some(member), _) if stored[..index].iter().any(|other| is_same(member, other)) => self.add(
                     format!("the field `{field}` is now another name of a stored field"),
-                    Some("remove the alias: serde rejects a value that has both names"),
+                    "remove the alias: serde rejects a value that has both names",
                 ),
                 (Some(member), _) => {
                     self.compare(&member.shape, &old.shape, &field);
                     if let Some(name) = old.names().find(|name| !member.has_name(name)) {
-                        self.add(format!("the field name `{}` is unknown", join(path, name)), Some(ALIAS));
+                        self.add(format!("the field name `{}` is unknown", join(path, name)), ALIAS);
                     } else if member.is_required() && old.presence == Presence::Optional {
-                        self.add(format!("the field `{field}` has no default"), Some("keep it optional"));
+                        self.add(format!("the field `{field}` has no default"), "keep it optional");
                     }
                 }
-                (None, Some(new)) => self
-                    .add(format!("the field `{field}` seems to be called `{}`", added.remove(new).name), Some(ALIAS)),
-                (None, None) => self.add(format!("the field `{field}` is ignored"), None),
+                (None, Some(new)) => {
+                    self.add(format!("the field `{field}` seems to be called `{}`", added.remove(new).name), ALIAS)
+                }
+                (None, None) => self.add(unknown_field(&field), RETIRE),
             }
         }
         for member in added.iter().filter(|member| member.presence != Presence::Optional) {
             let field = join(path, &member.name);
             if member.is_required() {
                 let remedy = "make it a field of a stored struct that is an `Option` or has `#[serde(default)]`";
-                self.add(format!("the field `{field}` is required, but not stored"), Some(remedy));
+                self.add(format!("the field `{field}` is required, but not stored"), remedy);
             } else {
                 let remedy = "make it an `Option`, or declare it first in its struct, with `#[serde(default)]`";
-                self.add(
-                    format!("the field `{field}` is not stored, and a field before it hides its default"),
-                    Some(remedy),
-                );
+                self.add(format!("the field `{field}` is not stored, and a field before it hides its default"), remedy);
             }
         }
     }
@@ -136,14 +151,15 @@ mod tests {
             #[allow(dead_code, reason = "only its shape is used")]
             $kind New $new
             let losses = JsonShape::of::<Vec<New>>().losses(&JsonShape::of::<Vec<Old>>()).into_iter();
-            losses.filter(|loss| loss.remedy.is_some()).map(|loss| loss.change).collect::<Vec<_>>().join("; ")
+            losses.map(|loss| loss.change).collect::<Vec<_>>().join("; ")
         }};
     }
 
     #[test]
     fn the_changes_that_serde_can_read_pass() {
         assert_eq!(breaking!(struct { a: u32 } => { a: Option<i64>, #[serde(default)] b: String }), "");
-        assert_eq!(breaking!(struct { a: u32, b: bool } => { #[serde(alias = "a")] c: u32 }), "");
+        assert_eq!(breaking!(struct { a: u32 } => { #[serde(alias = "a")] c: u32 }), "");
+        assert_eq!(breaking!(struct { a: u32 } => { #[serde(default, skip_serializing)] a: u32 }), "");
         assert_eq!(breaking!(enum { A, B(u8) } => { #[serde(alias = "A")] C, B(u16), D }), "");
     }
 
@@ -164,6 +180,7 @@ mod tests {
         assert!(
             breaking!(struct { a: u8 } => { #[serde(flatten)] a: BTreeMap<String, u8> }).contains("no known shape")
         );
+        assert_eq!(breaking!(struct { a: u8, b: bool } => { a: u8 }), "the field `b` is unknown");
         assert_eq!(breaking!(enum { A, B } => { A }), "the variant `B` is unknown");
         assert_eq!(
             breaking!(enum { A { a: u8 } } => { A { a: u8, b: u8 } }),

@@ -2,7 +2,7 @@
 
 use super::file::{Entries, Entry, Item};
 use saga_engine::runtime::snapshot::Snapshot;
-use saga_model::shape::JsonShape;
+use saga_model::shape::{JsonShape, Loss};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -203,7 +203,8 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
         new.revision.parts.iter().filter(|(part, version)| old.revision.parts.get(*part) != Some(version))
     {
         changes.push(Change::Compatible(format!(
-            "the part `{part}` has version {version}. After a rollback, the runs that started with it wait for this code"
+            "the part `{part}` has version {version}. During the deploy and after a rollback, the runs that started \
+             with it wait for this code"
         )));
     }
     if changes.is_empty() && new.revision != old.revision {
@@ -236,24 +237,21 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
 }
 
 fn compare_shapes(title: &str, old: &JsonShape, new: &JsonShape) -> Vec<Change> {
-    let mut changes = Vec::from_iter(new.losses(old).into_iter().map(|loss| match loss.remedy {
-        Some(remedy) => Change::Breaking(format!("in {title}, {}: {remedy}", loss.change)),
-        None => Change::Compatible(format!("in {title}, {}", loss.change)),
-    }));
-    if changes.iter().all(|change| matches!(change, Change::Compatible(_))) {
-        let rollback = old.losses(new).into_iter().map(|loss| {
-            let consequence = if loss.remedy.is_some() { ", so new runs may be quarantined" } else { "" };
-            format!(". After a rollback, {}{consequence}", loss.change)
-        });
-        changes.insert(
-            0,
-            Change::Compatible(format!(
-                "{title} has changed, so calls in doubt may need a review{}",
-                String::from_iter(rollback)
-            )),
-        );
+    let losses = if title.starts_with("the input of") { JsonShape::parameter_losses } else { JsonShape::losses };
+    let unread_by_new = losses(new, old);
+    if !unread_by_new.is_empty() {
+        let breaking = |loss: &Loss| Change::Breaking(format!("in {title}, {}: {}", loss.change, loss.remedy));
+        return unread_by_new.iter().map(breaking).collect();
     }
-    changes
+    let unread_by_old = Vec::from_iter(losses(old, new).into_iter().map(|loss| loss.change));
+    if unread_by_old.is_empty() {
+        return vec![Change::Compatible(format!("{title} has changed"))];
+    }
+    vec![Change::Compatible(format!(
+        "{title} has changed. For old workers, {}. During the deploy, they leave runs with such a value to new workers. \
+         After a rollback, those runs wait, and are then quarantined",
+        unread_by_old.join(", and ")
+    ))]
 }
 
 impl fmt::Display for LockReport {
