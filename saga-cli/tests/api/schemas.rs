@@ -117,7 +117,7 @@ async fn assert_valid_baskets_complete(company: &Company) {
         json!({"methods": [{"type": "card", "token": "t"}, {"type": "transfer", "id": 1}, {"type": "coins"}]}),
         json!({"methods": [{"type": "split", "parts": [{"type": "cash"}]}], "discount": null, "refund": null}),
         json!({"discount": {"kind": "Percent", "with": 5}, "buyer": {"who": 7, "age": 30}}),
-        json!({"discount": {"kind": "Free"}, "buyer": {"customer": {"name": "Ida"}, "age": 30}}),
+        json!({"discount": {"kind": "Voucher"}, "buyer": {"customer": {"name": "Ida"}, "age": 30}}),
         json!({"refund": {"cents": 1, "type": "transfer", "id": 1}, "metadata": {"source": "web", "more": [1]}}),
     ] {
         let run = start(company, SHOP, "checkout", json!({"basket": basket})).await;

@@ -18,17 +18,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Terms that both releases read. The amount is 100.
-pub const PLAIN: &str = r#"{"cents":100,"plan":"Full","region":"Eu"}"#;
+pub const PLAIN: &str = r#"{"cents":100,"plan":"Full"}"#;
 
 /// Terms with a new field. The amount is 70.
-pub const DISCOUNTED: &str = r#"{"cents":100,"plan":"Full","region":"Eu","discount":30}"#;
+pub const DISCOUNTED: &str = r#"{"cents":100,"plan":"Full","discount":30}"#;
 
-/// Terms with a new field, a new variant and a variant that the old release reads as its catch-all, and their amounts.
-pub const CHANGES: [(&str, &str); 3] = [
-    (DISCOUNTED, "70"),
-    (r#"{"cents":100,"plan":"Half","region":"Eu"}"#, "50"),
-    (r#"{"cents":100,"plan":"Full","region":"Us"}"#, "107"),
-];
+/// Terms with a new field and with a new variant, and their amounts.
+pub const CHANGES: [(&str, &str); 2] = [(DISCOUNTED, "70"), (r#"{"cents":100,"plan":"Half"}"#, "50")];
 
 const BANK: Limit = Limit::named("bank").max_concurrent(10);
 
@@ -188,19 +184,11 @@ pub mod old {
     pub struct Terms {
         pub cents: u64,
         pub plan: Plan,
-        pub region: Region,
     }
 
     #[derive(Debug, Serialize, Deserialize)]
     pub enum Plan {
         Full,
-    }
-
-    #[derive(Debug, Serialize, Deserialize)]
-    pub enum Region {
-        Eu,
-        #[serde(other)]
-        Elsewhere,
     }
 
     impl Terms {
@@ -219,7 +207,6 @@ pub mod new {
     pub struct Terms {
         pub cents: u64,
         pub plan: Plan,
-        pub region: Region,
         pub discount: Option<u64>,
     }
 
@@ -229,19 +216,10 @@ pub mod new {
         Half,
     }
 
-    #[derive(Debug, PartialEq, Serialize, Deserialize)]
-    pub enum Region {
-        Eu,
-        Us,
-        #[serde(other)]
-        Elsewhere,
-    }
-
     impl Terms {
         fn amount(&self) -> u64 {
             let price = if self.plan == Plan::Half { self.cents / 2 } else { self.cents };
-            let tax = if self.region == Region::Us { 7 } else { 0 };
-            price + tax - self.discount.unwrap_or(0)
+            price - self.discount.unwrap_or(0)
         }
     }
 

@@ -63,7 +63,7 @@ fn started_entries_end_with_the_rules_version() {
             r#""saga":"s","version":1,"fingerprint":7,"tenant":"t","inputs":"{{}}","deadline":5,"parent":{parent}"#
         ),
     ] {
-        let (old, new) = (format!(r#"{{"started":{{{fields}}}}}"#), format!(r#"{{"started":{{{fields},"rules":3}}}}"#));
+        let (old, new) = (format!(r#"{{"started":{{{fields}}}}}"#), format!(r#"{{"started":{{{fields},"rules":4}}}}"#));
         let entry = Entry::from_stored(old.as_bytes()).unwrap();
         assert_eq!((serde_json::to_string(&entry).unwrap(), stored(&entry)), (old.clone(), new.clone()));
         assert_eq!(Entry::from_stored(new.as_bytes()).unwrap(), entry);
@@ -78,7 +78,7 @@ fn the_template_for_sql_starts_has_the_rules_version() {
     let definition = Definition { name: "s", version: 3, owner: "support", deadline, nodes: &[], edges: &[] };
     assert_eq!(
         Entry::started_template(&definition, 2, Fingerprint(7)),
-        serde_json::json!({ "saga": "s", "version": 2, "fingerprint": 7, "deadline": 1_000_000, "rules": 3 })
+        serde_json::json!({ "saga": "s", "version": 2, "fingerprint": 7, "deadline": 1_000_000, "rules": 4 })
     );
 }
 

@@ -166,10 +166,6 @@ impl ValueTree {
         }
     }
 
-    pub(crate) fn is_text(&self) -> bool {
-        matches!(self, ValueTree::Scalar(json) if json.starts_with('"'))
-    }
-
     /// Calls `visit` with the place and the JSON of each scalar and each empty collection.
     pub(crate) fn for_each_leaf<'a>(&'a self, visit: &mut dyn FnMut(&[Segment<'a>], &'a str)) {
         self.visit_leaves(&mut Vec::new(), visit);

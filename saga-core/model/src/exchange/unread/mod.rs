@@ -4,6 +4,9 @@
 //! why: a field may be unknown, or have a new name. So each part that is gone is replaced with something else, and it is
 //! unread if the type does not notice. Unlike a deserializer that reports unknown fields, this also works through
 //! `flatten` and tagged enums.
+//!
+//! A type can declare that it accepts what it does not know, with a flattened map or with `#[serde(other)]`. Programs
+//! rely on both to take values from other services, so neither counts as unread.
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "test code")]
@@ -24,9 +27,6 @@ const MAX_SUSPECTS_PER_NAME: usize = 8;
 
 /// JSON that a type either rejects, or reads as another value.
 const OTHER_VALUE: &str = r#"[[{"":0}]]"#;
-
-/// A string that is the name of no variant.
-const OTHER_NAME: &str = r#""\u0000""#;
 
 /// Deserializes JSON as some type, and serializes the result.
 pub type Rewrite = fn(&[u8]) -> Result<Payload, PayloadError>;
@@ -67,8 +67,6 @@ pub enum Unread {
     Invalid(String),
     /// The type ignores a field that has a value. `null`, `[]` and `{}` are no values.
     Field { input: &'static str, name: String },
-    /// The type reads a variant as its catch-all, which has `#[serde(other)]`.
-    Variant { input: &'static str },
 }
 
 impl Unread {
@@ -91,7 +89,6 @@ impl Unread {
             Unread::Invalid(reason) => reason.clone(),
             Unread::Field { input, .. } if is_redacted => format!("{} has an unknown field", subject(input)),
             Unread::Field { input, name } => format!("{} has the unknown field `{name}`", subject(input)),
-            Unread::Variant { input } => format!("{} has an unknown variant", subject(input)),
         }
     }
 }
@@ -130,9 +127,7 @@ impl Probe {
 
     fn examine(&self, input: &'static str, place: &[Segment<'_>]) -> Option<Unread> {
         if self.notices(place, OTHER_VALUE) {
-            let is_text = |tree: &ValueTree| tree.at(place).is_some_and(ValueTree::is_text);
-            let is_catch_all = is_text(&self.stored) && is_text(&self.written) && !self.notices(place, OTHER_NAME);
-            return is_catch_all.then_some(Unread::Variant { input });
+            return None;
         }
         let mut outer_places = (1..=place.len()).map(|length| &place[..length]);
         let field = outer_places.find(|outer| !self.notices(outer, OTHER_VALUE))?;
