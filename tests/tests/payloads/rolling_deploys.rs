@@ -225,8 +225,7 @@ async fn a_marked_and_a_reported_output_wait_for_a_busy_new_worker() {
     }
 }
 
-/// Runs in real time, where both workers poll equally often.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_new_worker_gets_the_run_while_the_old_one_keeps_running() {
     let shop = Shop::default();
     let _old = old::worker(&shop).start().await.unwrap();

@@ -70,8 +70,11 @@ impl RunDriver {
             }
         }
         let due = shared.clock.now().plus(delay);
-        shared.paused_time.note_due(due);
-        self.journal.wait_reason = Some(cut(&format!("waits for another worker: {problem}")));
+        // In a test with paused time, idle workers poll in step. An early poll moves this worker behind the others.
+        shared.paused_time.note_due(due.minus(delay / 2));
+        if self.run.paused().is_none() && self.run.open_review().is_none() {
+            self.journal.wait_reason = Some(cut(&format!("waits for another worker: {problem}")));
+        }
         self.persist(shared, LeaseAction::Release(Due::At(due)), true).await?;
         Err(Stop::Gone)
     }

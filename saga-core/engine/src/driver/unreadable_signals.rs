@@ -35,7 +35,8 @@ impl RunDriver {
     ) -> Result<(), StoreError> {
         let held = |source| Unreadable { problem: format!("this code cannot deserialize the signal `{name}`"), source };
         if self.inbox.is_from_operator(stored.number) {
-            self.inbox.held_signal.get_or_insert_with(|| held(Source::Person));
+            // The person is waiting for the result, so the shorter search applies to all signals that are held.
+            self.inbox.held_signal = Some(held(Source::Person));
             return Ok(());
         }
         let position = self.inbox.unreadable.record(stored.at);
@@ -55,7 +56,7 @@ impl RunDriver {
         if find_review(shared, self.run.id, self.unstored_reviews(), &review).await?.is_none() {
             let owner = self.registered.definition.owner;
             self.inbox.held_reviews.push(discrepancy(&self.run, None, review.number, owner, review.report.clone()));
-            self.inbox.held_signal = Some(held(Source::Program));
+            self.inbox.held_signal.get_or_insert_with(|| held(Source::Program));
         }
         (self.inbox.unreadable.shared, *shared_until) = (signal.shares_review().then_some(review), None);
         Ok(())

@@ -45,14 +45,15 @@ impl RunDriver {
 
     /// Returns a value that `entries` would refuse or pass on, although another worker may be able to read it in full.
     pub(super) fn unreadable_for(&self, shared: &Shared, entries: &[Entry]) -> Option<Unreadable> {
-        match entries.first() {
-            _ if self.has_searched => None,
-            Some(Entry::ReviewSettled { review, decision: Decision::MarkApplied { output }, .. }) => {
+        let unreadable = match entries.first()? {
+            Entry::ReviewSettled { review, decision: Decision::MarkApplied { output }, .. } => {
                 let problem = self.entered_mismatch(shared, *review, &mut output.clone())?;
-                Some(Unreadable { problem, source: Source::Person })
+                Unreadable { problem, source: Source::Person }
             }
-            _ => self.unread_by_after_undo(entries),
-        }
+            _ => self.unread_by_after_undo(entries)?,
+        };
+        let is_given_up = self.has_searched && !unreadable.stops_run();
+        (!is_given_up).then_some(unreadable)
     }
 
     /// Returns whether a cancel would make this code undo the run's effects.
