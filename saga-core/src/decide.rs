@@ -6,7 +6,6 @@
 //! The engine runs a loop: decide the next action, perform it, convert the result into journal entries with
 //! [`outcome`], and apply those entries to the run.
 
-#[allow(deprecated, reason = "released names")]
 pub use crate::legacy::Head;
 pub use saga_model::decide::{
     CRASH_LIMIT, Command, Item, JOURNAL_LIMIT, JOURNAL_WARNING, Outcome, Plan, Planned, RunSummary, Situation, State,

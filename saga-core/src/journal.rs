@@ -3,7 +3,6 @@
 //! The engine, the simulator and the console all fold each [`Entry`] into a [`Run`] with the same code. All times come
 //! from the timestamps that the store wrote with the entries.
 
-#[allow(deprecated, reason = "released names")]
 pub use crate::legacy::SET_ASIDE;
 #[doc(hidden)]
 pub use crate::legacy::Urge;

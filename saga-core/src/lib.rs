@@ -32,7 +32,6 @@ pub mod testing;
 pub mod trace;
 
 pub use contract::duration as time;
-#[allow(deprecated, reason = "released names")]
 pub use legacy::StartHere;
 #[doc(hidden)]
 pub use legacy::{CancelAnswer, Found, Made, NotAStep, Site, SiteOn, StepTable, again, fallback, show_state};

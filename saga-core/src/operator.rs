@@ -22,7 +22,6 @@
 //! # }
 //! ```
 
-#[allow(deprecated, reason = "released names")]
 pub use crate::legacy::{Desk, Moment, ProposedWayBack, Question, WayBack, Who};
 pub use saga_engine::{Adopted, Adopter, Adoption};
 pub use saga_operator::FailureCause;

@@ -22,7 +22,6 @@ pub mod backend;
 
 #[doc(hidden)]
 pub use crate::legacy::{AsideDecision, Relative};
-#[allow(deprecated, reason = "released names")]
 pub use crate::legacy::{MachineRow, News, Poster, QuestionFilter, QuestionRow, SetAside, Then};
 pub use saga_store::start_keys::KeyPolicy;
 pub use saga_store::{
@@ -45,7 +44,6 @@ pub use saga_store::{
 /// Each record's hash covers its text and the previous record's hash, so a later change or deletion can be detected. A
 /// store must keep the text byte for byte.
 pub mod audit {
-    #[allow(deprecated, reason = "released names")]
     pub use crate::legacy::Deed;
     pub use saga_store::audit::{Actor, ActorKind, AuditEntry, AuditFilter, AuditRecord, Changed, Recorded};
 }
@@ -62,7 +60,6 @@ pub mod limits {
 /// These are pure functions, so all stores agree. A store that implements [`Store`] directly loads a `Standing`, calls
 /// them in its transaction, and writes the result. A [`backend`] needs only the few that its documentation links to.
 pub mod rules {
-    #[allow(deprecated, reason = "released names")]
     pub use crate::legacy::SET_ASIDE;
     pub use saga_store::rules::{
         FORGET_WORKERS, LONGEST_NOTIFY_WAIT, OPERATORS, Ownership, QUARANTINE_REVIEW, REPAIRED, Standing, begun, cause,

@@ -180,7 +180,6 @@ pub use saga_sqlite::{SqliteOptions, SqliteTransaction};
 pub use saga_core::{CancelAnswer, Found, Made, again, show_state};
 
 #[doc(hidden)]
-#[allow(deprecated, reason = "released names")]
 pub use saga_core::{NotAStep, Site, SiteOn, StartHere, StepTable, fallback};
 
 // `#[saga]` identifies each built-in function by a marker type of the same name, so a user's `use` must import both the

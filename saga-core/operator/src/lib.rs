@@ -8,7 +8,7 @@
 //! - `rules` has the checks that actions and views share, such as the two-person rule.
 //! - `run_state` stores per-run data that must outlive a request, such as rewind proposals.
 //! - `text` has the wording and the formats that the front ends share.
-//! - `legacy` has the deprecated names. Old stored forms are decoded in `actions::legacy`.
+//! - `legacy` has the former names. Old stored forms are decoded in `actions::legacy`.
 
 mod actions;
 mod answer;

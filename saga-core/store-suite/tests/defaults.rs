@@ -89,7 +89,6 @@ async fn a_query_lists_and_counts_the_runs_that_match_all_its_labels() {
         let mut query = RunQuery::default().label(label("a=1")).label(label("b=1"));
         let found = store.query_runs(query.clone(), Page::first(9)).await.unwrap();
         assert_eq!(Vec::from_iter(found.iter().map(|row| row.key.as_str())), ["both"]);
-        #[allow(deprecated, reason = "produces a reference that looks like a label condition")]
         for reference in [Some(String::new()), RunFilter::default().label(label("a=1")).reference] {
             let mut with_reference = query.clone();
             with_reference.filter.reference = reference;

@@ -175,7 +175,6 @@ async fn a_turn_with_an_answer_is_kept_while_new_turns_start() {
 }
 
 #[tokio::test]
-#[allow(deprecated, reason = "covers the released `RunFilter::label`")]
 async fn only_converting_a_filter_decodes_its_labels() {
     let ((store, _), label) = (memory(), "cents=5".parse::<LabelFilter>().unwrap());
     let mut labelled = new_run("labelled");

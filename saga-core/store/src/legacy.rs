@@ -26,7 +26,7 @@ const TERM: char = '\u{1f}';
 
 impl RunFilter {
     /// Adds a condition on a label. The condition is appended to [`RunFilter::reference`], so set that field first.
-    #[deprecated(since = "0.1.1", note = "use `RunQuery::label`, and pass the query to `query_runs` or `count_runs`")]
+    #[doc(hidden)]
     #[must_use]
     pub fn label(self, label: LabelFilter) -> RunFilter {
         append(self, label)

@@ -10,7 +10,7 @@ use saga_model::run::{RunId, Timestamp};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RunQuery {
-    /// The conditions other than labels. To keep those of the deprecated `RunFilter::label`, use `RunQuery::from`.
+    /// The conditions other than labels. To keep those of the former `RunFilter::label`, use `RunQuery::from`.
     pub filter: RunFilter,
     /// The conditions on labels. A run must match all of them.
     pub labels: Vec<LabelFilter>,

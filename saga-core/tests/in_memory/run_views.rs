@@ -35,7 +35,6 @@ async fn label_conditions_apply_to_queries_pages_and_searches() {
         query.after =
             engine.query_runs(query.clone(), Page::first(1)).await.unwrap().pop().map(|row| (row.created, row.run));
         assert_eq!(ids(anna.query_runs(query, Page { skip: 1, limit: 9 }).await.unwrap()), [runs[0]]);
-        #[allow(deprecated, reason = "covers the released form")]
         let filter = RunFilter::default().label(order::customer().is("C-17"));
         assert_eq!(ids(anna.runs_after(filter, runs[2], 9).await.unwrap()), [runs[0]]);
         assert_eq!(ids(anna.search("customer=C-18").await.unwrap().runs), [runs[1]]);
@@ -55,7 +54,6 @@ impl Propagator for FixedTrace {
 }
 
 #[tokio::test(start_paused = true)]
-#[allow(deprecated, reason = "also covers the released methods of `RunPage`")]
 async fn run_details_have_the_trace_and_the_related_runs() {
     set_propagator(FixedTrace).unwrap();
     let store = Arc::new(MemoryStore::new());

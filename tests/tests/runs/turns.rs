@@ -27,7 +27,6 @@ impl PayloadCodec for Reversed {
 }
 
 #[tokio::test(start_paused = true)]
-#[allow(deprecated, reason = "also covers the released methods of `RunPage`")]
 async fn turns_are_linked_and_a_long_journal_is_reported() {
     let store = virtual_store();
     let engine = Engine::builder(store.clone(), ()).saga::<countdown>().codec(Reversed).start().await.unwrap();

@@ -17,25 +17,25 @@ fn message<T>(checked: Checked<T>) -> Result<Option<String>, ClientError> {
 
 impl Operator {
     /// Returns the definition that [`Operator::start`] would use, or the reason why the start is invalid.
-    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    #[doc(hidden)]
     pub async fn preview_start(&self, start: &NewStart) -> Result<Result<DefinitionRow, String>, ClientError> {
         Ok(self.check_start(start).await?.map(|(definition, _)| definition).map_err(|refusal| refusal.to_string()))
     }
 
     /// Returns the reason why this signal cannot be sent to the run, if any.
-    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    #[doc(hidden)]
     pub async fn signal_refused(&self, run: RunId, signal: &str, value: &str) -> Result<Option<String>, ClientError> {
         message(self.check_signal(run, signal, value).await)
     }
 
     /// Returns the reason why a string is not a valid input of the run's saga, if any.
-    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    #[doc(hidden)]
     pub async fn input_refused(&self, run: RunId, input: &str) -> Result<Option<String>, ClientError> {
         message(self.client.check_input(&self.definition_to_restart(run).await?, input).await)
     }
 
     /// Returns the reason why the output in a decision is invalid, if any.
-    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    #[doc(hidden)]
     pub async fn output_refused(
         &self,
         run: RunId,
@@ -48,7 +48,7 @@ impl Operator {
 
     /// Returns the message of the refusal if the principal's role does not allow this change to schedules.
     #[cfg(feature = "schedules")]
-    #[deprecated(since = "0.1.2", note = "use `authorize`")]
+    #[doc(hidden)]
     pub fn may_not_change_schedule(&self, change: ScheduleAction) -> Option<String> {
         self.authorize(&OperatorAction::ChangeSchedule { name: String::new(), change })
             .err()
@@ -57,7 +57,7 @@ impl Operator {
 
     /// Returns the number of scheduled times that [`Operator::change_schedule`] would queue, or its refusal message.
     #[cfg(feature = "schedules")]
-    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    #[doc(hidden)]
     pub async fn preview_schedule(
         &self,
         name: &str,

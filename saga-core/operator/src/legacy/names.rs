@@ -11,11 +11,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
-/// Defines deprecated async methods that forward to their new names.
+/// Defines hidden async methods that forward to their new names.
 macro_rules! renamed {
-    ($($note:literal $old:ident => $new:ident($($argument:ident: $type:ty),*) -> $output:ty;)*) => {$(
+    ($($old:ident => $new:ident($($argument:ident: $type:ty),*) -> $output:ty;)*) => {$(
         #[doc = concat!("The former name of [`Self::", stringify!($new), "`].")]
-        #[deprecated(since = "0.1.2", note = $note)]
+        #[doc(hidden)]
         pub async fn $old(&self, $($argument: $type),*) -> Result<$output, ClientError> {
             self.$new($($argument),*).await
         }
@@ -24,46 +24,41 @@ macro_rules! renamed {
 
 impl OperatorClient {
     renamed! {
-        "renamed to `definition`" blueprint => definition(row: &DefinitionRow) -> Option<Arc<StoredDefinition>>;
+        blueprint => definition(row: &DefinitionRow) -> Option<Arc<StoredDefinition>>;
     }
 }
 
 impl Operator {
     renamed! {
-        "renamed to `reviews`" questions => reviews(filter: ReviewFilter, page: Page) -> Vec<ReviewView>;
-        "renamed to `reviews_after`"
+        questions => reviews(filter: ReviewFilter, page: Page) -> Vec<ReviewView>;
         questions_after => reviews_after(filter: ReviewFilter, run: RunId, review: u32, limit: u32) -> Vec<ReviewView>;
-        "renamed to `reviews_awaiting_approval`"
         awaiting_agreement => reviews_awaiting_approval(filter: ReviewFilter, limit: u32) -> Vec<ReviewView>;
-        "renamed to `quarantined`" set_aside => quarantined(page: Page) -> Vec<Quarantined>;
-        "renamed to `quarantined_after`" set_aside_after => quarantined_after(run: &str, limit: u32) -> Vec<Quarantined>;
-        "renamed to `rewind_targets`" steps_to_go_back_to => rewind_targets(run: RunId) -> Vec<(CallNumber, String)>;
-        "renamed to `preview_rewind`" way_back => preview_rewind(run: RunId, to: CallNumber) -> RewindPreview;
-        "renamed to `rewind`" go_back => rewind(seen: &RewindPreview, why: &str) -> Answer;
-        "renamed to `withdraw_rewind`"
+        set_aside => quarantined(page: Page) -> Vec<Quarantined>;
+        set_aside_after => quarantined_after(run: &str, limit: u32) -> Vec<Quarantined>;
+        steps_to_go_back_to => rewind_targets(run: RunId) -> Vec<(CallNumber, String)>;
+        way_back => preview_rewind(run: RunId, to: CallNumber) -> RewindPreview;
+        go_back => rewind(seen: &RewindPreview, why: &str) -> Answer;
         withdraw_way_back => withdraw_rewind(run: RunId, to: CallNumber, why: &str) -> Answer;
-        "renamed to `resume_refusal`" hinders_resuming => resume_refusal(run: RunId) -> Option<String>;
-        "renamed to `create_batch`"
+        hinders_resuming => resume_refusal(run: RunId) -> Option<String>;
         freeze => create_batch(items: Vec<(RunId, Option<u32>)>, action: &BatchAction, why: &str) -> Result<Uuid, Answer>;
-        "renamed to `run_batch`"
         work_off => run_batch(batch: Uuid, pause: Duration, progress: impl FnMut(Progress) + Send) -> BatchRow;
     }
 
     /// Like [`Operator::rewinds_awaiting_approval`], without a filter and without the runs.
-    #[deprecated(since = "0.1.2", note = "use `rewinds_awaiting_approval`")]
+    #[doc(hidden)]
     pub async fn ways_back_awaiting_agreement(&self) -> Result<Vec<RewindPreview>, ClientError> {
         let found = self.rewinds_awaiting_approval(&ReviewFilter::default()).await?;
         Ok(found.into_iter().map(|(_, preview)| preview).collect())
     }
 
     /// The former name of [`Operator::client`].
-    #[deprecated(since = "0.1.2", note = "renamed to `client`")]
+    #[doc(hidden)]
     pub fn desk(&self) -> &OperatorClient {
         self.client()
     }
 
     /// The former name of [`Operator::principal`].
-    #[deprecated(since = "0.1.2", note = "renamed to `principal`")]
+    #[doc(hidden)]
     pub fn who(&self) -> &Principal {
         self.principal()
     }
@@ -71,7 +66,7 @@ impl Operator {
 
 impl HistoryEntry {
     /// Returns the review whose decision a worker could not carry out, if the entry is about that.
-    #[deprecated(since = "0.1.2", note = "use `Operator::last_failed_decision`")]
+    #[doc(hidden)]
     pub fn refused_review(&self) -> Option<u32> {
         // This type cannot get a field for the number, so it is parsed from the description.
         let text = self.words.strip_prefix("what ").filter(|_| self.kind == "decision_refused")?;
@@ -82,7 +77,7 @@ impl HistoryEntry {
 
 impl Right {
     /// Describes the permission in the wording of version 0.1.0.
-    #[deprecated(since = "0.1.2", note = "use `description`")]
+    #[doc(hidden)]
     pub fn words(self) -> &'static str {
         match self {
             Right::Look => "see runs, questions and definitions",

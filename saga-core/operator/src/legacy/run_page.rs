@@ -5,14 +5,14 @@ use saga_model::run::RunId;
 
 impl RunPage {
     /// Returns the trace ID of the run, if it has one.
-    #[deprecated(since = "0.1.2", note = "use `RunDetails::trace_id`")]
+    #[doc(hidden)]
     pub fn trace_id(&self) -> Option<&str> {
         self.moments.iter().find(|entry| entry.kind == "traced")?.words.rsplit(' ').next()
     }
 
     /// Returns the related runs other than the parent and the children, each with its relation: `previous turn`,
     /// `next turn` or `started by this run`.
-    #[deprecated(since = "0.1.2", note = "use `RunDetails::related`")]
+    #[doc(hidden)]
     pub fn related(&self) -> Vec<(&'static str, RunId)> {
         let related = |entry: &HistoryEntry| {
             let relation = match entry.kind.as_str() {
