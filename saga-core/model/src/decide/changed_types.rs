@@ -6,6 +6,7 @@
 //! check and in an undo. The journal records each conversion, so the same code can retry freely.
 
 use super::step_types::{CallValues, Conversion};
+use super::unread_values::unread_call;
 use super::{Next, Situation};
 use crate::contract::{Class, Idempotency, StepContract};
 use crate::exchange::FailureReport;
@@ -41,6 +42,11 @@ fn entry_after(at: &Situation<'_>, start: &Entry) -> Option<Entry> {
 
 fn conversion(at: &Situation<'_>, values: CallValues<'_>, phase: Phase) -> Option<Arc<Conversion>> {
     let matters = at.types.may_convert(at.run, values) && !at.definition.step(values.step)?.is_read_only();
+    // A worker that would lose a value leaves the run, and does not judge the attempt.
+    let is_unread = |step| unread_call(at.run, at.definition, &at.types, values.call, step).is_some();
+    if matters && at.run.step(values.call).is_some_and(is_unread) {
+        return None;
+    }
     matters.then(|| at.types.conversion(at.run, values, phase))
 }
 

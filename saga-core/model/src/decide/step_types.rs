@@ -113,14 +113,14 @@ impl<'a> CallValues<'a> {
     }
 }
 
-/// Returns whether the output came from a person or a report, so that no type has serialized it.
-fn has_entered_output(step: &StepState) -> bool {
-    matches!(step.status, StepStatus::Done { by, .. } if !matches!(by, By::Reply | By::Check))
+/// Returns whether other code may have written the output: a person, or a program whose report counts as a check.
+fn has_foreign_output(step: &StepState) -> bool {
+    matches!(step.status, StepStatus::Done { by, .. } if by != By::Reply)
 }
 
 /// Returns whether the result of a call was serialized by the worker that made its last attempt.
 pub(super) fn is_own_result(step: &StepState) -> bool {
-    step.child.is_none() && !has_entered_output(step)
+    step.child.is_none() && !has_foreign_output(step)
 }
 
 impl StepTypes<'_> {
@@ -140,7 +140,7 @@ impl StepTypes<'_> {
     /// Returns whether anything but the current types may have written one of the values.
     pub(super) fn may_convert(&self, run: &Run, values: CallValues<'_>) -> bool {
         let mut calls = values.evidence.into_iter().flatten().chain([&values.call]);
-        calls.any(|call| self.is_inherited(*call) || run.step(*call).is_some_and(has_entered_output))
+        calls.any(|call| self.is_inherited(*call) || run.step(*call).is_some_and(has_foreign_output))
     }
 
     /// Returns the conversion for the next attempt of a phase. No attempt starts with unreadable values.

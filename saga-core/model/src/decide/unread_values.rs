@@ -6,7 +6,7 @@
 
 use super::handover::Unreadable;
 use super::step_types::{CallValues, StepTypes, is_own_result};
-use super::{BodyState, Next, PendingRequests, Situation};
+use super::{Blocker, BodyState, Next, PendingRequests, Situation};
 use crate::definition::Definition;
 use crate::exchange::{Answer, FullReader, RequestKind, StepErrorRecord, Unread};
 use crate::journal::{Entry, HandoverEvent, RulesVersion, Run, StepState};
@@ -34,7 +34,7 @@ pub(super) fn end_handover(at: &Situation<'_>, next: Next) -> Next {
     }
 }
 
-/// A cancel and an operator's requests do not wait for the worker that can read a signal.
+/// A store keeps a run due until it has taken a cancel or an operator's request, so those are taken first.
 fn unreadable_signal(at: &Situation<'_>, next: &Next) -> Option<Unreadable> {
     let is_signal = |number: u64| at.inbox.iter().any(|item| item.number == number && item.signal().is_some());
     let takes_command = |entry: &Entry| entry.inbox_item().is_some_and(|number| !is_signal(number));
@@ -47,7 +47,10 @@ fn unreadable_signal(at: &Situation<'_>, next: &Next) -> Option<Unreadable> {
 
 fn unread_by_body(at: &Situation<'_>, next: &Next) -> Option<String> {
     match (next, at.body) {
-        (Next::Poll, _) => unread_input(at.run, at.definition, at.types.saga_inputs?),
+        // The key of `exclusive` is computed from the input, before the body is polled.
+        (Next::Poll | Next::Blocked { on: Blocker::Key, .. }, _) => {
+            unread_input(at.run, at.definition, at.types.saga_inputs?)
+        }
         (Next::Answer(call, answer), BodyState::Pending(requests)) => {
             let is_own = !at.types.is_inherited(*call) && at.run.step(*call).is_some_and(is_own_result);
             if is_own { None } else { unread_answer(at.run, at.definition, requests, *call, answer) }

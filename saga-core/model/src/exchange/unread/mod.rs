@@ -108,18 +108,22 @@ impl Probe {
         let mut surplus = BTreeMap::<(&str, &str), isize>::new();
         self.stored.for_each_leaf(&mut |place, leaf| *surplus.entry((name_at(place), leaf)).or_default() += 1);
         self.written.for_each_leaf(&mut |place, leaf| *surplus.entry((name_at(place), leaf)).or_default() -= 1);
-        let (mut counts, mut suspects) = (BTreeMap::<&str, usize>::new(), Vec::new());
+        let (mut counts, mut suspects) = (BTreeMap::<(&str, bool), usize>::new(), Vec::new());
         self.stored.for_each_leaf(&mut |place, leaf| {
             let name = name_at(place);
-            let count = counts.entry(name).or_default();
-            if surplus.get(&(name, leaf)).is_none_or(|surplus| *surplus <= 0) || *count == MAX_SUSPECTS_PER_NAME {
+            if surplus.get(&(name, leaf)).is_none_or(|surplus| *surplus <= 0) {
+                return;
+            }
+            let is_written = self.written.at(place).is_some();
+            let count = counts.entry((name, is_written)).or_default();
+            if *count == MAX_SUSPECTS_PER_NAME {
                 return;
             }
             *count += 1;
             // In `{"mode":{"Express":{}}}`, the leaf is no value, but `mode` has one.
             let is_empty = matches!(leaf, "null" | "[]" | "{}");
             let value = &place[..place.len().saturating_sub(usize::from(is_empty))];
-            suspects.push((*count, self.written.at(place).is_some(), value.to_vec()));
+            suspects.push((*count, is_written, value.to_vec()));
         });
         suspects.sort_by_key(|(count, is_written, _)| (*count, *is_written));
         suspects.into_iter().take(MAX_SUSPECTS).map(|(.., place)| place).collect()

@@ -128,6 +128,13 @@ fn many_renamed_fields_neither_count_as_unread_nor_hide_an_unknown_one() {
 }
 
 #[test]
+fn known_fields_with_the_same_name_and_value_do_not_hide_an_unknown_one() {
+    let lines = [r#"{"count":1}"#; 20].join(",");
+    let json = format!(r#"{{"lines":[{lines}],"payment":{{"Card":{{"digits":4,"count":1}}}}}}"#);
+    assert_eq!(unread::<Cart>(&json), unknown("count"));
+}
+
+#[test]
 fn no_description_has_a_value_or_a_field_of_a_redacted_one() {
     assert!(!unread::<Cart>(r#"{"payment":"SECRET"}"#).unwrap().contains("SECRET"));
     let field = Unread::Field { input: "card", name: "4242".to_owned() };
