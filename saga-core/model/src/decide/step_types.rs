@@ -84,9 +84,9 @@ impl Conversion {
         ConvertedValues { digest: self.digest(), is_lossy }
     }
 
-    /// Returns whether the latest attempt of this phase received the same values.
-    fn repeats(&self, run: &Run, call: CallNumber, phase: Phase) -> bool {
-        run.converted(call, phase).digest == self.digest()
+    /// Returns whether each attempt of the step that may have taken effect received the same values.
+    fn repeats_step(&self, run: &Run, call: CallNumber) -> bool {
+        run.converted(call, Phase::Forward).digest == self.digest() && !run.was_converted_in_doubt(call)
     }
 
     fn add(&mut self, values: &Reread) {
@@ -163,7 +163,7 @@ impl StepTypes<'_> {
             return Some(conversion);
         }
         conversion.add(&inputs);
-        if !conversion.repeats(run, values.call, Phase::Forward) {
+        if !conversion.repeats_step(run, values.call) {
             // A constant default is what the old value means, so only a random one stops an undo. A wrong `NotApplied`
             // doubles the effect, so a check is not trusted with any default.
             conversion.may_miss_effect = match phase {

@@ -11,7 +11,15 @@ impl Run {
         self.rare.as_ref().and_then(|rare| rare.conversions.get(&(call, phase.name()))).cloned().unwrap_or_default()
     }
 
+    /// Returns whether a step in doubt was retried with other values than an earlier attempt had.
+    pub(crate) fn was_converted_in_doubt(&self, call: CallNumber) -> bool {
+        self.rare.as_ref().is_some_and(|rare| rare.converted_in_doubt.contains(&call))
+    }
+
     pub(super) fn note_conversion(&mut self, call: CallNumber, phase: Phase, values: ConvertedValues) {
+        if phase == Phase::Forward && self.step(call).is_some_and(|step| step.doubt.is_some()) {
+            self.rare().converted_in_doubt.insert(call);
+        }
         self.rare().conversions.insert((call, phase.name()), values);
     }
 }

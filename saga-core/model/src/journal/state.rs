@@ -475,6 +475,7 @@ pub(super) struct Rare {
     pub(super) pending_claims: BTreeSet<CallNumber>,
     /// See [`Run::converted`]. The key has the name of the phase.
     pub(super) conversions: BTreeMap<(CallNumber, &'static str), ConvertedValues>,
+    pub(super) converted_in_doubt: BTreeSet<CallNumber>,
     pub(super) handover: Option<Handover>,
 }
 
