@@ -16,6 +16,9 @@ const LONGEST_SEARCH: u32 = 10;
 const FIRST_DELAY: Duration = Duration::from_millis(100);
 const LONGEST_DELAY: Duration = Duration::from_secs(5);
 
+/// The longest delay while the search waits for certain workers. One among fifty needs many claims to get its turn.
+const LONGEST_DELAY_FOR_LIVE_WORKERS: Duration = Duration::from_millis(500);
+
 /// A value that this worker cannot read in full.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unreadable {
@@ -96,9 +99,10 @@ impl Search<'_> {
             return None;
         }
         let left = HandoverEvent::Left { worker: self.worker.to_owned(), problem: cut(&self.unreadable.problem) };
+        let longest_delay = if has_untried_worker { LONGEST_DELAY_FOR_LIVE_WORKERS } else { LONGEST_DELAY };
         Some(Leave {
             entry: (!self.was_left_by(self.worker)).then_some(Entry::Handover(left)),
-            delay: (self.length() / 4).clamp(FIRST_DELAY, LONGEST_DELAY),
+            delay: (self.length() / 4).clamp(FIRST_DELAY, longest_delay),
         })
     }
 
