@@ -1,7 +1,7 @@
 //! Starts the runs of due schedules. Every worker that has registered the saga tries, and the store accepts one write.
 
 use crate::client::error::ClientError;
-use crate::client::schedules::stored::{LoadedSchedule, replace, running_versions};
+use crate::client::schedules::stored::{LoadedSchedule, replace};
 use crate::runtime::shared::Shared;
 use crate::storage::new_run::{RunNames, prepare_run};
 use saga_model::identity::scheduled_run;
@@ -9,7 +9,7 @@ use saga_model::journal::RecoveryEvent;
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::ScheduledTime;
 use saga_model::schedule::plan::{Declaration, Plan, key};
-use saga_store::{NewRun, ScheduleRow, ScheduleStore, ScheduleWrite, limits};
+use saga_store::{DefinitionRow, NewRun, ScheduleRow, ScheduleStore, ScheduleWrite, limits};
 use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
@@ -138,12 +138,11 @@ async fn advance(
     Ok(Advanced::Here)
 }
 
-/// Returns whether a live worker has a version that the declaration allows and this worker lacks.
+/// Returns whether another live worker has a version that the declaration allows. Its types may read the input.
 async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<bool, ClientError> {
-    let own = shared.registry.rows();
-    let is_registered = |version| own.iter().any(|row| row.saga == declared.saga && row.version == version);
-    let running = running_versions(&*shared.store, &declared.saga).await?;
-    Ok(running.into_iter().any(|version| version >= declared.version && !is_registered(version)))
+    let is_allowed = |row: &DefinitionRow| row.saga == declared.saga && row.version >= declared.version;
+    let workers = shared.store.workers().await?;
+    Ok(workers.iter().any(|other| other.worker != shared.worker && other.definitions.iter().any(is_allowed)))
 }
 
 /// Returns the runs to start now. An occurrence whose run cannot be prepared stays in the backlog.
