@@ -114,7 +114,7 @@ impl<S: SagaType> Replay<'_, S> {
     }
 
     fn replay_with(run: &Run, parts: PartVersions) -> Result<(), String> {
-        if let Some(problem) = unread_input(run, definition_of::<S>(), full_saga_readers::<S>().inputs) {
+        if let Some(problem) = unread_input(run, definition_of::<S>(), &full_saga_readers::<S>()) {
             return Err(problem);
         }
         let mut body = Body::of::<S>(run.id, run.inputs.clone());

@@ -54,7 +54,7 @@ fn old_workers_leave_a_new_variant_to_new_ones() {
 }
 
 #[test]
-fn a_saga_can_lose_a_parameter() {
+fn a_parameter_counts_like_a_field() {
     let report = compare(LockFile::saga::<first::order>, LockFile::saga::<removes_a_parameter::order>);
-    assert!(!report.is_breaking() && report.to_string().contains("During the deploy"), "{report}");
+    assert!(report.is_breaking() && report.to_string().contains("`_note` is unknown"), "{report}");
 }

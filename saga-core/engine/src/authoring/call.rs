@@ -89,6 +89,7 @@ const fn inputs_reader<S: Step>() -> ValueReader {
 const fn full_readers<S: Step>() -> CallReaders {
     CallReaders {
         inputs: FullReader(|inputs, evidence| InputReader::unread(inputs, evidence, read_inputs::<S>)),
+        parameters: FullReader::ANY,
         output: FullReader::of::<S::Output>(),
         error: FullReader::of::<S::Error>(),
     }

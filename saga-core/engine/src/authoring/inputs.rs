@@ -3,7 +3,9 @@
 //! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
 use crate::sync::Mutex;
-use saga_model::exchange::{DecodeError, EncodeError, Evidence, Reread, Rewrite, Unread, WrittenInputs, catch_panic};
+use saga_model::exchange::{
+    DecodeError, EncodeError, Evidence, Reread, Rewrite, Unread, WrittenInputs, catch_panic, is_empty,
+};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError, encoded, unreadable};
 use saga_model::run::{CallNumber, RunId};
@@ -168,7 +170,7 @@ impl<'a> InputReader<'a> {
         Some(Reread::named(values))
     }
 
-    /// Returns what `read` does not read of these inputs. A parameter that only another version has does not count.
+    /// Returns what `read` does not read of these inputs.
     pub(super) fn unread(payload: &Payload, evidence: &Evidence, read: ReadAll) -> Option<Unread> {
         let unread = OnceLock::new();
         let read = || {
@@ -179,6 +181,14 @@ impl<'a> InputReader<'a> {
             Ok(()) => unread.into_inner(),
             Err(error) => Some(Unread::Invalid(error.to_string())),
         }
+    }
+
+    /// Returns the first input that has a value, but is not among the `known` parameters.
+    pub(super) fn unknown_parameter(payload: &Payload, known: &[(&'static str, ShapeOf)]) -> Option<Unread> {
+        let reader = InputReader::new(RunId(uuid::Uuid::nil()), payload, &[]).ok()?;
+        let is_unknown = |member: &&Member<'_>| known.iter().all(|(name, _)| *name != member.name);
+        let member = reader.members.iter().filter(is_unknown).find(|member| !is_empty(member.text.get()))?;
+        Some(Unread::Field { input: "", name: member.name.to_string() })
     }
 
     /// Examines an input during [`InputReader::reread`] and [`InputReader::unread`].

@@ -22,7 +22,7 @@ impl RunDriver {
     /// Returns what the closure would not read of the run's input or error, if `entries` calls it.
     pub(super) fn unread_by_after_undo(&self, entries: &[Entry]) -> Option<Unreadable> {
         let ((_, cause), definition) = (self.after_undo(entries)?, self.registered.definition);
-        if let Some(problem) = unread_input(&self.run, definition, self.registered.in_full.inputs) {
+        if let Some(problem) = unread_input(&self.run, definition, &self.registered.in_full) {
             return Some(Unreadable::recorded(format!("{CANNOT_START}: {problem}")));
         }
         let Cause::Refused { error, .. } = cause else { return None };

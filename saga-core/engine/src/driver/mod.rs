@@ -426,7 +426,7 @@ impl RunDriver {
     fn step_types(&self) -> StepTypes<'_> {
         StepTypes {
             readers: &self.registered.types.readers,
-            saga_inputs: (!self.has_own_input).then_some(self.registered.in_full.inputs),
+            saga_inputs: (!self.has_own_input).then_some(&self.registered.in_full),
             unreadable_signal: self.inbox.held_signal.as_ref(),
             inherited_calls: self.inherited_calls,
             cache: Some(&self.conversions),

@@ -1,7 +1,7 @@
 //! How the current types of the steps convert the values that other code has recorded.
 
 use super::handover::Unreadable;
-use crate::exchange::{CallReaders, FullReader, Reread, ValueReader};
+use crate::exchange::{CallReaders, Reread, ValueReader};
 use crate::journal::{By, ConvertedValues, Phase, Run, StepState, StepStatus};
 use crate::payload::{Payload, hex};
 use crate::run::CallNumber;
@@ -27,7 +27,7 @@ pub struct StepTypes<'a> {
     /// One reader for each step.
     pub readers: &'a [StepReader],
     /// Reads the run's input. `None` if this worker has started the run.
-    pub saga_inputs: Option<FullReader>,
+    pub saga_inputs: Option<&'a CallReaders>,
     /// A signal in the inbox that the saga cannot deserialize, and for which no other worker has been tried yet.
     pub unreadable_signal: Option<&'a Unreadable>,
     /// The number of calls that the journal had when it was loaded. The current types wrote all later ones.

@@ -8,7 +8,7 @@ use super::handover::Unreadable;
 use super::step_types::{CallValues, StepTypes, is_own_result};
 use super::{Blocker, BodyState, Next, PendingRequests, Situation};
 use crate::definition::Definition;
-use crate::exchange::{Answer, FullReader, RequestKind, StepErrorRecord, Unread};
+use crate::exchange::{Answer, CallReaders, FullReader, RequestKind, StepErrorRecord, Unread};
 use crate::journal::{Entry, HandoverEvent, RulesVersion, Run, StepState};
 use crate::run::CallNumber;
 
@@ -67,8 +67,11 @@ fn unread_by_body(at: &Situation<'_>, next: &Next) -> Option<String> {
 }
 
 /// Describes what a saga's body would not read of the run's input.
-pub fn unread_input(run: &Run, definition: &Definition, reader: FullReader) -> Option<String> {
-    let unread = reader.0(&run.inputs, &[]).filter(|unread| stops_body(run, unread))?;
+pub fn unread_input(run: &Run, definition: &Definition, readers: &CallReaders) -> Option<String> {
+    // A version that continues this run may drop parameters: the compiler has compared the two lists.
+    let parameters = if run.version == definition.version { readers.parameters } else { FullReader::ANY };
+    let unread = [readers.inputs, parameters].iter().find_map(|reader| reader.0(&run.inputs, &[]));
+    let unread = unread.filter(|unread| stops_body(run, unread))?;
     Some(format!("this code cannot read the run's input: {}", unread.describe(definition.redacts())))
 }
 

@@ -24,23 +24,10 @@ impl JsonShape {
         losses.0
     }
 
-    /// Like [`JsonShape::losses`], for two lists of parameters. A parameter that only `stored` has is no loss.
-    pub fn parameter_losses(&self, stored: &JsonShape) -> Vec<Loss> {
-        let mut losses = self.losses(stored);
-        if let JsonShape::Object(parameters) = stored {
-            losses.retain(|loss| parameters.iter().all(|parameter| loss.change != unknown_field(&parameter.name)));
-        }
-        losses
-    }
-
     /// Returns whether inference could not look inside the type. A struct with `flatten` looks like a map of anything.
     pub(super) fn is_opaque(&self) -> bool {
         *self == JsonShape::Any || *self == JsonShape::Map(Box::default(), Box::default())
     }
-}
-
-fn unknown_field(path: &str) -> String {
-    format!("the field `{path}` is unknown")
 }
 
 struct Losses(Vec<Loss>);
@@ -119,7 +106,7 @@ impl Losses {
                 (None, Some(new)) => {
                     self.add(format!("the field `{field}` seems to be called `{}`", added.remove(new).name), ALIAS)
                 }
-                (None, None) => self.add(unknown_field(&field), RETIRE),
+                (None, None) => self.add(format!("the field `{field}` is unknown"), RETIRE),
             }
         }
         for member in added.iter().filter(|member| member.presence != Presence::Optional) {

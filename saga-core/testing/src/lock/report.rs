@@ -237,13 +237,12 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
 }
 
 fn compare_shapes(title: &str, old: &JsonShape, new: &JsonShape) -> Vec<Change> {
-    let losses = if title.starts_with("the input of") { JsonShape::parameter_losses } else { JsonShape::losses };
-    let unread_by_new = losses(new, old);
+    let unread_by_new = new.losses(old);
     if !unread_by_new.is_empty() {
         let breaking = |loss: &Loss| Change::Breaking(format!("in {title}, {}: {}", loss.change, loss.remedy));
         return unread_by_new.iter().map(breaking).collect();
     }
-    let unread_by_old = Vec::from_iter(losses(old, new).into_iter().map(|loss| loss.change));
+    let unread_by_old = Vec::from_iter(old.losses(new).into_iter().map(|loss| loss.change));
     if unread_by_old.is_empty() {
         return vec![Change::Compatible(format!("{title} has changed"))];
     }

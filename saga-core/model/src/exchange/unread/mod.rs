@@ -53,6 +53,8 @@ impl FullReader {
 pub struct CallReaders {
     /// Reads its inputs and evidence.
     pub inputs: FullReader,
+    /// Finds a parameter that a saga does not have. Those of a step are part of the fingerprint.
+    pub parameters: FullReader,
     /// Reads its output.
     pub output: FullReader,
     /// Reads its error.
@@ -65,7 +67,7 @@ pub struct CallReaders {
 pub enum Unread {
     /// The value cannot be deserialized, for this reason.
     Invalid(String),
-    /// The type ignores a field that has a value. `null`, `[]` and `{}` are no values.
+    /// The type ignores a field that has a value.
     Field { input: &'static str, name: String },
 }
 
@@ -121,8 +123,7 @@ impl Probe {
             }
             *count += 1;
             // In `{"mode":{"Express":{}}}`, the leaf is no value, but `mode` has one.
-            let is_empty = matches!(leaf, "null" | "[]" | "{}");
-            let value = &place[..place.len().saturating_sub(usize::from(is_empty))];
+            let value = &place[..place.len().saturating_sub(usize::from(is_empty(leaf)))];
             suspects.push((*count, is_written, value.to_vec()));
         });
         suspects.sort_by_key(|(count, is_written, _)| (*count, *is_written));
@@ -148,6 +149,11 @@ impl Probe {
             _ => true,
         }
     }
+}
+
+/// Returns whether this JSON stands for the absence of a value. `0` and `false` do not: they may have been `Some(0)`.
+pub fn is_empty(json: &str) -> bool {
+    matches!(json, "null" | "[]" | "{}")
 }
 
 /// Returns the innermost key above a place.
