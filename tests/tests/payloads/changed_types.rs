@@ -308,6 +308,27 @@ async fn a_check_proves_absence_with_a_new_null_but_not_with_a_new_default() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_refused_retry_with_a_new_default_does_not_make_its_check_trusted() {
+    let mut listing = Deployment::start(first::worker, first::listing(plain()), "announce").await;
+    listing.site.service.compare_bodies();
+    listing.site.service.hide_effects();
+    listing.deploy(defaulted::worker).await;
+    listing.settle().await;
+    let journal = listing.site.store.journal(listing.run.id(), 0, 99).await.unwrap();
+    let last_check = journal.iter().rfind(|entry| entry.kind == "looked").unwrap();
+    assert!(String::from_utf8_lossy(&last_check.body).contains("cannot_tell"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_old_worker_leaves_a_step_without_a_key_instead_of_judging_its_retry() {
+    let mut listing = Deployment::start(second::worker, second::listing(with_coupon()), "save").await;
+    listing.deploy(first::worker).await;
+    listing.review(Reason::JournalBroken, "the recorded call of `save`").await;
+    listing.deploy(second::worker).await;
+    listing.assert_state(State::Completed).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_undo_runs_with_a_constant_default_but_not_with_a_random_one() {
     for (release, undos) in [(defaulted::worker as Release, 1), (random::worker, 0)] {
         let mut order = Deployment::start(first::worker, first::order(plain()), "").await;

@@ -20,12 +20,18 @@ struct Requests {
     unanswered: Option<&'static str>,
     keys: BTreeMap<&'static str, String>,
     compares_bodies: bool,
+    is_empty: bool,
 }
 
 impl Service {
     /// Loses the reply to the next request of this name.
     pub fn lose_reply(&self, name: &'static str) {
         self.0.lock().unwrap().unanswered = Some(name);
+    }
+
+    /// Makes lookups find nothing.
+    pub fn hide_effects(&self) {
+        self.0.lock().unwrap().is_empty = true;
     }
 
     /// Refuses a repeated request that has another body, as Stripe does.
@@ -42,7 +48,8 @@ impl Service {
     }
 
     fn find(&self, key: &str) -> CheckResult<()> {
-        if self.key("announce") == key { CheckResult::Applied(()) } else { CheckResult::NotApplied }
+        let is_empty = self.0.lock().unwrap().is_empty;
+        if !is_empty && self.key("announce") == key { CheckResult::Applied(()) } else { CheckResult::NotApplied }
     }
 
     pub fn send(&self, name: &'static str, key: &str, body: &impl Serialize) -> Result<(), PlainFailure> {

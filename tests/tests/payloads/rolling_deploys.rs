@@ -9,7 +9,7 @@ use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Report, Reported, Role};
 use saga_core::store::{Page, RunFilter, Store};
 use saga_core::time::{hours, minutes, seconds};
-use saga_core::{Client, Engine, Payload, RunOutcome, replay};
+use saga_core::{Client, Engine, Payload, RunOutcome, cron, replay};
 use saga_faults::intercept::InterceptedStore;
 use saga_faults::wait_until;
 use std::sync::Arc;
@@ -71,6 +71,51 @@ async fn an_input_waits_for_a_new_worker() {
         shop.start(new::by_input(parse(json))).await;
         assert_only_new_worker_charges(&shop, &[amount]).await;
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_input_with_an_exclusive_key_waits_for_a_new_worker() {
+    for (json, amount) in CHANGES {
+        let shop = Shop::default();
+        shop.start(new::by_key(parse(json))).await;
+        assert_only_new_worker_charges(&shop, &[amount]).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_parameter_waits_for_a_new_worker() {
+    let shop = Shop::default();
+    shop.start(new::by_parameter(100, Some(30))).await;
+    assert_only_new_worker_charges(&shop, &["70"]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_report_to_the_worker_that_sent_the_step_waits_for_a_new_worker() {
+    let shop = Shop::default();
+    let old = old::worker(&shop).start().await.unwrap();
+    shop.site.service.lose_reply("quote");
+    let run = shop.start(new::by_output(PLAIN.to_owned())).await.id();
+    shop.operators().review(run).await;
+    let report = Report::applied::<new::quote>(shop.site.service.key("quote"), &parse(DISCOUNTED));
+    assert_eq!(shop.operators().program(Role::Operator).report(report).await.unwrap(), Reported::Settles { run });
+    sleep(minutes(3)).await;
+    assert!(old.stop(seconds(1)).await);
+    shop.run_new_worker(minutes(5)).await;
+    assert_eq!(shop.charges(), ["70"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_schedule_with_a_new_variant_is_left_to_the_new_worker() {
+    let shop = Shop::default();
+    let _old = old::worker(&shop).start().await.unwrap();
+    let new = new::worker(&shop).start().await.unwrap();
+    let (json, amount) = CHANGES[1];
+    let schedule = new.schedule("each minute", cron!("* * * * *", "UTC"), new::by_key(parse(json))).await.unwrap();
+    for _poll in 0..60 {
+        sleep(seconds(10)).await;
+        assert_eq!(schedule.status().await.unwrap().in_words(), "active");
+    }
+    assert_eq!(shop.charges()[..5], [amount; 5]);
 }
 
 #[tokio::test(start_paused = true)]

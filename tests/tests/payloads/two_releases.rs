@@ -161,6 +161,12 @@ macro_rules! program {
             Ok(*haggle(cx, &json).await?)
         }
 
+        #[saga(version = 1, owner = "shop", exclusive(cents = terms.cents))]
+        pub async fn by_key(cx: &mut Saga, terms: Terms) -> Result<(), PlainFailure> {
+            charge(cx, terms.amount()).await?;
+            Ok(())
+        }
+
         fn last_offer(first: Terms, error: Option<NoDeal>) -> Terms {
             match error {
                 Some(NoDeal::Declined(StepError::Failed(Declined::Counter { terms }))) => terms,
@@ -171,6 +177,7 @@ macro_rules! program {
         pub fn worker(shop: &Shop) -> EngineBuilder<Service> {
             let builder = Engine::builder(shop.site.store.clone(), shop.site.service.clone());
             let builder = builder.settings(settings()).notify(shop.pager.clone());
+            let builder = builder.saga::<by_key>().saga::<by_parameter>();
             let builder = builder.saga::<by_input>().saga::<by_signal>().saga::<by_answer>().saga::<by_output>();
             builder.saga::<by_error>().saga::<offer>().saga::<by_children>().saga::<by_turn>().saga::<by_undo>()
         }
@@ -197,6 +204,12 @@ pub mod old {
         }
     }
 
+    #[saga(version = 1, owner = "shop")]
+    pub async fn by_parameter(cx: &mut Saga, cents: u64) -> Result<(), PlainFailure> {
+        charge(cx, cents).await?;
+        Ok(())
+    }
+
     program!();
 }
 
@@ -221,6 +234,12 @@ pub mod new {
             let price = if self.plan == Plan::Half { self.cents / 2 } else { self.cents };
             price - self.discount.unwrap_or(0)
         }
+    }
+
+    #[saga(version = 1, owner = "shop")]
+    pub async fn by_parameter(cx: &mut Saga, cents: u64, discount: Option<u64>) -> Result<(), PlainFailure> {
+        charge(cx, cents - discount.unwrap_or(0)).await?;
+        Ok(())
     }
 
     program!();

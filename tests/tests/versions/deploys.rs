@@ -147,6 +147,28 @@ async fn an_old_worker_quarantines_a_run_advanced_by_new_code() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_old_worker_leaves_a_run_advanced_by_new_code_to_a_live_new_worker() {
+    let harness = Harness::new();
+    let run = Client::new(harness.store.clone()).start(v1::sale()).await.unwrap();
+    let new = harness.worker().saga::<v2::sale>().start().await.unwrap();
+    run.send(Go).await.unwrap();
+    let_workers_run().await;
+    new.stop(seconds(1)).await;
+    tokio::time::sleep(seconds(200)).await;
+    // A new worker has enrolled, but does not claim runs yet.
+    let definition = harness.store.run(run.id()).await.unwrap().unwrap().definition;
+    harness.store.enroll(&saga_core::store::WorkerId("new".to_owned()), vec![definition], seconds(300)).await.unwrap();
+    let old = harness.worker().saga::<v1::sale>().start().await.unwrap();
+    tokio::time::sleep(seconds(100)).await;
+    let status = harness.store.run(run.id()).await.unwrap().unwrap().why.unwrap();
+    assert!(status.starts_with("waits for another worker"), "{status}");
+    let _new = harness.worker().saga::<v2::sale>().start().await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(2));
+    assert_eq!(harness.store.reviews(false, saga_core::store::Page::first(9)).await.unwrap(), []);
+    old.stop(seconds(1)).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_added_deadline_counts_from_the_deploy_for_open_runs() {
     let harness = Harness::new();
     let old = harness.worker().saga::<v1::rental>().start().await.unwrap();
