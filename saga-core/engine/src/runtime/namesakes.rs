@@ -12,12 +12,13 @@ impl Registry {
     pub(crate) fn warn_of_other_paths(&self, stored: &[DescriptionRow]) {
         for saga in self.latest_versions() {
             let (name, path) = (saga.definition.name, saga.identity.path());
-            if let Some(other) = self.other_path(name, stored) {
+            if let Some(earlier) = self.other_path(name, stored) {
+                // Users' log filters match this message, so it must not change.
                 warn!(
                     saga = name,
                     path,
-                    other,
-                    "a worker has this saga under another path: if the two are unrelated, give one of them another name"
+                    earlier,
+                    "this saga takes over the runs of one with another path: unless it has moved, give one of them another name"
                 );
             }
         }
