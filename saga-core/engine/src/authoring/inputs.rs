@@ -3,9 +3,7 @@
 //! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
 use crate::sync::Mutex;
-use saga_model::exchange::{
-    DecodeError, EncodeError, Evidence, Reread, Rewrite, Unread, WrittenInputs, catch_panic, is_empty,
-};
+use saga_model::exchange::{DecodeError, EncodeError, Evidence, Reread, Rewrite, Unread, WrittenInputs, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError, encoded, unreadable};
 use saga_model::run::{CallNumber, RunId};
@@ -187,7 +185,7 @@ impl<'a> InputReader<'a> {
     pub(super) fn unknown_parameter(payload: &Payload, known: &[(&'static str, ShapeOf)]) -> Option<Unread> {
         let reader = InputReader::new(RunId(uuid::Uuid::nil()), payload, &[]).ok()?;
         let is_unknown = |member: &&Member<'_>| known.iter().all(|(name, _)| *name != member.name);
-        let member = reader.members.iter().filter(is_unknown).find(|member| !is_empty(member.text.get()))?;
+        let member = reader.members.iter().filter(is_unknown).find(|member| member.text.get() != "null")?;
         Some(Unread::Field { input: "", name: member.name.to_string() })
     }
 

@@ -20,7 +20,7 @@ pub use fan_outs::FanOuts;
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
 pub use part_stubs::PartStubs;
 pub use reread::{Evidence, Reread, ValueReader};
-pub use unread::{CallReaders, FullReader, Rewrite, Unread, is_empty};
+pub use unread::{CallReaders, FullReader, Rewrite, Unread};
 
 use crate::definition::PartVersions;
 use crate::identity::Position;

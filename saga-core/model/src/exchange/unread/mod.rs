@@ -67,7 +67,7 @@ pub struct CallReaders {
 pub enum Unread {
     /// The value cannot be deserialized, for this reason.
     Invalid(String),
-    /// The type ignores a field that has a value.
+    /// The type ignores a field that is not `null`. Even `0` or `[]` may have been `Some`.
     Field { input: &'static str, name: String },
 }
 
@@ -122,8 +122,8 @@ impl Probe {
                 return;
             }
             *count += 1;
-            // In `{"mode":{"Express":{}}}`, the leaf is no value, but `mode` has one.
-            let value = &place[..place.len().saturating_sub(usize::from(is_empty(leaf)))];
+            // In `{"seats":{"12A":null}}`, the leaf is no value, but `seats` has one.
+            let value = &place[..place.len().saturating_sub(usize::from(leaf == "null"))];
             suspects.push((*count, is_written, value.to_vec()));
         });
         suspects.sort_by_key(|(count, is_written, _)| (*count, *is_written));
@@ -149,11 +149,6 @@ impl Probe {
             _ => true,
         }
     }
-}
-
-/// Returns whether this JSON stands for the absence of a value. `0` and `false` do not: they may have been `Some(0)`.
-pub fn is_empty(json: &str) -> bool {
-    matches!(json, "null" | "[]" | "{}")
 }
 
 /// Returns the innermost key above a place.

@@ -67,14 +67,15 @@ fn other_names_notations_and_orders_are_read_in_full() {
 }
 
 #[test]
-fn an_unknown_field_counts_unless_it_is_null_or_an_empty_collection() {
-    assert_eq!(unread::<Cart>(r#"{"coupon":null,"notes":[],"lines":[{"rooms":{}}]}"#), None);
+fn an_unknown_field_counts_unless_it_is_null() {
+    assert_eq!(unread::<Cart>(r#"{"coupon":null,"lines":[{"room":null}]}"#), None);
     for (json, field) in [
         (r#"{"gift":false}"#, "gift"),
         (r#"{"shard":0}"#, "shard"),
         (r#"{"cents":5,"tip":5}"#, "tip"),
         (r#"{"mode":{"Express":{}}}"#, "mode"),
-        (r#"{"notes":[null]}"#, "notes"),
+        (r#"{"only":[]}"#, "only"),
+        (r#"{"seats":{"12A":null}}"#, "seats"),
         (r#"{"items":[{"count":1},{"shard":0}]}"#, "shard"),
         (r#"{"by_card":{"4242":{"limits":{"anna":1}}}}"#, "limits"),
         (r#"{"payment":{"Card":{"digits":1,"holder":"anna"}}}"#, "holder"),
