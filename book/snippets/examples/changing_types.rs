@@ -10,7 +10,7 @@ use typed_sagas::{
     decide::State,
     operator::{Role, open_states},
     replay, saga, signal, step,
-    store::{MemoryStore, RunFilter},
+    store::{MemoryStore, Page, RunFilter},
     time::seconds,
 };
 
@@ -52,21 +52,6 @@ pub mod with_discount {
     release!(|order| order.cents - order.discount.unwrap_or(0));
 }
 
-pub mod retired {
-    use super::*;
-
-    // ANCHOR: retired
-    #[derive(Serialize, Deserialize)]
-    pub struct Order {
-        pub cents: u64,
-        #[serde(default, skip_serializing)]
-        pub discount: Option<u64>,
-    }
-    // ANCHOR_END: retired
-
-    release!(|order| order.cents);
-}
-
 pub mod removed {
     use super::*;
 
@@ -78,7 +63,7 @@ pub mod removed {
     release!(|order| order.cents);
 }
 
-pub mod rolled_back {
+pub mod retired {
     use super::*;
 
     #[derive(Serialize, Deserialize)]
@@ -87,17 +72,17 @@ pub mod rolled_back {
         pub discount: Option<u64>,
     }
 
-    // ANCHOR: rolled_back
+    // ANCHOR: retired
     impl Order {
         pub fn new(cents: u64) -> Order {
-            Order { cents, discount: None } // rolled back: new orders get no discount
+            Order { cents, discount: None } // new orders get no discount
         }
 
         pub fn total(&self) -> u64 {
-            self.cents - self.discount.unwrap_or(0) // kept: open runs have one
+            self.cents - self.discount.unwrap_or(0) // open runs still have one
         }
     }
-    // ANCHOR_END: rolled_back
+    // ANCHOR_END: retired
 
     release!(Order::total);
 }
@@ -145,12 +130,12 @@ async fn a_field_is_removed_in_two_releases() -> Result<(), Box<dyn Error>> {
     let old = open_discounted_run(&store).await?;
 
     let engine = builder(&store).saga::<retired::purchase>().start().await?;
-    let new = engine.start(retired::purchase(retired::Order { cents: 200, discount: Some(30) })).await?;
+    let new = engine.start(retired::purchase(retired::Order::new(200))).await?;
     wait_for_state(&new, State::Waiting).await?;
     let too_early = replay::<removed::purchase>(&export(&store).await?).run().err().ok_or("the replay should fail")?;
     assert!(too_early.to_string().contains("the unknown field `discount`"), "{too_early}");
     old.send(Packed).await?;
-    assert_eq!(old.outcome().await?, RunOutcome::Completed(100));
+    assert_eq!(old.outcome().await?, RunOutcome::Completed(70));
     assert_eq!(replay::<removed::purchase>(&export(&store).await?).run()?, 1);
     assert!(engine.stop(seconds(10)).await);
 
@@ -160,16 +145,19 @@ async fn a_field_is_removed_in_two_releases() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-#[tokio::test]
-async fn a_rollback_that_keeps_the_new_type_honours_open_discounts() -> Result<(), Box<dyn Error>> {
+#[tokio::test(start_paused = true)]
+async fn the_runs_that_a_rollback_has_stopped_continue_with_their_discounts() -> Result<(), Box<dyn Error>> {
     let store = Arc::new(MemoryStore::new());
-    let old = open_discounted_run(&store).await?;
-    let engine = builder(&store).saga::<rolled_back::purchase>().start().await?;
-    let new = engine.start(rolled_back::purchase(rolled_back::Order::new(100))).await?;
-    old.send(Packed).await?;
-    new.send(Packed).await?;
-    assert_eq!(old.outcome().await?, RunOutcome::Completed(70));
-    assert_eq!(new.outcome().await?, RunOutcome::Completed(100));
+    let run = open_discounted_run(&store).await?;
+    let rolled_back = builder(&store).saga::<removed::purchase>().start().await?;
+    run.send(Packed).await?;
+    tokio::time::sleep(seconds(120)).await;
+    assert_eq!(rolled_back.reviews(Page::first(9)).await?.len(), 1);
+    assert!(rolled_back.stop(seconds(10)).await);
+
+    let engine = builder(&store).saga::<retired::purchase>().start().await?;
+    assert_eq!(run.outcome().await?, RunOutcome::Completed(70));
+    assert_eq!(engine.reviews(Page::first(9)).await?, []);
     Ok(())
 }
 

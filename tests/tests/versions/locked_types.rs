@@ -32,7 +32,7 @@ macro_rules! release {
 }
 
 release!(first, { coupon: String }, { Post }, (_note: u32));
-release!(retires_the_field, { #[serde(default, skip_serializing)] coupon: String }, { Post }, (_note: u32));
+release!(retires_the_field, { coupon: Option<String> }, { Post }, (_note: u32));
 release!(removes_the_field, {}, { Post }, (_note: u32));
 release!(adds_a_variant, { coupon: String }, { Post, Express }, (_note: u32));
 release!(removes_a_parameter, { coupon: String }, { Post }, ());
@@ -40,7 +40,7 @@ release!(removes_a_parameter, { coupon: String }, { Post }, ());
 #[test]
 fn a_field_is_removed_in_two_releases() {
     let report = compare(LockFile::saga::<first::order>, LockFile::saga::<removes_the_field::order>);
-    let expected = "the field `cart.coupon` is unknown: keep it with `#[serde(default, skip_serializing)]`";
+    let expected = "the field `cart.coupon` is unknown: keep it and stop setting it";
     assert!(report.is_breaking() && report.to_string().contains(expected), "{report}");
     let report = compare(LockFile::saga::<first::order>, LockFile::saga::<retires_the_field::order>);
     assert!(!report.is_breaking() && !report.is_empty(), "{report}");

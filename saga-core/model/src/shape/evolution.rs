@@ -13,8 +13,8 @@ pub struct Loss {
 
 const ALIAS: &str = "keep the old name with `#[serde(rename)]` or `#[serde(alias)]`, or with `#[name]` on a parameter";
 
-const RETIRE: &str = "keep it with `#[serde(default, skip_serializing)]`, and delete it in a later release, once \
-                      `replay` shows that no open run has it";
+const RETIRE: &str = "keep it and stop setting it, and delete it in a later release, once `replay` shows that no open \
+                      run has a value";
 
 impl JsonShape {
     /// Returns what a type of this shape loses of the values of `stored`. An unknown shape is assumed to read itself.

@@ -26,8 +26,8 @@ pub(crate) fn check(request: &QuarantineRequest, generation: Generation, rollout
             }
             Generation::New => format!(
                 "the run was quarantined, because the new release cannot read it: {problem}. Give a new field a \
-                 default, keep an old name with `#[serde(alias)]`, and keep a removed field with \
-                 `#[serde(default, skip_serializing)]` until no open run has it"
+                 default, keep an old name with `#[serde(alias)]`, and keep a field that you no longer set until no open \
+                 run has a value"
             ),
         });
     }

@@ -224,6 +224,12 @@ fn compare(old: &Entry, new: &Snapshot) -> Vec<Change> {
             )));
         }
     }
+    for title in new.keys.keys().filter(|title| is_once(title) && !old.keys.contains_key(*title)) {
+        changes.push(Change::Compatible(format!(
+            "{title} is new. The effects of earlier runs have no claims unless they had a key of this name, so a new run \
+             can repeat them: see \"Claiming earlier effects\" in the book"
+        )));
+    }
     let mut added = Vec::from_iter(new.keys.keys().filter(|title| !old.keys.contains_key(*title)).map(String::as_str));
     for (title, shape) in &new.payloads {
         match old.shapes.get(title) {

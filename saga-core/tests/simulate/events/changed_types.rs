@@ -143,7 +143,6 @@ release!(
     retiring,
     pub struct Price {
         cents: u64,
-        #[serde(default, skip_serializing)]
         discount: Option<u64>,
     },
     offer = Price { cents: TOTAL, discount: None },
@@ -278,7 +277,7 @@ fn a_field_that_is_no_longer_written_is_still_read() {
 fn a_run_that_the_new_release_cannot_read_is_a_finding_with_a_remedy() {
     let removed = deploy!(order, discounted => plain).faults(0).run().unwrap_err();
     let required = deploy!(order, plain => taxed).faults(0).run().unwrap_err();
-    for (found, field, remedy) in [(removed, "discount", "skip_serializing"), (required, "tax", "a default")] {
+    for (found, field, remedy) in [(removed, "discount", "no longer set"), (required, "tax", "a default")] {
         for expected in ["the new release cannot read it", field, remedy] {
             assert!(found.fault.contains(expected), "{found}");
         }

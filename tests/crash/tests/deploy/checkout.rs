@@ -62,8 +62,6 @@ pub mod unchanged {
 pub struct Cart {
     /// The amount that the customer must be charged.
     pub total: i64,
-    /// Whether the order is charged before the first deploy begins.
-    pub precedes_deploy: bool,
 }
 
 /// The customer's last signal. A return refunds the order and the tip.

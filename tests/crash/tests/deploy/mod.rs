@@ -39,7 +39,6 @@ async fn upgrade_and_rollback_move_the_right_amounts() {
     shop.wait_until_idle(&old_orders).await;
 
     // The upgrade begins. New clients are up before the new worker, so the old one gets their orders first.
-    shop.has_deploy_begun = true;
     let early = shop.place(New, 1).await;
     shop.tip(&early).await;
     // Only a worker writes an output. That row has its certain handover in the rollback.

@@ -198,7 +198,6 @@ pub mod removed_field {
     #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
     pub struct Order {
         cents: i64,
-        #[serde(default, skip_serializing)]
         fee: Option<i64>,
     }
 
@@ -208,7 +207,7 @@ pub mod removed_field {
         }
 
         pub fn total(&self) -> i64 {
-            self.cents
+            self.cents + self.fee.unwrap_or(0)
         }
     }
 

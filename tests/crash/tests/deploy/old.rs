@@ -129,9 +129,7 @@ pub mod removed_field {
 
     impl Order {
         pub fn of(cart: Cart) -> Order {
-            // The new release charges no fee, so the amount of a later order with one would depend on its worker.
-            let fee = cart.precedes_deploy.then_some(50);
-            Order { cents: cart.total - fee.unwrap_or(0), fee }
+            Order { cents: cart.total - 50, fee: Some(50) }
         }
 
         pub fn total(&self) -> i64 {

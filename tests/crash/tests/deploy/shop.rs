@@ -50,13 +50,12 @@ pub struct Shop {
     provider: Provider,
     /// The number of orders per row in one round of load.
     batch: usize,
-    pub has_deploy_begun: bool,
     orders: Vec<Order>,
 }
 
 impl Shop {
     pub fn new(client: Client, provider: Provider, batch: usize) -> Shop {
-        Shop { client, provider, batch, has_deploy_begun: false, orders: Vec::new() }
+        Shop { client, provider, batch, orders: Vec::new() }
     }
 
     /// Starts `count` orders for each row. Every third order is returned.
@@ -65,7 +64,7 @@ impl Shop {
         for row in ROWS {
             for _ in 0..count {
                 let number = i64::try_from(self.orders.len()).unwrap();
-                let cart = Cart { total: Order::total(number), precedes_deploy: !self.has_deploy_begun };
+                let cart = Cart { total: Order::total(number) };
                 let started = (row.checkout(release).start)(self.client.clone(), cart).await;
                 let run = started.unwrap_or_else(|error| panic!("row `{}`, order {number}: {error}", row.saga));
                 self.orders.push(Order { row, release, run, number });
