@@ -99,15 +99,14 @@ checkout!(with_coupon { pub coupon: u32 });
 checkout!(without_coupon {});
 
 #[tokio::test]
-async fn a_run_that_continues_without_a_recorded_value_logs_its_field() {
+async fn a_worker_that_leaves_a_run_logs_the_field_without_a_warning() {
     let (log, store) = (&*LOG, Arc::new(MemoryStore::default()));
     let engine = Engine::builder(store.clone(), ()).saga::<with_coupon::checkout>().start().await.unwrap();
     let run = engine.start(with_coupon::checkout(with_coupon::Cart { coupon: 7 })).await.unwrap();
     engine.stop(saga_core::time::seconds(10)).await;
     let _engine = Engine::builder(store, ()).saga::<without_coupon::checkout>().start().await.unwrap();
-    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(())));
-    let is_warning = |line: &str| ["WARN", "cart.coupon", &run.id().to_string()].iter().all(|part| line.contains(part));
-    assert!(log.text().lines().any(is_warning), "{}", log.text());
+    let is_note = |line: &str| ["INFO", "field `coupon`", &run.id().to_string()].iter().all(|part| line.contains(part));
+    saga_faults::wait_until!(log.text().lines().any(is_note));
 }
 
 #[tokio::test]

@@ -343,14 +343,14 @@ async fn an_old_worker_cancels_a_run_during_the_search_and_after_it() {
 #[tokio::test(start_paused = true)]
 async fn a_search_that_a_new_worker_has_ended_does_not_shorten_the_next_one() {
     let shop = Shop::default();
-    let run = shop.start(new::by_signal(parse(DISCOUNTED))).await;
+    let run = shop.start(new::by_signal(parse(PLAIN))).await;
     shop.run_new_worker(seconds(15)).await;
     // The run wakes up for this signal, but does not wait for it yet. So the new worker has nothing else to write.
-    run.send(new::Extra(parse(PLAIN))).await.unwrap();
+    run.send(new::Extra(parse(CHANGES[1].0))).await.unwrap();
     assert_old_worker_leaves(&shop).await;
     shop.run_new_worker(seconds(15)).await;
     run.send(Go).await.unwrap();
-    assert_only_new_worker_charges(&shop, &["170"]).await;
+    assert_only_new_worker_charges(&shop, &["150"]).await;
 }
 
 #[tokio::test(start_paused = true)]

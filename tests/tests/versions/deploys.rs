@@ -4,6 +4,7 @@ use crate::fixtures::{Act, FakeRemote, RemoteError, reserve};
 use crate::harness::{Failed, Go, Harness, assert_done, charge, let_workers_run, outcome, ship, to_refusal};
 use saga_core::journal::Reason;
 use saga_core::operator::{Report, Role};
+use saga_core::store::{Page, Store, WorkerId};
 use saga_core::time::{hours, seconds};
 use saga_core::{
     Client, PlainFailure, RunOutcome, Saga, Signal, StepCx, StepOutput, UndoCx, child, first, saga, signal, sleep, step,
@@ -157,14 +158,14 @@ async fn an_old_worker_leaves_a_run_advanced_by_new_code_to_a_live_new_worker() 
     tokio::time::sleep(seconds(200)).await;
     // A new worker has enrolled, but does not claim runs yet.
     let definition = harness.store.run(run.id()).await.unwrap().unwrap().definition;
-    harness.store.enroll(&saga_core::store::WorkerId("new".to_owned()), vec![definition], seconds(300)).await.unwrap();
+    harness.store.enroll(&WorkerId("new".to_owned()), vec![definition], seconds(300)).await.unwrap();
     let old = harness.worker().saga::<v1::sale>().start().await.unwrap();
     tokio::time::sleep(seconds(100)).await;
     let status = harness.store.run(run.id()).await.unwrap().unwrap().why.unwrap();
     assert!(status.starts_with("waits for another worker"), "{status}");
     let _new = harness.worker().saga::<v2::sale>().start().await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(2));
-    assert_eq!(harness.store.reviews(false, saga_core::store::Page::first(9)).await.unwrap(), []);
+    assert_eq!(harness.store.reviews(false, Page::first(9)).await.unwrap(), []);
     old.stop(seconds(1)).await;
 }
 
