@@ -52,9 +52,7 @@ macro_rules! sagas {
             if cx.attempt() == 1 {
                 return Err(PlainFailure::transient("busy"));
             }
-            if price.total() == TOTAL {
-                cx.env().revert(cx.effect_key());
-            }
+            cx.env().revert(if price.total() == TOTAL { cx.effect_key() } else { "another amount" });
             Ok(())
         }
 
