@@ -5,8 +5,7 @@
 //! step in doubt. It matters only where the values identify the effect: in a retry that does not rely on that key, in a
 //! check and in an undo. The journal records each conversion, so the same code can retry freely.
 
-use super::step_types::{CallValues, Conversion};
-use super::unread_values::unread_call;
+use super::step_types::{CallValues, Conversion, unread_call};
 use super::{Next, Situation};
 use crate::contract::{Class, Idempotency, StepContract};
 use crate::exchange::FailureReport;

@@ -1,6 +1,7 @@
-//! How the current types of the steps convert the values that other code has recorded.
+//! What the current types of the steps make of the values that other code has recorded.
 
 use super::handover::Unreadable;
+use crate::definition::Definition;
 use crate::exchange::{CallReaders, Reread, ValueReader};
 use crate::journal::{By, ConvertedValues, Phase, Run, StepState, StepStatus};
 use crate::payload::{Payload, hex};
@@ -45,12 +46,7 @@ pub struct ConversionCache {
 }
 
 impl ConversionCache {
-    pub(super) fn unread(
-        &self,
-        call: CallNumber,
-        step: &StepState,
-        read: impl FnOnce() -> Option<String>,
-    ) -> Option<String> {
+    fn unread(&self, call: CallNumber, step: &StepState, read: impl FnOnce() -> Option<String>) -> Option<String> {
         let mut unread = self.unread.lock().unwrap_or_else(PoisonError::into_inner);
         unread.entry((call, step.output().is_some())).or_insert_with(read).clone()
     }
@@ -128,7 +124,7 @@ impl StepTypes<'_> {
         (call.0 as usize) < self.inherited_calls
     }
 
-    pub(super) fn reader(&self, step: &str) -> Option<&StepReader> {
+    fn reader(&self, step: &str) -> Option<&StepReader> {
         self.readers.iter().find(|reader| reader.name == step)
     }
 
@@ -177,5 +173,31 @@ impl StepTypes<'_> {
             conversion.add(&Reread::named([("output".to_owned(), (reader.output)(output)?)]));
         }
         Some(conversion)
+    }
+}
+
+/// Describes what the next attempt of a call would not read of its inputs, its evidence or its output.
+pub fn unread_call(
+    run: &Run,
+    definition: &Definition,
+    types: &StepTypes<'_>,
+    call: CallNumber,
+    step: &StepState,
+) -> Option<String> {
+    if !types.may_convert(run, CallValues::of(call, step)) {
+        return None;
+    }
+    let readers = types.reader(&step.step)?.in_full;
+    let read = || {
+        let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
+        let problem = match readers.inputs.0(&step.inputs, &evidence) {
+            Some(unread) => unread.describe(definition.redacts()),
+            None => format!("its output: {}", readers.output.0(step.output()?, &[])?.describe(definition.redacts())),
+        };
+        Some(format!("this code cannot read the recorded call of `{}`: {problem}", step.step))
+    };
+    match types.cache {
+        Some(cache) => cache.unread(call, step, read),
+        None => read(),
     }
 }

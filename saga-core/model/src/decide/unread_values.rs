@@ -5,11 +5,11 @@
 //! is unread, the worker [leaves the run](super::handover) to another one.
 
 use super::handover::Unreadable;
-use super::step_types::{CallValues, StepTypes, is_own_result};
+use super::step_types::is_own_result;
 use super::{Blocker, BodyState, Next, PendingRequests, Situation};
 use crate::definition::Definition;
 use crate::exchange::{Answer, CallReaders, FullReader, RequestKind, StepErrorRecord, Unread};
-use crate::journal::{Entry, HandoverEvent, RulesVersion, Run, StepState};
+use crate::journal::{Entry, HandoverEvent, RulesVersion, Run};
 use crate::run::CallNumber;
 
 /// Replaces a decision that gives the body an unread value, or that passes over an unreadable signal.
@@ -107,30 +107,4 @@ pub fn unread_answer(
 /// A run of an earlier release may have a field that was removed on purpose, when that needed no further step.
 fn stops_body(run: &Run, unread: &Unread) -> bool {
     matches!(unread, Unread::Invalid(_)) || run.rules >= RulesVersion::VALUES_IN_FULL
-}
-
-/// Describes what the next attempt of a call would not read of its inputs, its evidence or its output.
-pub fn unread_call(
-    run: &Run,
-    definition: &Definition,
-    types: &StepTypes<'_>,
-    call: CallNumber,
-    step: &StepState,
-) -> Option<String> {
-    if !types.may_convert(run, CallValues::of(call, step)) {
-        return None;
-    }
-    let readers = types.reader(&step.step)?.in_full;
-    let read = || {
-        let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
-        let problem = match readers.inputs.0(&step.inputs, &evidence) {
-            Some(unread) => unread.describe(definition.redacts()),
-            None => format!("its output: {}", readers.output.0(step.output()?, &[])?.describe(definition.redacts())),
-        };
-        Some(format!("this code cannot read the recorded call of `{}`: {problem}", step.step))
-    };
-    match types.cache {
-        Some(cache) => cache.unread(call, step, read),
-        None => read(),
-    }
 }

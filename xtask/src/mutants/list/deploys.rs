@@ -49,7 +49,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "attempt_values_read_in_part",
         saga: "repaid",
         breaks: "the retry of an undo ignores an unknown field of its step's inputs",
-        file: UNREAD_VALUES,
+        file: "saga-core/model/src/decide/step_types.rs",
         right: "if !types.may_convert(",
         wrong: "if MUTANT || !types.may_convert(",
     },
