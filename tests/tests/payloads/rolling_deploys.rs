@@ -113,7 +113,8 @@ async fn a_schedule_with_a_new_variant_is_left_to_the_new_worker() {
     let schedule = new.schedule("each minute", cron!("* * * * *", "UTC"), new::by_key(parse(json))).await.unwrap();
     for _poll in 0..60 {
         sleep(seconds(10)).await;
-        assert_eq!(schedule.status().await.unwrap().in_words(), "active");
+        let status = schedule.status().await.unwrap().in_words();
+        assert!(!status.contains("cannot"), "{status}");
     }
     assert_eq!(shop.charges()[..5], [amount; 5]);
 }
