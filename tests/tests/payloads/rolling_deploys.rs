@@ -9,7 +9,7 @@ use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Report, Reported, Role};
 use saga_core::store::{Page, RunFilter, Store};
 use saga_core::time::{hours, minutes, seconds};
-use saga_core::{Client, Engine, Payload, RunOutcome, cron, replay};
+use saga_core::{Client, Engine, Payload, RunOutcome, Settings, cron, replay};
 use saga_faults::intercept::InterceptedStore;
 use saga_faults::wait_until;
 use std::sync::Arc;
@@ -107,8 +107,9 @@ async fn a_report_to_the_worker_that_sent_the_step_waits_for_a_new_worker() {
 #[tokio::test(start_paused = true)]
 async fn a_schedule_with_a_new_variant_is_left_to_the_new_worker() {
     let shop = Shop::default();
-    let _old = old::worker(&shop).start().await.unwrap();
-    let new = new::worker(&shop).start().await.unwrap();
+    // In paused time, an idle worker with the short lease of the other tests does not count as live.
+    let _old = old::worker(&shop).settings(Settings::default()).start().await.unwrap();
+    let new = new::worker(&shop).settings(Settings::default()).start().await.unwrap();
     let (json, amount) = CHANGES[1];
     let schedule = new.schedule("each minute", cron!("* * * * *", "UTC"), new::by_key(parse(json))).await.unwrap();
     for _poll in 0..60 {
