@@ -6,7 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+/// Longer than the 30 seconds after which a quarantined run is tried again.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running application. Dropping it sends SIGKILL.
 pub(crate) struct Process {

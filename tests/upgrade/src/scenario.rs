@@ -43,7 +43,9 @@ pub(crate) fn run(runtime: &Runtime, store: &str, old: &str, new: &str) -> Resul
 
     println!("  roll back to 1.0");
     let mut app = Process::start(old, store, &url)?;
-    app.finish("old-mixed", &["deliver"], WITHOUT_CENTS)?;
+    // Release 1.1 has recorded this order's payment with `cents`, which 1.0 would lose.
+    app.execute("old-mixed", &["deliver"])?;
+    app.wait_for("review for shop: journal_broken")?;
     app.finish("old-idle", &["clear", "deliver"], WITHOUT_CENTS)?;
     app.execute("new-open", &["clear"])?;
     app.wait_for("review for shop: definition_missing")?;
@@ -55,6 +57,7 @@ pub(crate) fn run(runtime: &Runtime, store: &str, old: &str, new: &str) -> Resul
     let mut app = Process::start(new, store, &url)?;
     app.finish("new-open", &["deliver"], WITH_CENTS)?;
     app.finish("old-again", &["clear", "deliver"], WITH_CENTS)?;
+    app.finish("old-mixed", &[], WITH_CENTS)?;
     drop(app);
 
     for id in ["old", "old-mixed", "old-idle", "old-in-doubt", "old-paid", "old-again", "new", "new-open"] {
