@@ -7,7 +7,7 @@ use saga_model::decide::handover::{Leave, Search, Unreadable};
 use saga_model::exchange::{DecodeError, catch_panic, cut};
 use saga_model::journal::Reason;
 use saga_model::payload::PayloadError;
-use saga_store::{DefinitionRow, Due, LeaseAction, StoreError, WorkerRow};
+use saga_store::{Due, LeaseAction};
 
 impl RunDriver {
     /// Releases the run. If no worker that can read the value has come, either fails with the cause of a quarantine, or
@@ -28,8 +28,11 @@ impl RunDriver {
             missing_after: shared.settings.missing_after,
             is_quarantined: self.is_quarantined,
         };
-        let live =
-            if search.depends_on_workers() { live_workers(shared, &self.registered.row).await? } else { Vec::new() };
+        let live = if search.depends_on_workers() {
+            shared.other_workers(|definition| *definition == self.registered.row).await?
+        } else {
+            Vec::new()
+        };
         match search.next(&live) {
             Some(leave) => self.leave(shared, &unreadable.problem, leave).await,
             None if unreadable.stops_run() => Err(self.diverged(&unreadable.problem)),
@@ -70,7 +73,7 @@ impl RunDriver {
             }
         }
         let due = shared.clock.now().plus(delay);
-        // In a test with paused time, idle workers poll in step. An early poll moves this worker behind the others.
+        // In a test with paused time, idle workers poll in step. An early poll moves this worker after the others.
         shared.paused_time.note_due(due.minus(delay / 2));
         if self.run.paused().is_none() && self.run.open_review().is_none() {
             self.journal.wait_reason = Some(cut(&format!("waits for another worker: {problem}")));
@@ -78,11 +81,4 @@ impl RunDriver {
         self.persist(shared, LeaseAction::Release(Due::At(due)), true).await?;
         Err(Stop::Gone)
     }
-}
-
-/// Returns the names of the workers that can claim the runs of a definition.
-async fn live_workers(shared: &Shared, definition: &DefinitionRow) -> Result<Vec<String>, StoreError> {
-    let (workers, now) = (shared.store.workers().await?, shared.clock.now());
-    let has_saga = |worker: &WorkerRow| worker.until > now && worker.definitions.contains(definition);
-    Ok(workers.into_iter().filter(has_saga).map(|row| row.worker.0).collect())
 }

@@ -112,6 +112,21 @@ impl Shared {
         Ok(Some(*self.store_id.get_or_try_init(|| registers::store_id(store)).await?))
     }
 
+    /// Returns the names of the other live workers that have registered a matching definition.
+    pub(crate) async fn other_workers(
+        &self,
+        matches: impl Fn(&DefinitionRow) -> bool,
+    ) -> Result<Vec<String>, StoreError> {
+        let (workers, now) = (self.store.workers().await?, self.clock.now());
+        let mut names = Vec::new();
+        for row in workers {
+            if row.worker != self.worker && row.until > now && row.definitions.iter().any(&matches) {
+                names.push(row.worker.0);
+            }
+        }
+        Ok(names)
+    }
+
     /// Returns whether a step that keeps failing starts an incident.
     pub(crate) fn reports_failing_steps(&self) -> bool {
         self.registry.retries.version() >= Defaults::V1 && !self.random.is_simulated()

@@ -141,8 +141,7 @@ async fn advance(
 /// Returns whether another live worker has a version that the declaration allows. Its types may read the input.
 async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<bool, ClientError> {
     let is_allowed = |row: &DefinitionRow| row.saga == declared.saga && row.version >= declared.version;
-    let workers = shared.store.workers().await?;
-    Ok(workers.iter().any(|other| other.worker != shared.worker && other.definitions.iter().any(is_allowed)))
+    Ok(!shared.other_workers(is_allowed).await?.is_empty())
 }
 
 /// Returns the runs to start now. An occurrence whose run cannot be prepared stays in the backlog.
