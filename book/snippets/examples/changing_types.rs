@@ -1,6 +1,6 @@
 //! Removing a field, rolling back a release that has added one, and accepting the fields of another program.
 
-use book_snippets::{Gateway, GatewayError, operator, settings, wait_for_state};
+use book_snippets::{Gateway, GatewayError, export_open_runs, settings, wait_for_state};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -8,9 +8,8 @@ use std::sync::Arc;
 use typed_sagas::{
     Engine, EngineBuilder, Handle, RunOutcome, Saga, Signal, StepCx, StepError,
     decide::State,
-    operator::{Role, open_states},
     replay, saga, signal, step,
-    store::{MemoryStore, Page, RunFilter},
+    store::{MemoryStore, Page},
     time::seconds,
 };
 
@@ -115,15 +114,6 @@ async fn open_discounted_run(store: &Arc<MemoryStore>) -> Result<Handle<with_dis
     Ok(run)
 }
 
-/// Returns the output of `saga run journal --open`.
-async fn export(store: &Arc<MemoryStore>) -> Result<String, Box<dyn Error>> {
-    let (ada, open) =
-        (operator(store, "ada", Role::Admin), RunFilter { states: open_states(), ..RunFilter::default() });
-    let mut export = ada.export(open, "to remove a field").await?.map_err(|refused| refused.to_string())?;
-    let lines: Result<Vec<String>, _> = export.next(100).await?.iter().map(|run| run.to_line()).collect();
-    Ok(lines?.join("\n"))
-}
-
 #[tokio::test]
 async fn a_field_is_removed_in_two_releases() -> Result<(), Box<dyn Error>> {
     let store = Arc::new(MemoryStore::new());
@@ -132,11 +122,12 @@ async fn a_field_is_removed_in_two_releases() -> Result<(), Box<dyn Error>> {
     let engine = builder(&store).saga::<retired::purchase>().start().await?;
     let new = engine.start(retired::purchase(retired::Order::new(200))).await?;
     wait_for_state(&new, State::Waiting).await?;
-    let too_early = replay::<removed::purchase>(&export(&store).await?).run().err().ok_or("the replay should fail")?;
+    let too_early =
+        replay::<removed::purchase>(&export_open_runs(&store).await?).run().err().ok_or("the replay should fail")?;
     assert!(too_early.to_string().contains("the unknown field `discount`"), "{too_early}");
     old.send(Packed).await?;
     assert_eq!(old.outcome().await?, RunOutcome::Completed(70));
-    assert_eq!(replay::<removed::purchase>(&export(&store).await?).run()?, 1);
+    assert_eq!(replay::<removed::purchase>(&export_open_runs(&store).await?).run()?, 1);
     assert!(engine.stop(seconds(10)).await);
 
     let _engine = builder(&store).saga::<removed::purchase>().start().await?;

@@ -1,16 +1,12 @@
 //! A new version that continues open runs, and a replay of their exported journals.
 
-use book_snippets::{Gateway, GatewayError, operator, settings, wait_for_state};
+use book_snippets::{Gateway, GatewayError, export_open_runs, settings, wait_for_state};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
-    Engine, RunOutcome, Saga, Signal, StepCx, StepError, StepOutput, UndoCx,
-    decide::State,
-    operator::{Role, open_states},
-    replay, saga, signal, since, step,
-    store::{MemoryStore, RunFilter},
-    time::seconds,
+    Engine, RunOutcome, Saga, Signal, StepCx, StepError, StepOutput, UndoCx, decide::State, replay, saga, signal,
+    since, step, store::MemoryStore, time::seconds,
 };
 
 #[step(compensable(undo = release), idempotent(key))]
@@ -76,15 +72,6 @@ pub mod by_value {
     }
 }
 
-/// Returns the output of `saga run journal --open`.
-async fn export(store: &Arc<MemoryStore>) -> Result<String, Box<dyn Error>> {
-    let (ada, open) =
-        (operator(store, "ada", Role::Admin), RunFilter { states: open_states(), ..RunFilter::default() });
-    let mut export = ada.export(open, "to test version 2").await?.map_err(|refused| refused.to_string())?;
-    let lines: Result<Vec<String>, _> = export.next(100).await?.iter().map(|run| run.to_line()).collect();
-    Ok(lines?.join("\n"))
-}
-
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
@@ -93,7 +80,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let old = engine.start(v1::order(250_000)).await?;
     wait_for_state(&old, State::Waiting).await?;
     assert!(engine.stop(seconds(10)).await);
-    let journals = export(&store).await?;
+    let journals = export_open_runs(&store).await?;
 
     // ANCHOR: replay
     let replayed = replay::<order>(&journals).run()?;

@@ -6,7 +6,7 @@ mod operators;
 
 pub use gateway::{Act, Gateway, GatewayError};
 pub use harness::{RunReport, run_scripted, settings, wait_for_state};
-pub use operators::operator;
+pub use operators::{export_open_runs, operator};
 
 use serde::{Deserialize, Serialize};
 use typed_sagas::{
