@@ -8,7 +8,7 @@ use super::handover::Unreadable;
 use super::step_types::is_own_result;
 use super::{Blocker, BodyState, Next, PendingRequests, Situation};
 use crate::definition::Definition;
-use crate::exchange::{Answer, CallReaders, FullReader, RequestKind, StepErrorRecord, Unread};
+use crate::exchange::{Answer, CallReaders, FullReader, RequestKind, StepErrorRecord, Unread, unreadable_call};
 use crate::journal::{Entry, HandoverEvent, RulesVersion, Run};
 use crate::run::CallNumber;
 
@@ -101,7 +101,7 @@ pub fn unread_answer(
         _ => None,
     };
     let problem = unread.filter(|unread| stops_body(run, unread))?.describe(definition.redacts());
-    Some(format!("what call {call} recorded cannot be read by this code: {problem}"))
+    Some(unreadable_call(call, &problem))
 }
 
 /// A run of an earlier release may have a field that was removed on purpose, when that needed no further step.

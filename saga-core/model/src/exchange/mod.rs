@@ -20,6 +20,7 @@ pub use fan_outs::FanOuts;
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
 pub use part_stubs::PartStubs;
 pub use reread::{Evidence, Reread, ValueReader};
+pub(crate) use unread::unreadable_call;
 pub use unread::{CallReaders, FullReader, Rewrite, Unread};
 
 use crate::definition::PartVersions;
@@ -188,7 +189,7 @@ pub enum BodyFault {
         source: EncodeError,
     },
     /// A recorded result cannot be deserialized.
-    #[error("what call {call} recorded cannot be read by this code: {source}")]
+    #[error("{}", unreadable_call(*call, source))]
     Recorded {
         /// The call that recorded it.
         call: CallNumber,

@@ -16,8 +16,10 @@ use super::failure::catch_panic;
 use super::reread::Evidence;
 use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
+use crate::run::CallNumber;
 use crate::value_tree::{Segment, ValueTree};
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 /// Each probe deserializes the whole value, so their number is limited.
 const MAX_SUSPECTS: usize = 64;
@@ -93,6 +95,11 @@ impl Unread {
             Unread::Field { input, name } => format!("{} has the unknown field `{name}`", subject(input)),
         }
     }
+}
+
+/// Returns the message for a recorded value of a call that the current types do not read.
+pub(crate) fn unreadable_call(call: CallNumber, problem: &dyn Display) -> String {
+    format!("what call {call} recorded cannot be read by this code: {problem}")
 }
 
 /// A stored value, and what its type makes of it.
