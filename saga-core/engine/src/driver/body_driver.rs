@@ -1,9 +1,9 @@
 //! Tracks the state of the user's body, and handles results that cannot be journaled.
 
-use crate::runtime::body::{Body, NO_ERROR};
+use crate::runtime::body::Body;
 use crate::storage::encoding::Encoding;
 use saga_model::decide::BodyState;
-use saga_model::exchange::{Answer, cut};
+use saga_model::exchange::{Answer, NO_ERROR, cut};
 use saga_model::journal::Run;
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;

@@ -299,9 +299,6 @@ impl RunDriver {
                 self.request_permits(shared, &[]);
                 return Ok(Some(WaitFor::Until(Some(shared.clock.now().plus(crash_throttle::RECHECK)))));
             }
-            Next::Write(entries) if let Some(unreadable) = self.unreadable_for(shared, &entries) => {
-                return Ok(Some(self.wait_for_reader(unreadable)));
-            }
             Next::Write(mut entries) => {
                 self.add_run_after_undo(shared, &mut entries)?;
                 // Only an append can open a review or start another run. Create this run first, and then decide again.
@@ -391,6 +388,7 @@ impl RunDriver {
         let endless_holder = self.key.endless_holder.take();
         let fresh = shared.random.uuid();
         let recovery = shared.losses.recovery();
+        let entered_values = validation::EnteredValueCheck { driver: self, shared };
         let situation = Situation {
             permits: Permits {
                 limited,
@@ -405,7 +403,7 @@ impl RunDriver {
             run: &self.run,
             definition: self.registered.definition,
             keeps: self.registered.keeps,
-            types: self.step_types(),
+            types: StepTypes { entered_values: Some(&entered_values), ..self.step_types() },
             body: self.body.state(),
             inbox: &self.inbox.items,
             arrived: &self.inbox.arrived,
@@ -428,6 +426,9 @@ impl RunDriver {
             readers: &self.registered.types.readers,
             saga_inputs: (!self.has_own_input).then_some(&self.registered.in_full),
             unreadable_signal: self.inbox.held_signal.as_ref(),
+            after_undo: self.registered.after_undo.is_some().then_some(&self.registered.in_full),
+            entered_values: None,
+            has_searched: self.has_searched,
             inherited_calls: self.inherited_calls,
             cache: Some(&self.conversions),
         }

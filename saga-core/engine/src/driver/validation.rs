@@ -5,15 +5,33 @@ use crate::authoring::InputReader;
 use crate::authoring::step_table::AttemptInput;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
-use saga_model::decide::handover::{Source, Unreadable};
-use saga_model::decide::unread_call;
+use saga_model::decide::{EnteredValues, unread_call};
 use saga_model::exchange::{catch_panic, cut};
 use saga_model::journal::{Amount, Decision, Entry, ReviewKind, StepState, describe};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::CallNumber;
+use std::fmt;
 
 /// The length in bytes to which a currency name is truncated.
 const MAX_CURRENCY_LEN: usize = 32;
+
+/// Lets `decide` check an entered value with the types of a driver's saga.
+pub(super) struct EnteredValueCheck<'a> {
+    pub(super) driver: &'a RunDriver,
+    pub(super) shared: &'a Shared,
+}
+
+impl fmt::Debug for EnteredValueCheck<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("EnteredValueCheck").finish_non_exhaustive()
+    }
+}
+
+impl EnteredValues for EnteredValueCheck<'_> {
+    fn mismatch(&self, review: u32, value: &Payload) -> Option<String> {
+        self.driver.entered_mismatch(self.shared, review, &mut value.clone())
+    }
+}
 
 impl RunDriver {
     /// Encodes the entry's payload, and returns an error message if it is too large or could not be read back.
@@ -41,19 +59,6 @@ impl RunDriver {
             }
         };
         Some(format!("the inputs of `{step}` cannot be deserialized from the journal: {error}"))
-    }
-
-    /// Returns a value that `entries` would refuse or pass on, although another worker may be able to read it in full.
-    pub(super) fn unreadable_for(&self, shared: &Shared, entries: &[Entry]) -> Option<Unreadable> {
-        let unreadable = match entries.first()? {
-            Entry::ReviewSettled { review, decision: Decision::MarkApplied { output }, .. } => {
-                let problem = self.entered_mismatch(shared, *review, &mut output.clone())?;
-                Unreadable { problem, source: Source::Person }
-            }
-            _ => self.unread_by_after_undo(entries)?,
-        };
-        let is_given_up = self.has_searched && !unreadable.stops_run();
-        (!is_given_up).then_some(unreadable)
     }
 
     /// Returns whether a cancel would make this code undo the run's effects.

@@ -4,7 +4,7 @@ use crate::authoring::{Begun, SagaType};
 use saga_model::decide::{BodyState, PendingRequests};
 use saga_model::definition::PartVersions;
 use saga_model::exchange::{
-    Answer, BodyFault, DecodeError, Exchange, RunHistory, Saga, catch_panic, cut, display_safely,
+    Answer, BodyFault, DecodeError, Exchange, NO_ERROR, RunHistory, Saga, catch_panic, cut, display_safely,
 };
 use saga_model::journal::Run;
 use saga_model::journaled::Journaled;
@@ -22,9 +22,6 @@ enum PayloadFailure {
     Inputs(DecodeError),
     Value(PayloadError),
 }
-
-/// The placeholder for a saga's error that cannot be journaled.
-pub(crate) const NO_ERROR: &[u8] = b"null";
 
 /// Returns a saga's serialized error and its message. It never fails, so that the run is undone in any case.
 fn serialize_error<E: Journaled + Display>(error: &E) -> (Payload, String) {

@@ -74,11 +74,11 @@ pub use reports::ChildReports;
 pub use requested_review::retrying_calls;
 pub use requests::{check_open_call, recorded_answer};
 pub use retries::RetryDefaults;
-pub use step_types::{ConversionCache, StepReader, StepTypes, unread_call};
+pub use step_types::{ConversionCache, EnteredValues, StepReader, StepTypes, unread_call};
 pub use summary::{RunSummary, State};
 #[doc(hidden)]
 pub use takeover::EARLY_TAKEOVERS;
-pub use unread_values::{unread_answer, unread_input};
+pub use unread_values::{AFTER_UNDO_CANNOT_START, cause_of_undone_end, unread_answer, unread_input};
 
 use crate::contract::{Class, Keep, StepContract};
 use crate::definition::Definition;

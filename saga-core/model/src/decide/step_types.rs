@@ -7,6 +7,7 @@ use crate::journal::{By, ConvertedValues, Phase, Run, StepState, StepStatus};
 use crate::payload::{Payload, hex};
 use crate::run::CallNumber;
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// Reads the recorded values of one step.
@@ -31,10 +32,22 @@ pub struct StepTypes<'a> {
     pub saga_inputs: Option<&'a CallReaders>,
     /// A signal in the inbox that the saga cannot deserialize, and for which no other worker has been tried yet.
     pub unreadable_signal: Option<&'a Unreadable>,
+    /// Reads the run's input and error, if the saga has an `after_undo` closure.
+    pub after_undo: Option<&'a CallReaders>,
+    /// Checks the values that people enter in reviews.
+    pub entered_values: Option<&'a dyn EnteredValues>,
+    /// Whether a search for another worker has just ended. The run then goes on without the value, if it can.
+    pub has_searched: bool,
     /// The number of calls that the journal had when it was loaded. The current types wrote all later ones.
     pub inherited_calls: usize,
     /// Without a cache, each decision reads the values of every step that waits for a retry.
     pub cache: Option<&'a ConversionCache>,
+}
+
+/// Checks a value that a person has entered against the current types.
+pub trait EnteredValues: Debug {
+    /// Returns the reason that the value does not fit its review, if any.
+    fn mismatch(&self, review: u32, value: &Payload) -> Option<String>;
 }
 
 /// What the current types make of the values for the next attempts of one run.

@@ -4,23 +4,37 @@
 //! So each value that other code may have written is checked before the body or an attempt receives it. If a part of it
 //! is unread, the worker [leaves the run](super::handover) to another one.
 
-use super::handover::Unreadable;
+use super::handover::{Source, Unreadable};
 use super::step_types::is_own_result;
 use super::{Blocker, BodyState, Next, PendingRequests, Situation};
 use crate::definition::Definition;
-use crate::exchange::{Answer, CallReaders, FullReader, RequestKind, StepErrorRecord, Unread, unreadable_call};
-use crate::journal::{Entry, HandoverEvent, RulesVersion, Run};
+use crate::exchange::{
+    Answer, CallReaders, FullReader, NO_ERROR, RequestKind, StepErrorRecord, Unread, unreadable_call,
+};
+use crate::journal::{Cause, Decision, End, Entry, HandoverEvent, RulesVersion, Run};
 use crate::run::CallNumber;
 
-/// Replaces a decision that gives the body an unread value, or that passes over an unreadable signal.
+/// The start of the message for an `after_undo` closure that fails.
+pub const AFTER_UNDO_CANNOT_START: &str = "all effects are undone, but the `after_undo` saga cannot start";
+
+/// Replaces a decision that gives an unread value to the user's code, or that passes over an unreadable one.
 pub(super) fn guard(at: &Situation<'_>, next: Next) -> Next {
     if next == Next::Ended {
         return next;
     }
-    match unreadable_signal(at, &next).or_else(|| unread_by_body(at, &next).map(Unreadable::recorded)) {
-        Some(unreadable) => Next::Unreadable(unreadable),
-        None => next,
+    if let Some(signal) = unreadable_signal(at, &next) {
+        return Next::Unreadable(signal);
     }
+    if let Some(problem) = unread_by_body(at, &next) {
+        return Next::Unreadable(Unreadable::recorded(problem));
+    }
+    if let Next::Write(entries) = &next
+        && let Some(unreadable) = unreadable_entered_value(at, entries).or_else(|| unread_by_after_undo(at, entries))
+        && (unreadable.stops_run() || !at.types.has_searched)
+    {
+        return Next::Unreadable(unreadable);
+    }
+    next
 }
 
 /// Ends the search for another worker before the run waits for something else. Otherwise an old worker that gets the
@@ -43,6 +57,35 @@ fn unreadable_signal(at: &Situation<'_>, next: &Next) -> Option<Unreadable> {
         Next::Write(entries) if entries.iter().any(takes_command) => None,
         _ => Some(signal.clone()),
     }
+}
+
+/// A person may have entered a value of the new release, which only another worker accepts.
+fn unreadable_entered_value(at: &Situation<'_>, entries: &[Entry]) -> Option<Unreadable> {
+    let Entry::ReviewSettled { review, decision: Decision::MarkApplied { output }, .. } = entries.first()? else {
+        return None;
+    };
+    let problem = at.types.entered_values?.mismatch(*review, output)?;
+    Some(Unreadable { problem, source: Source::Person })
+}
+
+/// Returns the cause of the unwind, if `entries` ends the run as undone. A saga's `after_undo` closure runs then.
+pub fn cause_of_undone_end<'a>(run: &'a Run, entries: &[Entry]) -> Option<&'a Cause> {
+    let is_undone = matches!(entries, [Entry::Ended { end: End::Refused { .. } | End::Cancelled }]);
+    run.cause.as_deref().filter(|_| is_undone)
+}
+
+/// Returns what the `after_undo` closure would not read of the run's input or error, if `entries` calls it.
+fn unread_by_after_undo(at: &Situation<'_>, entries: &[Entry]) -> Option<Unreadable> {
+    let (readers, cause) = (at.types.after_undo?, cause_of_undone_end(at.run, entries)?);
+    if let Some(problem) = unread_input(at.run, at.definition, readers) {
+        return Some(Unreadable::recorded(format!("{AFTER_UNDO_CANNOT_START}: {problem}")));
+    }
+    let Cause::Refused { error, .. } = cause else { return None };
+    if error.bytes() == NO_ERROR {
+        return None;
+    }
+    let problem = readers.error.0(error, &[])?.describe(at.definition.redacts());
+    Some(Unreadable { problem: format!("this code cannot read the run's error: {problem}"), source: Source::Program })
 }
 
 fn unread_by_body(at: &Situation<'_>, next: &Next) -> Option<String> {

@@ -11,6 +11,9 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
+/// The placeholder for a saga's error that cannot be journaled.
+pub const NO_ERROR: &[u8] = b"null";
+
 /// The maximum length of a failure's message, code or reference, in bytes.
 pub(crate) const LONGEST_TEXT: usize = 2_048;
 
