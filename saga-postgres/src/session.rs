@@ -30,9 +30,15 @@ pub(crate) async fn with_timeout<T>(
 /// Disables `transaction_timeout` (PostgreSQL 17 and later), which must not abort a commit or a migration.
 const NO_TRANSACTION_TIMEOUT: &str = ", CASE WHEN current_setting('transaction_timeout', true) <> '0' THEN set_config('transaction_timeout', '0', false) END";
 
+/// An SQL expression for the `synchronous_commit` of a durable commit. It keeps `remote_apply`, which is stronger than
+/// `on`: an application that reads from standbys relies on it to see its own writes.
+pub(crate) const DURABLE_COMMIT: &str =
+    "CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END";
+
 #[derive(Clone)]
 pub(crate) struct Session {
     name: &'static str,
+    /// The name of each setting, and an SQL expression for its value.
     settings: Vec<(&'static str, String)>,
 }
 
@@ -45,7 +51,9 @@ impl Session {
     /// Returns the store's default settings for this response timeout.
     pub(crate) fn new(timeout: Duration) -> Session {
         let lock = format!("{}ms", (timeout * 2 / 3).as_millis().max(1));
-        Session { name: "typed-sagas", settings: Vec::new() }.with(&[
+        // Commits must be durable even if the server defaults to asynchronous commit.
+        let settings = vec![("synchronous_commit", DURABLE_COMMIT.to_owned())];
+        Session { name: "typed-sagas", settings }.with(&[
             // The server must time out before the client, or an abandoned session would stay in a lock queue. The store
             // retries after a lock timeout.
             ("lock_timeout", lock.as_str()),
@@ -53,8 +61,6 @@ impl Session {
             ("default_transaction_isolation", "read committed"),
             // A plan cached while a table was small would keep its sequential scan.
             ("plan_cache_mode", "force_custom_plan"),
-            // Commits must be durable even if the server defaults to asynchronous commit.
-            ("synchronous_commit", "on"),
             // A timeout meant for interactive queries must not abort a commit.
             ("statement_timeout", "0"),
             // A worker that vanishes during a transaction holds row locks. The server could take hours to notice.
@@ -65,7 +71,7 @@ impl Session {
     /// Adds or replaces settings.
     pub(crate) fn with(mut self, settings: &[(&'static str, &str)]) -> Session {
         self.settings.retain(|(known, _)| settings.iter().all(|(name, _)| name != known));
-        self.settings.extend(settings.iter().map(|(name, value)| (*name, (*value).to_owned())));
+        self.settings.extend(settings.iter().map(|(name, value)| (*name, format!("'{value}'"))));
         self
     }
 
@@ -83,14 +89,15 @@ impl Session {
         self.options(server).connect().await
     }
 
-    /// Returns statements that apply the settings until the end of the transaction.
+    /// Returns a statement that applies the settings until the end of the transaction.
     pub(crate) fn local(&self) -> String {
-        self.settings.iter().map(|(name, value)| format!("SET LOCAL {name} = '{value}'; ")).collect()
+        let set = |(name, value): &(&str, String)| format!("set_config('{name}', {value}, true)");
+        format!("SELECT {}; ", Vec::from_iter(self.settings.iter().map(set)).join(", "))
     }
 
     /// Applies the settings in one statement. Fails if the server is a standby.
     pub(crate) async fn set_up(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
-        let set = |(name, value): &(&str, String)| format!(", set_config('{name}', '{value}', false)");
+        let set = |(name, value): &(&str, String)| format!(", set_config('{name}', {value}, false)");
         let settings: String = self.settings.iter().map(set).collect();
         check_and_select(connection, &(settings + NO_TRANSACTION_TIMEOUT)).await
     }

@@ -4,6 +4,7 @@ use crate::PgStore;
 use crate::borrowed::Borrowed;
 use crate::fault::{Fault, code, is_serialization_conflict};
 use crate::kernel_transaction::Tx;
+use crate::session::DURABLE_COMMIT;
 use crate::statements::Statements;
 use crate::write_ahead;
 use saga_model::run::RunId;
@@ -11,16 +12,16 @@ use saga_store::backend::{Operation, Outcome, execute};
 use saga_store::outbox::{MessageIds, Targets};
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Write, Written};
 use sqlx::postgres::PgTransactionManager;
-use sqlx::{AssertSqlSafe, PgConnection, SqlSafeStr};
+use sqlx::{AssertSqlSafe, Executor, PgConnection, Row, SqlSafeStr};
 use sqlx_core::transaction::TransactionManager;
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The settings that commits need. Each transaction sets them, because a pooled connection may have others.
+/// The settings that the store's statements need. Each transaction sets them, because a pooled connection may have others.
 /// `statement_timeout` is not changed, because the transaction runs the user's own statements.
-const SETTINGS: &str = "SET LOCAL plan_cache_mode = force_custom_plan; SET LOCAL synchronous_commit = on";
+const SETTINGS: &str = "SET LOCAL plan_cache_mode = force_custom_plan";
 
 /// Extra time to commit a step that used its whole timeout. The commit may wait for other writes to its run.
 const COMMIT_ALLOWANCE: Duration = Duration::from_secs(10);
@@ -31,6 +32,15 @@ fn begin_statement(within: Duration) -> String {
     let longest = u64::try_from(i32::MAX).unwrap_or_default();
     let idle = u64::try_from(within.saturating_add(COMMIT_ALLOWANCE).as_millis()).unwrap_or(longest).min(longest);
     format!("BEGIN; {SETTINGS}; SET LOCAL idle_in_transaction_session_timeout = {idle}")
+}
+
+/// Makes the commit durable, and returns the isolation level, which the step may have set itself. This query takes a
+/// snapshot, so it must follow the step's own statements.
+async fn prepare_commit(transaction: &mut PgConnection) -> Result<String, sqlx::Error> {
+    let sql = format!(
+        "SELECT current_setting('transaction_isolation'), set_config('synchronous_commit', {DURABLE_COMMIT}, true)"
+    );
+    transaction.fetch_one(AssertSqlSafe(sql)).await?.try_get(0)
 }
 
 /// The transaction of a `transactional` step. Use it like a connection: `sqlx::query(..).execute(&mut **tx)`.
@@ -152,7 +162,8 @@ impl PgStore {
         operation: Operation,
     ) -> Result<Result<Written, Refused>, Fault> {
         let (backend, primary) = (self.backend(), Arc::clone(&transaction.borrowed.primary));
-        if let Some(append) = primary.with_timeout(write_ahead::required_for(transaction, &operation)).await? {
+        let level = primary.with_timeout(prepare_commit(transaction)).await?;
+        if let Some(append) = write_ahead::required_for(&level, &operation) {
             return Box::pin(self.commit_ahead(transaction, append)).await;
         }
         let mut tx = Tx::new(transaction, &backend.statements, backend.reading());

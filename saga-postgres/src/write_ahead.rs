@@ -21,7 +21,7 @@ use crate::write_back::column;
 use saga_model::run::Timestamp;
 use saga_store::backend::Operation;
 use saga_store::{Append, Refused, Write, rules};
-use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection, Row};
+use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 
 const INSERT: &str = "
     INSERT INTO {schema}.saga_journal (run, sequence, at, kind, call, step, body, written_ahead)
@@ -35,17 +35,12 @@ const UPDATE_RUN: &str = "
 
 /// Returns the operation's append if it must be written ahead. That is possible only if it changes nothing but the
 /// journal and its summary, like the outcome of an attempt.
-pub(crate) async fn required_for<'o>(
-    transaction: &mut PgConnection,
-    operation: &'o Operation,
-) -> Result<Option<&'o Append>, Fault> {
-    let Some(Write::Append(append)) = operation.fast_path() else { return Ok(None) };
+pub(crate) fn required_for<'o>(isolation_level: &str, operation: &'o Operation) -> Option<&'o Append> {
+    let Some(Write::Append(append)) = operation.fast_path() else { return None };
     if append.inbox_seen.is_some() || !append.inbox_taken.is_empty() || append.head.state.is_terminal() {
-        return Ok(None);
+        return None;
     }
-    // Ask now, because the step may have set its own level.
-    let level: String = transaction.fetch_one("SHOW transaction_isolation").await?.try_get(0)?;
-    Ok(matches!(level.as_str(), "repeatable read" | "serializable").then_some(append))
+    matches!(isolation_level, "repeatable read" | "serializable").then_some(append)
 }
 
 /// Inserts the entries, and returns their timestamp.

@@ -56,7 +56,11 @@ async fn url_sets_keepalives_and_the_connect_timeout() {
 /// Opens a store on a server with `synchronous_commit = off`. The table `commits` records the setting at each entry's
 /// commit.
 async fn with_asynchronous_commit() -> (Cluster, PgStore) {
-    let cluster = Cluster::with(&["synchronous_commit=off"]).unwrap();
+    recording_commits("synchronous_commit=off").await
+}
+
+async fn recording_commits(setting: &str) -> (Cluster, PgStore) {
+    let cluster = Cluster::with(&[setting]).unwrap();
     let store = PgStore::open(&cluster.url()).await.unwrap();
     let record = "
         CREATE TABLE public.commits (setting text DEFAULT current_setting('synchronous_commit'));
@@ -86,6 +90,17 @@ async fn step_commits_are_synchronous_despite_the_server_default() {
     let step: PgTransaction = store.begin(LEASE).await.unwrap();
     store.finish(step, append(run, 1)).await.unwrap().unwrap();
     assert_eq!(commits(&cluster).await, ["on", "on"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn commits_keep_remote_apply() {
+    let (cluster, store) = recording_commits("synchronous_commit=remote_apply").await;
+    let run = leased_run(&store, "order-1").await;
+    let step: PgTransaction = store.begin(LEASE).await.unwrap();
+    store.finish(step, append(run, 1)).await.unwrap().unwrap();
+    let pool_only = PgOptions::url(&cluster.url()).pool_only().open().await.unwrap();
+    leased_run(&pool_only, "order-2").await;
+    assert_eq!(commits(&cluster).await, ["remote_apply"; 3]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -7,10 +7,10 @@ use super::choice::Choice;
 use super::report::Report;
 use crate::connect::Server;
 use crate::fault::Fault;
-use crate::session::{Session, check_writable, with_timeout};
+use crate::session::{DURABLE_COMMIT, Session, check_writable, with_timeout};
 use sqlx::pool::PoolConnection;
 use sqlx::postgres::{PgConnectOptions, PgPoolOptions};
-use sqlx::{Executor, PgConnection, PgPool, Postgres};
+use sqlx::{AssertSqlSafe, Executor, PgConnection, PgPool, Postgres};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -149,7 +149,8 @@ fn own_pool(server: &Arc<Server>, choice: Option<Choice>, timeout: Duration) -> 
                 server.probe_again().await?;
                 server.set_up(connection).await?;
                 if choice.is_some_and(|choice| choice.replicated) {
-                    connection.execute("SET synchronous_commit = on").await?;
+                    let durable = format!("SELECT set_config('synchronous_commit', {DURABLE_COMMIT}, false)");
+                    connection.execute(AssertSqlSafe(durable)).await?;
                 }
                 check(choice, connection).await
             })
