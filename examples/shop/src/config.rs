@@ -47,8 +47,10 @@ impl Config {
         Ok(Config {
             listen_address: (optional("LISTEN_ADDRESS").as_deref().unwrap_or("127.0.0.1:3000").parse())
                 .context("LISTEN_ADDRESS: expected an IP address and a port, such as 0.0.0.0:3000")?,
-            database: (required("DATABASE_URL")?.parse())
-                .context("DATABASE_URL: expected a URL such as postgres://shop@localhost/shop")?,
+            database: (required("DATABASE_URL")?.parse::<PgConnectOptions>())
+                .context("DATABASE_URL: expected a URL such as postgres://shop@localhost/shop")?
+                // PgBouncer rejects this startup parameter, which sqlx sends by default.
+                .extra_float_digits(None),
             payments: Payments::new(&required("PAYMENTS_URL")?, &required("PAYMENTS_API_KEY")?)
                 .context("PAYMENTS_URL or PAYMENTS_API_KEY is invalid")?,
             authorize_timeout: duration("AUTHORIZE_TIMEOUT_SECONDS", "30")?,

@@ -29,6 +29,17 @@ fn labels(outside: &Surroundings) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn takes_orders_behind_pgbouncer() {
+    saga_programs::skip_without!(PgBouncer);
+    let outside = Surroundings::start().await;
+    let bouncer = saga_cluster::Bouncer::before(&outside.database, &["pool_mode = session"]).unwrap();
+    let shop = Shop::start(outside.command().env("DATABASE_URL", bouncer.url()));
+    shop.place("a", "visa", &["book"]).await;
+    eventually("the card is authorized", async || !payments(&outside).is_empty()).await;
+    assert_eq!(rows_and_runs(&outside).await, (1, 1));
+}
+
+#[tokio::test]
 async fn an_order_is_placed_once_or_not_at_all() {
     let outside = Surroundings::start().await;
     let shop = Shop::start(&mut outside.command());
