@@ -7,6 +7,7 @@ use crate::connection::{Purpose, connect, with_path};
 use crate::fault::{retry_while_busy, store_error};
 use crate::options::{Location, LockTimeouts, absolute_path, with_suffix};
 use crate::schema;
+use crate::versions::table_exists;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use saga_model::recovery::Recovery;
@@ -81,7 +82,7 @@ fn start_recovery(staged: &Path, backup: &Path) -> Result<(), StoreError> {
     let (connection, now) = (Connection::open(staged).map_err(store_error)?, SystemClock.now());
     let since = newest_commit(&connection).map_err(store_error)?;
     // Any other schema stays, because the restore may be meant to roll back an upgrade.
-    if !connection.table_exists(None, "saga_registers").map_err(store_error)? {
+    if !table_exists(&connection, "saga_registers").map_err(store_error)? {
         schema::migrate(&connection, &TIMEOUTS, now)?;
     }
     let name = recovery::register();
@@ -99,7 +100,7 @@ fn newest_commit(connection: &Connection) -> rusqlite::Result<Timestamp> {
     for (table, time) in
         [("saga_runs", "updated"), ("saga_inbox", "at"), ("saga_audit", "at"), ("saga_migrations", "applied")]
     {
-        if connection.table_exists(None, table)? {
+        if table_exists(connection, table)? {
             let latest = format!("SELECT coalesce(max({time}), 0) FROM {table}");
             newest = connection.query_row(&latest, [], |row| row.get::<_, i64>(0))?.max(newest);
         }

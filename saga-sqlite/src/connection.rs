@@ -62,7 +62,7 @@ fn open(location: &Location, purpose: Purpose, timeouts: &LockTimeouts) -> Resul
     }
     // Check before writing anything: the file may belong to another application.
     schema::identify(&connection)?;
-    if connection.is_readonly("main").map_err(store_error)? {
+    if connection.is_readonly(rusqlite::MAIN_DB).map_err(store_error)? {
         return Err(StoreError::Unsafe("the database is read-only".to_owned()));
     }
     configure(&connection, location, purpose, timeouts)?;

@@ -47,6 +47,7 @@ mod store;
 mod takeover;
 mod transaction;
 mod updates;
+mod versions;
 mod wal;
 mod worker_lock;
 mod write_back;

@@ -13,6 +13,7 @@ pub struct SqliteOptions {
     pub(crate) readers: usize,
     pub(crate) existing: bool,
     pub(crate) shared: bool,
+    pub(crate) accepts_wal_reset_bug: bool,
     pub(crate) clock: Arc<dyn Clock>,
 }
 
@@ -84,6 +85,7 @@ impl SqliteOptions {
             readers: 4,
             existing: false,
             shared: false,
+            accepts_wal_reset_bug: false,
             clock: Arc::new(SystemClock),
         }
     }
@@ -127,6 +129,17 @@ impl SqliteOptions {
     #[must_use]
     pub fn beside_other_tables(mut self) -> SqliteOptions {
         self.shared = true;
+        self
+    }
+
+    /// Opens a file even if rusqlite bundles a version of SQLite before 3.51.3, as it does beside sqlx 0.8.
+    ///
+    /// These versions have the [WAL-reset bug](https://sqlite.org/wal.html#walresetbug), a rare race between two
+    /// connections that can lose commits and corrupt the file. A run could then repeat or forget an effect without a
+    /// review. Prefer rusqlite 0.39 or later, or another store.
+    #[must_use]
+    pub fn accept_wal_reset_bug(mut self) -> SqliteOptions {
+        self.accepts_wal_reset_bug = true;
         self
     }
 

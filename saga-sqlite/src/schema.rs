@@ -77,7 +77,7 @@ fn identify_up_to(connection: &Connection, newest: u32) -> Result<u32, StoreErro
 /// Returns the schema version of a store inside an application's file. The header belongs to the application, so the
 /// version comes from `saga_migrations`.
 fn version_in_shared_file(connection: &Connection) -> rusqlite::Result<Option<u32>> {
-    if !connection.table_exists(None, "saga_migrations")? {
+    if !crate::versions::table_exists(connection, "saga_migrations")? {
         return Ok(None);
     }
     connection.query_row("SELECT coalesce(max(version), 0) FROM saga_migrations", [], |row| row.get(0))

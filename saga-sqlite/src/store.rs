@@ -9,7 +9,7 @@ use crate::takeover::Takeover;
 use crate::transaction::{SqliteTransaction, StepConnections};
 use crate::updates::SharedUpdates;
 use crate::writer::Writer;
-use crate::{file_system, schema};
+use crate::{file_system, schema, versions};
 use saga_model::run::RunId;
 use saga_store::backend::Kernel;
 use saga_store::backend::backlog::Backlog;
@@ -60,10 +60,11 @@ impl SqliteOptions {
     /// - [`StoreError::NotAStore`] if the file is damaged or is not a store.
     /// - [`StoreError::NewerSchema`] if a later version has migrated the file.
     /// - [`StoreError::OlderSchema`] if the file needs a migration, but [`SqliteOptions::existing`] is set.
-    /// - [`StoreError::Unsafe`] if a fully synchronised write-ahead log does not work at this location.
+    /// - [`StoreError::Unsafe`] if a fully synchronised write-ahead log does not work at this location, or with this
+    ///   version of SQLite: see [`SqliteOptions::accept_wal_reset_bug`].
     /// - [`StoreError::Unavailable`] if the file cannot be opened.
     pub fn open(self) -> Result<SqliteStore, StoreError> {
-        let SqliteOptions { mut location, timeouts, readers, existing, shared, clock } = self;
+        let SqliteOptions { mut location, timeouts, readers, existing, shared, accepts_wal_reset_bug, clock } = self;
         if clock.is_virtual() {
             let message = "a `VirtualClock` works only with a `MemoryStore`: SQLite's threads do not see the runtime's time. Use a `ManualClock`";
             return Err(StoreError::Unsafe(message.to_owned()));
@@ -73,6 +74,9 @@ impl SqliteOptions {
         }
         let mut location_warning = None;
         if let Some(path) = location.path() {
+            if !accepts_wal_reset_bug {
+                versions::check_wal_reset_bug().map_err(|error| with_path(&location, error))?;
+            }
             // Check first, because opening an empty file writes a header to it.
             if existing && std::fs::metadata(path).is_ok_and(|file| file.len() == 0) {
                 return Err(with_path(&location, schema::empty_file()));

@@ -3,6 +3,7 @@
 use crate::backend::Tx;
 use crate::database::Database;
 use crate::fault::{Fault, begin_write};
+use crate::versions::set_authorizer;
 use crate::writer::Savepoints;
 use rusqlite::Connection;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization, TransactionOperation};
@@ -106,7 +107,8 @@ impl SqliteTransaction {
 
     /// Prevents the holder from committing.
     pub(crate) fn without_commit(mut self) -> Result<SqliteTransaction, StoreError> {
-        self.connection.authorizer(Some(deny_commit())).map_err(|error| Fault::Sql(error).into_store_error())?;
+        set_authorizer(&mut self.connection, Some(deny_commit()))
+            .map_err(|error| Fault::Sql(error).into_store_error())?;
         Ok(self)
     }
 
@@ -128,8 +130,7 @@ fn append_and_commit(
     append: Append,
     now: Timestamp,
 ) -> Result<Result<Written, Refused>, StoreError> {
-    connection
-        .authorizer(None::<fn(AuthContext<'_>) -> Authorization>)
+    set_authorizer(connection, None::<fn(AuthContext<'_>) -> Authorization>)
         .map_err(|error| Fault::Sql(error).into_store_error())?;
     if connection.is_autocommit() {
         let message = "the step ended its transaction itself: its effect cannot be committed with its outcome";
