@@ -45,7 +45,7 @@ mod value;
 mod value_form;
 
 pub use routes::Console;
-#[cfg(feature = "oidc")]
+#[cfg(feature = "oidc-no-provider")]
 pub use serve::Oidc;
 pub use serve::{
     ConsoleServer, LoginConfigError, NotAProxy, ParseUsersError, PeopleFile, PeopleFileError, Person, Proxy,

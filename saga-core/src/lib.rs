@@ -13,7 +13,7 @@ pub mod blobs;
 pub mod contract;
 pub mod decide;
 pub mod definition;
-#[cfg(feature = "http")]
+#[cfg(feature = "http-no-provider")]
 pub mod http;
 pub mod inside;
 pub mod journal;

@@ -19,11 +19,11 @@ pub use saga_model::shape::{JsonShape, ShapeOf};
 
 /// Returns the `HttpFailure` that `error` is. The engine cannot name that type, because the HTTP client depends on it.
 pub fn http_failure(error: &(dyn std::error::Error + 'static)) -> Option<crate::PlainFailure> {
-    #[cfg(feature = "http")]
+    #[cfg(feature = "http-no-provider")]
     if let Some(failure) = error.downcast_ref::<crate::http::HttpFailure>() {
         return Some(crate::PlainFailure::of(failure));
     }
-    #[cfg(not(feature = "http"))]
+    #[cfg(not(feature = "http-no-provider"))]
     let _ = error;
     None
 }
@@ -34,7 +34,7 @@ pub fn watch_error<E, Env>(cx: &crate::StepCx<Env>) -> impl FnOnce(E) -> E {
         // `TypeId` would reject an error that borrows, such as that of a poisoned mutex.
         let name = std::any::type_name::<E>();
         // The HTTP client knows whether its request was sent, whatever the step makes of its failure.
-        #[cfg(feature = "http")]
+        #[cfg(feature = "http-no-provider")]
         if name == std::any::type_name::<crate::http::HttpFailure>() {
             return error;
         }

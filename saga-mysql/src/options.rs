@@ -169,6 +169,13 @@ fn parse(url: &str) -> Result<MySqlConnectOptions, String> {
         }
     }
     let options = MySqlConnectOptions::from_url(&url).map_err(|error| error.to_string())?;
+    // The application asked for TLS, but left it out of sqlx, where `ssl-mode=preferred` would then never encrypt.
+    let driver_lacks_tls = cfg!(feature = "tls-no-provider") && !sqlx_core::net::tls::available();
+    if driver_lacks_tls && !matches!(options.get_ssl_mode(), MySqlSslMode::Disabled) {
+        return Err(
+            "sqlx has no TLS: enable one of its features, such as `tls-rustls-aws-lc-rs-native-roots`".to_owned()
+        );
+    }
     let verifies = matches!(options.get_ssl_mode(), MySqlSslMode::VerifyCa | MySqlSslMode::VerifyIdentity);
     if !verifies && url.query_pairs().any(|(name, _)| name == "ssl-ca" || name == "sslca") {
         return Err("`ssl-ca` has no effect without `ssl-mode=verify_ca` or `ssl-mode=verify_identity`".to_owned());

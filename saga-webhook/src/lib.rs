@@ -132,6 +132,9 @@ pub enum WebhookError {
     /// The message's timestamp is outside the [`TOLERANCE`].
     #[error("the timestamp of the message is more than 5 minutes in the past or in the future")]
     Time,
+    /// TLS cannot be set up, because the application has not chosen a provider for rustls.
+    #[error("{0}")]
+    Tls(String),
 }
 
 /// A notifier that posts each notice to a URL.
@@ -170,7 +173,7 @@ impl Webhook {
     /// empty secret if it needs none.
     ///
     /// # Errors
-    /// Returns an error if the URL or the secret is invalid for the format.
+    /// Returns an error if the URL or the secret is invalid for the format, or if rustls has no provider.
     pub fn with_format(format: Format, url: &str, secret: &str) -> Result<Webhook, WebhookError> {
         let address: Uri = url.parse().map_err(|_| WebhookError::Address)?;
         let is_local = matches!(address.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
@@ -180,13 +183,9 @@ impl Webhook {
             _ => return Err(WebhookError::Address),
         }
         let (recipient, url) = Recipient::new(format, url, secret)?;
-        #[allow(
-            deprecated,
-            reason = "a notice holds nothing that must stay secret for decades, and `ring` is already built"
-        )]
-        let provider = rustls::crypto::ring::default_provider();
+        let provider = saga_tls::provider().map_err(|error| WebhookError::Tls(error.to_string()))?;
         let tls = TlsConfig::builder()
-            .unversioned_rustls_crypto_provider(Arc::new(provider))
+            .unversioned_rustls_crypto_provider(provider)
             .root_certs(RootCerts::PlatformVerifier)
             .build();
         let config = Agent::config_builder().tls_config(tls).timeout_global(Some(REQUEST_TIMEOUT)).max_redirects(0);

@@ -89,6 +89,11 @@
 //! | `webhook-axum` | an axum route for those reports |
 //! | `nats` | the `nats` module, which publishes outbox messages to NATS |
 //! | `conformance` | the test suite that a custom store must pass |
+//!
+//! `postgres-tls`, `mysql`, `http`, `console-oidc`, `webhook`, `webhook-axum` and `nats` enable the `ring` provider of
+//! rustls. If your application uses another provider, append `-no-provider` to their names, as in `http-no-provider`.
+//! The library uses the provider that the process has installed, or else the one that is enabled. sqlx selects its own
+//! by feature, so `postgres-tls-no-provider` and `mysql-no-provider` need one of its TLS features.
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 #[doc(hidden)]
@@ -126,7 +131,7 @@ pub use saga_api as api;
 #[cfg(feature = "console")]
 #[doc(inline)]
 pub use saga_console as console;
-#[cfg(feature = "http")]
+#[cfg(feature = "http-no-provider")]
 #[doc(inline)]
 pub use saga_core::http;
 #[cfg(feature = "simulate")]
@@ -138,10 +143,10 @@ pub use saga_core::testing;
 #[cfg(feature = "schedules")]
 #[doc(inline)]
 pub use saga_core::{Schedule, cron, schedule};
-#[cfg(feature = "mysql")]
+#[cfg(feature = "mysql-no-provider")]
 #[doc(inline)]
 pub use saga_mysql::{self as mysql, MySqlStore};
-#[cfg(feature = "nats")]
+#[cfg(feature = "nats-no-provider")]
 #[doc(inline)]
 pub use saga_nats as nats;
 #[cfg(feature = "postgres")]
@@ -150,7 +155,7 @@ pub use saga_postgres::{self as postgres, PgStore};
 #[cfg(feature = "sqlite")]
 #[doc(inline)]
 pub use saga_sqlite::{self as sqlite, SqliteStore};
-#[cfg(feature = "webhook")]
+#[cfg(feature = "webhook-no-provider")]
 #[doc(inline)]
 pub use saga_webhook as webhook;
 

@@ -6,7 +6,7 @@
 //! If one of your steps has the name of a function here, such as `sleep` or `undo`, the name is ambiguous: rename the
 //! step, or import items by name. `use tokio::signal;` hides `signal`, so write `tokio::signal::ctrl_c()` in full.
 
-#[cfg(feature = "mysql")]
+#[cfg(feature = "mysql-no-provider")]
 #[doc(no_inline)]
 pub use crate::MySqlStore;
 #[cfg(feature = "postgres")]

@@ -105,7 +105,7 @@ impl Login {
         let is_poll = request.headers.contains_key("x-by-itself");
         match self.sessions.credential(cookie, !is_poll) {
             None => Ok(None),
-            #[cfg(feature = "oidc")]
+            #[cfg(feature = "oidc-no-provider")]
             Some(Credential::Provider { mut identity, .. }) => {
                 identity.principal.origin = self.origin(request);
                 Ok(Some(*identity))

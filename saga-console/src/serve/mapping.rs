@@ -21,7 +21,7 @@ pub(super) fn parse_config<T: DeserializeOwned>(json: &str) -> Result<T, LoginCo
 
 /// Whether the value of an attribute is known to belong to the user.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(not(feature = "oidc"), allow(dead_code, reason = "only claims have a verification"))]
+#[cfg_attr(not(feature = "oidc-no-provider"), allow(dead_code, reason = "only claims have a verification"))]
 pub(super) enum Trust {
     Trusted,
     /// The value is an address or a phone number, and the provider does not say whether it is verified.

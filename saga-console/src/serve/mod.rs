@@ -3,9 +3,9 @@
 mod cookies;
 mod login;
 mod mapping;
-#[cfg(feature = "oidc")]
+#[cfg(feature = "oidc-no-provider")]
 mod oidc;
-#[cfg(feature = "oidc")]
+#[cfg(feature = "oidc-no-provider")]
 mod oidc_routes;
 mod pages;
 mod people;
@@ -15,7 +15,7 @@ mod proxy_login;
 mod sessions;
 
 pub use mapping::LoginConfigError;
-#[cfg(feature = "oidc")]
+#[cfg(feature = "oidc-no-provider")]
 pub use oidc::Oidc;
 pub use people::{ParseUsersError, Person, Users, fresh_token};
 pub use people_file::{PeopleFile, PeopleFileError};
@@ -50,7 +50,7 @@ pub struct ConsoleServer {
     people: PeopleFile,
     proxies: Vec<Proxy>,
     proxy_login: Option<ProxyLogin>,
-    #[cfg(feature = "oidc")]
+    #[cfg(feature = "oidc-no-provider")]
     oidc: Option<Oidc>,
 }
 
@@ -73,13 +73,13 @@ impl ConsoleServer {
             people,
             proxies: Vec::new(),
             proxy_login: None,
-            #[cfg(feature = "oidc")]
+            #[cfg(feature = "oidc-no-provider")]
             oidc: None,
         }
     }
 
     /// Lets users log in with an OpenID Connect provider.
-    #[cfg(feature = "oidc")]
+    #[cfg(feature = "oidc-no-provider")]
     #[must_use]
     pub fn with_oidc(self, oidc: Oidc) -> ConsoleServer {
         ConsoleServer { oidc: Some(oidc), ..self }
@@ -122,10 +122,10 @@ impl ConsoleServer {
     pub fn router(self, is_open: bool) -> Router {
         let ConsoleServer { client, people, mut proxies, proxy_login, .. } = self;
         proxies.extend(proxy_login.iter().flat_map(|login| &login.proxies));
-        #[cfg(feature = "oidc")]
+        #[cfg(feature = "oidc-no-provider")]
         // The URL is absolute, because the attempt's cookie must be set on the host that the provider returns to.
         let oidc_url = self.oidc.as_ref().map(|oidc| format!("{}{}", oidc.console_url, oidc::START_PATH));
-        #[cfg(not(feature = "oidc"))]
+        #[cfg(not(feature = "oidc-no-provider"))]
         let oidc_url: Option<String> = None;
         let is_open = is_open || !proxies.is_empty() || oidc_url.as_ref().is_some_and(|url| url.starts_with("https:"));
         let has_sso = oidc_url.is_some() || proxy_login.is_some();
@@ -139,7 +139,7 @@ impl ConsoleServer {
         let login =
             Arc::new(Login { client, people, proxy_login, methods, sessions: Sessions::default(), proxies, is_open });
         let routes = login::routes(login.clone());
-        #[cfg(feature = "oidc")]
+        #[cfg(feature = "oidc-no-provider")]
         let routes = self.oidc.map(|oidc| oidc_routes::routes(login.clone(), oidc)).unwrap_or_default().merge(routes);
         let console = console.router().layer(from_fn_with_state(login, login::identify));
         console.merge(routes).layer(from_fn(middleware::protect)).layer(from_fn(redirect_to_login))

@@ -37,7 +37,7 @@ pub(super) enum Credential {
     /// A token. The session is valid only while the list of people has this digest under this ID.
     Token { id: String, digest: String },
     /// A login at the OpenID provider. `logout_url` ends the provider's own session.
-    #[cfg(feature = "oidc")]
+    #[cfg(feature = "oidc-no-provider")]
     Provider { identity: Box<saga_core::operator::Identity>, logout_url: Option<String> },
 }
 
@@ -46,7 +46,7 @@ impl Credential {
     pub(super) fn logout_url(self) -> Option<String> {
         match self {
             Credential::Token { .. } => None,
-            #[cfg(feature = "oidc")]
+            #[cfg(feature = "oidc-no-provider")]
             Credential::Provider { logout_url, .. } => logout_url,
         }
     }

@@ -178,11 +178,6 @@ fn hyper_client(is_encrypted: bool) -> io::Result<Transport> {
     if !is_encrypted {
         return Ok(client.build::<_, Body>(tcp).into_transport());
     }
-    #[allow(
-        deprecated,
-        reason = "`ring` lacks post-quantum key exchange, but is already built; users can pass their own client"
-    )]
-    let provider = rustls::crypto::ring::default_provider();
-    let tls = HttpsConnectorBuilder::new().with_provider_and_platform_verifier(provider)?;
+    let tls = HttpsConnectorBuilder::new().with_provider_and_platform_verifier(saga_tls::provider()?)?;
     Ok(client.build::<_, Body>(tls.https_only().enable_http1().wrap_connector(tcp)).into_transport())
 }

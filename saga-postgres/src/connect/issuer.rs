@@ -12,7 +12,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use tokio_rustls::rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use tokio_rustls::rustls::crypto::{WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature};
+use tokio_rustls::rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject};
 use tokio_rustls::rustls::server::ParsedCertificate;
 use tokio_rustls::rustls::{
@@ -52,8 +52,7 @@ pub(super) async fn handshake(
 ) -> io::Result<(Trust, io::Result<TlsStream<TcpStream>>)> {
     let parse = |pem: &[u8]| Vec::from_iter(CertificateDer::pem_slice_iter(pem).flatten());
     let roots = tls.root_for(options)?.as_deref().map(parse);
-    #[allow(deprecated, reason = "sqlx uses this provider too, and it needs only a C compiler")]
-    let provider = Arc::new(ring::default_provider());
+    let provider = saga_tls::provider()?;
     let verifier = Arc::new(Verifier {
         is_required: roots.is_some(),
         accepts_root: !tls.is_strict && matches!(options.get_ssl_mode(), PgSslMode::VerifyCa),

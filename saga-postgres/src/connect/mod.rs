@@ -1,7 +1,7 @@
 //! Opens connections to one server: parses the URL as libpq does, and gets current credentials for each connection.
 
 mod address;
-#[cfg(feature = "tls")]
+#[cfg(feature = "tls-no-provider")]
 mod issuer;
 mod login;
 mod parameters;

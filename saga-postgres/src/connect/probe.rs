@@ -77,7 +77,7 @@ impl Probe {
         max_age: Duration,
     ) -> io::Result<PgConnectOptions> {
         let Address { tls, auth, .. } = address;
-        let has_root = cfg!(feature = "tls") && tls.has_root_for(&options);
+        let has_root = cfg!(feature = "tls-no-provider") && tls.has_root_for(&options);
         if !has_root && auth.is_none() && tls.tls13.is_none() {
             return Ok(options);
         }
@@ -155,7 +155,7 @@ async fn close(mut stream: impl Stream) {
     drop(tokio::time::timeout(Duration::from_millis(100), tokio::io::copy(&mut stream, &mut tokio::io::sink())).await);
 }
 
-#[cfg(not(feature = "tls"))]
+#[cfg(not(feature = "tls-no-provider"))]
 async fn encrypted(socket: TcpStream, address: &Address, options: &PgConnectOptions) -> io::Result<Findings> {
     let requires_tls = !matches!(options.get_ssl_mode(), PgSslMode::Prefer);
     let auth = address.auth.as_ref().filter(|_| requires_tls).map(|auth| &auth.source);
@@ -165,7 +165,7 @@ async fn encrypted(socket: TcpStream, address: &Address, options: &PgConnectOpti
     }
 }
 
-#[cfg(feature = "tls")]
+#[cfg(feature = "tls-no-provider")]
 async fn encrypted(mut socket: TcpStream, address: &Address, options: &PgConnectOptions) -> io::Result<Findings> {
     use super::issuer;
 
@@ -194,7 +194,7 @@ async fn encrypted(mut socket: TcpStream, address: &Address, options: &PgConnect
     Ok(findings)
 }
 
-#[cfg(feature = "tls")]
+#[cfg(feature = "tls-no-provider")]
 impl Findings {
     /// Chooses how sqlx verifies the server. sqlx trusts the system's roots too, so it should also require a name.
     fn of_certificate(

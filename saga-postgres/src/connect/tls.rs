@@ -15,10 +15,10 @@ pub(super) struct Tls {
     /// The parameter that requires TLS 1.3.
     pub(super) tls13: Option<String>,
     /// Whether `sslmode` itself is `verify-ca`, rather than `require` with a root certificate.
-    #[cfg(feature = "tls")]
+    #[cfg(feature = "tls-no-provider")]
     pub(super) is_strict: bool,
     /// Whether `sslsni=1` asks for the URL's host as SNI, even if that keeps sqlx from requiring any name.
-    #[cfg(feature = "tls")]
+    #[cfg(feature = "tls-no-provider")]
     pub(super) sends_host: bool,
     root: Option<String>,
     certificate: Option<String>,
@@ -29,7 +29,7 @@ fn is_inline(source: &str) -> bool {
     source.trim_start().starts_with("-----BEGIN")
 }
 
-#[cfg(feature = "tls")]
+#[cfg(feature = "tls-no-provider")]
 fn read(source: &str) -> std::io::Result<Vec<u8>> {
     if is_inline(source) { Ok(source.into()) } else { std::fs::read(source) }
 }
@@ -91,20 +91,18 @@ fn identity(parameters: &mut Parameters) -> Result<(Option<String>, Option<Strin
 }
 
 /// Returns whether the driver can use these files as a client certificate.
-#[cfg(feature = "tls")]
+#[cfg(feature = "tls-no-provider")]
 fn can_present(certificate: &str, key: &str) -> bool {
     use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
-    use tokio_rustls::rustls::{crypto::ring, sign::CertifiedKey};
+    use tokio_rustls::rustls::sign::CertifiedKey;
     let (Ok(certificate), Ok(key)) = (CertificateDer::from_pem_file(certificate), PrivateKeyDer::from_pem_file(key))
     else {
         return false;
     };
-    #[allow(deprecated, reason = "sqlx uses this provider too, and it needs only a C compiler")]
-    let provider = ring::default_provider();
-    CertifiedKey::from_der(vec![certificate], key, &provider).is_ok()
+    saga_tls::provider().is_ok_and(|provider| CertifiedKey::from_der(vec![certificate], key, &provider).is_ok())
 }
 
-#[cfg(not(feature = "tls"))]
+#[cfg(not(feature = "tls-no-provider"))]
 fn can_present(_certificate: &str, key: &str) -> bool {
     std::fs::read_to_string(key).is_ok_and(|key| !key.contains("ENCRYPTED"))
 }
@@ -147,6 +145,13 @@ impl Tls {
             PgSslMode::VerifyCa | PgSslMode::VerifyFull => &[Scope::Encrypted, Scope::Verified],
         };
         parameters.check_protections(scopes)?;
+        // The application asked for TLS, but left it out of sqlx, where `sslmode=prefer` would then never encrypt.
+        let driver_lacks_tls = cfg!(feature = "tls-no-provider") && !sqlx_core::net::tls::available();
+        if driver_lacks_tls && scopes.contains(&Scope::Encrypted) {
+            return Err(
+                "sqlx has no TLS: enable one of its features, such as `tls-rustls-aws-lc-rs-native-roots`".to_owned()
+            );
+        }
         if let Some(list) = root.as_ref().and_then(|_| default_file("root.crl")) {
             return Err(format!("libpq would check the revocation list {list}, and `sslcrl` is not supported"));
         }
@@ -154,7 +159,7 @@ impl Tls {
             (PgSslMode::VerifyCa, None) => {
                 Some("without `sslrootcert`, `sslmode=verify-ca` accepts any certificate that the system trusts")
             }
-            (_, Some(_)) if !cfg!(feature = "tls") => {
+            (_, Some(_)) if !cfg!(feature = "tls-no-provider") => {
                 Some("without the feature `postgres-tls`, the system's roots are trusted as much as `sslrootcert`")
             }
             _ => None,
@@ -169,9 +174,9 @@ impl Tls {
             mode,
             raised_for,
             tls13: tls13.filter(|_| scopes.contains(&Scope::Encrypted)),
-            #[cfg(feature = "tls")]
+            #[cfg(feature = "tls-no-provider")]
             is_strict: parameters.is("sslmode", "verify-ca"),
-            #[cfg(feature = "tls")]
+            #[cfg(feature = "tls-no-provider")]
             sends_host: parameters.is("sslsni", "1"),
             root,
             certificate,
@@ -185,13 +190,13 @@ impl Tls {
     }
 
     /// Reads the current root certificates, if a connection with these options must be verified against them.
-    #[cfg(feature = "tls")]
+    #[cfg(feature = "tls-no-provider")]
     pub(super) fn root_for(&self, options: &PgConnectOptions) -> std::io::Result<Option<Vec<u8>>> {
         self.root.as_deref().filter(|_| self.has_root_for(options)).map(read).transpose()
     }
 
     /// Reads the client's current certificate and key.
-    #[cfg(feature = "tls")]
+    #[cfg(feature = "tls-no-provider")]
     pub(super) fn identity(&self) -> std::io::Result<Option<(Vec<u8>, Vec<u8>)>> {
         let sources = self.certificate.as_ref().zip(self.key.as_ref());
         sources.map(|(certificate, key)| Ok((read(certificate)?, read(key)?))).transpose()

@@ -19,6 +19,7 @@ const PACKAGES: &[&str] = &[
     "saga-store",
     "saga-store-suite",
     "saga-engine",
+    "saga-tls",
     "saga-http",
     "saga-operator",
     "saga-simulate",

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 /// Returns the members of the copy: the library and the simulated sagas. The macros come from the checkout.
 fn members() -> Vec<String> {
-    internal_folders().chain(["saga-core", "tests/mutants"].map(str::to_owned)).collect()
+    internal_folders().chain(["saga-core", "saga-core/tls", "tests/mutants"].map(str::to_owned)).collect()
 }
 
 fn internal_folders() -> impl Iterator<Item = String> {

@@ -110,8 +110,7 @@ async fn send(
     request.headers_mut().insert("user-agent", "saga-console".parse()?);
     let (client, request) = (Client::builder(TokioExecutor::new()), request.map(Full::<Bytes>::from));
     let response = if url.scheme() == "https" {
-        #[allow(deprecated, reason = "`ring` lacks post-quantum key exchange, but is the workspace's TLS provider")]
-        let provider = rustls::crypto::ring::default_provider();
+        let provider = saga_tls::provider()?;
         // Loading the system's certificates reads many files.
         let tls =
             tokio::task::spawn_blocking(|| HttpsConnectorBuilder::new().with_provider_and_platform_verifier(provider));
