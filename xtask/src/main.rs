@@ -17,6 +17,7 @@ mod fuzz;
 mod install;
 mod metamorphic;
 mod mutants;
+mod neighbours;
 mod runners;
 mod scratch;
 mod stage;

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 const EXEMPT_FOLDERS: &[&str] = &[
     "tests/ui/fail",
     "saga-macros/expansions",
+    "tests/application",
     "tests/bodies",
     "tests/compat",
     "tests/upgrade/payments-1.0",

@@ -10,7 +10,7 @@ use crate::tools::Tool::{self, System};
 use crate::tools::crates::{CARGO_DENY, MDBOOK, NEXTEST};
 use crate::tools::packages::{self, ACTIONLINT, MYSQL_8, POSTGRES_14, POSTGRES_18, TRAEFIK};
 use crate::workspace::Workspace;
-use crate::{Result, bodies, book, compat, compiler, fuzz, install, metamorphic, mutants};
+use crate::{Result, bodies, book, compat, compiler, fuzz, install, metamorphic, mutants, neighbours};
 use saga_programs::Program;
 use std::process::{Command, Stdio};
 
@@ -29,6 +29,7 @@ pub(super) const FULL_ONLY: &[Stage] = &[
     UPGRADE,
     WITHOUT_TLS,
     EACH_FEATURE,
+    NEIGHBOURS,
     WORKFLOW,
     INSTALL,
     FUZZ,
@@ -89,6 +90,14 @@ const EACH_FEATURE: Stage = Stage {
     remedy: "add the missing `#[cfg]`, or make the feature enable what it uses",
     needs: &[],
     run: |workspace| Ok(Count::passed(features::each_alone(workspace)?)),
+};
+
+const NEIGHBOURS: Stage = Stage {
+    name: "neighbours",
+    description: "the library resolves beside common crates, and runs with the oldest rusqlite and each TLS provider",
+    remedy: "widen the version range or remove the feature that conflicts; the project is in target/neighbours",
+    needs: &[POSTGRES, System(Program::OpenSsl)],
+    run: |workspace| Ok(Count::passed(neighbours::check(workspace)?)),
 };
 
 const WORKFLOW: Stage = Stage {
