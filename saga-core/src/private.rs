@@ -1,5 +1,6 @@
 //! Items that the macros' generated code and `typed-sagas` use. They can change in any release.
 
+pub use saga_engine::authoring::barrier::lock as lock_barrier;
 pub use saga_engine::authoring::requests::answer_shape;
 pub use saga_engine::authoring::transaction::{Begin, NoTransaction, Open, Worked, begin};
 pub use saga_engine::authoring::{

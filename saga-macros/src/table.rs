@@ -14,6 +14,7 @@ pub(crate) enum Place {
     Amount,
     Approval,
     Once,
+    Transactional,
 }
 
 impl Place {
@@ -30,6 +31,7 @@ impl Place {
             Place::Amount => "amount(..)",
             Place::Approval => "approval(..)",
             Place::Once => "once(..)",
+            Place::Transactional => "transactional(..)",
         }
     }
 }
@@ -121,7 +123,12 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "breaker", Takes::Path, "breaker = BANK"),
     row(Place::Step, "link", Takes::Template, "link = \"https://bank.example/payments?key={key}\""),
     row(Place::Step, "redact", Takes::Names, "redact(card, output)"),
-    row(Place::Step, "transactional", Takes::Nothing, "transactional"),
+    row(
+        Place::Step,
+        "transactional",
+        Takes::MaybeInside(Place::Transactional),
+        "transactional` or `transactional(own_connection)",
+    ),
     row(Place::Step, "allow", Takes::Names, "allow(misused_key)"),
     row(Place::Step, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Compensable, "undo", Takes::Path, "undo = release"),
@@ -134,6 +141,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Verifiable, "detects_undo", Takes::Nothing, "detects_undo"),
     row(Place::Idempotent, "key", Takes::Nothing, "key"),
     row(Place::Idempotent, "ttl", Takes::Duration, "ttl = \"24h\""),
+    row(Place::Transactional, "own_connection", Takes::Nothing, "own_connection"),
     row(Place::Retry, "max_attempts", Takes::Number, "max_attempts = 5"),
     row(Place::Retry, "initial_interval", Takes::Duration, "initial_interval = \"200ms\""),
     row(Place::Retry, "factor", Takes::Factor, "factor = 2.0"),

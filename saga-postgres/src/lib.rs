@@ -25,7 +25,6 @@ mod claim_cursor;
 mod connect;
 mod decode;
 mod dedicated_connection;
-mod escape;
 mod fast_path;
 mod fault;
 mod filter;
@@ -61,6 +60,8 @@ mod workers;
 mod write_ahead;
 mod write_back;
 mod writer;
+
+use saga_connection::internal::escape;
 
 pub use options::PgOptions;
 pub use participant::Participant;

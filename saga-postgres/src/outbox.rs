@@ -1,6 +1,4 @@
 //! The transactional outbox: steps write messages, and a relay delivers them.
-//!
-//! A writer locks the message's key until it commits, so the messages of a key are numbered in commit order.
 
 use crate::decode::all;
 use crate::escape::escape;
@@ -9,17 +7,12 @@ use crate::mutation::DELIVERED;
 use crate::workers::interval;
 use crate::write_back::column;
 use crate::{PgStore, PgTransaction};
+use saga_connection::internal::insert_message;
+use saga_connection::sqlx::StoreConnection;
 use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, ReservedRow, StuckMessages, Targets};
 use saga_store::{StoreFuture, rules};
 use std::time::Duration;
 use uuid::Uuid;
-
-const WRITE: &str = "
-    WITH numbered AS (
-        INSERT INTO {schema}.saga_outbox_keys AS k (key, last) VALUES ($2, 1)
-        ON CONFLICT (key) DO UPDATE SET last = k.last + 1 RETURNING last)
-    INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, written, run)
-    SELECT $1, $2, last, $3, $4, clock_timestamp(), $5 FROM numbered";
 
 /// Leases the first message of each key, unless it is already leased or a dead letter blocks the key. It skip-scans the
 /// keys after `$3`, then wraps around, until it has enough. Two concurrent relays select the same rows: the second
@@ -81,8 +74,9 @@ impl PgTransaction {
         let (id, body) = (self.message_ids.generate(topic, key), body.into());
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| sqlx::Error::Encode(Box::new(undeliverable)))?;
-        let insert = self.statements.query(WRITE).bind(id).bind(escape(key)).bind(escape(topic)).bind(body);
-        let written = insert.bind(self.run.map(|run| run.0)).execute(&mut **self).await;
+        let insert = insert_message(self.statements.schema(), id, topic, key, &body, self.run);
+        let is_persistent = self.statements.are_persistent;
+        let written = StoreConnection { connection: self, is_persistent }.query(insert).await;
         self.has_outbox_conflict = written.as_ref().is_err_and(is_serialization_conflict);
         written.map(|_| id)
     }

@@ -25,6 +25,10 @@ impl Statements {
         Statements { schema: schema.to_owned(), are_persistent, cache: RwLock::default() }
     }
 
+    pub(crate) fn schema(&self) -> &str {
+        &self.schema
+    }
+
     /// Returns the statement for a template. Templates are static, so no user input can reach the SQL.
     pub(crate) fn get(&self, text: &'static str) -> SqlStr {
         let key = (text.as_ptr().addr(), text.len());

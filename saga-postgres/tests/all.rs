@@ -25,6 +25,7 @@ mod notices;
 mod notifications;
 mod opening;
 mod operator_races;
+mod own_connection;
 mod participant;
 mod poison;
 mod pooler;

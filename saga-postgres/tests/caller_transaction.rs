@@ -3,12 +3,14 @@
 use crate::common::{query_number, run_sql};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
+use saga_core::store::StoreError;
 use saga_core::time::days;
 use saga_core::{CancelResult, ClientError, Engine, Handle, RunOutcome, Uncommitted};
 use saga_faults::shop::{Paid, order, worker};
 use saga_faults::{FakeRemote, wait_until};
 use saga_postgres::PgStore;
 use sqlx::{Executor, PgConnection, PgPool};
+use std::error::Error;
 
 pub(crate) struct Shop {
     pub(crate) engine: Engine<FakeRemote>,
@@ -102,6 +104,43 @@ async fn two_transactions_with_one_key_get_one_run() {
     });
     second.commit().await.unwrap();
     assert_eq!((other.id(), one.is_new(), other.is_new()), (one.id(), true, false));
+}
+
+/// The book's rule: repeat the transaction after `Unavailable`, or after `40001` or `40P01` from your own statements.
+fn calls_for_a_repeat(error: &(dyn Error + 'static)) -> bool {
+    let sqlstate = error.downcast_ref::<sqlx::Error>().and_then(|error| error.as_database_error()?.code());
+    matches!(error.downcast_ref(), Some(ClientError::Store(StoreError::Unavailable(_))))
+        || matches!(sqlstate.as_deref(), Some("40001" | "40P01"))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn serializable_starts_succeed_under_the_books_retry_rule() {
+    let shop = Shop::open().await;
+    let begin = async || shop.pool.begin_with("BEGIN ISOLATION LEVEL SERIALIZABLE").await.unwrap();
+    let place = async |mut tx: sqlx::PgTransaction<'_>, key: &str| -> Result<(), Box<dyn Error>> {
+        let run = shop.engine.start(order(1, vec![])).key(key).in_transaction(&shop.store, &mut tx).await?;
+        tx.execute("INSERT INTO orders VALUES (1)").await?;
+        run.commit(tx).await?;
+        Ok(())
+    };
+
+    // The snapshot of this transaction is older than the run with its key, and it has read what the other one writes.
+    let mut outdated = begin().await;
+    outdated.execute("SELECT count(*) FROM orders").await.unwrap();
+    place(begin().await, "first").await.unwrap();
+    let error = place(outdated, "first").await.unwrap_err();
+    assert!(error.is::<ClientError>() && calls_for_a_repeat(&*error), "{error:?}");
+    assert!(error.to_string().contains("roll back and repeat it") && error.to_string().contains("40001"), "{error}");
+
+    let client = async |name: &str| {
+        for number in 0..10 {
+            while let Err(error) = place(begin().await, &format!("{name} {number}")).await {
+                assert!(calls_for_a_repeat(&*error), "{error:?}");
+            }
+        }
+    };
+    tokio::join!(client("a"), client("b"), client("c"), client("d"));
+    assert_eq!((shop.count("orders").await, shop.count("saga.saga_runs").await), (41, 41));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,7 +1,8 @@
 //! Expands `#[step]` to a marker type, its `Step` impl, and the function that sagas call.
 
+use super::step_calls::{completed, spanned_call, variables};
 use super::text::option;
-use super::{hooks, inputs, step_function, text, wrapper};
+use super::{hooks, inputs, own_connection, step_function, text, wrapper};
 use crate::check::is;
 use crate::constant::Number;
 use crate::model::{Borrowed, Evidence, Passed, StepModel, arguments, krate_span};
@@ -51,7 +52,10 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let (contract, extras) = (contract(step), hooks::extras(step));
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
     let (function, stands_for, traits) = (step_function::expand(step), wrapper::constant(step), wrapper::traits(step));
-    let functions = [wrapper::delegation(step), Some(run(step, forms)), undo(step, forms), check(step, forms)];
+    let functions = match &step.transaction {
+        Some(transaction) if step.uses_own_connection() => own_connection::functions(step, transaction, forms),
+        _ => vec![wrapper::delegation(step), Some(run(step, forms)), undo(step, forms), check(step, forms)],
+    };
     let error = stored_error(krate, error);
     let compensable = (step.settings.has("compensable") || step.settings.has("read_only")).then(|| {
         quote!(#(#everywhere)* #[diagnostic::do_not_recommend] impl #krate::__private::generated::Compensable for #name {})
@@ -163,12 +167,6 @@ fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     Some(quote!(.#method(#function, #forms)))
 }
 
-/// Passes an undo or a check to `complete`, the library function that adds the parameters that it leaves out.
-fn completed(step: &StepModel, path: &Path, complete: &str) -> TokenStream {
-    let (krate, complete) = (krate_span(&step.krate, path.span()), text::code(&step.settings, complete));
-    quote_spanned!(path.span()=> #krate::__private::generated::#complete(#path))
-}
-
 /// Generates an expression for the user's undo or check function. `made` is `None` for a check, and `Some` for an undo.
 /// The inner value is the step's output type, if the undo takes the output by reference.
 ///
@@ -185,13 +183,6 @@ fn function(step: &StepModel, function: TokenStream, made: Option<Option<&Type>>
     let (cx, others) = (inputs::local("cx"), variables(step, made.map(|_| inputs::local("made"))));
     let call = spanned_call(&function, &quote!(#cx #others), function.span());
     quote!(|#cx #others| #call)
-}
-
-/// Generates the closure parameters after the context, each preceded by a comma: the inputs, then the output.
-fn variables(step: &StepModel, made: Option<Ident>) -> TokenStream {
-    let inputs = (0..step.inputs.len()).map(|index| inputs::local(&format!("input{index}")));
-    let variables = inputs.chain(made);
-    quote!(#(, #variables)*)
 }
 
 fn has_deref_target(ty: &Type) -> bool {
@@ -236,15 +227,6 @@ fn transactional_closure(
             ::core::result::Result::Ok((#tx, answered))
         }
     }
-}
-
-fn spanned_call(function: &TokenStream, arguments: &TokenStream, span: Span) -> TokenStream {
-    let arguments = arguments.clone().into_iter().map(|mut tree| {
-        tree.set_span(tree.span().located_at(span));
-        tree
-    });
-    let arguments: TokenStream = arguments.collect();
-    quote_spanned!(span=> #function(#arguments))
 }
 
 /// Generates `Step::CONTRACT` if the step declares more than `OUTLINE` encodes.
@@ -298,6 +280,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         settings.inside("verifiable").filter(|check| check.has("detects_undo")).map(|_| quote!(.with_undo_detection())),
         (!functions.is_empty()).then(|| quote!(.with_required_functions(const { &[#(#functions),*] }))),
         set_windows,
+        step.uses_own_connection().then(|| quote!(.with_own_connection())),
         set_declared,
         (!renamed.is_empty()).then(|| quote!(.with_redacted_parameters(&[#(#renamed),*]))),
         inputs::renamed_path(&step.item.signature.ident, settings).map(|path| quote!(.with_function(#path))),
@@ -356,7 +339,7 @@ fn windows(settings: &Settings) -> [Option<TokenStream>; 2] {
 /// Returns the source of `Step::OUTLINE`, the compact encoding of the basic contract that `saga_core::contract` parses.
 pub(super) fn outline(step: &StepModel) -> String {
     let settings = &step.settings;
-    let classes = [reversibility(settings), idempotency(settings)];
+    let classes = [reversibility(step), idempotency(step)];
     let [_, until] = windows(settings);
     let requires = match until {
         _ if !step.requires().is_empty() || settings.has("provisional") => '!',
@@ -440,9 +423,11 @@ fn name_hash(name: &str) -> [char; 2] {
 
 /// Encodes the reversibility class. If an invalid step has none, falls back to `read_only`, which causes no follow-up
 /// errors in sagas.
-fn reversibility(settings: &Settings) -> char {
+fn reversibility(step: &StepModel) -> char {
+    let settings = &step.settings;
     match settings.inside("compensable") {
-        Some(inside) if inside.has("needs") => 'o',
+        // A barrier row supplies the output, so the engine can call such an undo without it.
+        Some(inside) if inside.has("needs") && !step.uses_own_connection() => 'o',
         Some(_) => 'c',
         None if settings.has("irreversible") => 'i',
         None if settings.has("verifiable") || settings.has("no_undo") => 'k',
@@ -450,8 +435,11 @@ fn reversibility(settings: &Settings) -> char {
     }
 }
 
-fn idempotency(settings: &Settings) -> char {
-    if settings.has("transactional") {
+fn idempotency(step: &StepModel) -> char {
+    let settings = &step.settings;
+    if step.uses_own_connection() {
+        'k'
+    } else if settings.has("transactional") {
         't'
     } else if settings.has("not_idempotent") {
         'n'

@@ -92,6 +92,11 @@ impl StepModel {
         self.settings.get_inside("idempotent", "key").is_some()
     }
 
+    /// Returns whether the step is declared `transactional(own_connection)`.
+    pub(crate) fn uses_own_connection(&self) -> bool {
+        self.settings.get_inside("transactional", "own_connection").is_some()
+    }
+
     /// Returns the steps in `requires(..)`, except the step itself, which the checks reject.
     pub(crate) fn requires(&self) -> Vec<&[Path]> {
         let requirements = self.settings.requirements("requires").into_iter().flatten().map(Vec::as_slice);

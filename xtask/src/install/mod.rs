@@ -26,6 +26,7 @@ const PACKAGES: &[&str] = &[
     "saga-testing",
     "saga-core",
     "saga-sqlite",
+    "saga-connection",
     "saga-postgres",
     "saga-mysql",
     "saga-nats",

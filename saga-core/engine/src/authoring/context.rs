@@ -2,6 +2,7 @@
 
 use super::attempt_view::{AttemptView, Requests};
 use crate::key_forms::{AttemptForms, KeyUse};
+use crate::storage::encoding::Encoding;
 use saga_model::contract::Idempotency;
 use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::run::{CallNumber, RunId};
@@ -167,6 +168,8 @@ pub struct AttemptCx {
     pub(crate) span: tracing::Span,
     /// The engine's store. A transactional step compares it with the store in its environment.
     pub(crate) store: Arc<dyn Any + Send + Sync>,
+    /// The engine's codec, for an output that is also stored in a barrier row.
+    pub(crate) encoding: Encoding,
     /// The run's access to the blob store, if the engine has one.
     pub blobs: Option<Arc<BlobAccess>>,
 }
@@ -404,6 +407,10 @@ impl<E> StepCx<E> {
 
     pub(crate) fn with_idempotency(self, idempotency: Idempotency) -> StepCx<E> {
         self.configured(|requests| requests.idempotency = Some(idempotency))
+    }
+
+    pub(super) fn attempt_cx(&self) -> &AttemptCx {
+        &self.undo.attempt
     }
 
     pub(crate) fn store(&self) -> &(dyn Any + Send + Sync) {

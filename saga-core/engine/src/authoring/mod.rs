@@ -6,6 +6,7 @@ mod after_undo;
 mod arity;
 mod attempt_view;
 mod await_point;
+pub mod barrier;
 mod call;
 mod compound;
 mod context;
@@ -31,6 +32,7 @@ mod saga_inputs;
 mod saga_type;
 mod signals;
 mod signature;
+pub mod sqlstate;
 pub mod step;
 pub mod step_table;
 #[cfg(feature = "testing")]

@@ -139,7 +139,8 @@ impl PlainFailure {
     }
 
     /// Creates an error whose class describes only the operation that failed.
-    fn converted(class: Class, message: String) -> PlainFailure {
+    #[doc(hidden)]
+    pub fn converted(class: Class, message: String) -> PlainFailure {
         PlainFailure { basis: Unstored(Basis::Converted), ..PlainFailure::new(class, message) }
     }
 }

@@ -75,6 +75,7 @@ impl TestAttempt {
             cancelled: if phase == Phase::Undo { Arc::default() } else { self.cancellation.0.clone() },
             span: tracing::Span::current(),
             store,
+            encoding: Default::default(),
             blobs: Some(Arc::new(blobs)),
         }
     }

@@ -121,6 +121,7 @@ impl RunDriver {
             effect_key: sent,
             attempt,
             store: shared.store.clone(),
+            encoding: shared.encoding.clone(),
             blobs: shared.encoding.blob_access(self.id(), contract.is_transactional()),
             fence: Fence { epoch: self.lease.fence, deadline: self.lease.until().into_std() },
             deadline: Instant::now() + failures.backoff() + contract.timeout,

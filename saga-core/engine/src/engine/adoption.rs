@@ -149,7 +149,7 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     /// The adoption is refused if the step is `transactional`: look up its outcome in your database instead.
     pub fn sent<T: Step>(mut self, key: impl Into<String>, evidence: impl Into<String>) -> Self {
         self.check_step::<T>();
-        if T::CONTRACT.is_transactional() {
+        if T::CONTRACT.writes_in_a_transaction() {
             let message = format!(
                 "`{}` is `transactional`, so it would run again: check the database, then adopt it as `applied` or leave it out",
                 T::CONTRACT.name

@@ -82,6 +82,14 @@ impl Encoding {
         payload.coded().map_or(payload.bytes().len(), <[u8]>::len)
     }
 
+    /// Decodes bytes that the codec has encoded.
+    pub(crate) fn decode_bytes(&self, coded: &[u8]) -> Result<Vec<u8>, PayloadError> {
+        let undecodable = |why: &str| PayloadError::Undecodable { why: cut(why) };
+        let codec =
+            self.codec.as_ref().ok_or_else(|| undecodable("it was written with a codec, and none is set here"))?;
+        codec.decode(coded).map_err(|error| undecodable(&error.to_string()))
+    }
+
     /// Adds the plain form to a payload that was read from the store.
     pub fn decode(&self, payload: &mut Payload) -> Result<(), PayloadError> {
         if let (Some(codec), Some(coded)) = (&self.codec, payload.coded()) {

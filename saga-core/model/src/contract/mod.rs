@@ -10,6 +10,7 @@ mod intent;
 mod key_memory;
 mod limit;
 pub mod outline;
+mod own_connection;
 mod policy;
 mod quiet_period;
 mod retry;

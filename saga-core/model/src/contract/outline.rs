@@ -93,6 +93,7 @@ pub(super) struct PrivateFields {
     pub(super) declared_retries: DeclaredRetries,
     pub(super) is_provisional: bool,
     pub(super) detects_undo: bool,
+    pub(super) uses_own_connection: bool,
     /// The Rust names of the redacted inputs that have another name in the journal.
     redacted_parameters: &'static [&'static str],
     /// The Rust path of a step or child that declares `name`, or `""`.
@@ -132,6 +133,7 @@ impl Names {
             declared_retries: DeclaredRetries::NONE,
             is_provisional: false,
             detects_undo: false,
+            uses_own_connection: false,
             redacted_parameters: &[],
             function: "",
             alternatives: &[],

@@ -113,6 +113,12 @@ impl KeyTarget {
         Some(KeyTarget { call, renewals: renewals.unwrap_or(0), ..self })
     }
 
+    /// Returns whether `key` is a long key of this call, and not one that was adopted from another system.
+    #[doc(hidden)]
+    pub fn is_own_key(self, key: &str) -> bool {
+        self.parse_own(key).is_some()
+    }
+
     /// Converts `key`, the long key of this request, to `form`. If `Engine::adopt` imported the effect from another
     /// system, its key is returned unchanged, because the remote service knows the effect only by that key.
     pub fn key_in(self, key: &str, form: KeyForm) -> String {

@@ -29,7 +29,8 @@ impl Adoptable {
 
     pub(super) fn options(&self) -> Vec<Event> {
         let step_events = |(call, contract, _): &(CallNumber, &StepContract, Payload)| {
-            let in_doubt = (!contract.is_transactional() && !contract.is_read_only()).then_some(Kind::AdoptInDoubt);
+            let in_doubt =
+                (!contract.writes_in_a_transaction() && !contract.is_read_only()).then_some(Kind::AdoptInDoubt);
             [Kind::Adopt].into_iter().chain(in_doubt).map(|kind| kind.event().at(*call)).collect::<Vec<_>>()
         };
         // If the saga starts with a wait or a child, adopt the run with no completed steps.

@@ -136,7 +136,9 @@ impl Companion {
     /// Finds a step's input that an undo names where it receives the output. With `needs = output`, both can have
     /// the same type.
     fn input_in_place_of_output<'a>(&self, step: &'a StepModel) -> Option<&'a Ident> {
-        step.settings.get_inside("compensable", "needs")?;
+        if !step.uses_own_connection() {
+            step.settings.get_inside("compensable", "needs")?;
+        }
         let mut parameters = typed_inputs(&self.function.sig).skip(1 + usize::from(step.transaction.is_some()));
         let only =
             parameters.next().filter(|only| matches!(*only.ty, Type::Reference(_)) && parameters.next().is_none())?;

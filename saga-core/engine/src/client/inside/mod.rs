@@ -27,10 +27,13 @@ impl<S: SagaType> StartRun<S> {
     /// Starts the run inside your own transaction, so that your rows and the run are committed atomically.
     ///
     /// `store` must be this client's store. With a `PgStore` or a `MySqlStore`, pass sqlx's `&mut tx` and await the
-    /// result. With a `SqliteStore`, pass rusqlite's `&tx`; the call blocks, as rusqlite does.
+    /// result. With a `SqliteStore`, pass rusqlite's `&tx`; the call blocks, as rusqlite does. For another
+    /// PostgreSQL driver, pass the `Database` of its adapter instead of the store.
     ///
     /// # Errors
-    /// Fails like an awaited start. The transaction remains usable after [`ClientError::Refused`].
+    /// Fails like an awaited start. The transaction remains usable after [`ClientError::Refused`]. After
+    /// [`StoreError::Unavailable`](saga_store::StoreError::Unavailable), which includes a conflict with another
+    /// transaction, roll back and repeat the whole transaction.
     #[doc(alias = "inside")]
     pub fn in_transaction<'a, D: JoinsTransactions>(
         self,
@@ -179,12 +182,13 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     /// returns a handle.
     pub fn commit<'a>(self, tx: D::Transaction<'a>) -> D::Answer<'a, Result<Handle<S>, D::Error>> {
         let Uncommitted { handle, store } = self;
-        store.commit_then(tx, move || {
-            metrics::counter!("saga_runs_started_total", "saga" => S::DEFINITION.name)
-                .increment(handle.is_new().into());
-            handle.untyped.client.due.notify_one();
-            handle
-        })
+        store.commit_then(tx, move || after_commit(handle))
+    }
+
+    /// Like [`Self::commit`], for a transaction that the application has committed itself.
+    #[doc(hidden)]
+    pub fn assume_committed(self) -> Handle<S> {
+        after_commit(self.handle)
     }
 
     /// Exists only to produce a helpful compile error.
@@ -207,6 +211,13 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         let UntypedHandle { tenant, key, definition, client, .. } = self.handle.untyped.clone();
         Box::new(Item { tenant, key, definition, post, message, encoding: client.encoding().clone() })
     }
+}
+
+/// Counts a new run, and wakes the workers of this process.
+fn after_commit<S: SagaType>(handle: Handle<S>) -> Handle<S> {
+    metrics::counter!("saga_runs_started_total", "saga" => S::DEFINITION.name).increment(handle.is_new().into());
+    handle.untyped.client.due.notify_one();
+    handle
 }
 
 type Outcome<S> = Result<RunOutcome<<S as SagaType>::Output, <S as SagaType>::Error>, ClientError>;

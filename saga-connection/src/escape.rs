@@ -5,7 +5,8 @@ use std::borrow::Cow;
 /// The escape character, which is rare in ordinary text. NUL is stored as `\u{1}0`, and `\u{1}` as `\u{1}1`.
 const ESCAPE: char = '\u{1}';
 
-pub(crate) fn escape(text: &str) -> Cow<'_, str> {
+/// Escapes text for a column of the store.
+pub fn escape(text: &str) -> Cow<'_, str> {
     // NUL and `ESCAPE` are the two lowest bytes, so test the minimum. Unlike a search, that loop is vectorized.
     if text.bytes().fold(u8::MAX, u8::min) <= ESCAPE as u8 {
         Cow::Owned(text.replace(ESCAPE, "\u{1}1").replace('\0', "\u{1}0"))
@@ -14,7 +15,8 @@ pub(crate) fn escape(text: &str) -> Cow<'_, str> {
     }
 }
 
-pub(crate) fn unescape(text: &str) -> Cow<'_, str> {
+/// Reverses [`escape`].
+pub fn unescape(text: &str) -> Cow<'_, str> {
     if text.contains(ESCAPE) { text.replace("\u{1}0", "\0").replace("\u{1}1", "\u{1}").into() } else { text.into() }
 }
 

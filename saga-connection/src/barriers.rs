@@ -1,0 +1,116 @@
+//! The SQL of the table of barrier rows. The engine's `authoring::barrier` has the rules.
+
+use crate::driver::{Execute, Statement};
+use crate::error::Error;
+use crate::escape::escape;
+use crate::text;
+use saga_engine::authoring::barrier::{BarrierRequest, BarrierRow, BarrierState, StoredOutput};
+use saga_model::run::RunId;
+use std::time::Duration;
+use uuid::Uuid;
+
+/// The SQL that creates the table `saga_barriers`, for your own migration tool. It is one idempotent statement.
+///
+/// The name has no schema, so the table belongs in the `search_path` of your pool. Steps need `SELECT`, `INSERT` and
+/// `UPDATE` on it, and [`Database::prune`](crate::Database::prune) needs `DELETE`.
+pub const MIGRATION: &str = include_str!("migration.sql");
+
+const IS_INSTALLED: &str = "SELECT to_regclass('saga_barriers')::text AS value";
+
+/// Two concurrent `CREATE TABLE IF NOT EXISTS` can violate a unique index of the catalog.
+const SERIALIZE_INSTALLS: &str = "SELECT pg_advisory_xact_lock(hashtext('saga_barriers'))::text AS value";
+
+/// A worker that hangs or loses its network must not keep its locks, so the attempt's time limits each statement and
+/// each pause. `$1` is that time in milliseconds, and a stricter limit of the application stays. The commit must be
+/// durable, because the journal will record it.
+const SETTINGS: &str = "
+    SELECT count(set_config(name, least(nullif(extract(epoch FROM current_setting(name)::interval) * 1000, 0), $1::int)::int::text, true))
+        || set_config('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true)
+        AS value
+    FROM unnest(ARRAY['statement_timeout', 'idle_in_transaction_session_timeout']) name";
+
+/// Waits for any open transaction that has written the row. It always writes, so it never trusts an old snapshot: above
+/// `READ COMMITTED`, a concurrent commit makes it fail. For the same reason, it fails on a standby.
+const LOCK: &str = "
+    INSERT INTO saga_barriers AS b (run, key, state, epoch) VALUES ($1::uuid, $2, 'absent', $3::bigint)
+    ON CONFLICT (run, key) DO UPDATE SET epoch = greatest(b.epoch, excluded.epoch), at = clock_timestamp()
+    RETURNING json_build_array(state, epoch, encode(output, 'base64'), is_encoded)::text AS value";
+
+/// The row exists, unless the step has ended the transaction itself. Its writes are then recorded all the same.
+const RECORD: &str = "
+    INSERT INTO saga_barriers (run, key, epoch, state, output, is_encoded)
+    VALUES ($1::uuid, $2, $3::bigint, $4, decode($5, 'base64'), $6::boolean)
+    ON CONFLICT (run, key) DO UPDATE SET state = excluded.state, output = excluded.output, is_encoded = excluded.is_encoded";
+
+const OLD_RUNS: &str = "
+    SELECT coalesce(json_agg(run ORDER BY run), '[]')::text AS value FROM (
+        SELECT DISTINCT run FROM saga_barriers WHERE run > $1::uuid AND at < now() - $2::interval ORDER BY run LIMIT 500) page";
+
+const DELETE: &str = "
+    WITH deleted AS (
+        DELETE FROM saga_barriers
+        WHERE run = ANY(ARRAY(SELECT json_array_elements_text($1::json)::uuid)) AND at < now() - $2::interval RETURNING 1)
+    SELECT count(*)::text AS value FROM deleted";
+
+pub(crate) async fn install(transaction: &mut dyn Execute) -> Result<(), Error> {
+    // A role that may use the table may lack the privilege to create it.
+    if transaction.execute(Statement::new(IS_INSTALLED)).await?.is_none() {
+        transaction.execute(Statement::new(SERIALIZE_INSTALLS)).await?;
+        transaction.execute(Statement::new(MIGRATION)).await?;
+    }
+    Ok(())
+}
+
+/// Runs a statement that uses no table but `saga_barriers`.
+async fn execute(transaction: &mut dyn Execute, statement: Statement) -> Result<Option<String>, Error> {
+    const UNDEFINED_TABLE: &str = "42P01";
+    match transaction.execute(statement).await {
+        Err(error) if error.sqlstate() == Some(UNDEFINED_TABLE) => Err(Error::NotInstalled),
+        result => result,
+    }
+}
+
+fn for_row(sql: &str, request: &BarrierRequest) -> Statement {
+    Statement::new(sql).bind(request.run.0).bind(escape(&request.effect_key)).bind(request.epoch)
+}
+
+pub(crate) async fn lock(transaction: &mut dyn Execute, request: &BarrierRequest) -> Result<BarrierRow, Error> {
+    const EXPECTED: &str = "a row of `saga_barriers`";
+    // Zero would turn the limits off.
+    let milliseconds = i32::try_from(request.time_left.as_millis()).unwrap_or(i32::MAX).max(1);
+    transaction.execute(Statement::new(SETTINGS).bind(milliseconds)).await?;
+    let row = execute(transaction, for_row(LOCK, request)).await?.unwrap_or_default();
+    let (state, epoch, output, is_encoded): (String, u64, Option<String>, bool) = text::json(&row, EXPECTED)?;
+    let state = match (state.as_str(), output) {
+        ("absent", _) => BarrierState::Absent,
+        ("applied", Some(output)) => BarrierState::Applied(StoredOutput { bytes: text::bytes(&output)?, is_encoded }),
+        ("undone", _) => BarrierState::Undone,
+        _ => return Err(Error::Unexpected(EXPECTED)),
+    };
+    Ok(BarrierRow { state, epoch })
+}
+
+pub(crate) fn record(request: &BarrierRequest, state: BarrierState) -> Statement {
+    let (name, output) = match state {
+        BarrierState::Absent => ("absent", None),
+        BarrierState::Applied(output) => ("applied", Some(output)),
+        BarrierState::Undone => ("undone", None),
+    };
+    let is_encoded = output.as_ref().is_some_and(|output| output.is_encoded);
+    let output = output.map(|output| text::base64(&output.bytes));
+    for_row(RECORD, request).bind(name).bind_optional(output).bind(is_encoded)
+}
+
+/// Returns the next page of the runs that have a row of at least this age.
+pub(crate) async fn old_runs(transaction: &mut dyn Execute, after: Uuid, age: Duration) -> Result<Vec<RunId>, Error> {
+    let page = execute(transaction, Statement::new(OLD_RUNS).bind(after).bind(text::interval(age))).await?;
+    let runs: Vec<Uuid> = text::json(&page.unwrap_or_default(), "run IDs")?;
+    Ok(runs.into_iter().map(RunId).collect())
+}
+
+/// Deletes the rows of these runs that have at least this age, and returns their number.
+pub(crate) async fn delete(transaction: &mut dyn Execute, runs: &[RunId], age: Duration) -> Result<u64, Error> {
+    let runs = serde_json::Value::from_iter(runs.iter().map(|run| run.0.to_string()));
+    let count = execute(transaction, Statement::new(DELETE).bind(runs).bind(text::interval(age))).await?;
+    text::json(&count.unwrap_or_default(), "a count")
+}

@@ -1,0 +1,61 @@
+//! Expands the functions of a `transactional(own_connection)` step, each of which first locks the step's barrier row.
+
+use super::inputs;
+use super::step_calls::{completed, spanned_call, variables};
+use crate::model::{StepModel, krate_span};
+use proc_macro2::{Ident, TokenStream};
+use quote::{quote, quote_spanned};
+use syn::Type;
+use syn::spanned::Spanned;
+
+/// Generates the calls that pass the step, its undo and its check to the attempt.
+pub(super) fn functions(step: &StepModel, transaction: &Type, forms: &TokenStream) -> Vec<Option<TokenStream>> {
+    let (cx, lock) = (inputs::local("cx"), lock(step, transaction));
+    vec![Some(run(step, &lock, forms)), undo(step, &lock, forms), Some(quote!(.own_check(|#cx| #lock)))]
+}
+
+/// An environment that does not match the transaction is reported at the transaction's type.
+fn lock(step: &StepModel, transaction: &Type) -> TokenStream {
+    let (span, cx) = (transaction.span(), inputs::local("cx"));
+    let (krate, cx) = (krate_span(&step.krate, span), Ident::new(&cx.to_string(), cx.span().located_at(span)));
+    quote_spanned!(span=> #krate::__private::lock_barrier::<Self, #transaction>(#cx))
+}
+
+fn run(step: &StepModel, lock: &TokenStream, forms: &TokenStream) -> TokenStream {
+    let name = &step.item.signature.ident;
+    let ([cx, tx], others) = (["cx", "tx"].map(inputs::local), variables(step, None));
+    let method = inputs::numbered("own_step", &step.inputs, name.span());
+    let call = spanned_call(&quote!(#name), &quote!(#cx, &mut #tx #others), name.span());
+    quote! {
+        .#method(|#cx #others| async move {
+            let mut #tx = match #lock.for_step().await {
+                ::core::result::Result::Ok(locked) => locked,
+                ::core::result::Result::Err(result) => return result,
+            };
+            let returned = #call.await;
+            #tx.finish_step(returned).await
+        }, #forms)
+    }
+}
+
+/// The call has the span of the user's path, so a wrong signature is reported there.
+fn undo(step: &StepModel, lock: &TokenStream, forms: &TokenStream) -> Option<TokenStream> {
+    let path = step.settings.inside("compensable")?.path("undo")?;
+    let krate = krate_span(&step.krate, path.span());
+    let ([cx, tx, made], others) = (["cx", "tx", "made"].map(inputs::local), variables(step, None));
+    let method = inputs::numbered("own_undo", &step.inputs, path.span());
+    let complete = format!("complete_undo::<(_, _), ({}), &Self::Output, _, _>", "_,".repeat(step.inputs.len()));
+    let output = quote_spanned!(path.span()=> #made.get());
+    let arguments = quote!(#krate::__private::UndoContext::of(#cx), &mut #tx #others, #output);
+    let call = spanned_call(&completed(step, path, &complete), &arguments, path.span());
+    Some(quote! {
+        .#method(|#cx #others, #made| async move {
+            let (mut #tx, #made) = match #lock.for_undo(#made).await {
+                ::core::result::Result::Ok(locked) => locked,
+                ::core::result::Result::Err(result) => return result,
+            };
+            let returned = #call.await;
+            #tx.finish_undo(returned).await
+        }, #forms)
+    })
+}
