@@ -51,7 +51,7 @@ pub use saga_engine::{
     StepView, Uncommitted, all, first, join, undo_on_error,
 };
 pub use saga_engine::{
-    ChildrenRunOn, EngineHealth, HealthProblem, Incident, IncidentCause, IncidentNotifier, Registrar,
+    ChildrenRunOn, DueReport, EngineHealth, HealthProblem, Incident, IncidentCause, IncidentNotifier, Registrar,
 };
 pub use saga_macros::{Environment, Failure, Signal, part, saga, step};
 pub use saga_model::contract::{Breaker, Defaults, Limit, StepPolicy};

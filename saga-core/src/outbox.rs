@@ -3,8 +3,8 @@
 //! Messages with the same key are delivered in commit order.
 
 pub use saga_store::outbox::{
-    AfterFailure, Delivery, Message, MessageIds, Outbox, Publish, PublishError, Relay, RelaySettings, ReservedRow,
-    StuckMessages, Targets, Undeliverable,
+    AfterFailure, Delivery, Message, MessageIds, Outbox, Publish, PublishError, Relay, RelayError, RelaySettings,
+    ReservedRow, StuckMessages, Targets, Undeliverable,
 };
 
 /// The conformance suite for outboxes.

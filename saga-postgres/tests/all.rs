@@ -34,6 +34,8 @@ mod psql_parity;
 mod purge;
 mod replicated;
 mod restore;
+#[path = "../../tests/databases/run_due.rs"]
+mod run_due;
 mod server_statistics;
 mod sql_functions;
 mod start_keys;

@@ -34,6 +34,11 @@ impl Database {
         Database { store, pool, server }
     }
 
+    /// Returns the argument of [`open_at`], for another process.
+    pub(crate) fn location(&self) -> String {
+        self.server.url()
+    }
+
     /// Opens the store again, as another process would.
     pub(crate) async fn reopen(&self) -> Store {
         Store::open(&self.server.url()).await.unwrap()
@@ -73,6 +78,10 @@ impl Database {
     pub(crate) async fn begin(&self) -> CallerTransaction {
         self.pool.begin().await.unwrap()
     }
+}
+
+pub(crate) async fn open_at(location: &str) -> Store {
+    Store::open(location).await.unwrap()
 }
 
 pub(crate) fn connection(tx: &mut CallerTransaction) -> &mut PgConnection {

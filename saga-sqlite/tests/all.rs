@@ -15,6 +15,8 @@ mod opening;
 mod processes;
 mod replaced_file;
 mod restored_keys;
+#[path = "../../tests/databases/run_due.rs"]
+mod run_due;
 mod schema_doc;
 mod takeover;
 mod transactional;

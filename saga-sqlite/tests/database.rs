@@ -32,6 +32,11 @@ impl Database {
         Database { store: file.store.clone(), file }
     }
 
+    /// Returns the argument of [`open_at`], for another process.
+    pub(crate) fn location(&self) -> String {
+        self.file.path.to_str().unwrap().to_owned()
+    }
+
     /// Opens the store again, as another process would.
     pub(crate) async fn reopen(&self) -> Store {
         Store::open(&self.file.path).unwrap()
@@ -64,6 +69,10 @@ impl Database {
         // The transaction borrows its connection.
         Box::leak(Box::new(self.file.sql())).transaction_with_behavior(TransactionBehavior::Immediate).unwrap()
     }
+}
+
+pub(crate) async fn open_at(location: &str) -> Store {
+    Store::open(location).unwrap()
 }
 
 pub(crate) fn connection(tx: &mut CallerTransaction) -> &Connection {

@@ -123,3 +123,15 @@ async fn dead_letters_and_old_messages_are_counted_up_to_a_limit() {
         assert_eq!(db.store.count_stuck(age, limit).await.unwrap(), Some(StuckMessages::new(dead, overdue)));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deliver_due_returns_when_only_failed_messages_are_left() {
+    let (db, broker) = (Database::open().await, Broker::new(0));
+    let deliver_due = async || Relay::deliver_due(db.store.clone(), broker.clone(), settings(1), LONG).await.unwrap();
+    write(&db.store, &[("a", "1"), ("a", "2"), ("b", "1")]).await;
+    assert_eq!(deliver_due().await.next_due_in, None);
+    assert_eq!(*broker.received.borrow(), ["a 1", "b 1", "a 2"]);
+    write(&db.store, &[("a", "failing"), ("a", "3"), ("b", "2")]).await;
+    assert_eq!(deliver_due().await.next_due_in, Some(Duration::from_secs(30)));
+    assert_eq!(broker.received.borrow()[3..], ["b 2"]);
+}

@@ -64,3 +64,28 @@ async fn failed_and_delivered_messages_are_counted() {
     metrics.assert(&[("saga_messages_failed_total", &[6.0]), ("saga_messages_delivered_total", &[1.0])]);
     metrics.assert(&[("saga_messages_dead_total", &[0.0])]);
 }
+
+/// Fails after 9 seconds, and counts the calls that have started and ended.
+struct SlowFailure(Arc<Mutex<(u32, u32)>>);
+
+impl Publish for SlowFailure {
+    async fn publish(&self, _message: &Message) -> Result<(), PublishError> {
+        self.0.lock().unwrap().0 += 1;
+        tokio::time::sleep(seconds(9)).await;
+        self.0.lock().unwrap().1 += 1;
+        Err("the kitchen is closed".into())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn deliver_due_interrupts_no_delivery_and_refuses_a_budget_without_room_for_one() {
+    let calls = Arc::new(Mutex::new((0, 0)));
+    let deliver_due = |budget| {
+        let outbox = FakeOutbox { due_attempt: Mutex::new(Some(1)), pauses: Arc::default() };
+        Relay::deliver_due(outbox, SlowFailure(calls.clone()), RelaySettings::default(), budget)
+    };
+    let error = deliver_due(seconds(14)).await.unwrap_err();
+    assert_eq!(error.to_string(), "the budget must be at least 15s: raise it, or lower `RelaySettings::within`");
+    assert!(deliver_due(seconds(32)).await.unwrap().has_due_work());
+    assert_eq!(*calls.lock().unwrap(), (3, 3));
+}

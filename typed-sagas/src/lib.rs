@@ -116,7 +116,7 @@ pub use saga_core::decide::State as RunState;
 #[doc(inline)]
 pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 #[doc(inline)]
-pub use saga_core::{Breaker, ChildrenRunOn, Defaults, EngineHealth, HealthProblem, Registrar, StepPolicy};
+pub use saga_core::{Breaker, ChildrenRunOn, Defaults, DueReport, EngineHealth, HealthProblem, Registrar, StepPolicy};
 #[doc(inline)]
 pub use saga_core::{
     BuildError, CheckResult, Classify, Client, ClientError, Done, Engine, EngineBuilder, Handle, Label, Limit,

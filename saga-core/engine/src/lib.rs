@@ -57,6 +57,7 @@ pub use engine::local_start::EngineStart;
 pub use engine::{Engine, UntypedEngine};
 pub use runtime::completion::Completion;
 pub use runtime::settings::Settings;
+pub use saga_store::DueReport;
 pub use storage::encoding::{CodecError, PayloadCodec};
 pub use storage::new_run::PreparedRun;
 pub use worker::alerts::Resolution;

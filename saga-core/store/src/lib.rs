@@ -7,6 +7,7 @@ pub mod audit;
 pub mod backend;
 pub mod blobs;
 pub mod breakers;
+mod budget;
 mod capability;
 mod clock;
 mod clock_jumps;
@@ -46,6 +47,7 @@ mod writes;
 
 pub use access::Access;
 pub use audit::Changed;
+pub use budget::{Budget, DueReport};
 pub use capability::Capability;
 pub use clock::{Clock, ManualClock, SystemClock, VirtualClock, is_time_paused};
 pub use clock_jumps::Pace;

@@ -7,8 +7,10 @@ use saga_model::definition::Definition;
 use saga_store::{Capability, StoreError};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
-/// An error returned by [`EngineBuilder::start`](crate::EngineBuilder::start).
+/// An error returned by [`EngineBuilder::start`](crate::EngineBuilder::start) and
+/// [`EngineBuilder::run_due`](crate::EngineBuilder::run_due).
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BuildError {
@@ -110,6 +112,22 @@ pub enum BuildError {
         /// A description of the allowed values.
         range: &'static str,
     },
+    /// The budget of [`run_due`](crate::EngineBuilder::run_due) has no room for an attempt that takes its whole timeout.
+    #[error("the budget must be at least {minimum:?}{}", budget_advice(*step))]
+    #[non_exhaustive]
+    BudgetTooShort {
+        /// The shortest budget that the registered steps allow.
+        minimum: Duration,
+        /// The step with the longest timeout, if there are steps.
+        step: Option<&'static str>,
+    },
+}
+
+fn budget_advice(step: Option<&str>) -> String {
+    match step {
+        Some(step) => format!(", so that `{step}` can finish: raise the budget, or give that step a shorter `timeout`"),
+        None => String::new(),
+    }
 }
 
 /// The ends of the messages of released variants, which cannot take a new field. The key has the address of the error's

@@ -1,6 +1,7 @@
 //! Configures, validates and starts an engine.
 
 pub(crate) mod registration;
+mod run_due;
 #[cfg(feature = "simulate")]
 pub(crate) mod simulation;
 mod tuning;
@@ -220,12 +221,16 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Fails if a setting or override is invalid, the store is unavailable or lacks a [`Capability`] that a saga
     /// needs, a saga's body changed without a new version, or a saga starts a child that is not registered.
     pub async fn start(self) -> Result<Engine<P>, BuildError> {
-        if !self.has_selected_defaults && !self.random.is_simulated() {
-            info!("this engine uses `Defaults::V0`; call `.defaults(Defaults::V1)` on its builder to outlast outages");
-        }
+        self.note_unselected_defaults();
         let environment = self.environment.clone();
         let (worker, client, loops) = self.without_environment().start_worker().await?;
         Ok(Engine { worker, client, loops: Mutex::new(loops), _environment: environment })
+    }
+
+    fn note_unselected_defaults(&self) {
+        if !self.has_selected_defaults && !self.random.is_simulated() {
+            info!("this engine uses `Defaults::V0`; call `.defaults(Defaults::V1)` on its builder to outlast outages");
+        }
     }
 }
 
@@ -235,7 +240,12 @@ type Started = (Worker, Client, Vec<JoinHandle<()>>);
 impl EngineBuilder<()> {
     /// Boxed, so that the worker is compiled in this crate instead of in every crate that awaits it.
     fn start_worker(self) -> Pin<Box<dyn Future<Output = Result<Started, BuildError>> + Send>> {
-        Box::pin(self.resolved().check_and_spawn())
+        let builder = self.resolved();
+        Box::pin(async move {
+            let (worker, client, notifier) = builder.check_and_build().await?;
+            let loops = worker.spawn_loops(&client, notifier);
+            Ok((worker, client, loops))
+        })
     }
 
     /// Fails if a registered saga needs `capability` and the store lacks it. This covers children and detached runs,
@@ -292,7 +302,7 @@ impl EngineBuilder<()> {
         Ok(())
     }
 
-    async fn check_and_spawn(mut self) -> Result<Started, BuildError> {
+    async fn check_and_build(mut self) -> Result<(Worker, Client, Option<Notifications>), BuildError> {
         // The simulator chooses its own settings.
         if !self.random.is_simulated() {
             validate_settings(&self.settings)?;
@@ -406,9 +416,7 @@ impl EngineBuilder<()> {
             encoding: shared.encoding.clone(),
         };
         once_keys::find_changes(&shared).await;
-        let worker = Worker::new(shared);
-        let loops = worker.spawn_loops(&client, self.notifier);
-        Ok((worker, client, loops))
+        Ok((Worker::new(shared), client, self.notifier))
     }
 }
 

@@ -121,6 +121,7 @@ pub(crate) struct HeldLeases {
     pub(crate) polls: Arc<StepPolls>,
     /// Each clone stands for a request in flight that may add leases.
     pending_claims: Arc<()>,
+    added: AtomicU64,
 }
 
 impl HeldLeases {
@@ -152,8 +153,14 @@ impl HeldLeases {
             left: SetOnce::new(),
         });
         self.with(|runs| runs.insert(run, lease.clone()));
+        self.added.fetch_add(1, Ordering::AcqRel);
         self.taken.notify_one();
         lease
+    }
+
+    /// Returns the number of leases that were ever added.
+    pub(crate) fn total_added(&self) -> u64 {
+        self.added.load(Ordering::Acquire)
     }
 
     pub(crate) fn has(&self, run: RunId) -> bool {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-const PREFIX: &str = "alert ";
+pub(super) const PREFIX: &str = "alert ";
 
 /// How long a trigger may take to have its effect, because pagers process their events asynchronously.
 const TRIGGER_DELAY: Duration = Duration::from_secs(60);

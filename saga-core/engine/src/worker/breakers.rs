@@ -61,6 +61,15 @@ pub(super) async fn breaker_loop(shared: Arc<Shared>, local: Arc<LocalBreaker>) 
     }
 }
 
+/// Exchanges each breaker with the store once. Its loop must have ended, or observations would count twice.
+pub(super) async fn exchange_all(shared: &Shared) -> Result<(), StoreError> {
+    let Some(registers) = shared.store.registers() else { return Ok(()) };
+    for local in shared.breakers.values() {
+        exchange(shared, registers, local).await?;
+    }
+    Ok(())
+}
+
 /// Stores the worker's observations, and plays a round if one is due. Returns the time of the next round.
 async fn exchange(
     shared: &Shared,

@@ -119,6 +119,14 @@ pub(crate) async fn claim_loop(worker: Worker) {
     }
 }
 
+/// Makes one claim now, besides those of the loop.
+pub(super) async fn claim_once(worker: &Worker) {
+    let open = worker.shared.slots.open();
+    if worker.shared.can_renew() && open > 0 {
+        Claims { worker, after: String::new(), is_behind: false }.fill_open(open).await;
+    }
+}
+
 /// How many of the requested runs a claim got.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Taken {

@@ -17,7 +17,7 @@ pub(crate) async fn wake_continued(client: Client, old: DefinitionRow, version: 
     }
 }
 
-async fn wake_all(client: &Client, old: &DefinitionRow, version: u32) -> Result<(), ClientError> {
+pub(super) async fn wake_all(client: &Client, old: &DefinitionRow, version: u32) -> Result<(), ClientError> {
     let filter = RunFilter { saga: Some(old.saga.clone()), version: Some(old.version), ..RunFilter::default() };
     let cause = format!("continued by version {version}");
     client.wake_waiting(filter, |_| true, &Directive::Continued { version }, "a deploy", &cause).await

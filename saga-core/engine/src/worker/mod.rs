@@ -1,5 +1,6 @@
 //! A worker's background loops, and its cache of suspended runs.
 
+mod absences;
 pub(crate) mod alerts;
 mod amounts;
 mod breakers;
@@ -9,6 +10,7 @@ mod counters;
 mod direct_claims;
 mod figures;
 pub(crate) mod incidents;
+pub(crate) mod invocation;
 mod limits;
 pub(crate) mod notifier;
 pub(crate) mod notify;
@@ -54,7 +56,8 @@ impl Worker {
         Worker { shared, parked }
     }
 
-    pub(super) fn spawn_loops(&self, client: &Client, notifier: Option<Notifications>) -> Vec<JoinHandle<()>> {
+    /// Spawns the loops that runs need in order to execute.
+    pub(super) fn spawn_execution_loops(&self) -> Vec<JoinHandle<()>> {
         use supervision::spawn;
         let shared = &self.shared;
         let mut loops = vec![
@@ -72,6 +75,16 @@ impl Worker {
             if !shared.limits.is_empty() {
                 loops.push(spawn(shared, "limits", limits::settings_loop(shared.clone())));
             }
+        }
+        loops
+    }
+
+    /// Spawns all loops of a permanent worker. A task that is added here also needs a place in [`invocation`].
+    pub(super) fn spawn_loops(&self, client: &Client, notifier: Option<Notifications>) -> Vec<JoinHandle<()>> {
+        use supervision::spawn;
+        let shared = &self.shared;
+        let mut loops = self.spawn_execution_loops();
+        if !shared.random.is_simulated() {
             for limit in shared.limits.names() {
                 loops.push(spawn(shared, "limits", limits::stored_gauge_loop(shared.clone(), limit)));
             }

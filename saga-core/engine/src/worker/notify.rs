@@ -26,11 +26,57 @@ pub(crate) struct Notifications {
     pub(crate) always_groups: bool,
 }
 
+impl Notifications {
+    fn groups(&self, shared: &Shared) -> bool {
+        self.always_groups || shared.registry.retries.version() >= Defaults::V1
+    }
+
+    fn resolves(&self, shared: &Shared) -> bool {
+        self.notifier.resolves() && shared.store.registers().is_some()
+    }
+}
+
+/// Sends the notices and resolutions that are due, and waits for them.
+pub(super) async fn notify_due(
+    shared: &Arc<Shared>,
+    client: &Client,
+    notifications: &Notifications,
+) -> Result<(), StoreError> {
+    let (groups, resolves) = (notifications.groups(shared), notifications.resolves(shared));
+    let (notifier, timeout) = (&notifications.notifier, shared.settings.notify_within);
+    loop {
+        let notices = shared.store.notices(timeout, u32::try_from(CONCURRENCY).unwrap_or(1)).await?;
+        let is_last = notices.len() < CONCURRENCY;
+        let mut tasks = JoinSet::new();
+        for notice in notices {
+            tasks.spawn(handle_notice(shared.clone(), client.clone(), notifier.clone(), notice, resolves, groups));
+        }
+        while tasks.join_next().await.is_some() {}
+        // During a flood of reviews, their incident must not wait until the last one has been added.
+        if groups {
+            incidents::advance_all(shared, &notifications.grouping).await?;
+        }
+        if is_last {
+            break;
+        }
+    }
+    if !resolves {
+        return Ok(());
+    }
+    let mut cursor = None;
+    loop {
+        let (due, _) = alerts::due(&*shared.store, &mut cursor).await?;
+        resolve_all(shared, notifier, due).await;
+        if cursor.is_none() {
+            return Ok(());
+        }
+    }
+}
+
 /// Notifies owners and resolves their alerts until a stop is requested.
 pub(crate) async fn notify_loop(shared: Arc<Shared>, client: Client, notifications: Notifications) {
-    let Notifications { notifier, grouping, always_groups } = notifications;
-    let groups = always_groups || shared.registry.retries.version() >= Defaults::V1;
-    let resolves = notifier.resolves() && shared.store.registers().is_some();
+    let (groups, resolves) = (notifications.groups(&shared), notifications.resolves(&shared));
+    let Notifications { notifier, grouping, .. } = notifications;
     if notifier.resolves() && !resolves {
         warn!("the store has no registers, so the notifier's alerts are not resolved");
     }
@@ -49,14 +95,7 @@ async fn resolve_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
             warn!(%error, "could not read which alerts to resolve");
             (Vec::new(), true)
         });
-        let mut tasks = JoinSet::new();
-        for alert in due {
-            if tasks.len() == CONCURRENCY {
-                tasks.join_next().await;
-            }
-            tasks.spawn(resolve(shared.clone(), notifier.clone(), alert));
-        }
-        while tasks.join_next().await.is_some() {}
+        resolve_all(&shared, &notifier, due).await;
         if has_more {
             // The store does not know when an alert is due, so keep polling even if the worker is idle.
             tokio::time::sleep(poll_interval(&shared)).await;
@@ -64,6 +103,17 @@ async fn resolve_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
             shared.paused_time.sleep(poll_interval(&shared)).await;
         }
     }
+}
+
+async fn resolve_all(shared: &Arc<Shared>, notifier: &Arc<dyn AnyNotifier>, alerts: Vec<Alert>) {
+    let mut tasks = JoinSet::new();
+    for alert in alerts {
+        if tasks.len() == CONCURRENCY {
+            tasks.join_next().await;
+        }
+        tasks.spawn(resolve(shared.clone(), notifier.clone(), alert));
+    }
+    while tasks.join_next().await.is_some() {}
 }
 
 async fn resolve(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, alert: Alert) {
@@ -108,13 +158,7 @@ async fn send_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNot
         for notice in notices {
             let (shared, client, notifier, permit) = (shared.clone(), client.clone(), notifier.clone(), permits.pop());
             tokio::spawn(async move {
-                // The new owner gets a notice of its own.
-                if owners::reassign(&shared, &client, notice.run, notice.review, &notice.saga, &notice.owner).await {
-                    return;
-                }
-                if !(groups && incidents::absorb(&shared, &notice).await) {
-                    send_notice(&shared, &*notifier, notice, resolves).await;
-                }
+                handle_notice(shared, client, notifier, notice, resolves, groups).await;
                 drop(permit);
             });
         }
@@ -127,6 +171,24 @@ async fn send_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNot
                 () = shared.stop_requested() => return,
             }
         }
+    }
+}
+
+/// Sends a notice, unless its review moves to another owner or joins an incident.
+async fn handle_notice(
+    shared: Arc<Shared>,
+    client: Client,
+    notifier: Arc<dyn AnyNotifier>,
+    notice: Notice,
+    resolves: bool,
+    groups: bool,
+) {
+    // The new owner gets a notice of its own.
+    if owners::reassign(&shared, &client, notice.run, notice.review, &notice.saga, &notice.owner).await {
+        return;
+    }
+    if !(groups && incidents::absorb(&shared, &notice).await) {
+        send_notice(&shared, &*notifier, notice, resolves).await;
     }
 }
 

@@ -19,8 +19,7 @@ type Counts = HashMap<Reason, u32>;
 
 pub(crate) async fn open_reviews_loop(shared: Arc<Shared>, client: Client) {
     let (mut shares, mut figure) = (HashMap::new(), Figure::new("open reviews", MAX_PAUSE));
-    // Only a worker that knows the configured owner can move a review to it.
-    let has_owners = shared.registry.sagas.values().any(|saga| saga.has_configured_owner);
+    let has_owners = has_owners(&shared);
     loop {
         shared.paused_time.sleep(figure.pause).await;
         match figure.update(&shared, has_owners, count(&shared, &client)).await {
@@ -38,6 +37,19 @@ pub(crate) async fn open_reviews_loop(shared: Arc<Shared>, client: Client) {
             }
         }
     }
+}
+
+/// Only a worker that knows the configured owner can move a review to it.
+fn has_owners(shared: &Shared) -> bool {
+    shared.registry.sagas.values().any(|saga| saga.has_configured_owner)
+}
+
+/// Moves the reviews with an outdated owner, without updating the gauge.
+pub(super) async fn reassign_all(shared: &Shared, client: &Client) -> Result<(), StoreError> {
+    if has_owners(shared) {
+        count(shared, client).await?;
+    }
+    Ok(())
 }
 
 async fn count(shared: &Shared, client: &Client) -> Result<Counts, StoreError> {

@@ -3,8 +3,9 @@
 
 use super::with_lease_timeout;
 use crate::client::Client;
+use crate::client::error::ClientError;
 use crate::runtime::shared::Shared;
-use saga_model::recovery::PROPAGATION;
+use saga_model::recovery::{LostPeriod, PROPAGATION};
 use saga_model::run::Timestamp;
 use saga_store::GaugeShare;
 use saga_store::known_server::{self, KnownServer};
@@ -18,6 +19,24 @@ pub(super) async fn recovery_loop(shared: Arc<Shared>, client: Client) {
         biased;
         () = shared.stop_requested() => {}
         _ = async { tokio::join!(watch_commits(&shared), watch_server(&shared), wake_changed_runs(&shared, &client)) } => {}
+    }
+}
+
+/// Records the store's server, and wakes the runs of an open recovery.
+pub(super) async fn check_once(shared: &Shared, client: &Client) -> Result<(), ClientError> {
+    if let Some(lost) = period_to_check(shared) {
+        client.wake_changed_runs(lost).await?;
+    }
+    if let Some(server) = known_server::record(&*shared.store).await? {
+        warn_if_changed(&server);
+    }
+    Ok(())
+}
+
+fn warn_if_changed(server: &KnownServer) {
+    if let Some(change) = &server.change {
+        let (from, to) = (change.from.as_str(), server.identity.as_str());
+        warn!(from, to, "the store's server has changed, so commits may be lost: see `saga recovery show`");
     }
 }
 
@@ -36,13 +55,18 @@ async fn watch_commits(shared: &Shared) {
     }
 }
 
+/// Returns the lost period of the open recovery, once its runs may be woken.
+fn period_to_check(shared: &Shared) -> Option<LostPeriod> {
+    // A worker that does not know of the recovery yet would consume the directive without checking the run.
+    let is_known_to_all = |until: Timestamp| shared.clock.now() >= until.plus(PROPAGATION);
+    let lost = shared.losses.recovery().filter(|recovery| recovery.finished.is_none()).map(|open| open.lost);
+    lost.filter(|lost| is_known_to_all(lost.until))
+}
+
 async fn wake_changed_runs(shared: &Shared, client: &Client) {
     let mut woken = None;
     loop {
-        // A worker that does not know of the recovery yet would consume the directive without checking the run.
-        let is_known_to_all = |until: Timestamp| shared.clock.now() >= until.plus(PROPAGATION);
-        let lost = shared.losses.recovery().filter(|recovery| recovery.finished.is_none()).map(|open| open.lost);
-        if let Some(lost) = lost.filter(|lost| woken != Some(*lost) && is_known_to_all(lost.until)) {
+        if let Some(lost) = period_to_check(shared).filter(|lost| woken != Some(*lost)) {
             match client.wake_changed_runs(lost).await {
                 Ok(()) => woken = Some(lost),
                 Err(error) => warn!(%error, "could not wake the runs of a lost period; the worker tries again"),
@@ -61,10 +85,7 @@ async fn watch_server(shared: &Shared) {
             Ok(None) if last.is_none() => return,
             Ok(Some(server)) if last.as_ref() != Some(&server) => {
                 gauge.set(server.change.is_some());
-                if let KnownServer { identity, change: Some(change) } = last.insert(server) {
-                    let (from, to) = (change.from.as_str(), identity.as_str());
-                    warn!(from, to, "the store's server has changed, so commits may be lost: see `saga recovery show`");
-                }
+                warn_if_changed(last.insert(server));
             }
             Ok(_) => {}
             Err(error) => debug!(%error, "could not identify the store's server; the worker tries again"),

@@ -31,7 +31,7 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
             () = shared.stop_requested() => return,
             () = shared.paused_time.sleep(pause) => {}
         }
-        is_new = is_new && resume_stuck(&shared).await.and(create_store_id(&shared).await).is_err();
+        is_new = is_new && prepare(&shared).await.is_err();
         let longest = shared.paused_time.adjust(shared.settings.poll * POLLS, shared.clock.now());
         let result = start_due(&shared, longest).await;
         if let Err(error) = &result
@@ -43,6 +43,11 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
         // Check again soon after starting a run: the next occurrence in a backlog may be waiting for that run to end.
         pause = result.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
     }
+}
+
+/// Does what a new worker has to do once.
+pub(super) async fn prepare(shared: &Shared) -> Result<(), ClientError> {
+    resume_stuck(shared).await.and(create_store_id(shared).await)
 }
 
 /// Creates the store's ID for schedules that were declared without it, so that backups have it before their next runs.

@@ -10,4 +10,5 @@ mod long_outages;
 mod outages;
 mod paused_time;
 mod recovery;
+mod run_due;
 mod shared_keys;

@@ -9,7 +9,7 @@ mod reserved;
 mod target;
 
 pub use ids::MessageIds;
-pub use relay::{Relay, RelaySettings};
+pub use relay::{Relay, RelayError, RelaySettings};
 pub use reserved::ReservedRow;
 pub use target::{Targets, Undeliverable};
 

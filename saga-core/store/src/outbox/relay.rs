@@ -2,13 +2,18 @@
 //!
 //! Keys are served round-robin, and a failing message delays only the messages with the same key.
 
+mod due;
+
+pub use self::due::RelayError;
+
 use super::{AfterFailure, Delivery, Message, Outbox, Publish, PublishError, Undeliverable, gauges};
+use crate::StoreError;
 use saga_model::contract::Retry;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::task::{Id, JoinHandle, JoinSet};
+use tokio::task::{Id, JoinError, JoinHandle, JoinSet};
 
 /// The settings of a [`Relay`].
 #[derive(Debug, Clone)]
@@ -67,15 +72,8 @@ pub struct Relay {
 impl Relay {
     /// Starts a relay. Call it within a tokio runtime.
     pub fn start(outbox: impl Outbox, publisher: impl Publish, settings: RelaySettings) -> Relay {
-        // Initialized to 0, so that an alert sees the first increase.
-        for (name, description) in COUNTERS {
-            metrics::describe_counter!(name, description);
-            metrics::counter!(name).increment(0);
-        }
         let (stop, stopped) = watch::channel(false);
-        let publisher = Arc::new(publisher);
-        outbox.targets().add(&publisher);
-        let task = RelayTask { outbox: Arc::new(outbox), publisher, settings };
+        let task = RelayTask::new(outbox, publisher, settings);
         Relay { stop, task: Some(tokio::spawn(task.run(stopped))) }
     }
 
@@ -110,7 +108,21 @@ struct InFlight {
     messages: HashMap<Id, Arc<Message>>,
 }
 
+/// The task and the result of a delivery.
+type Finished = Result<(Id, Result<(), PublishError>), JoinError>;
+
 impl<O: Outbox, P: Publish> RelayTask<O, P> {
+    fn new(outbox: O, publisher: P, settings: RelaySettings) -> Self {
+        // Initialized to 0, so that an alert sees the first increase.
+        for (name, description) in COUNTERS {
+            metrics::describe_counter!(name, description);
+            metrics::counter!(name).increment(0);
+        }
+        let publisher = Arc::new(publisher);
+        outbox.targets().add(&publisher);
+        RelayTask { outbox: Arc::new(outbox), publisher, settings }
+    }
+
     async fn run(self, stopped: watch::Receiver<bool>) {
         tokio::select! {
             () = self.deliver(stopped) => {}
@@ -124,26 +136,20 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
         // The key that was served last.
         let mut after = String::new();
         loop {
-            self.acknowledge(&mut delivered).await;
+            if let Err(error) = self.acknowledge(&mut delivered).await {
+                tracing::warn!(target: "saga_core::outbox::relay", %error, "could not store which messages were delivered; they may be sent again");
+            }
             let is_stopped = *stopped.borrow();
             if !is_stopped {
-                self.start_deliveries(&mut in_flight, &mut after).await;
+                if let Err(error) = self.start_deliveries(&mut in_flight, &mut after).await {
+                    tracing::warn!(target: "saga_core::outbox::relay", %error, "could not read the outbox");
+                }
             } else if in_flight.tasks.is_empty() {
                 return;
             }
             tokio::select! {
                 Some(first) = in_flight.tasks.join_next_with_id() => {
-                    // Collect all deliveries that finished while the outbox was busy, to acknowledge them at once.
-                    let others: Vec<_> = std::iter::from_fn(|| in_flight.tasks.try_join_next_with_id()).collect();
-                    for joined in std::iter::once(first).chain(others) {
-                        let (task, outcome) =
-                            joined.unwrap_or_else(|error| (error.id(), Err("the publisher panicked".into())));
-                        let Some(message) = in_flight.messages.remove(&task) else { continue };
-                        match outcome {
-                            Ok(()) => delivered.push(message.delivery()),
-                            Err(error) => self.failed(&message, &error).await,
-                        }
-                    }
+                    self.collect(first, &mut in_flight, &mut delivered).await;
                 }
                 () = tokio::time::sleep(self.settings.poll) => {}
                 _ = stopped.changed(), if !is_stopped => {}
@@ -151,18 +157,28 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
         }
     }
 
+    /// Handles `first`, and all other deliveries that finished while the outbox was busy, to acknowledge them at once.
+    async fn collect(&self, first: Finished, in_flight: &mut InFlight, delivered: &mut Vec<Delivery>) {
+        let others: Vec<_> = std::iter::from_fn(|| in_flight.tasks.try_join_next_with_id()).collect();
+        for joined in std::iter::once(first).chain(others) {
+            let (task, outcome) = joined.unwrap_or_else(|error| (error.id(), Err("the publisher panicked".into())));
+            let Some(message) = in_flight.messages.remove(&task) else { continue };
+            match outcome {
+                Ok(()) => delivered.push(message.delivery()),
+                Err(error) => self.failed(&message, &error).await,
+            }
+        }
+    }
+
     /// Starts as many deliveries as the concurrency limit allows.
-    async fn start_deliveries(&self, in_flight: &mut InFlight, after: &mut String) {
+    async fn start_deliveries(&self, in_flight: &mut InFlight, after: &mut String) -> Result<(), StoreError> {
         let capacity = self.settings.at_once.saturating_sub(u32::try_from(in_flight.tasks.len()).unwrap_or(u32::MAX));
         if capacity == 0 {
-            return;
+            return Ok(());
         }
         // Longer than any delivery, so that no other relay takes a message that is still in flight.
         let hold = self.settings.within * 2 + Duration::from_secs(5);
-        let messages = self.outbox.take(after, capacity, hold).await.unwrap_or_else(|error| {
-            tracing::warn!(target: "saga_core::outbox::relay", %error, "could not read the outbox");
-            Vec::new()
-        });
+        let messages = self.outbox.take(after, capacity, hold).await?;
         if let Some(last) = last_served(after, &messages) {
             *after = last;
         }
@@ -176,22 +192,18 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
             });
             in_flight.messages.insert(task.id(), message);
         }
+        Ok(())
     }
 
     /// Deletes the delivered messages from the outbox. After a failure, they stay in `delivered` for the next call.
-    async fn acknowledge(&self, delivered: &mut Vec<Delivery>) {
+    async fn acknowledge(&self, delivered: &mut Vec<Delivery>) -> Result<(), StoreError> {
         if delivered.is_empty() {
-            return;
+            return Ok(());
         }
-        match self.outbox.delivered(delivered.clone()).await {
-            Ok(()) => {
-                metrics::counter!("saga_messages_delivered_total").increment(delivered.len() as u64);
-                delivered.clear();
-            }
-            Err(error) => {
-                tracing::warn!(target: "saga_core::outbox::relay", %error, "could not store which messages were delivered; they may be sent again")
-            }
-        }
+        self.outbox.delivered(delivered.clone()).await?;
+        metrics::counter!("saga_messages_delivered_total").increment(delivered.len() as u64);
+        delivered.clear();
+        Ok(())
     }
 
     async fn failed(&self, message: &Message, error: &PublishError) {

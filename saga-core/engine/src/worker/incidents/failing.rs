@@ -26,10 +26,14 @@ pub(crate) async fn failing_steps_loop(shared: Arc<Shared>) {
             () = shared.paused_time.sleep(poll_interval(&shared)) => {}
             () = shared.stop_requested() => return,
         }
-        for (step, code) in shared.incidents.take_failing() {
-            if let Err(error) = start_incident(&shared, step, code).await {
-                warn!(%error, "could not record that a step keeps failing; the worker tries again at its next failure");
-            }
+        store_failing_steps(&shared).await;
+    }
+}
+
+pub(crate) async fn store_failing_steps(shared: &Shared) {
+    for (step, code) in shared.incidents.take_failing() {
+        if let Err(error) = start_incident(shared, step, code).await {
+            warn!(%error, "could not record that a step keeps failing; the worker tries again at its next failure");
         }
     }
 }

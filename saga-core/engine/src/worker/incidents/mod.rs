@@ -9,10 +9,11 @@ mod recipient;
 mod record;
 mod sample;
 
-pub(super) use self::failing::{failing_steps_loop, forget_unreported};
+pub(super) use self::failing::{failing_steps_loop, forget_unreported, store_failing_steps};
 pub(crate) use self::grouping::Grouping;
+pub(super) use self::record::PREFIX;
 
-use self::record::{Extent, PREFIX, Record, ReviewId, modify};
+use self::record::{Extent, Record, ReviewId, modify};
 use super::notifier::{CONCURRENCY, IncidentCause, poll_interval};
 use crate::runtime::breakers::BreakerWaiter;
 use crate::runtime::concurrent::try_join_all;
@@ -56,6 +57,14 @@ pub(super) async fn incidents_loop(shared: &Shared, grouping: &Grouping) {
             false => shared.paused_time.sleep(poll_interval(shared)).await,
         }
     }
+}
+
+/// Advances all incidents once.
+pub(super) async fn advance_all(shared: &Shared, grouping: &Grouping) -> Result<(), StoreError> {
+    let (registers, failures) = (shared.incidents.registers(), FailureReader::default());
+    let (incidents, mut cursor) = (Incidents { shared, registers, grouping, failures }, None);
+    while incidents.advance_page(&mut cursor).await? && cursor.is_some() {}
+    Ok(())
 }
 
 struct Incidents<'a> {

@@ -7,7 +7,7 @@ use saga_store::{Notice, RegisterStore, StoreError, registers, rules};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-pub(super) const PREFIX: &str = "incident ";
+pub(crate) const PREFIX: &str = "incident ";
 
 /// The first notice waits this long, so that its count means something. It is also the time between two counts.
 const GATHER: Duration = Duration::from_secs(15);

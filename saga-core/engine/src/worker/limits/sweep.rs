@@ -9,16 +9,17 @@ use crate::runtime::queue_place::{QueuePlace, still_waiting};
 use crate::runtime::shared::Shared;
 use saga_store::registers::{self, RegisterPage};
 use saga_store::{RegisterStore, StoreError, limits};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most pages of keys in one sweep. It continues past the first only while it finds something to remove.
 const MAX_PAGES: usize = 50;
 
 /// The names at which the next sweep continues.
-#[derive(Default)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct LimitSweep {
     next_queue: Option<String>,
-    next_keys: BTreeMap<&'static str, String>,
+    next_keys: BTreeMap<String, String>,
 }
 
 struct Context<'a> {
@@ -43,7 +44,7 @@ impl LimitSweep {
         for limit in shared.limits.with_keys() {
             for _ in 0..MAX_PAGES {
                 let (has_removed, next) = context.remove_keys(limit, self.next_keys.remove(limit)).await?;
-                self.next_keys.extend(next.map(|next| (limit, next)));
+                self.next_keys.extend(next.map(|next| (limit.to_owned(), next)));
                 if !has_removed || !self.next_keys.contains_key(limit) {
                     break;
                 }
