@@ -6,6 +6,7 @@ mod breaker;
 mod console;
 mod dates;
 mod limit;
+mod new;
 mod outbox;
 mod reconcile;
 mod recovery;
@@ -19,6 +20,7 @@ pub(crate) use batch::{BatchActionArg, BatchCommand};
 pub(crate) use breaker::BreakerCommand;
 pub(crate) use console::{Console, Token};
 pub(crate) use limit::{LimitArgs, LimitCommand};
+pub(crate) use new::New;
 pub(crate) use outbox::OutboxCommand;
 pub(crate) use reconcile::Reconcile;
 pub(crate) use recovery::RecoveryCommand;
@@ -115,7 +117,7 @@ impl Arguments {
     /// Parses a command line, whose first argument is the program name.
     pub(crate) fn from_line(line: Vec<OsString>) -> Result<Arguments, clap::Error> {
         let matches = Arguments::command().try_get_matches_from(&line)?;
-        let arguments =
+        let mut arguments =
             Arguments::from_arg_matches(&matches).map_err(|error| error.format(&mut Arguments::command()))?;
         // clap keeps only the last group of a global flag that occurs both before and after a subcommand.
         for (flag, kept) in [("--only-tenant", &arguments.only_tenant), ("--only-owner", &arguments.only_owner)] {
@@ -124,6 +126,12 @@ impl Arguments {
                 let message = format!("expected every `{flag}` on the same side of the subcommand");
                 return Err(Arguments::command().error(clap::error::ErrorKind::ArgumentConflict, message));
             }
+        }
+        // For `saga new`, the flag is a kind of store, whereas SAGA_STORE is the address of one.
+        if let Command::New(new) = &mut arguments.command
+            && matches.value_source("store") != Some(ValueSource::CommandLine)
+        {
+            new.store = None;
         }
         // An admin who has SAGA_ROLE in their shell must not pass that role on by accident.
         let source = matches.value_source("role");
@@ -193,6 +201,8 @@ pub(crate) enum Command {
     /// Creates a token for the person in `--as` with the role in `--role`, which is required here. `--only-tenant` and
     /// `--only-owner` limit the token
     Token(Token),
+    /// Writes a small service with one saga, the console and tests into a new folder
+    New(New),
     /// Prints the completion script for a shell
     Completions {
         /// The shell to generate the script for

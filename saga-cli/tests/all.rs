@@ -12,6 +12,7 @@ mod chromium;
 mod command;
 mod company;
 mod copies;
+mod new;
 mod outbox;
 #[allow(dead_code, reason = "shared with the console's tests")]
 #[path = "../../saga-console/tests/provider/mod.rs"]

@@ -12,6 +12,7 @@ mod decision;
 mod definition;
 mod export;
 mod limit;
+mod new;
 mod outbox;
 mod reconcile;
 mod recovery;
@@ -55,6 +56,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
         Command::Console(command) => console::serve(&arguments, command, screen).await,
         Command::Api(command) => api::serve(&arguments, command, screen).await,
         Command::Token(command) => console::token(&arguments, command, screen),
+        Command::New(command) => new::perform(command, screen),
         Command::Completions { shell } => {
             let mut text = Vec::new();
             clap_complete::generate(*shell, &mut Arguments::command(), "saga", &mut text);

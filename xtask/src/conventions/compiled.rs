@@ -11,6 +11,7 @@ const EXEMPT_FOLDERS: &[&str] = &[
     "tests/ui/fail",
     "saga-macros/expansions",
     "tests/application",
+    "saga-cli/template",
     "tests/bodies",
     "tests/compat",
     "tests/upgrade/payments-1.0",

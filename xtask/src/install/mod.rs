@@ -1,7 +1,8 @@
 //! The installation check. It installs the library outside the checkout, from packages and from git, and then acts as a
 //! new user: it runs the README's program and lists the runs with the `saga` command. It also upgrades a packaged
-//! library of sagas under open runs.
+//! library of sagas under open runs, and tries the services that `saga new` writes.
 
+mod new_service;
 mod upgrade;
 
 use crate::Result;
@@ -79,6 +80,7 @@ pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Resu
         command: vec!["--git".into(), address, "--rev".into(), commit, "--locked".into(), "saga-cli".into()],
     };
     sandbox.try_sources(&from_packages, &from_git, program, expected)?;
+    new_service::check(&sandbox, &sandbox.command_root(&from_git).join("bin/saga"), &from_git, installations)?;
     if installations == Installations::All {
         sandbox.try_sources(&from_git, &from_packages, program, expected)?;
     }
@@ -131,6 +133,11 @@ impl Sandbox<'_> {
         self.workspace.target.join("install")
     }
 
+    /// Returns the folder into which the `saga` command from this source is installed.
+    fn command_root(&self, source: &Source) -> PathBuf {
+        self.folder.join(format!("{}-command", source.name))
+    }
+
     fn cargo(&self, folder: &Path, from: &Source, arguments: &[&str]) -> Command {
         let mut cargo = self.workspace.cargo(arguments);
         cargo.current_dir(folder);
@@ -165,7 +172,7 @@ impl Sandbox<'_> {
         if masked(&printed) != masked(expected) {
             return Err(format!("the README's program printed\n{printed}\nbut the README shows\n{expected}"));
         }
-        let root = self.folder.join(format!("{}-command", command.name));
+        let root = self.command_root(command);
         let mut install = self.cargo(&self.folder, command, &["install", "--quiet", "--debug"]);
         install.arg("--root").arg(&root).args(&command.command);
         run_command(install)?;
@@ -213,6 +220,9 @@ fn packages(workspace: &Workspace, sandbox: &Sandbox<'_>) -> Result<Packages> {
         if let Some(required) = missing {
             return Err(format!("the package {name} has no {required}"));
         }
+    }
+    if !packages.folder("saga-cli").join("template/main.rs").is_file() {
+        return Err("the package saga-cli lacks the template of `saga new`".to_owned());
     }
     Ok(packages)
 }
