@@ -15,7 +15,9 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
 use serde_json::{Map, Value};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(crate) const KEY_HEADER: &str = "Idempotency-Key";
@@ -63,7 +65,7 @@ impl Operation {
         let route = post(async move |request: Request| {
             let (mut parts, bytes) = read_body(request).await?;
             let body = parse_body(&bytes)?;
-            let request = [parts.uri.path().as_bytes(), b" ", &bytes].concat();
+            let request = [parts.uri.path().as_bytes(), b" ", &without_context(&bytes)].concat();
             let key = idempotency_key(&parts.headers)?.map(|key| IdempotencyKey::new(key, &request));
             Ok::<_, Problem>(json(
                 &handler(call(&mut parts, key).await?, body).await?,
@@ -123,6 +125,15 @@ fn parse_body<B: DeserializeOwned>(bytes: &[u8]) -> Result<B, Problem> {
             None => Problem::new(Kind::INVALID, format!("the body: {}", error.inner())),
         })?;
     deserializer.end().map(|()| body).map_err(|error| malformed(&error))
+}
+
+/// Returns the part of a body that identifies its request. The retry of a start may have another request ID.
+fn without_context(body: &[u8]) -> Vec<u8> {
+    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(body).unwrap_or_default();
+    match fields.remove("context") {
+        Some(_) => serde_json::to_vec(&fields).unwrap_or_else(|_| body.to_vec()),
+        None => body.to_vec(),
+    }
 }
 
 fn idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, Problem> {

@@ -1,4 +1,4 @@
-//! Labels and published state.
+//! Labels, the context and published state.
 
 use crate::shop::{get, shop};
 use axum::http::StatusCode;
@@ -24,4 +24,15 @@ async fn a_label_finds_its_run_and_is_escaped() {
         "{page}"
     );
     assert_ne!(get(&shop.app, "vera viewer", "/runs?label=customer").await.status, StatusCode::OK);
+}
+
+#[tokio::test]
+async fn the_context_is_escaped_and_hidden_like_a_payload() {
+    let shop = shop().await;
+    let engine = Engine::builder(shop.engine.store().clone(), ()).saga::<sale>().start().await.unwrap();
+    let run = engine.start(sale("ben".to_owned())).context("user", "<i>clara").await.unwrap();
+    let path = format!("/runs/{}", run.id());
+    let page = get(&shop.app, "adam admin", &path).await.text;
+    assert!(page.contains("<dt>Context</dt>") && page.contains("&lt;i&gt;clara") && !page.contains("<i>"), "{page}");
+    assert!(!get(&shop.app, "vera viewer", &path).await.text.contains("clara"));
 }

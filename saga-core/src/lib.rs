@@ -58,7 +58,7 @@ pub use saga_model::contract::{Breaker, Defaults, Limit, StepPolicy};
 pub use saga_model::exchange::{
     CheckResult, DecodeError, EncodeError, Failure, FailureReport, Saga, StepError, StepErrorRecord, Unanswered,
 };
-pub use saga_model::journal::Amount;
+pub use saga_model::journal::{Amount, RunContext};
 pub use saga_model::journaled::Journaled;
 pub use saga_model::key::KeyForm;
 pub use saga_model::payload::{LARGEST_PAYLOAD, Payload, PayloadError};

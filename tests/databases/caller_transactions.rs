@@ -141,3 +141,16 @@ async fn or_existing_reports_another_input_and_keeps_the_transaction_usable() {
     answer!(tx.commit()).unwrap();
     assert_eq!((db.count("orders").await, db.count("saga_runs").await), (1, 3));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_start_in_a_transaction_stores_its_first_context() {
+    let shop = Shop::open().await;
+    let mut tx = shop.db.begin().await;
+    for request in ["first", "retry"] {
+        let start = shop.engine.start(order(1, vec![])).key("a").context("request", request);
+        answer!(start.in_transaction(&shop.db.store, connection(&mut tx))).unwrap();
+    }
+    answer!(tx.commit()).unwrap();
+    let run = shop.engine.find::<order>("a").await.unwrap().unwrap();
+    assert_eq!(shop.engine.inspect(run.id()).await.unwrap().context().get("request"), Some("first"));
+}

@@ -110,6 +110,8 @@ pub use saga_core::__private::documented::{
     sleep, sleep_until, start_detached, undo,
 };
 #[doc(inline)]
+pub use saga_core::RunContext;
+#[doc(inline)]
 pub use saga_core::contract::Retry;
 #[doc(inline)]
 pub use saga_core::decide::State as RunState;

@@ -58,6 +58,8 @@ pub mod reviews;
 pub mod rewind;
 #[path = "../examples/run_due.rs"]
 pub mod run_due;
+#[path = "../examples/run_context.rs"]
+pub mod run_context;
 #[path = "../examples/schedules.rs"]
 pub mod schedules;
 #[path = "../examples/stopping.rs"]

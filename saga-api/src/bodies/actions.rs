@@ -1,7 +1,7 @@
 //! The bodies of actions, and their common response.
 
 use super::runs::{Money, Payload};
-use super::scalars::{Explanation, Id, Json, Name, PriorityName, ReviewNumber, Time, Wait};
+use super::scalars::{Context, Explanation, Id, Json, Name, PriorityName, ReviewNumber, Time, Wait};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -53,6 +53,8 @@ action! {
     key: Option<Name>,
     /// The priority of the run. The default is the one that the saga declares.
     priority: Option<PriorityName>,
+    /// Text that the run's steps can read, such as the user and the request ID. It is not part of the input.
+    context: Option<Context>,
 }
 
 action! {

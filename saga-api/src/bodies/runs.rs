@@ -146,6 +146,8 @@ pub(crate) struct RunDetails {
     /// The labels, each as `name = value`.
     pub(crate) labels: Vec<String>,
     pub(crate) input: Option<Payload>,
+    /// The context of the start, as an object of texts.
+    pub(crate) context: Option<Payload>,
     /// The state that the saga published last.
     pub(crate) published_state: Option<Payload>,
     /// The output of a completed run, or the error of a refused one. For a saga `order`, a visible result is

@@ -3,11 +3,12 @@
 use crate::limits::{DEFAULT_PAGE, MAX_PAGE, MAX_REASON, MAX_WAIT};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::store::{LabelFilter, ListedState, limits};
-use saga_core::{Priority, RunId, Timestamp};
+use saga_core::{Priority, RunContext, RunId, Timestamp};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::value::RawValue;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -107,6 +108,17 @@ scalar!(
 );
 
 scalar!(
+    Context(RunContext), {
+        "type": "object",
+        "maxProperties": 16,
+        "propertyNames": { "pattern": "^[A-Za-z0-9_.-]{1,64}$" },
+        "additionalProperties": { "type": "string", "pattern": "^[^\\u0000-\\u001f\\u007f-\\u009f]*$", "maxLength": 255 }
+    },
+    from |pairs: BTreeMap<String, String>| context(pairs),
+    expected "at most 16 names of 1 to 64 ASCII letters, digits, `_`, `-` or `.`, each with at most 255 bytes without control characters"
+);
+
+scalar!(
     State(ListedState), { "type": "string", "enum": Vec::from_iter(ListedState::all().map(ListedState::name)) },
     to |state| state.name()
 );
@@ -157,6 +169,12 @@ impl PageSize {
     pub(crate) fn or_default(size: Option<PageSize>) -> u32 {
         size.map_or(DEFAULT_PAGE, |size| size.0)
     }
+}
+
+fn context(pairs: BTreeMap<String, String>) -> Option<RunContext> {
+    let mut context = RunContext::default();
+    pairs.into_iter().for_each(|(name, value)| context.insert(name, value));
+    context.validate().is_ok().then_some(context)
 }
 
 /// JSON Schema counts `5.0` as an integer.

@@ -22,6 +22,7 @@ pub(super) async fn start(call: Call, body: Start) -> Result<ActionResult, Probl
         body.tenant.map_or_else(|| call.operator.only_tenant().unwrap_or_default().to_owned(), |name| name.0);
     start.key = body.key.map(|key| key.0);
     start.priority = body.priority.map(|priority| priority.0);
+    start.context = body.context.map(|context| context.0).unwrap_or_default();
     let (mut result, _) = perform(&call, None, OperatorAction::Start(start.clone()), common).await?;
     if let Some(plan) = &mut result.plan {
         plan.warnings = call.operator.start_warnings(&start).await?.iter().map(ToString::to_string).collect();

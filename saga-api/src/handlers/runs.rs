@@ -70,7 +70,7 @@ pub(super) async fn search(call: Call, query: SearchParameters) -> Result<Search
 }
 
 pub(super) async fn show(call: Call, _: NoParameters) -> Result<RunDetails, Problem> {
-    let saga_core::operator::RunDetails { page, step_facts, related, .. } =
+    let saga_core::operator::RunDetails { page, step_facts, context, related, .. } =
         call.operator.run_details(call.run()?, true).await?;
     let step = |StepPage { view, key, .. }: StepPage| Step {
         call: view.call.0,
@@ -99,6 +99,7 @@ pub(super) async fn show(call: Call, _: NoParameters) -> Result<RunDetails, Prob
         owner: page.owner,
         parent: page.parent.map(Into::into),
         input: page.inputs.map(Payload::of),
+        context: context.map(Payload::of),
         result: page.result.map(Payload::of),
         steps: page.steps.into_iter().map(step).collect(),
         journal_error: page.broken,

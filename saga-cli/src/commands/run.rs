@@ -226,6 +226,7 @@ async fn describe_run(
     }
     fact("journal", &page.broken.as_ref().map(|reason| format!("damaged: {reason}")).unwrap_or_default());
     fact("input", page.inputs.as_deref().unwrap_or_default());
+    fact("context", details.context.as_deref().unwrap_or_default());
     page.labels().for_each(|label| fact("label", label));
     fact("trace", trace_id.as_deref().unwrap_or_default());
     fact("shows", page.published_state().unwrap_or_default());

@@ -129,3 +129,16 @@ async fn requests_reach_an_endless_saga_once_while_its_turns_end() {
     assert_eq!(balances, Vec::from_iter((1..=45).flat_map(|balance| [balance; 2])));
     assert!(company.call(ADMIN, &format!("GET /v1/runs/{first}")).await.json()["next_turn"].is_string());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_repeated_start_may_have_another_context() {
+    let company = Company::open().await;
+    let start = |id: &str| format!(r#"POST /v1/sagas/tab/runs {{"input":{{}},"context":{{"request":"{id}"}}}}"#);
+    let first = keyed(&company.api, ADMIN, "k", &start("first")).await.json();
+    let again = keyed(&company.api, ADMIN, "k", &start("retry")).await.json();
+    assert_eq!((&again["run"], &again["replayed"]), (&first["run"], &true.into()), "{again}");
+    let show = format!("GET /v1/runs/{}", first["run"].as_str().unwrap());
+    assert_eq!(send(&company.api, request(ADMIN, &show)).await.json()["context"]["value"]["request"], "first");
+    let long = keyed(&company.api, ADMIN, "other", &start(&"x".repeat(256))).await;
+    assert!(long.status == 422 && long.json().to_string().contains("255 bytes"), "{long:?}");
+}

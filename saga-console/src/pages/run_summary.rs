@@ -73,6 +73,7 @@ pub(crate) async fn overview(
             dt { "Run" } dd { code.break { (status.run) } }
             @for (relation, run) in related { dt { "Related" } dd { a href=(context.run_url(*run)) { (relation) } @if *relation == Relation::Detached { ": " (operator.run_name(*run).await?) } } }
             @if let Some(inputs) = &page.inputs { dt { "Input" } dd { (components::value(context, inputs)) } }
+            @if let Some(pairs) = &details.context { dt { "Context" } dd { (components::value(context, pairs)) } }
             @for label in page.labels() { dt { "Label" } dd { code.break { (label) } } }
             @if let Some(trace) = trace_id { dt { "Trace" } dd { code.break { (trace) } } }
             @if let Some(state) = page.published_state() { dt { "Published state" } dd { (components::value(context, state)) } }

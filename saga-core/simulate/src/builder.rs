@@ -234,6 +234,12 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
+    /// Adds a value to the run's context, as `StartRun::context` does.
+    pub fn context(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
+        self.setup.context.insert(name, value);
+        self
+    }
+
     /// Starts the run as `StartRun::in_transaction` does, either by itself or in one commit with a signal or a cancel.
     /// The caller may die before its commit or miss the response, and then retries its transaction.
     pub fn in_a_transaction(mut self) -> Self {
@@ -444,7 +450,8 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
         }
         others.new.insert(0, Registration::of::<S>());
         let read_outcome = |completion: Completion| completion.read::<S::Output, S::Error>().map(drop);
-        let sagas = SagaSet::new(start, read_outcome, environment, others, old_start);
+        let mut sagas = SagaSet::new(start, read_outcome, environment, others, old_start);
+        sagas.context = setup.checked_context().map_err(Counterexample::without_schedule)?;
         // The test's own settings take precedence over those of `configure`.
         let defaults = setup.defaults.unwrap_or(sagas.retries.version());
         let default_retry = setup.default_retry.or(sagas.retries.configured());

@@ -13,7 +13,7 @@ use saga_engine::{
 use saga_model::contract::{Breaker, Limit};
 use saga_model::decide::RetryDefaults;
 use saga_model::definition::Definition;
-use saga_model::journal::Delay;
+use saga_model::journal::{Delay, RunContext};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
 use saga_operator::Operator;
@@ -40,10 +40,6 @@ pub(crate) fn untyped<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 
     Box::new(move || UntypedStart::of(start()).simulated())
 }
 
-fn options(key: &str, delay: Option<Duration>) -> StartOptions {
-    StartOptions { key: Some(key.to_owned()), delay: delay.map(Delay::After), ..StartOptions::default() }
-}
-
 /// The sagas of an exploration and their environment, with their types erased.
 pub(crate) struct SagaSet {
     /// The sagas of new workers, starting with the explored one.
@@ -54,6 +50,8 @@ pub(crate) struct SagaSet {
     pub(crate) retries: RetryDefaults,
     pub(crate) build_worker: BuildWorker,
     pub(crate) make_start: MakeStart,
+    /// The context of each start.
+    pub(crate) context: RunContext,
     old_start: Option<MakeStart>,
     read_outcome: ReadOutcome,
 }
@@ -76,7 +74,13 @@ impl SagaSet {
                 Generation::New => sagas.new_worker(builder).simulated(number, wrap),
             }
         });
-        SagaSet { declarations, old_declarations, retries, build_worker, make_start, old_start, read_outcome }
+        let context = RunContext::default();
+        SagaSet { declarations, old_declarations, retries, build_worker, make_start, context, old_start, read_outcome }
+    }
+
+    fn options(&self, key: &str, delay: Option<Duration>) -> StartOptions {
+        let (key, delay) = (Some(key.to_owned()), delay.map(Delay::After));
+        StartOptions { key, delay, context: self.context.clone(), ..StartOptions::default() }
     }
 
     pub(crate) fn definition(&self) -> &'static Definition {
@@ -119,7 +123,7 @@ impl SagaSet {
         delay: Option<Duration>,
     ) -> Result<PreparedRun, ClientError> {
         let start = self.old_start.as_ref().filter(|_| generation == Generation::Old).unwrap_or(&self.make_start);
-        start().prepare(options(KEY, delay), &Encoding::default(), now)
+        start().prepare(self.options(KEY, delay), &Encoding::default(), now)
     }
 
     /// Starts the new version under `key`, through the client.
@@ -129,7 +133,7 @@ impl SagaSet {
         key: &str,
         delay: Option<Duration>,
     ) -> Result<RunId, ClientError> {
-        Ok(client.clone().untyped_start((self.make_start)(), options(key, delay)).await?.run)
+        Ok(client.clone().untyped_start((self.make_start)(), self.options(key, delay)).await?.run)
     }
 
     /// Returns the state that the explored run has published with `publish_state`. Fails if awaiting its handle fails.
@@ -148,7 +152,7 @@ impl SagaSet {
         // This engine only supplies the saga definitions. The adopted run is written to the operator's store.
         let builder = (self.build_worker)(0, Generation::New, Arc::new(MemoryStore::new()), world, &|step| step);
         let Ok(engine) = builder.start().await else { return false };
-        let mut adoption = UntypedAdoption::new((self.make_start)(), options(KEY, None));
+        let mut adoption = UntypedAdoption::new((self.make_start)(), self.options(KEY, None));
         for (step, key, output) in evidence {
             adoption = adoption.with(step, Ok(output), key, "simulated".to_owned());
         }

@@ -9,6 +9,7 @@ use super::other_store::OtherStore;
 use super::world::Form;
 use saga_model::contract::StepContract;
 use saga_model::definition::Definition;
+use saga_model::journal::RunContext;
 use saga_store::DefinitionRow;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -26,6 +27,7 @@ pub(crate) struct Setup {
     pub(crate) checks: Vec<(String, Check)>,
     pub(crate) form: Option<Form>,
     pub(crate) starter: Starter,
+    pub(crate) context: RunContext,
     /// `None` for the default of the schedule's version.
     pub(crate) lease: Option<Duration>,
     pub(crate) turns: u64,
@@ -68,6 +70,14 @@ impl Starter {
 }
 
 impl Setup {
+    /// Returns the context of the explored run, unless its start could not have it.
+    pub(crate) fn checked_context(&self) -> Result<RunContext, String> {
+        if !self.starter.is_program() && !self.context.is_empty() {
+            return Err("a schedule starts its runs without a context: remove `.context(..)`".to_owned());
+        }
+        self.context.validate().map(|()| self.context.clone())
+    }
+
     /// Returns the output that the test declares for a step, or else for another version of it. A namesake in the
     /// family of the `explored` saga is not another version.
     pub(crate) fn declared_output(&self, step: &StepContract, explored: &'static Definition) -> Option<Declared> {

@@ -9,7 +9,7 @@ use saga_engine::authoring::{
 };
 use saga_model::contract::{DEFAULT_TIMEOUT, Defaults};
 use saga_model::exchange::{Exchange, Reread, Saga};
-use saga_model::journal::Phase;
+use saga_model::journal::{Phase, RunContext};
 use saga_model::key::KeyTarget;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
@@ -28,6 +28,7 @@ pub struct TestCx<P = ()> {
     env: Arc<P>,
     pub(crate) run: Arc<TestRun>,
     tenant: Arc<str>,
+    context: RunContext,
     attempt: u32,
     time_left: Option<Duration>,
     defaults: Defaults,
@@ -46,7 +47,15 @@ impl<P: Send + Sync + 'static> TestCx<P> {
     }
 
     pub(crate) fn shared(env: Arc<P>, run: Arc<TestRun>) -> TestCx<P> {
-        TestCx { env, run, tenant: "".into(), attempt: 1, time_left: None, defaults: Defaults::V0 }
+        TestCx {
+            env,
+            run,
+            tenant: "".into(),
+            context: RunContext::default(),
+            attempt: 1,
+            time_left: None,
+            defaults: Defaults::V0,
+        }
     }
 
     /// Selects the version of the defaults, as `EngineBuilder::defaults` does. It decides which 404 a step's check
@@ -58,6 +67,19 @@ impl<P: Send + Sync + 'static> TestCx<P> {
     /// Sets the tenant. By default there is none.
     pub fn tenant(self, tenant: &str) -> Self {
         TestCx { tenant: tenant.into(), ..self }
+    }
+
+    /// Adds a value to the run's context, as `StartRun::context` does.
+    ///
+    /// # Panics
+    /// Panics if a start would refuse the context.
+    #[track_caller]
+    pub fn context(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
+        self.context.insert(name, value);
+        if let Err(message) = self.context.validate() {
+            fail(format_args!("{message}"));
+        }
+        self
     }
 
     /// Sets the attempt number that contexts report. The default is 1. See also [`TestCall::attempt`].
@@ -102,7 +124,7 @@ impl<P: Send + Sync + 'static> TestCx<P> {
             Ok(inputs) => inputs,
             Err(error) => fail(format_args!("`{name}` cannot be called: {error}")),
         };
-        let mut context = self.context(self.run.next_call(), name, S::CONTRACT.timeout);
+        let mut context = self.test_attempt(self.run.next_call(), name, S::CONTRACT.timeout);
         context.needs_described_not_found = self.defaults.needs_described_not_found(&S::CONTRACT);
         let env = self.env.clone();
         TestCall {
@@ -154,14 +176,15 @@ impl<P: Send + Sync + 'static> TestCx<P> {
     where
         P: Provides<E>,
     {
-        let cx = self.context(CallNumber(0), "test", DEFAULT_TIMEOUT).context(phase, None);
+        let cx = self.test_attempt(CallNumber(0), "test", DEFAULT_TIMEOUT).context(phase, None);
         test_hooks::step_cx(self.env.clone(), <P as Provides<E>>::provide, cx)
     }
 
-    fn context(&self, call: CallNumber, step: &'static str, timeout: Duration) -> TestAttempt {
+    fn test_attempt(&self, call: CallNumber, step: &'static str, timeout: Duration) -> TestAttempt {
         TestAttempt {
             run: self.run.id,
             tenant: self.tenant.clone(),
+            run_context: self.context.clone(),
             call,
             effect_key: KeyTarget::effect(self.run.id, call).long_key(step),
             undo_key: KeyTarget::undo(self.run.id, call, None).long_key(step),

@@ -4,6 +4,7 @@ use super::attempt_view::{AttemptView, Requests};
 use crate::key_forms::{AttemptForms, KeyUse};
 use crate::storage::encoding::Encoding;
 use saga_model::contract::Idempotency;
+use saga_model::journal::RunContext;
 use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::blobs::{Blob, BlobAccess, BlobError, BlobReader, BlobWriter};
@@ -150,6 +151,7 @@ pub struct AttemptCx {
     /// The run that makes the call.
     pub run: RunId,
     pub(crate) tenant: Arc<str>,
+    pub(crate) context: RunContext,
     /// The call that is attempted.
     pub call: CallNumber,
     /// The idempotency key of this attempt. An undo has its own.
@@ -326,6 +328,11 @@ impl<E> UndoCx<E> {
         &self.attempt.tenant
     }
 
+    /// Returns the run's context. See [`StepCx::context`].
+    pub fn context(&self) -> &RunContext {
+        &self.attempt.context
+    }
+
     /// Returns the number of the call that is being undone.
     pub fn call(&self) -> CallNumber {
         self.attempt.call
@@ -465,6 +472,12 @@ impl<E> StepCx<E> {
     /// Returns the run's tenant, or an empty string if it has none.
     pub fn tenant(&self) -> &str {
         &self.undo.attempt.tenant
+    }
+
+    /// Returns the values that the run's start has set with [`StartRun::context`](crate::StartRun::context), such as
+    /// the user: `cx.context().get("user")`. They are the same in every attempt, on every worker.
+    pub fn context(&self) -> &RunContext {
+        self.undo.context()
     }
 
     /// Returns the number of this call within the run.

@@ -11,7 +11,7 @@ use crate::key_forms::AttemptForms;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::Outcome;
 use saga_model::exchange::Failure;
-use saga_model::journal::{Cause, Phase, Run};
+use saga_model::journal::{Cause, Phase, Run, RunContext};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::blobs::{BlobAccess, Blobs};
@@ -28,6 +28,8 @@ pub struct TestAttempt {
     pub run: RunId,
     /// The run's tenant; empty if it has none.
     pub tenant: Arc<str>,
+    /// The run's context.
+    pub run_context: RunContext,
     /// The number of the call.
     pub call: CallNumber,
     /// The idempotency key of the step and its check.
@@ -63,6 +65,7 @@ impl TestAttempt {
         AttemptCx {
             run: self.run,
             tenant: self.tenant.clone(),
+            context: self.run_context.clone(),
             call: self.call,
             key: self.key(phase).into(),
             effect_key: self.key(Phase::Forward).into(),

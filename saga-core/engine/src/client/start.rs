@@ -12,7 +12,7 @@ use crate::storage::encoding::Encoding;
 use crate::storage::new_run::{self, PreparedRun, RunNames};
 use saga_model::definition::Definition;
 use saga_model::exchange::{DecodeError, EncodeError, ValueReader};
-use saga_model::journal::Delay;
+use saga_model::journal::{Delay, RunContext};
 use saga_model::payload::Payload;
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, Refused, Write, Written, limits, start_keys};
@@ -48,6 +48,8 @@ pub struct StartOptions {
     pub delay: Option<Delay>,
     /// The priority; `None` for the one that the saga declares.
     pub priority: Option<Priority>,
+    /// The context, which is not part of the input.
+    pub context: RunContext,
 }
 
 impl<S: SagaType> StartRun<S> {
@@ -97,6 +99,22 @@ impl<S: SagaType> StartRun<S> {
     /// The runs that it starts, and its later turns, inherit the priority. A run that already has the key keeps its own.
     pub fn priority(mut self, priority: Priority) -> Self {
         self.options.priority = Some(priority);
+        self
+    }
+
+    /// Adds a value to the run's context, such as the user or the request ID: `.context("user", "anna")`.
+    ///
+    /// Steps, checks and undos read it with [`StepCx::context`](crate::authoring::StepCx::context). The runs that this one
+    /// starts, its later turns and its restarts inherit it.
+    ///
+    /// The context is not part of the input. A repeated start with another context finds the run, which keeps the first.
+    ///
+    /// It is stored like a payload, so a codec encodes it. But it is also a field of the run's span, so keep secrets out.
+    ///
+    /// The start fails with [`Refused::Rejected`] unless the context has at most 16 values, each of at most 255 bytes
+    /// without control characters. A name has 1 to 64 ASCII letters, digits, `_`, `-` or `.`.
+    pub fn context(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
+        self.options.context.insert(name, value);
         self
     }
 
@@ -213,12 +231,13 @@ impl UntypedStart {
         encoding: &Encoding,
         now: Timestamp,
     ) -> Result<PreparedRun, ClientError> {
-        let StartOptions { tenant, key, delay, priority } = options;
+        let StartOptions { tenant, key, delay, priority, context } = options;
         if self.or_existing && key.is_none() {
             return Err(ClientError::KeyRequired);
         }
         // Reject an empty name: it would mean "no tenant", and hide a failed tenant lookup in the caller.
         tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
+        context.validate().map_err(Refused::Rejected)?;
         let mut inputs = self.inputs?;
         encoding.encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
         let run = start_keys::run_id(self.seed, tenant.as_deref().unwrap_or_default(), &self.row.saga, key.as_deref());
@@ -235,7 +254,7 @@ impl UntypedStart {
             now,
         )
         .and_then(|prepared| prepared.delayed(delay, encoding)?.with_priority(priority.or(self.priority), encoding))
-        .and_then(|prepared| prepared.with_metadata(self.labels, encoding))
+        .and_then(|prepared| prepared.with_context(&context, encoding)?.with_metadata(self.labels, encoding))
         .map_err(ClientError::Journal)
     }
 }

@@ -116,6 +116,7 @@ impl RunDriver {
             run: self.id(),
             // The default is shared, so that runs without a tenant do not allocate.
             tenant: if self.run.tenant.is_empty() { Arc::default() } else { self.run.tenant.as_str().into() },
+            context: self.run.context().clone(),
             call,
             key: own,
             effect_key: sent,

@@ -45,6 +45,7 @@ impl RunDriver {
             turn.add(Entry::StateCarriedOver { state: state.clone() }, &shared.encoding)?;
         }
         let turn = turn.with_priority(run.priority().or(saga.priority), &shared.encoding)?;
+        let turn = turn.with_context(run.context(), &shared.encoding)?;
         let turn = turn.with_labels(saga.labels, &shared.encoding)?;
         let turn = turn.with_recovery(self.events_for_new_run(shared), &shared.encoding)?;
         Ok(if shared.encoding.has_codec() { turn.new } else { NewRun { input_digest: digest, ..turn.new } })

@@ -128,6 +128,12 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
         self
     }
 
+    /// Adds a value to the run's context; see [`StartRun::context`](crate::StartRun::context).
+    pub fn context(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
+        self.untyped.options.context.insert(name, value);
+        self
+    }
+
     /// Records that the next call, of the step `T`, succeeded with `output`.
     ///
     /// `key` is the key by which the remote service knows the effect. The undo gets it from

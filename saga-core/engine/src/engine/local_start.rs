@@ -88,6 +88,12 @@ impl<P, S: SagaType> EngineStart<'_, P, S> {
         self
     }
 
+    /// Adds a value to the run's context; see [`StartRun::context`].
+    pub fn context(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
+        self.options.context.insert(name, value);
+        self
+    }
+
     /// Starts the body after `delay`; see [`StartRun::after`].
     pub fn after(mut self, delay: Duration) -> Self {
         self.options.delay = Some(Delay::After(delay));

@@ -12,7 +12,7 @@ use saga_model::journal::{Entry, RecoveryEvent, Run};
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, InboxKind, RelatedWrite};
 
-/// Encodes an effect of `run`, which follows `definition`. A child has the tenant and the priority of its parent.
+/// Encodes an effect of `run`, which follows `definition`. A child has the tenant, priority and context of its parent.
 ///
 /// `declared` returns the labels and the priority that the child's saga declares, and `recovery` its first events.
 pub(crate) fn related_write(
@@ -29,8 +29,8 @@ pub(crate) fn related_write(
             let names = RunNames { run: child, tenant: run.tenant.clone(), key };
             let prepared = prepare_run(definition, row_of(definition), names, &inputs, parent, encoding, Timestamp(0))?;
             let (labels, priority) = declared(&prepared.new.definition).unwrap_or_default();
-            let prepared =
-                prepared.with_priority(run.priority().or(priority), encoding)?.with_recovery(recovery(), encoding)?;
+            let prepared = prepared.with_priority(run.priority().or(priority), encoding)?;
+            let prepared = prepared.with_context(run.context(), encoding)?.with_recovery(recovery(), encoding)?;
             RelatedWrite::Begin(Box::new(prepared.with_metadata(labels, encoding)?.new))
         }
         ChildEffect::SendToChild(child, command) => message(child, InboxKind::Parent, command, encoding)?,

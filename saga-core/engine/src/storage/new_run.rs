@@ -6,7 +6,7 @@ use crate::authoring::Labels;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::RunSummary;
 use saga_model::definition::Definition;
-use saga_model::journal::{Delay, Entry, Parent, RecoveryEvent, Run};
+use saga_model::journal::{Delay, Entry, Parent, RecoveryEvent, Run, RunContext};
 use saga_model::payload::Payload;
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::{DefinitionRow, Due, LeaseAction, NewRun};
@@ -58,6 +58,11 @@ impl PreparedRun {
 
     pub(crate) fn with_priority(mut self, priority: Option<Priority>, encoding: &Encoding) -> Result<Self, String> {
         priority.into_iter().try_for_each(|priority| self.add(Entry::prioritized(priority), encoding))?;
+        Ok(self)
+    }
+
+    pub(crate) fn with_context(mut self, context: &RunContext, encoding: &Encoding) -> Result<Self, String> {
+        Entry::context_set(context).into_iter().try_for_each(|entry| self.add(entry, encoding))?;
         Ok(self)
     }
 

@@ -9,7 +9,7 @@ use super::trace::exported_name;
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
 use tracing::Span;
-use tracing::field::Empty;
+use tracing::field::{Empty, display};
 
 /// Returns the span that covers a run while one worker drives it. `key` is the run's idempotency key.
 pub(crate) fn of_run(run: &Run, key: &str) -> Span {
@@ -21,6 +21,7 @@ pub(crate) fn of_run(run: &Run, key: &str) -> Span {
         version,
         tenant,
         key,
+        context = (!run.context().is_empty()).then(|| display(run.context())),
         otel.name = exported_name("run", saga),
         typed_sagas.run.id = %id,
         typed_sagas.run.key = key,

@@ -11,4 +11,5 @@ mod outages;
 mod paused_time;
 mod recovery;
 mod run_due;
+mod run_context;
 mod shared_keys;

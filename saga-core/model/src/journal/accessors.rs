@@ -3,6 +3,8 @@
 use super::catch_up::RecoveryEvent;
 use super::entry::Entry;
 use super::entry_fields::PauseCause;
+use super::run_context::RunContext;
+use crate::payload::Payload;
 use crate::run::{CallNumber, Priority, RunId};
 
 impl Entry {
@@ -72,6 +74,7 @@ impl Entry {
             Entry::DeadlineSet { .. } => "deadline_set",
             Entry::Recovery(_) => "recovery",
             Entry::Handover(_) => "handover",
+            Entry::ContextSet(_) => "context_set",
         }
     }
 
@@ -155,6 +158,7 @@ impl Entry {
             | Entry::DeadlineSet { .. }
             | Entry::Recovery(_)
             | Entry::Handover(_)
+            | Entry::ContextSet(_)
             | Entry::StepIntended { .. }
             | Entry::StepQueued { .. }
             | Entry::BreakerAwaited(_)
@@ -211,6 +215,12 @@ impl Entry {
     #[doc(hidden)]
     pub fn prioritized(priority: Priority) -> Entry {
         Entry::Prioritized { priority }
+    }
+
+    /// Creates the [`Entry::ContextSet`] of a new run, unless the context is empty.
+    #[doc(hidden)]
+    pub fn context_set(context: &RunContext) -> Option<Entry> {
+        (!context.is_empty()).then(|| Entry::ContextSet(Payload::from_bytes(context.to_string().into_bytes())))
     }
 
     /// Creates an [`Entry::PauseEnded`] that no inbox item and no other run caused.

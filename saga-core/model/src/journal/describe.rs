@@ -106,6 +106,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::WaitStartedUntil { signal: Some(name), until, .. } => format!("waits for {name}, until {until}"),
         Entry::WaitStartedUntil { until, .. } => format!("sleeps until {until}"),
         Entry::Labelled { name, value } => format!("{name} = {value}"),
+        Entry::ContextSet(_) => "has a context".to_owned(),
         Entry::Traced { context } => format!("is part of trace {}", context.trace_id()),
         Entry::Valued { amount, .. } => format!("is worth {amount}"),
         Entry::EffectReported { applied, by, contradicts, .. } => {

@@ -591,4 +591,6 @@ pub enum Entry {
     Recovery(RecoveryEvent),
     /// The run looks for a worker that can read its values in full. Since journal format 17.
     Handover(HandoverEvent),
+    /// The run's context, as a JSON object of strings. Only valid before the first call. Since journal format 17.
+    ContextSet(Payload),
 }

@@ -5,12 +5,13 @@ use super::catch_up::RecoveryEvent;
 use super::entry::Entry;
 use super::entry_fields::{By, End, PauseCause, Phase, WaitKind};
 use super::error::Broken;
+use super::index_fields::Index;
 use super::review::Review;
 use super::rules_version::RulesVersion;
 use super::shared_inputs::LargePayloads;
 use super::state::{
-    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, Index, RetryCause, Run, RunPhase, StepState,
-    StepStatus, Takeover, ValueKind, ValueState,
+    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, RetryCause, Run, RunPhase, StepState, StepStatus,
+    Takeover, ValueKind, ValueState,
 };
 use crate::contract::Class;
 use crate::exchange::{FailureReport, KEY_FORGOTTEN};
@@ -295,6 +296,7 @@ impl Run {
             Entry::UsesBlobs { owners } => self.rare().blob_owners.extend(owners),
             Entry::Labelled { name, value } => self.labels.push((name.clone(), value.clone())),
             Entry::Prioritized { priority } => self.prioritize(*priority)?,
+            Entry::ContextSet(pairs) => self.set_context(pairs)?,
             Entry::Traced { context } => self.trace = Some(Box::new(context.clone())),
             Entry::Valued { call, amount } => self.set_amount(*call, amount)?,
             Entry::EffectReported { call, item, applied, .. } => {

@@ -2,7 +2,8 @@
 //! length and the width of the run.
 
 use super::entry_fields::Phase;
-use super::state::{CallState, Index, Run, StepState, StepStatus, WaitState};
+use super::index_fields::Index;
+use super::state::{CallState, Run, StepState, StepStatus, WaitState};
 use crate::run::CallNumber;
 use crate::sorted::Sorted;
 

@@ -1,6 +1,7 @@
-//! Folds what a run inherits from other runs: the ID of its first turn, a priority, the previous turn's state, and
-//! blobs.
+//! Folds what a run inherits from other runs: the ID of its first turn, a priority, a context, the previous turn's
+//! state, and blobs.
 
+use super::run_context::RunContext;
 use super::state::Run;
 use crate::payload::Payload;
 use crate::run::{Priority, RunId};
@@ -31,6 +32,22 @@ impl Run {
     /// Returns the priority that the run's start, its parent or its saga has set, if any.
     pub fn priority(&self) -> Option<Priority> {
         self.rare.as_ref()?.priority
+    }
+
+    pub(super) fn set_context(&mut self, pairs: &Payload) -> Result<(), &'static str> {
+        if !self.context().is_empty() || !self.calls.is_empty() {
+            return Err("a run gets its context once, before its first call");
+        }
+        // An operator's tool may lack the codec. It still shows the rest of the run.
+        if pairs.plain().is_ok() {
+            self.rare().context = RunContext::read(pairs).ok_or("expected a JSON object of strings")?;
+        }
+        Ok(())
+    }
+
+    /// Returns the context of the run's start, or the one that it has inherited.
+    pub fn context(&self) -> &RunContext {
+        self.rare.as_ref().map_or(RunContext::EMPTY, |rare| &rare.context)
     }
 
     pub(super) fn carry_state_over(&mut self, state: &Payload) -> Result<(), &'static str> {

@@ -25,6 +25,7 @@ mod handover_event;
 mod handovers;
 mod identities;
 mod index;
+mod index_fields;
 mod inherited;
 mod keys;
 mod label;
@@ -38,6 +39,7 @@ mod recovery;
 mod review;
 mod rewind;
 mod rules_version;
+mod run_context;
 mod shared_inputs;
 mod starts;
 mod state;
@@ -68,6 +70,7 @@ pub use label::LabelValue;
 pub use length::JOURNAL_LIMIT_CODE;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
 pub use rules_version::RulesVersion;
+pub use run_context::RunContext;
 pub use shared_inputs::LargePayloads;
 pub use state::{
     Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, OnceClaim, RetryCause, Run, RunPhase, StepState,

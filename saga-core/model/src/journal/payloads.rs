@@ -31,6 +31,7 @@ impl Entry {
             Entry::StateCarriedOver { state } => Some(state),
             Entry::ValuesConverted { digest, .. } => digest.as_mut(),
             Entry::Held { output } => Some(output),
+            Entry::ContextSet(pairs) => Some(pairs),
             Entry::StepFailed { error: StepErrorRecord::Unanswered(_), .. }
             | Entry::UnwindStarted {
                 cause: Cause::Cancelled { .. } | Cause::DeadlineExceeded | Cause::Decided { .. },

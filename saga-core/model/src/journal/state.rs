@@ -6,9 +6,11 @@ use super::call_failures::CallFailures;
 use super::catch_up::CatchUp;
 use super::entry_fields::{By, Cause, End, Holder, Look, Parent, PauseCause, Phase, WaitKind};
 use super::handover_event::Handover;
+use super::index_fields::Index;
 use super::label::LabelValue;
 use super::review::Review;
 use super::rules_version::RulesVersion;
+use super::run_context::RunContext;
 use super::shared_inputs::LargePayloads;
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
@@ -20,43 +22,6 @@ use crate::sorted::Sorted;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
-
-/// The calls of a run, grouped by what a decision needs to know. `index.rs` maintains it.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(super) struct Index {
-    pub(super) open: Sorted<CallNumber>,
-    /// Applied steps that an unwind may still have to handle, in order of completion.
-    pub(super) applied: Sorted<(u64, CallNumber)>,
-    /// Steps with an attempt that has no recorded end.
-    pub(super) running: Sorted<CallNumber>,
-    /// See [`Run::idle_steps`].
-    pub(super) idle: Sorted<CallNumber>,
-    /// The open children that only a report can move on, in one non-empty set per saga. None is withdrawn.
-    pub(super) awaited: Vec<Sorted<CallNumber>>,
-    /// The unsettled children that were recalled and have not ended.
-    pub(super) recalled: Sorted<CallNumber>,
-    /// Irreversible steps with a confirmed or possible effect.
-    pub(super) pivots: Sorted<CallNumber>,
-    pub(super) waits: Sorted<CallNumber>,
-    /// The calls that wait for undos outside an unwind: calls of `undo`, and the calls that withdraw other calls.
-    pub(super) undos: Sorted<CallNumber>,
-    /// The calls that were withdrawn: see [`Run::has_lost`].
-    pub(super) lost: Sorted<CallNumber>,
-    /// See [`Run::settled_calls`].
-    pub(super) settled: Vec<CallNumber>,
-    /// The sequence number and time of each call, of each result in `settled`, and of the start of the unwind. A recovery
-    /// trusts only those before its period.
-    pub(super) call_times: Vec<(u64, Timestamp)>,
-    pub(super) result_times: Vec<(u64, Timestamp)>,
-    pub(super) unwind_time: Option<(u64, Timestamp)>,
-    pub(super) hold_time: Option<(u64, Timestamp)>,
-    /// Whether a call has started while another one was open.
-    pub(super) has_branched: bool,
-    /// The highest number in [`Run::inbox_taken`].
-    pub(super) last_taken: u64,
-    /// The sum of [`CallState::size`].
-    pub(super) size: usize,
-}
 
 /// A run, folded from its journal.
 #[derive(Debug, Clone, PartialEq)]
@@ -429,6 +394,7 @@ pub(super) struct Rare {
     pub(super) retry_entries: u64,
     pub(super) limit_extensions: u64,
     pub(super) priority: Option<Priority>,
+    pub(super) context: RunContext,
     pub(super) large_payloads: LargePayloads,
     /// The call and the number of renewals of each key with a position, by its digest.
     pub(super) positions: BTreeMap<u64, (CallNumber, u8)>,

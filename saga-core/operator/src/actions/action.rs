@@ -6,7 +6,7 @@ use crate::role::decision_operation;
 use crate::{Effect, Right, is_sensitive};
 use saga_model::contract::LimitSize;
 use saga_model::exchange::cut;
-use saga_model::journal::{Action, Decision, Discrepancy, ReviewKind};
+use saga_model::journal::{Action, Decision, Discrepancy, ReviewKind, RunContext};
 use saga_model::run::{CallNumber, Priority, RunId, Timestamp};
 #[cfg(feature = "schedules")]
 use saga_model::schedule::ScheduleAction;
@@ -385,6 +385,8 @@ pub struct NewStart {
     pub input: String,
     /// The priority of the run; the default is the one that the saga declares.
     pub priority: Option<Priority>,
+    /// The context of the run, such as the user and the request ID.
+    pub context: RunContext,
 }
 
 impl NewStart {

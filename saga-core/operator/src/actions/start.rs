@@ -11,7 +11,7 @@ use saga_engine::storage::encoding::Encoding;
 use saga_engine::{ClientError, Status, storage::codec, storage::new_run};
 use saga_model::decide::RunSummary;
 use saga_model::identity;
-use saga_model::journal::{Entry, Run};
+use saga_model::journal::{Entry, Run, RunContext};
 use saga_model::payload::Payload;
 use saga_model::run::{Priority, RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
@@ -22,8 +22,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use uuid::Uuid;
 
-/// The entry with a run's priority is among this many first entries of its journal.
-const PRIORITY_WITHIN: u32 = 8;
+/// A run's priority and context are among this many first entries of its journal.
+const METADATA_WITHIN: u32 = 8;
 
 /// For more runs than this, one scan of all restarts replaces a lookup for each run.
 const MAX_LOOKUPS: usize = 100;
@@ -47,6 +47,7 @@ struct RunSpec<'a> {
     owner: String,
     deadline: Option<Duration>,
     priority: Option<Priority>,
+    context: RunContext,
     tenant: String,
     key: Option<&'a str>,
     input: &'a str,
@@ -54,7 +55,7 @@ struct RunSpec<'a> {
 
 impl RunSpec<'_> {
     fn into_new_run(self, encoding: &Encoding) -> Result<NewRun, ClientError> {
-        let RunSpec { run, definition, owner, deadline, priority, tenant, key, input } = self;
+        let RunSpec { run, definition, owner, deadline, priority, context, tenant, key, input } = self;
         let mut inputs = Payload::from_bytes(input.trim().as_bytes());
         encoding.encode("the input", &mut inputs)?;
         let DefinitionRow { saga, version, fingerprint } = definition.clone();
@@ -68,7 +69,7 @@ impl RunSpec<'_> {
             parent: None,
         };
         let state = Run::begin(run, &first, Timestamp(0)).map_err(|broken| ClientError::Journal(broken.to_string()))?;
-        let entries = [first].into_iter().chain(priority.map(Entry::prioritized));
+        let entries = [first].into_iter().chain(priority.map(Entry::prioritized)).chain(Entry::context_set(&context));
         let entries = entries.map(|mut entry| codec::encode(&mut entry, Some(&state), encoding));
         Ok(NewRun {
             run,
@@ -172,6 +173,9 @@ impl Operator {
             Ok(definition) => definition,
             Err(refusal) => return Ok(Err(refusal)),
         };
+        if let Err(message) = start.context.validate() {
+            return Ok(Err(Refusal::InvalidInput(message)));
+        }
         let checked = self.client.check_described(&definition, &start.input).await?;
         let names =
             [("a tenant", Some(&start.tenant).filter(|tenant| !tenant.is_empty())), ("a key", start.key.as_ref())];
@@ -194,8 +198,8 @@ impl Operator {
         let record = AuditRecord { run: Some(run), ..attempt.proceed()? };
         let (owner, deadline) = self.owner_and_deadline(&definition).await?;
         let priority = start.priority.or(self.declared_priority(&definition).await?);
-        let spec =
-            RunSpec { run, definition, owner, deadline, priority, tenant: start.tenant.clone(), key, input: &input };
+        let (context, tenant) = (start.context.clone(), start.tenant.clone());
+        let spec = RunSpec { run, definition, owner, deadline, priority, context, tenant, key, input: &input };
         self.create_run(attempt, spec, record).await
     }
 
@@ -239,12 +243,13 @@ impl Operator {
         if self.client.lacks_codec(old).await? {
             return refuse(Refusal::CodecRequired);
         }
+        let context = self.stored_context(old).await?;
         key_check?;
         let record = AuditRecord { detail: RestartLink::To(run).encode(), ..attempt.proceed()? };
         let (owner, deadline) =
             if is_unchanged { (row.owner, deadline) } else { self.owner_and_deadline(&definition).await? };
         let priority = self.priority_of(old).await?.or(self.declared_priority(&definition).await?);
-        let spec = RunSpec { run, definition, owner, deadline, priority, tenant: row.tenant, key, input };
+        let spec = RunSpec { run, definition, owner, deadline, priority, context, tenant: row.tenant, key, input };
         let created = self.create_run(attempt, spec, record.clone()).await;
         if created.is_ok() {
             let backlink =
@@ -356,8 +361,25 @@ impl Operator {
     }
 
     async fn priority_of(&self, run: RunId) -> Result<Option<Priority>, ClientError> {
-        let entries = self.client.store.journal(run, 0, PRIORITY_WITHIN).await?;
+        let entries = self.client.store.journal(run, 0, METADATA_WITHIN).await?;
         Ok(entries.iter().find_map(|entry| priority_in(&entry.kind, entry.step.as_deref())))
+    }
+
+    /// Returns the context that a restart of this run inherits.
+    async fn stored_context(&self, run: RunId) -> Step<RunContext> {
+        let entries = self.client.store.journal(run, 0, METADATA_WITHIN).await.map_err(ClientError::from)?;
+        let Some(stored) = entries.iter().find(|entry| entry.kind == "context_set") else {
+            return Ok(RunContext::default());
+        };
+        let restored = self.encoding().read_journal(&*self.client.store, run, stored.sequence - 1, 1).await;
+        if let Some(stored) = restored.map_err(ClientError::from)?.first()
+            && let Ok(Entry::ContextSet(pairs)) = codec::decode(stored, self.encoding())
+            && let Some(context) = RunContext::read(&pairs)
+        {
+            return Ok(context);
+        }
+        let message = "its context cannot be read here: it needs the codec, or is in the blob store";
+        refuse(Refusal::InvalidState(message.to_owned()))
     }
 
     async fn first_entry(&self, run: RunId) -> Result<Option<Entry>, ClientError> {

@@ -4,7 +4,7 @@
 use super::amounts::{StepFacts, step_facts};
 use super::disclosure::Disclosure;
 use super::evidence::{Evidence, evidence_in};
-use super::history::{PREVIEW_BYTES, PayloadFilter};
+use super::history::{PREVIEW_BYTES, PayloadFilter, readable};
 use super::run::RunPage;
 use crate::{Amounts, Operator};
 use saga_engine::client::step_view::MASK;
@@ -30,6 +30,9 @@ pub struct RunDetails {
     /// The amounts and links of the steps. Steps with neither are omitted.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub step_facts: BTreeMap<CallNumber, StepFacts>,
+    /// The run's context as a JSON object, or a placeholder if the reader may not see payloads. `redact` does not hide it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub context: Option<String>,
     /// The ID of the run's trace, if it has one.
     #[serde(skip)]
     pub trace_id: Option<String>,
@@ -109,10 +112,15 @@ impl Operator {
         folded.iter().for_each(|run| amounts.add(run));
         let step_facts = step_facts(&metadata, run, folded, &page.steps);
         // Decode each entry by itself, so that a damaged journal still shows its links.
-        let (mut trace_id, mut related) = (None, Vec::new());
+        let (mut context, mut trace_id, mut related) = (None, None, Vec::new());
         for entry in entries.iter().filter_map(|stored| codec::decode(stored, self.encoding()).ok()) {
             match entry {
                 Entry::Traced { context } if trace_id.is_none() => trace_id = Some(context.trace_id().to_owned()),
+                Entry::ContextSet(pairs) => {
+                    let payloads = self.principal.payloads;
+                    let filter = PayloadFilter { definition: None, payloads, max_bytes: usize::MAX };
+                    context = Some(filter.text(readable(&pairs)));
+                }
                 Entry::TurnBegan { previous, .. } => related.push((Relation::PreviousTurn, previous)),
                 Entry::BeganAgain { next, .. } => related.push((Relation::NextTurn, next)),
                 Entry::Detached { run, .. } => related.push((Relation::Detached, run)),
@@ -126,7 +134,7 @@ impl Operator {
         let is_truncated = !whole && values(&page).any(|text| text.len() > PREVIEW_BYTES);
         let evidence =
             folded.into_iter().flat_map(|run| run.steps().map(|(call, step)| (call, evidence_in(run, step)))).collect();
-        Ok(RunDetails { page, amounts, step_facts, trace_id, related, shows_input, is_truncated, evidence })
+        Ok(RunDetails { page, amounts, step_facts, context, trace_id, related, shows_input, is_truncated, evidence })
     }
 }
 

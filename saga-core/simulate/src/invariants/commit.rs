@@ -24,6 +24,7 @@ const NEUTRAL: &[&str] = &[
     "valued",
     "labelled",
     "traced",
+    "context_set",
     "step_queued",
     "claim_requested",
     "attempt_started",

@@ -32,6 +32,7 @@ impl RealSteps {
         let context = TestAttempt {
             run: run.id,
             tenant: Arc::default(),
+            run_context: run.context().clone(),
             call,
             effect_key: run.key(call, Phase::Forward),
             undo_key: run.key(call, Phase::Undo),
