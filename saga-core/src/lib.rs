@@ -13,6 +13,7 @@ pub mod blobs;
 pub mod contract;
 pub mod decide;
 pub mod definition;
+pub mod hook;
 #[cfg(feature = "http-no-provider")]
 pub mod http;
 pub mod inside;

@@ -110,8 +110,6 @@ pub use saga_core::__private::documented::{
     sleep, sleep_until, start_detached, undo,
 };
 #[doc(inline)]
-pub use saga_core::RunContext;
-#[doc(inline)]
 pub use saga_core::contract::Retry;
 #[doc(inline)]
 pub use saga_core::decide::State as RunState;
@@ -126,6 +124,8 @@ pub use saga_core::{
     SignalWait, Start, StartRun, Status, StepCx, StepError, StepOutput, Timestamp, UndoCx, all, blobs, contract, first,
     inside, join, operator, outbox, participant, replay, shards, store, time, trace, undo_on_error,
 };
+#[doc(inline)]
+pub use saga_core::{RunContext, hook};
 
 #[cfg(feature = "api")]
 #[doc(inline)]

@@ -140,7 +140,7 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Applies the function that configures your engine to each simulated worker: `.configure(payments::register)`.
     ///
-    /// The simulation uses its sagas, overrides and default retry policy. It replaces the settings, notifier, codec and
+    /// The simulation uses its sagas, hooks, overrides and default retry policy. It replaces the settings, notifier, codec and
     /// blob store with its own.
     pub fn configure(
         mut self,

@@ -4,6 +4,7 @@ use crate::authoring::AttemptCx;
 use crate::authoring::step::AttemptEnd;
 use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
 use crate::runtime::body::catch_async_panic;
+use crate::runtime::hooks::HookChain;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
@@ -14,28 +15,49 @@ use std::sync::Arc;
 use tokio::time::Instant;
 use tracing::Instrument;
 
-/// Runs an attempt until it returns, times out or panics. Dropping the future interrupts the attempt.
+/// Runs an attempt inside its hooks until it returns, times out or panics. Dropping the future interrupts the attempt.
 pub(crate) fn perform(
     step: &dyn AnyStep,
     phase: Phase,
     cx: AttemptCx,
     input: AttemptInput,
-) -> impl Future<Output = AttemptEnd> + Send + use<> {
+    hooks: Option<HookChain>,
+) -> AttemptFuture {
     let (contract, span, blobs) = (step.contract(), cx.span.clone(), cx.blobs.clone());
     // Move the inputs into the attempt first, so that this future does not hold a second copy.
     let attempt = step.attempt(phase, cx, input);
-    run_with_timeout(contract, phase, attempt, blobs).instrument(span)
+    let Some(hooks) = hooks else {
+        return Box::pin(run_with_timeout(contract, phase, attempt, blobs, None).instrument(span));
+    };
+    let hooked = async move {
+        let deadline = Instant::now() + contract.timeout.min(LONGEST);
+        let attempt = Box::pin(unless_overdue(attempt, deadline));
+        hooks.wrap(Box::pin(run_with_timeout(contract, phase, attempt, blobs, Some(deadline))), deadline).await
+    };
+    Box::pin(hooked.instrument(span))
 }
 
+/// Keeps the step from sending a request after its timeout, if the hooks have used up all of that.
+async fn unless_overdue(attempt: AttemptFuture, deadline: Instant) -> AttemptEnd {
+    if Instant::now() < deadline {
+        return attempt.await;
+    }
+    let message = "a hook did not start the attempt within the step's timeout";
+    Ok(Outcome::Failed(FailureReport::internal(Class::Transient, "hook_timed_out", message), None).into())
+}
+
+/// Without a `deadline`, the timeout starts at the first poll.
 async fn run_with_timeout(
     contract: &'static StepContract,
     phase: Phase,
     attempt: AttemptFuture,
     blobs: Option<Arc<BlobAccess>>,
+    deadline: Option<Instant>,
 ) -> AttemptEnd {
     // The timer does not support longer durations.
     let (started, timeout) = (Instant::now(), contract.timeout.min(LONGEST));
-    let mut outcome = match tokio::time::timeout(timeout, catch_async_panic(attempt)).await {
+    let deadline = deadline.unwrap_or(started + timeout);
+    let mut outcome = match tokio::time::timeout_at(deadline, catch_async_panic(attempt)).await {
         Ok(Ok(outcome)) => outcome,
         Ok(Err(message)) => {
             let function = match phase {

@@ -9,6 +9,7 @@ use crate::authoring::step::{AttemptEnd, AttemptResult, Commit, unrecordable};
 use crate::authoring::step_table::AttemptFuture;
 use crate::authoring::{AttemptCx, CancelFlag, Fence, StoreFailure};
 use crate::key_forms::AttemptForms;
+use crate::runtime::hooks::{self, HookChain};
 use crate::runtime::shared::Shared;
 use crate::storage::encoding::Encoding;
 use crate::telemetry::metrics::count_store_error;
@@ -132,9 +133,9 @@ impl RunDriver {
             cancelled: cancelled.clone(),
             span: spans.attempt.clone(),
         };
-        let future = perform(&*step, phase, cx, input);
+        let future = perform(&*step, phase, cx, input, self.hook_chain(shared, name, start));
         let future: AttemptFuture = match failures.backoff() {
-            Duration::ZERO => Box::pin(future),
+            Duration::ZERO => future,
             backoff => Box::pin(async move {
                 tokio::time::sleep(backoff).await;
                 future.await
@@ -144,6 +145,17 @@ impl RunDriver {
         let info = AttemptInfo { call, phase, contract, started_at, failures, spans, forms };
         self.attempts.add_in_flight(InFlight { info, cancelled, future });
         Ok(())
+    }
+
+    fn hook_chain(&self, shared: &Shared, step: &'static str, start: AttemptStart) -> Option<HookChain> {
+        if shared.hooks.is_empty() {
+            return None;
+        }
+        let AttemptStart { call, phase, attempt } = start;
+        let (run, saga) = (self.id(), self.registered.definition.name);
+        let (tenant, context) = (self.run.tenant.clone(), self.run.context().clone());
+        let info = hooks::AttemptInfo { run, saga, tenant, context, step, call, phase, attempt };
+        Some(HookChain { hooks: shared.hooks.clone(), info: Arc::new(info) })
     }
 
     /// Commits, and then waits until an attempt ends, `until` passes, the lease is lost, or a cancel or stop arrives.

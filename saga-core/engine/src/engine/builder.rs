@@ -15,6 +15,7 @@ use crate::client::Client;
 use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::runtime::breakers::LocalBreaker;
 use crate::runtime::crash_throttle::CrashThrottle;
+use crate::runtime::hooks::{AnyHook, AttemptHook};
 use crate::runtime::incidents::LocalIncidents;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limits::Limits;
@@ -62,6 +63,7 @@ pub struct EngineBuilder<P> {
     settings: Settings,
     has_selected_defaults: bool,
     notifier: Option<Notifications>,
+    hooks: Vec<Arc<dyn AnyHook>>,
     encoding: Encoding,
     random: Random,
     /// Whether a simulation includes competing runs, and so enforces limits.
@@ -157,6 +159,12 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
+    /// Adds a hook around every attempt of a step, a check or an undo. The first hook that is added is the outermost.
+    pub fn hook(mut self, hook: impl AttemptHook) -> Self {
+        self.hooks.push(Arc::new(hook));
+        self
+    }
+
     /// Sets the codec that encodes every payload before it is stored. All engines and clients of a store need the same
     /// codec.
     pub fn codec(mut self, codec: impl PayloadCodec) -> Self {
@@ -196,6 +204,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             settings: self.settings,
             has_selected_defaults: self.has_selected_defaults,
             notifier: self.notifier,
+            hooks: self.hooks,
             encoding: self.encoding,
             random: self.random,
             simulates_events: self.simulates_events,
@@ -384,6 +393,7 @@ impl EngineBuilder<()> {
             due: Arc::default(),
             completions: Arc::default(),
             review_opened: Notify::new(),
+            hooks: self.hooks,
             encoding: self.encoding,
             random: self.random,
             slots,
@@ -485,6 +495,7 @@ impl<P> EngineBuilder<P> {
             settings: Settings::default(),
             has_selected_defaults: false,
             notifier: None,
+            hooks: Vec::new(),
             encoding: Encoding::default(),
             random: Random::default(),
             simulates_events: false,

@@ -7,6 +7,7 @@ pub(crate) mod completion;
 pub(crate) mod concurrent;
 pub(crate) mod crash_throttle;
 pub(crate) mod findings;
+pub mod hooks;
 pub(crate) mod incidents;
 mod input_uses;
 pub(crate) mod key_scans;

@@ -3,6 +3,7 @@
 use super::breakers::Breakers;
 use super::completion::{Completion, CompletionWaiters, Ending};
 use super::crash_throttle::CrashThrottle;
+use super::hooks::AnyHook;
 use super::incidents::LocalIncidents;
 use super::key_scans::KeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
@@ -57,6 +58,8 @@ pub(crate) struct Shared {
     /// Notified when the owner of a review needs a notification.
     pub(crate) review_opened: Notify,
     pub(crate) encoding: Encoding,
+    /// The hooks around each attempt, outermost first.
+    pub(crate) hooks: Vec<Arc<dyn AnyHook>>,
     pub(crate) random: Random,
     pub(crate) slots: Arc<Slots>,
     pub(crate) crash_throttle: CrashThrottle,

@@ -4,6 +4,7 @@
 mod earlier_effects;
 mod gauges;
 mod health;
+mod hooks;
 mod key_policy;
 mod logs;
 mod long_outages;
