@@ -544,8 +544,8 @@ impl RunDriver {
     }
 
     /// Returns the span that covers the run while this driver holds it. `key` is the run's idempotency key.
-    pub(crate) fn span(&self, key: &str) -> tracing::Span {
-        let span = spans::of_run(&self.run, key);
+    pub(crate) fn span(&self, shared: &Shared, key: &str) -> tracing::Span {
+        let span = spans::of_run(&self.run, key, spans::Fields::of(shared.registry.retries.version()));
         trace::join(&span, self.run.trace.as_deref());
         span
     }

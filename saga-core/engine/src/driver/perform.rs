@@ -13,7 +13,7 @@ use crate::runtime::hooks::{self, HookChain};
 use crate::runtime::shared::Shared;
 use crate::storage::encoding::Encoding;
 use crate::telemetry::metrics::count_store_error;
-use crate::telemetry::spans::AttemptSpans;
+use crate::telemetry::spans::{AttemptSpans, Fields};
 use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::{AttemptStart, Outcome, outcome};
@@ -107,7 +107,10 @@ impl RunDriver {
         let input = self.attempt_input(state);
         let cancelled: Arc<CancelFlag> = Arc::default();
         let contract = step.contract();
-        let spans = AttemptSpans::new(name, start, &sent);
+        let spans = match Fields::of(shared.registry.retries.version()) {
+            Fields::All => AttemptSpans::new(name, start, &sent),
+            Fields::Lean => AttemptSpans::lean(name, start, state.key.is_some().then_some(&*sent)),
+        };
         // A transactional attempt may hold the store's only write lock.
         let registers = shared.key_forms.clone().filter(|_| !contract.is_transactional());
         let started_at = shared.clock.now();

@@ -5,15 +5,41 @@
 //!
 //! If any crate enables tracing's `log` feature, as sqlx does, the fields are evaluated even without a subscriber.
 
-use super::trace::exported_name;
+use super::trace::{exported_name, has_propagator};
+use saga_model::contract::Defaults;
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
+use saga_model::run::RunId;
 use tracing::Span;
 use tracing::field::{Empty, display};
 
+/// The fields that an engine records.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fields {
+    /// Every field, under its short name and its name for OpenTelemetry.
+    All,
+    /// Only short names, and no field that is empty or follows from the others. A plain subscriber prints all fields of
+    /// all spans on each line.
+    Lean,
+}
+
+impl Fields {
+    /// A process that exports traces has a propagator.
+    pub(crate) fn of(defaults: Defaults) -> Fields {
+        if defaults >= Defaults::V1 && !has_propagator() { Fields::Lean } else { Fields::All }
+    }
+}
+
 /// Returns the span that covers a run while one worker drives it. `key` is the run's idempotency key.
-pub(crate) fn of_run(run: &Run, key: &str) -> Span {
+pub(crate) fn of_run(run: &Run, key: &str, fields: Fields) -> Span {
     let Run { id, saga, version, tenant, .. } = run;
+    let context = (!run.context().is_empty()).then(|| display(run.context()));
+    if fields == Fields::Lean {
+        let tenant = (!tenant.is_empty()).then_some(tenant);
+        // The key of a run defaults to its ID.
+        let key = (key.parse::<RunId>().ok() != Some(*id)).then_some(key);
+        return info_span!("run", run = %id, saga, version, tenant, key, context);
+    }
     info_span!(
         "run",
         run = %id,
@@ -21,7 +47,7 @@ pub(crate) fn of_run(run: &Run, key: &str) -> Span {
         version,
         tenant,
         key,
-        context = (!run.context().is_empty()).then(|| display(run.context())),
+        context,
         otel.name = exported_name("run", saga),
         typed_sagas.run.id = %id,
         typed_sagas.run.key = key,
@@ -64,6 +90,23 @@ impl AttemptSpans {
             otel.status_code = Empty,
             "error.type" = Empty,
         );
+        AttemptSpans { attempt, step }
+    }
+
+    /// Like [`AttemptSpans::new`], with [`Fields::Lean`]. `key` is `None` if it has the usual form, `run:call:step`.
+    pub(crate) fn lean(name: &'static str, start: AttemptStart, key: Option<&str>) -> AttemptSpans {
+        let AttemptStart { call, phase, attempt } = start;
+        let step = info_span!(
+            "step",
+            step = name,
+            call = call.0,
+            idempotency_key = key,
+            otel.status_code = Empty,
+            "error.type" = Empty,
+        );
+        let phase = (phase != Phase::Forward).then(|| phase.name());
+        let attempt =
+            info_span!(parent: &step, "attempt", phase, attempt, otel.status_code = Empty, "error.type" = Empty);
         AttemptSpans { attempt, step }
     }
 

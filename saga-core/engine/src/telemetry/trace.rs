@@ -28,10 +28,16 @@ pub struct AlreadySet;
 
 /// Sets the propagator of this process, for all its clients and engines. Without one, no context is stored.
 ///
+/// Under `Defaults::V1`, spans have `otel.name` and the attributes `typed_sagas.*` only if a propagator is set.
+///
 /// # Errors
 /// Fails if a propagator is already set.
 pub fn set_propagator(propagator: impl Propagator) -> Result<(), AlreadySet> {
     PROPAGATOR.set(Box::new(propagator)).map_err(|_| AlreadySet)
+}
+
+pub(super) fn has_propagator() -> bool {
+    PROPAGATOR.get().is_some()
 }
 
 static SHORT_SPAN_NAMES: AtomicBool = AtomicBool::new(false);

@@ -118,7 +118,7 @@ impl Worker {
 
 /// Drives a run, and caches its driver if the run is suspended.
 pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, key: String) {
-    let span = driver.span(&key);
+    let span = driver.span(&worker.shared, &key);
     drop(key);
     if let Some(driver) = driver.drive(&worker.shared).instrument(span).await {
         worker.parked.keep(driver);

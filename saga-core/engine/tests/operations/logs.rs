@@ -208,3 +208,33 @@ async fn a_lost_worker_and_a_cancel_are_logged() {
         &["run ended", cancelled],
     ]);
 }
+
+#[step(read_only, idempotent)]
+pub async fn authorize_card(_cx: &StepCx) -> Result<(), PlainFailure> {
+    tracing::info!(target: "shop::payments", cents = 4_999, "the card was authorized");
+    Ok(())
+}
+
+#[saga(version = 1, owner = "support")]
+pub async fn place_order(cx: &mut Saga) -> Result<(), Failed> {
+    authorize_card(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_line_of_a_step_is_short_and_has_each_field_once() {
+    let (log, _guard) = Log::record();
+    let builder = Engine::builder(Arc::new(MemoryStore::new()), ()).defaults(saga_core::Defaults::V1);
+    let engine = builder.saga::<place_order>().start().await.unwrap();
+    let plain = engine.start(place_order()).key("order-10042").await.unwrap();
+    let _ = plain.outcome().await.unwrap();
+    let with_context = engine.start(place_order()).tenant("acme").context("user", "anna").await.unwrap();
+    let _ = with_context.outcome().await.unwrap();
+
+    let text = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
+    let lines = Vec::from_iter(text.lines().filter(|line| line.contains("was authorized")));
+    let run = format!(r#"run{{run={} saga="place_order" version=1 key="order-10042"}}"#, plain.id());
+    let spans = format!(r#"{run}:step{{step="authorize_card" call=0}}:attempt{{attempt=1}}: shop::payments"#);
+    assert!(lines[0].contains(&spans) && lines[0].len() < 250, "{}: {}", lines[0].len(), lines[0]);
+    assert!(lines[1].contains(r#"version=1 tenant="acme" context={"user":"anna"}}:step"#), "{}", lines[1]);
+}

@@ -18,6 +18,7 @@ use super::{Idempotency, StepContract};
 /// | the notifier of `notify` gets a notice for | each review | each cause |
 /// | after a purge, a run's key is | free | taken for 400 days, unless an operator has set the store's key policy |
 /// | the check of a `not_idempotent` step trusts a 404 or 410 that | no known proxy sends | `not_found` or a preset describes |
+/// | without a trace `Propagator`, spans have | each field under two names | each field once, and none that is empty or follows from the others |
 ///
 /// The ranges come from the jitter. Under `V1`, the delay between two attempts doubles from 1 second to 5 minutes.
 /// Retries end earlier if they are no longer safe, for example because the service has forgotten the idempotency key.
