@@ -9,7 +9,7 @@ pub use crate::legacy::Urge;
 pub use saga_model::journal::{
     Action, Amount, Attempts, BreakerHold, BreakerPass, Broken, By, CallState, Cause, ChildReport, ChildState,
     Decision, Delay, Discrepancy, End, Entry, FailingCall, HandoverEvent, Holder, LabelValue, Look, Parent, PauseCause,
-    Phase, QUARANTINE_REVIEW, Reason, RecoveryEvent, RetryCause, Review, Run, RunPhase, StepState, StepStatus,
-    TraceContext, ValueState, WaitKind, WaitState,
+    Phase, QUARANTINE_REVIEW, Reason, RecoveryEvent, RetryCause, Review, Run, RunPhase, SavedCheckpoint, StepState,
+    StepStatus, TraceContext, ValueState, WaitKind, WaitState,
 };
 pub use saga_model::recovery::LostPeriod;

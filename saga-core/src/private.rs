@@ -4,11 +4,11 @@ pub use saga_engine::authoring::barrier::lock as lock_barrier;
 pub use saga_engine::authoring::requests::answer_shape;
 pub use saga_engine::authoring::transaction::{Begin, NoTransaction, Open, Worked, begin};
 pub use saga_engine::authoring::{
-    AfterUndo, All, AmountOf, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Compound, Exclusive,
-    Extras, FindsEnvironment, Given, Input, InputReader, InputWriter, Join, Labels, Machine, More, NoEnvironment,
-    NotAStep, Once, Order, Part, ProvidedEnvironment, Race, Reading, SignalForm, SignalShape, Site, SiteOn, StepTable,
-    Steps, StepsOn, UndoContext, UndoOutput, WholeNumber, WithParts, compared, consumed, continued, fallback,
-    generated, items, lent, needed, nodes, owned, text, undo_error,
+    AfterUndo, All, AmountOf, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, CheckpointType, Compound,
+    Exclusive, Extras, FindsEnvironment, Given, Input, InputReader, InputWriter, Join, Labels, Machine, More,
+    NoEnvironment, NotAStep, Once, Order, Part, ProvidedEnvironment, Race, Reading, SignalForm, SignalShape, Site,
+    SiteOn, StepTable, Steps, StepsOn, UndoContext, UndoOutput, WholeNumber, WithParts, compared, consumed, continued,
+    fallback, generated, items, lent, needed, nodes, owned, text, undo_error,
 };
 pub use saga_engine::telemetry::terminal::speak_up;
 #[cfg(feature = "schedules")]

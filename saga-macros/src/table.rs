@@ -103,6 +103,8 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "retry", Takes::Inside(Place::Retry), "retry(max_attempts = 5, initial_interval = \"200ms\")"),
     row(Place::Step, "timeout", Takes::Duration, "timeout = \"5s\""),
     row(Place::Step, "total_timeout", Takes::Duration, "total_timeout = \"2m\""),
+    row(Place::Step, "heartbeat", Takes::Duration, "heartbeat = \"30s\""),
+    row(Place::Step, "checkpoint", Takes::Path, "checkpoint = Cursor"),
     row(Place::Step, "retriable", Takes::Nothing, "retriable"),
     row(Place::Step, "unknown", Takes::Word(&["review"]), "unknown = review"),
     row(Place::Step, "requires", Takes::Requirements, "requires(reserve_slot)` or `requires(charge | debit)"),

@@ -21,6 +21,7 @@ mod failures;
 mod fast_path;
 mod incident_queries;
 mod isolation;
+mod killed_import;
 mod notices;
 mod notifications;
 mod opening;

@@ -8,7 +8,9 @@ use saga_faults::wait_for;
 use std::sync::Arc;
 
 #[step(transactional, compensable(undo = refill), retry(max_attempts = 3, initial_interval = "1ms"))]
-pub async fn take_stock(_cx: &StepCx<Store>, tx: &mut StepTransaction, jams: bool) -> Result<(), PlainFailure> {
+pub async fn take_stock(cx: &StepCx<Store>, tx: &mut StepTransaction, jams: bool) -> Result<(), PlainFailure> {
+    // This must not wait for a lock that the transaction holds.
+    cx.report_progress("counting");
     execute(tx, "UPDATE stock SET amount = amount - 1").await;
     if jams { Err(PlainFailure::transient("jammed")) } else { Ok(()) }
 }

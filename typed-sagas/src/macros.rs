@@ -183,6 +183,13 @@
 /// }
 /// ```
 ///
+/// # Long steps
+///
+/// | property | means |
+/// | --- | --- |
+/// | `heartbeat = "30s"` | an attempt that neither [reports progress](crate::StepCx::report_progress) nor saves a checkpoint for this long ends with an unknown outcome. It does not apply to the check and the undo |
+/// | `checkpoint = Type` | the step [saves checkpoints](crate::StepCx::save_checkpoint) of this type. Use an alias for a generic type |
+///
 /// # Wrapping another step
 ///
 /// `wraps = other` runs the code, check and undo of `other`, and inherits its contract. The function has the same inputs

@@ -32,6 +32,8 @@ pub mod errors;
 pub mod evidence;
 #[path = "../examples/labels.rs"]
 pub mod labels;
+#[path = "../examples/long_steps.rs"]
+pub mod long_steps;
 #[path = "../examples/operator_actions.rs"]
 pub mod operator_actions;
 #[path = "../examples/outbox.rs"]

@@ -177,6 +177,8 @@ pub(crate) struct Step {
     pub(crate) key: String,
     pub(crate) amount: Option<Money>,
     pub(crate) output: Option<Payload>,
+    /// The latest progress of the running attempt.
+    pub(crate) progress: Option<String>,
 }
 
 /// The outcome of a run, if `ended` is true. For an endless saga, it describes the latest turn.

@@ -70,13 +70,14 @@ pub(super) async fn search(call: Call, query: SearchParameters) -> Result<Search
 }
 
 pub(super) async fn show(call: Call, _: NoParameters) -> Result<RunDetails, Problem> {
-    let saga_core::operator::RunDetails { page, step_facts, context, related, .. } =
+    let saga_core::operator::RunDetails { page, step_facts, progress, context, related, .. } =
         call.operator.run_details(call.run()?, true).await?;
     let step = |StepPage { view, key, .. }: StepPage| Step {
         call: view.call.0,
         child: view.child.map(Into::into),
         state: view.state.to_string(),
         amount: step_facts.get(&view.call).and_then(|facts| facts.amount.as_ref()).map(Money::from),
+        progress: progress.get(&view.call).map(|progress| progress.text.clone()),
         step: view.step,
         key,
         output: view.output.map(Payload::of),

@@ -288,6 +288,9 @@ fn describe_step(details: &RunDetails, run_name: &str, step: &StepPage) -> Strin
     if let Some(link) = facts.and_then(|facts| facts.link.as_ref()) {
         text.push_str(&format!("    link    {}\n", quoted(link)));
     }
+    if let Some(progress) = details.progress.get(&view.call) {
+        text.push_str(&format!("    status  {} (at {})\n", quoted(&progress.text), progress.at));
+    }
     for attempt in &step.tries {
         let phase = format!("{:?}", attempt.phase).to_lowercase();
         let failure = attempt.failure.as_ref().map_or_else(String::new, |failure| {

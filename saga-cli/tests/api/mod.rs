@@ -6,6 +6,7 @@ mod deploys;
 mod failures;
 mod idempotency;
 mod javascript;
+mod progress;
 mod python;
 mod requests;
 mod retention;

@@ -81,6 +81,9 @@ fn row(context: &RequestContext, details: &RunDetails, run_name: &str, step: &St
                 @if step.tries.len() > 3 {
                     details { summary { (step.tries.len()) " attempts" } (attempts) }
                 } @else { (attempts) }
+                @if let Some(progress) = details.progress.get(&view.call) {
+                    div { "Progress: " span.value { (progress.text) } small { " " (display::age(progress.at, now)) " ago" } }
+                }
             }
             td.values {
                 dl.fields {

@@ -442,6 +442,7 @@ impl<'a> Driver<'a> {
             .await
             .or_else(|| base::check_end(context, &end, &runs, &reviews))
             .or_else(|| base::check_unprovoked_reviews(context, &end))
+            .or_else(|| super::long_steps::check_heartbeats(context, &end))
             .or_else(|| invariants::compounds::check(context, &runs))
             .or_else(|| invariants::declarations::check_leftovers(context, &runs))
             .or_else(|| invariants::once::check(context, &runs));

@@ -8,6 +8,7 @@ use super::events::{self, outages, reports, restores};
 use super::invariants::{backoff, base, keys, limits, once};
 use super::local_error;
 use super::long_retries::{EXPLORED_ATTEMPTS, MAX_ATTEMPTS};
+use super::long_steps;
 use super::network::link::{
     arrive_before_next_attempt, arrive_late, finish_arrivals, keep_in_progress, late_delay, may_be_late,
 };
@@ -140,6 +141,7 @@ impl FaultInjector {
         if is_remote {
             options.extend(self.secondary_faults(phase, &cx));
         }
+        options.extend(long_steps::faults(phase, &cx, self.declared.is_some()));
         reduction::filter_secondary_faults(&context, cx.attempt, &mut options);
         reduction::filter_attempt_faults(&context, &mut options);
         let choice = context.chooser.at(label, options, state).await;
@@ -195,6 +197,15 @@ impl FaultInjector {
             Choice::InProgress => {
                 self.keep_in_progress(cx, input).await;
                 failure(Class::Unknown, "the request is still in progress")
+            }
+            Choice::DieAfterCheckpoint => {
+                context.excuse_lost_worker();
+                let _ = long_steps::until_checkpoint(cx.reporter.clone(), self.deliver(phase, cx, input, false)).await;
+                context.chooser.die(worker).await
+            }
+            Choice::Stall => {
+                self.keep_in_progress(cx, input).await;
+                std::future::pending().await
             }
             Choice::Stopped => self.stop(phase, cx, input).await,
             Choice::LocalError => {
@@ -375,7 +386,8 @@ impl FaultInjector {
         }
         let may_lag = self.may_lag(phase, &cx).await;
         let step = &self.sender(&cx);
-        RealAttempt { step, has_faults, may_lag, ..self.real(phase) }.run(cx, input).await
+        let attempt = RealAttempt { step, has_faults, may_lag, ..self.real(phase) };
+        long_steps::run(cx.reporter.clone(), attempt.run(cx, input)).await
     }
 
     /// Returns the code and environment for an attempt. Some tests keep a service's state in the environment, which a

@@ -28,6 +28,7 @@ mod fleet;
 mod invariants;
 mod local_error;
 mod long_retries;
+mod long_steps;
 mod names;
 mod network;
 mod notation;

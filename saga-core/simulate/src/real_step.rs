@@ -85,7 +85,7 @@ impl RealAttempt<'_> {
             world.add_user(contract.function());
         }
         // A fault can make the network or the step repeat a request.
-        if phase == Phase::Forward && requests > 1 && !link.is_disturbed() {
+        if phase == Phase::Forward && requests > 1 && !link.is_disturbed() && !link.cx.reporter.has_checkpoints {
             self.report(Some(format!(
                 "{} sends {requests} requests in one attempt. If a later request fails, the effects of the earlier \
                  ones remain. The remote service may also drop requests that share a key. Make each request a \
@@ -149,6 +149,8 @@ impl RealAttempt<'_> {
                  case, because an undo may come twice, or after a request that had no effect",
                 report.message
             ),
+            // After a checkpoint, a refusal does not claim that there is no effect.
+            (Outcome::Failed(..), Phase::Forward) if link.cx.reporter.checkpoint().is_some() => return None,
             (Outcome::Failed(report, _), Phase::Forward)
                 if report.class == Class::Refused && existed && contract.idempotency != Idempotency::NotIdempotent =>
             {

@@ -3,9 +3,11 @@
 //! The hash covers only what can affect a run's future. It includes the progress of open attempts, and omits worker
 //! IDs, absolute times and the history of settled steps.
 
+use super::choice::Choice;
 use super::context::Context;
 use super::record::{Call, Killed, Rollout};
 use saga_engine::authoring::{CheckResult, FailureReport, StepErrorRecord};
+use saga_engine::storage::progress;
 use saga_model::decide::Outcome;
 use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::journal::{
@@ -17,6 +19,7 @@ use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::breakers::StoredBreaker;
 use saga_store::limits::LONGEST_BATCH;
+use saga_store::registers::RegisterPage;
 use saga_store::{InboxItem, NewEntry};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
@@ -70,6 +73,12 @@ impl Context {
             state.claim_registers(
                 &registers.registers_from(once::REGISTER_PREFIX, LONGEST_BATCH).await.unwrap_or_default(),
             );
+        }
+        // Until another worker has claimed the run, only its register shows how far a dead worker's attempt had come.
+        let has_partial_attempt = self.chooser.has_taken(|choice| choice == Choice::DieAfterCheckpoint);
+        if let Some(registers) = self.store.registers().filter(|_| has_partial_attempt) {
+            let page = RegisterPage::read(registers, progress::REGISTER_PREFIX, None).await;
+            page.iter().flat_map(|page| &page.entries).for_each(|(_, text)| state.text(text.as_bytes()));
         }
         state.provider_faults();
         state.add((self.chooser.frozen_work(), self.chooser.was_cancelled()));
@@ -277,6 +286,7 @@ impl StateHasher<'_> {
         self.add(step.child.map(|child| (child.recalled, child.gone)));
         self.add((run.has_lost(call), run.is_kept_by_operator(call)));
         self.claim(run, call, step);
+        run.checkpoint(call).filter(|_| !is_settled).into_iter().for_each(|checkpoint| self.payload(checkpoint));
         if self.context.has_events && self.context.breaker_of(run, call).is_some() {
             self.add(run.breaker_wait(call).map(|wait| wait.pass.is_some()));
             // Excused failures change nothing else, and would look like a loop.

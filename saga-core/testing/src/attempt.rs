@@ -129,6 +129,7 @@ impl Request {
         let output = match (&result, phase) {
             (Ok(Success::Done(output)), _) => Some(output.clone()),
             (Err(failed), Phase::Forward) if failed.report.class == Class::Unknown => None,
+            (Err(_), Phase::Forward) if self.context.reporter.checkpoint().is_some() => None,
             (Ok(Success::Undone), _) => {
                 effects.retain(|effect| !is_own(effect));
                 return result;

@@ -2,6 +2,7 @@
 
 use crate::attempt::{Failed, Request, Success, TestRun};
 use crate::fail;
+use saga_engine::authoring::reporter::Reporter;
 use saga_engine::authoring::step_table::bind_step;
 use saga_engine::authoring::test_hooks::{self, TestAttempt};
 use saga_engine::authoring::{
@@ -10,6 +11,7 @@ use saga_engine::authoring::{
 use saga_model::contract::{DEFAULT_TIMEOUT, Defaults};
 use saga_model::exchange::{Exchange, Reread, Saga};
 use saga_model::journal::{Phase, RunContext};
+use saga_model::journaled::Journaled;
 use saga_model::key::KeyTarget;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
@@ -193,6 +195,7 @@ impl<P: Send + Sync + 'static> TestCx<P> {
             needs_described_not_found: false,
             cancellation: self.run.cancellation.clone(),
             blobs: self.run.blobs.clone(),
+            reporter: Arc::default(),
         }
     }
 }
@@ -219,6 +222,36 @@ impl<S: Step> TestCall<S> {
         let mut request = self.request.clone();
         request.context.attempt = attempt;
         TestCall { request, run: self.run.clone(), with_env: self.with_env.clone() }
+    }
+
+    /// Returns the same call as after an attempt that has saved this checkpoint.
+    ///
+    /// # Panics
+    /// Panics if the checkpoint cannot be journaled.
+    #[track_caller]
+    pub fn with_checkpoint<T: Journaled>(mut self, checkpoint: &T) -> TestCall<S> {
+        match Payload::round_tripped(checkpoint) {
+            Ok(checkpoint) => self.request.context.reporter = Arc::new(Reporter::resuming(Some(checkpoint))),
+            Err(error) => fail(format_args!("the checkpoint of `{}`: {error}", S::CONTRACT.name)),
+        }
+        self
+    }
+
+    /// Returns the last checkpoint, which the call's next attempt, its check and its undo read.
+    ///
+    /// # Panics
+    /// Panics if the checkpoint is not a `T`.
+    #[track_caller]
+    pub fn checkpoint<T: Journaled>(&self) -> Option<T> {
+        match self.request.context.reporter.checkpoint()?.read() {
+            Ok(checkpoint) => Some(checkpoint),
+            Err(error) => fail(format_args!("the checkpoint of `{}`: {error}", S::CONTRACT.name)),
+        }
+    }
+
+    /// Returns the progress that the call has reported last. A unit test does not enforce the step's `heartbeat`.
+    pub fn progress(&self) -> Option<String> {
+        self.request.context.reporter.progress()
     }
 
     /// Returns the idempotency key of the step and its check. It is the undo's `effect_key`.

@@ -15,6 +15,7 @@ mod events;
 mod free_faults;
 mod keys;
 mod leases;
+mod long_steps;
 mod namesakes;
 mod partial_failures;
 mod record_ids;

@@ -165,6 +165,8 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         reject(settings, "verifiable", messages::TRANSACTIONAL_VERIFIABLE, errors);
         reject(settings, "unknown", messages::TRANSACTIONAL_UNKNOWN, errors);
         reject(settings, "read_only", messages::TRANSACTIONAL_READ_ONLY, errors);
+        reject(settings, "heartbeat", messages::TRANSACTIONAL_LONG, errors);
+        reject(settings, "checkpoint", messages::TRANSACTIONAL_LONG, errors);
         return;
     }
     let unread = ["idempotent", "not_idempotent", "transactional"].map(|name| settings.mentioned(name));
@@ -227,6 +229,10 @@ fn timing(settings: &Settings, errors: &mut Errors) {
             None => (Number::Now(DEFAULT_TIMEOUT_MICROS), messages::WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT),
         };
         errors.at_if(at.span(), &total.is_below(&timeout), message);
+    }
+    if let Some((at, heartbeat)) = settings.get("heartbeat").zip(settings.number("heartbeat")) {
+        let timeout = settings.number("timeout").unwrap_or(Number::Now(DEFAULT_TIMEOUT_MICROS));
+        errors.at_if(at.span(), &heartbeat.is_below(&timeout).negated(), messages::HEARTBEAT_NOT_BELOW_TIMEOUT);
     }
     let Some(retry) = settings.inside("retry") else { return };
     let Some((at, first)) = retry.get("initial_interval").zip(retry.number("initial_interval")) else { return };

@@ -123,13 +123,18 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
         breaker,
         settings.text("link").map(ToTokens::to_token_stream),
         once(step),
+        settings.code("heartbeat"),
+        settings.path("checkpoint").map(|path| {
+            let krate = krate_span(krate, path.span());
+            quote_spanned!(path.span()=> #krate::__private::CheckpointType::of::<#path>())
+        }),
     ];
     fields.iter().any(Option::is_some).then(|| {
-        let [amount, above, limit, key, breaker, link, once] = fields.map(option);
+        let [amount, above, limit, key, breaker, link, once, heartbeat, checkpoint] = fields.map(option);
         quote! {
             #[allow(unused_parens)]
             const EXTRAS: ::core::option::Option<#krate::__private::Extras> =
-                ::core::option::Option::Some(#krate::__private::Extras { amount: #amount, two_people_above: #above, limit: #limit, limit_key: #key, breaker: #breaker, link: #link, once: #once });
+                ::core::option::Option::Some(#krate::__private::Extras { amount: #amount, two_people_above: #above, limit: #limit, limit_key: #key, breaker: #breaker, link: #link, once: #once, heartbeat: #heartbeat, checkpoint: #checkpoint });
         }
     })
 }

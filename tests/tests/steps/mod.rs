@@ -4,5 +4,6 @@ pub mod branches;
 pub mod consumed_evidence;
 pub mod explicit_undo;
 pub mod journaled_values;
+pub mod long_steps;
 pub mod panics;
 pub mod time_limit;

@@ -1,5 +1,6 @@
 //! The parts of an attempt's context that a client library needs, independent of the environment's type.
 
+use super::extras::CheckpointType;
 use super::findings::Findings;
 use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
@@ -28,6 +29,10 @@ pub(crate) struct Requests {
     propagated_error: Mutex<Option<&'static str>>,
     /// How the service handles a repeated write. `None` for a context that a test may use for many attempts.
     pub(crate) idempotency: Option<Idempotency>,
+    /// The type in the step's `checkpoint = Type`.
+    pub(super) checkpoint_type: Option<CheckpointType>,
+    /// Whether the attempt may save checkpoints.
+    pub(super) saves_checkpoints: bool,
     /// Allocated on first use, because many attempts need none.
     log: OnceLock<SharedLog>,
 }

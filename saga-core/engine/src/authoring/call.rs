@@ -102,6 +102,7 @@ pub(super) fn step_reader<S: Step>() -> StepReader {
         inputs: inputs_reader::<S>(),
         output: Reread::of::<S::Output>,
         in_full: full_readers::<S>(),
+        checkpoint: S::EXTRAS.and_then(|extras| extras.checkpoint).map_or(FullReader::ANY, |declared| declared.reader),
     }
 }
 

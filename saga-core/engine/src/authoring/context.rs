@@ -1,6 +1,8 @@
 //! The contexts that steps, checks and undos receive.
 
 use super::attempt_view::{AttemptView, Requests};
+use super::extras::CheckpointType;
+use super::reporter::Reporter;
 use crate::key_forms::{AttemptForms, KeyUse};
 use crate::storage::encoding::Encoding;
 use saga_model::contract::Idempotency;
@@ -32,9 +34,9 @@ pub struct StepCx<E = ()> {
 #[doc(alias = "compensation")]
 pub struct UndoCx<E = ()> {
     env: Arc<dyn EnvironmentOf<E>>,
-    attempt: AttemptCx,
+    pub(super) attempt: AttemptCx,
     /// Shared with the context of a wrapped step.
-    requests: Arc<Requests>,
+    pub(super) requests: Arc<Requests>,
     /// The keys of the step and of the undo, if another form has replaced the long one.
     replaced_keys: [OnceLock<Box<str>>; 2],
 }
@@ -174,6 +176,8 @@ pub struct AttemptCx {
     pub(crate) encoding: Encoding,
     /// The run's access to the blob store, if the engine has one.
     pub blobs: Option<Arc<BlobAccess>>,
+    /// Takes the progress and the checkpoints of the attempt.
+    pub reporter: Arc<Reporter>,
 }
 
 impl AttemptCx {
@@ -191,7 +195,8 @@ impl AttemptCx {
     /// Returns a context in which the simulator can run the function again, without changing what the attempt records.
     #[must_use]
     pub fn detached(&self) -> AttemptCx {
-        AttemptCx { forms: Arc::new(self.forms.detached()), ..self.clone() }
+        let (forms, reporter) = (Arc::new(self.forms.detached()), Arc::new(self.reporter.detached()));
+        AttemptCx { forms, reporter, ..self.clone() }
     }
 
     /// Records that the simulator rejects the attempt because an earlier request is in progress.
@@ -418,6 +423,17 @@ impl<E> StepCx<E> {
 
     pub(super) fn attempt_cx(&self) -> &AttemptCx {
         &self.undo.attempt
+    }
+
+    /// Sets the declared type of checkpoints. Only the step itself saves them.
+    pub(super) fn with_checkpoints(self, declared: Option<CheckpointType>, is_step: bool) -> StepCx<E> {
+        self.configured(|requests| {
+            (requests.checkpoint_type, requests.saves_checkpoints) = (declared, is_step && declared.is_some());
+        })
+    }
+
+    pub(super) fn as_undo(&self) -> &UndoCx<E> {
+        &self.undo
     }
 
     pub(crate) fn store(&self) -> &(dyn Any + Send + Sync) {

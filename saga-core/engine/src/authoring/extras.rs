@@ -1,11 +1,14 @@
-//! Optional step declarations: amount, approval threshold, limit, breaker, link and business key. Used by generated code.
+//! Optional step declarations: amount, approval threshold, limit, breaker, link, business key, heartbeat and checkpoint.
+//! Used by generated code.
 
 use super::inputs::InputReader;
 use saga_model::contract::{Breaker, Limit};
-use saga_model::exchange::{DecodeError, catch_panic};
+use saga_model::exchange::{DecodeError, FullReader, catch_panic};
 use saga_model::journal::Amount;
+use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId};
+use std::any::{TypeId, type_name};
 use std::time::Duration;
 
 /// Computes the amount of a call from its inputs.
@@ -45,6 +48,25 @@ pub struct Extras {
     pub link: Option<&'static str>,
     /// `once(..)`.
     pub once: Option<Once>,
+    /// `heartbeat = ".."`.
+    pub heartbeat: Option<Duration>,
+    /// `checkpoint = Type`.
+    pub checkpoint: Option<CheckpointType>,
+}
+
+/// The type in a step's `checkpoint = Type`.
+#[derive(Debug, Clone, Copy)]
+pub struct CheckpointType {
+    pub(super) id: fn() -> TypeId,
+    pub(super) name: fn() -> &'static str,
+    pub(super) reader: FullReader,
+}
+
+impl CheckpointType {
+    /// Describes the type `T`.
+    pub const fn of<T: Journaled + 'static>() -> CheckpointType {
+        CheckpointType { id: TypeId::of::<T>, name: type_name::<T>, reader: FullReader::of::<T>() }
+    }
 }
 
 /// A step's `once(name = value, ttl = "..")`.

@@ -208,6 +208,7 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
         let cx = StepCx::new(self.0.clone(), cx).for_lookup(phase == Phase::Check || self.contract().is_read_only());
         // An undo declares no idempotency, and is retried under its key.
         let cx = cx.with_idempotency(if phase == Phase::Undo { Idempotency::ByKey } else { S::CONTRACT.idempotency });
+        let cx = cx.with_checkpoints(S::EXTRAS.and_then(|extras| extras.checkpoint), phase == Phase::Forward);
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
             let made = input.made.as_ref().filter(|_| phase == Phase::Undo).map(Payload::read::<S::Output>);

@@ -3,6 +3,7 @@
 //! They are free functions, so that the public types get no methods that production code could call.
 
 use super::attempt_view::Requests;
+use super::reporter::Reporter;
 use super::step_table::{AnyStep, AttemptInput, Projection, StepTable};
 use super::{
     AttemptCx, Call, CancelFlag, Done, Fence, InputReader, RunsOn, SagaType, Start, Step, StepCx, UndoCx, UndoReason,
@@ -46,6 +47,8 @@ pub struct TestAttempt {
     pub cancellation: Cancellation,
     /// The blob store of the run.
     pub blobs: Blobs,
+    /// The progress and the checkpoint, which all attempts of the call share.
+    pub reporter: Arc<Reporter>,
 }
 
 impl TestAttempt {
@@ -80,6 +83,7 @@ impl TestAttempt {
             store,
             encoding: Default::default(),
             blobs: Some(Arc::new(blobs)),
+            reporter: self.reporter.clone(),
         }
     }
 }

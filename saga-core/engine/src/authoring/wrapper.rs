@@ -89,6 +89,8 @@ pub const fn inherited_extras(
             breaker: None,
             link: None,
             once: None,
+            heartbeat: None,
+            checkpoint: None,
         },
     };
     if limit.is_some() {

@@ -1,5 +1,6 @@
 //! A run's due and in-flight attempts. Branches can have several at once.
 
+use crate::authoring::reporter::ReporterGuard;
 use crate::authoring::step::AttemptEnd;
 use crate::authoring::step_table::AttemptFuture;
 use crate::authoring::{CancelFlag, StoreFailure};
@@ -46,6 +47,7 @@ pub(super) struct AttemptInfo {
     pub(super) failures: StoreFailures,
     pub(super) spans: AttemptSpans,
     pub(super) forms: Arc<AttemptForms>,
+    pub(super) reporter: ReporterGuard,
 }
 
 pub(super) struct InFlight {
@@ -251,7 +253,8 @@ mod tests {
         }));
         let spans = AttemptSpans::new("pay", AttemptStart { call, phase, attempt: 1 }, "key");
         let (started_at, failures) = (Timestamp(0), StoreFailures::default());
-        let info = AttemptInfo { call, phase, contract: &CONTRACT, started_at, failures, spans, forms: Arc::default() };
+        let (forms, reporter) = Default::default();
+        let info = AttemptInfo { call, phase, contract: &CONTRACT, started_at, failures, spans, forms, reporter };
         attempts.add_in_flight(InFlight { info, cancelled: Arc::default(), future });
         end
     }

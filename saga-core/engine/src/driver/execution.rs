@@ -1,6 +1,7 @@
-//! Executes one attempt, with its timeout and panic handling. All effects happen here.
+//! Executes one attempt, with its timeout, heartbeat and panic handling. All effects happen here.
 
 use crate::authoring::AttemptCx;
+use crate::authoring::reporter::Reporter;
 use crate::authoring::step::AttemptEnd;
 use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
 use crate::runtime::body::catch_async_panic;
@@ -8,10 +9,11 @@ use crate::runtime::hooks::HookChain;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{BLOB_STORE_FAILED, FailureReport};
+use saga_model::exchange::{BLOB_STORE_FAILED, FailureReport, HEARTBEAT_MISSED};
 use saga_model::journal::Phase;
 use saga_store::blobs::BlobAccess;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::Instant;
 use tracing::Instrument;
 
@@ -24,8 +26,12 @@ pub(crate) fn perform(
     hooks: Option<HookChain>,
 ) -> AttemptFuture {
     let (contract, span, blobs) = (step.contract(), cx.span.clone(), cx.blobs.clone());
+    let heartbeat = cx.reporter.heartbeat.map(|heartbeat| (cx.reporter.clone(), heartbeat));
     // Move the inputs into the attempt first, so that this future does not hold a second copy.
-    let attempt = step.attempt(phase, cx, input);
+    let mut attempt = step.attempt(phase, cx, input);
+    if let Some((reporter, heartbeat)) = heartbeat {
+        attempt = Box::pin(until_silent(attempt, reporter, heartbeat));
+    }
     let Some(hooks) = hooks else {
         return Box::pin(run_with_timeout(contract, phase, attempt, blobs, None).instrument(span));
     };
@@ -35,6 +41,18 @@ pub(crate) fn perform(
         hooks.wrap(Box::pin(run_with_timeout(contract, phase, attempt, blobs, Some(deadline))), deadline).await
     };
     Box::pin(hooked.instrument(span))
+}
+
+/// Gives an attempt up if it stops reporting. As after a timeout, its request may still be in progress.
+async fn until_silent(attempt: AttemptFuture, reporter: Arc<Reporter>, heartbeat: Duration) -> AttemptEnd {
+    tokio::select! {
+        biased;
+        end = attempt => end,
+        () = reporter.silence(heartbeat) => {
+            let message = format!("the step has reported no progress within its heartbeat of {heartbeat:?}");
+            Ok(Outcome::Failed(FailureReport::internal(Class::Unknown, HEARTBEAT_MISSED, message), None).into())
+        }
+    }
 }
 
 /// Keeps the step from sending a request after its timeout, if the hooks have used up all of that.

@@ -38,6 +38,7 @@ impl RunDriver {
             attempts: Attempts::default(),
             inherited_waits: Vec::new(),
             previous_lease_end: None,
+            lost_reports: Vec::new(),
             create: None,
             tickets: None,
             key: KeyState::default(),

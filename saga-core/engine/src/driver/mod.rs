@@ -26,6 +26,7 @@ mod once;
 mod parking;
 mod perform;
 mod persist;
+mod progress;
 mod turns;
 mod unreadable_signals;
 mod validation;
@@ -86,6 +87,8 @@ pub(crate) struct RunDriver {
     has_searched: bool,
     /// The end of the lease of the worker whose attempts were unfinished at the claim, if it may not have passed yet.
     previous_lease_end: Option<Timestamp>,
+    /// What the attempts that were unfinished at the claim have reported.
+    lost_reports: Vec<progress::LostReport>,
     /// `Some` until the commit that creates the run.
     create: Option<Box<PendingCreate>>,
     /// The run's tickets at limits. Boxed, because most runs have none.
@@ -447,6 +450,9 @@ impl RunDriver {
         }
         if let Some(note) = shared.encoding.blobs().and_then(|_| metadata::blobs_in(&self.run, &mut entry)) {
             self.write(shared, note)?;
+        }
+        if let Entry::AttemptLost { call, phase } = entry {
+            self.record_lost_report(shared, call, phase)?;
         }
         let (waits_with_reviews, counted) = (self.waits_with_reviews(), self.run.counted_length());
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;

@@ -5,6 +5,7 @@
 use super::attempts::{AttemptInfo, InFlight, StoreFailures};
 use super::execution::perform;
 use super::{RunDriver, Stop};
+use crate::authoring::reporter::ReporterGuard;
 use crate::authoring::step::{AttemptEnd, AttemptResult, Commit, unrecordable};
 use crate::authoring::step_table::AttemptFuture;
 use crate::authoring::{AttemptCx, CancelFlag, Fence, StoreFailure};
@@ -37,6 +38,7 @@ impl RunDriver {
         let is_independent = |entry: &Entry| match entry {
             Entry::AttemptStarted { phase, .. } | Entry::ValuesConverted { phase, .. } => *phase != Phase::Forward,
             Entry::AttemptLost { .. } | Entry::TakenOver { .. } | Entry::StepFailed { .. } | Entry::Kept { .. } => true,
+            Entry::CheckpointSaved(_) => true,
             _ => false,
         };
         let guarded = !self.journal.decisions().iter().all(is_independent);
@@ -116,6 +118,7 @@ impl RunDriver {
         let started_at = shared.clock.now();
         let ahead = (!contract.is_transactional()).then(|| shared.write_ahead.register(self.id(), start));
         let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, started_at, registers, ahead));
+        let reporter = ReporterGuard(self.reporter(shared, contract, start));
         let cx = AttemptCx {
             run: self.id(),
             // The default is shared, so that runs without a tenant do not allocate.
@@ -135,6 +138,7 @@ impl RunDriver {
             forms: forms.clone(),
             cancelled: cancelled.clone(),
             span: spans.attempt.clone(),
+            reporter: reporter.0.clone(),
         };
         let future = perform(&*step, phase, cx, input, self.hook_chain(shared, name, start));
         let future: AttemptFuture = match failures.backoff() {
@@ -145,7 +149,7 @@ impl RunDriver {
             }),
         };
         let future = self.with_ticket(shared, start, future);
-        let info = AttemptInfo { call, phase, contract, started_at, failures, spans, forms };
+        let info = AttemptInfo { call, phase, contract, started_at, failures, spans, forms, reporter };
         self.attempts.add_in_flight(InFlight { info, cancelled, future });
         Ok(())
     }
@@ -287,6 +291,7 @@ impl RunDriver {
         ended.spans.record(&result);
         self.run.note_key_forms(call, phase, &result.needed_later(contract, ended.forms.used()));
         self.journal.superseded.extend(ended.forms.take_written_register());
+        self.record_report(shared, ended)?;
         let (failure, jitter) = (self.report_to_breaker(shared, ended, &result), shared.random.jitter());
         for mut entry in outcome(&self.run, contract, call, phase, result, started_at, jitter) {
             if let Some(failure) = failure {

@@ -27,6 +27,7 @@ use crate::runtime::settings::Settings;
 use crate::runtime::shared::{PausedSagas, Shared};
 use crate::runtime::slots::Slots;
 use crate::storage::encoding::{Encoding, PayloadCodec};
+use crate::storage::progress::ProgressRegisters;
 use crate::storage::writer::Writer;
 use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
@@ -373,14 +374,16 @@ impl EngineBuilder<()> {
         let plain_store = self.plain_store.clone().unwrap_or_else(|| self.store.clone());
         let losses = Losses::load(plain_store, worker.clone(), self.random.is_simulated()).await?;
         let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
+        let write_ahead = WriteAhead {
+            store: self.plain_store.unwrap_or_else(|| self.store.clone()),
+            is_simulated: self.random.is_simulated(),
+        };
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
             incidents: LocalIncidents::new(self.store.clone()),
             key_forms: (!self.random.is_simulated()).then(|| WorkerForms::new(self.store.clone(), worker.clone())),
-            write_ahead: WriteAhead {
-                store: self.plain_store.unwrap_or_else(|| self.store.clone()),
-                is_simulated: self.random.is_simulated(),
-            },
+            progress: Arc::new(ProgressRegisters { registers: write_ahead.clone(), encoding: self.encoding.clone() }),
+            write_ahead,
             store: self.store,
             registry: self.registry,
             worker,

@@ -7,7 +7,7 @@ mod worker;
 mod write_ahead;
 
 pub(crate) use self::worker::WorkerForms;
-pub(crate) use self::write_ahead::{AttemptRegister, WriteAhead, WrittenRegister};
+pub(crate) use self::write_ahead::{AttemptRegister, RegisterKind, WriteAhead, WrittenRegister};
 
 use crate::sync::Mutex;
 use saga_model::contract::StepContract;

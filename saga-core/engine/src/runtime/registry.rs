@@ -157,6 +157,7 @@ impl RegisteredSaga {
     pub(crate) fn needs_registers(&self) -> bool {
         (self.exclusive.is_some() && !self.inherits_exclusive)
             || self.steps.extras.values().any(|extras| extras.limit.is_some() || extras.once.is_some())
+            || self.steps.extras.values().any(|extras| extras.checkpoint.is_some())
             || self.breakers().next().is_some()
     }
 

@@ -18,6 +18,7 @@ use super::unsent::Unsent;
 use super::vitals::Vitals;
 use crate::key_forms::{WorkerForms, WriteAhead};
 use crate::storage::encoding::Encoding;
+use crate::storage::progress::ProgressRegisters;
 use crate::storage::writer::Writer;
 use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
@@ -79,6 +80,7 @@ pub(crate) struct Shared {
     /// `None` in a simulation, which then reports mismatched forms as a mistake.
     pub(crate) key_forms: Option<Arc<WorkerForms>>,
     pub(crate) write_ahead: WriteAhead,
+    pub(crate) progress: Arc<ProgressRegisters>,
     pub(crate) vitals: Vitals,
 }
 

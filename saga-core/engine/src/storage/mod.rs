@@ -7,5 +7,6 @@ pub(crate) mod family;
 mod large_payloads;
 pub(crate) mod metadata;
 pub mod new_run;
+pub mod progress;
 pub mod reviews;
 pub(crate) mod writer;

@@ -168,6 +168,7 @@ async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Bo
                 driver.note_previous_lease(shared, previous_lease).await?;
                 driver.note_raised_timeouts(shared).await?;
                 driver.note_lost_key_forms(shared).await?;
+                driver.note_lost_reports(shared).await?;
                 Ok(driver)
             };
             let loaded = loading.await;

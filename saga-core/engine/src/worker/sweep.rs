@@ -4,6 +4,7 @@
 use super::absences::longest_absence;
 use super::limits::LimitSweep;
 use crate::driver::{sweep_claims, sweep_keys};
+use crate::key_forms::RegisterKind;
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
 use saga_store::blobs::Blobs;
@@ -20,7 +21,7 @@ const MAX_SWEEP_INTERVAL: Duration = Duration::from_secs(30);
 pub(super) struct Cursors {
     key: Option<String>,
     claim: Option<String>,
-    attempt: Option<String>,
+    attempts: [Option<String>; RegisterKind::ALL.len()],
     limits: LimitSweep,
 }
 
@@ -42,9 +43,11 @@ pub(super) async fn sweep_once(shared: &Shared, cursors: &mut Cursors, failures:
     if let Err(error) = quarantine_orphans(shared).await {
         warn!(%error, "could not look for runs without a worker");
     }
-    match shared.write_ahead.sweep(cursors.attempt.as_deref()).await {
-        Ok(next) => cursors.attempt = next,
-        Err(error) => warn!(%error, "could not remove the registers of lost attempts"),
+    for (kind, cursor) in RegisterKind::ALL.into_iter().zip(&mut cursors.attempts) {
+        match shared.write_ahead.sweep(kind, cursor.as_deref()).await {
+            Ok(next) => *cursor = next,
+            Err(error) => warn!(%error, "could not remove the registers of lost attempts"),
+        }
     }
     if shared.registry.has_once() {
         match sweep_claims(shared, cursors.claim.as_deref()).await {

@@ -65,8 +65,9 @@ fn scope(run: &Run, step: &StepState, report: &EffectReport) -> Scope {
     }
 }
 
-fn has_items(run: &Run, call: CallNumber) -> bool {
-    run.key_forms(call, Phase::Forward).items
+/// Returns whether the effect has several parts, so that a report on one of them says nothing about the others.
+fn has_parts(run: &Run, call: CallNumber) -> bool {
+    run.key_forms(call, Phase::Forward).items || run.checkpoint(call).is_some()
 }
 
 /// Compares a report with the journal. `is_idempotent` is true if all attempts of the step cause at most one effect.
@@ -77,7 +78,7 @@ pub fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idempotent: 
     }
     let scope = scope(run, step, report);
     let is_open = step.status == StepStatus::Open && !step.is_being_neutralised() && run.ended().is_none();
-    if is_open && has_items(run, report.call) {
+    if is_open && has_parts(run, report.call) {
         return Verdict::Inconclusive;
     }
     let (is_confirmed, is_undone) = (step.output().is_some(), step.undone.is_some());
@@ -218,7 +219,7 @@ pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> O
         Verdict::Outdated => {
             return dismissed(format!("{by} reports that an earlier attempt of `{}` failed", step.step));
         }
-        Verdict::Inconclusive if has_items(run, call) => {
+        Verdict::Inconclusive if has_parts(run, call) => {
             let result = if output.is_some() { "an effect" } else { "a failure" };
             return dismissed(format!("{by} reports {result} of `{}`, which may concern only one item", step.step));
         }

@@ -2,7 +2,7 @@
 
 use super::handover::Unreadable;
 use crate::definition::Definition;
-use crate::exchange::{CallReaders, Reread, ValueReader};
+use crate::exchange::{CallReaders, FullReader, Reread, ValueReader};
 use crate::journal::{By, ConvertedValues, Phase, Run, StepState, StepStatus};
 use crate::payload::{Payload, hex};
 use crate::run::CallNumber;
@@ -21,6 +21,8 @@ pub struct StepReader {
     pub output: fn(&Payload) -> Option<Reread>,
     /// Finds the parts of its values that its types do not read.
     pub in_full: CallReaders,
+    /// Finds the part of its checkpoint that the declared type does not read.
+    pub checkpoint: FullReader,
 }
 
 /// The current types of a saga's steps. The default converts nothing.
@@ -189,7 +191,7 @@ impl StepTypes<'_> {
     }
 }
 
-/// Describes what the next attempt of a call would not read of its inputs, its evidence or its output.
+/// Describes what the next attempt of a call would not read of its inputs, its evidence, its output or its checkpoint.
 pub fn unread_call(
     run: &Run,
     definition: &Definition,
@@ -200,7 +202,11 @@ pub fn unread_call(
     if !types.may_convert(run, CallValues::of(call, step)) {
         return None;
     }
-    let readers = types.reader(&step.step)?.in_full;
+    let &StepReader { in_full: readers, checkpoint: checkpoint_reader, .. } = types.reader(&step.step)?;
+    if let Some(unread) = run.checkpoint(call).and_then(|checkpoint| checkpoint_reader.0(checkpoint, &[])) {
+        let problem = unread.describe(definition.redacts());
+        return Some(format!("this code cannot read the checkpoint of `{}`: {problem}", step.step));
+    }
     let read = || {
         let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
         let problem = match readers.inputs.0(&step.inputs, &evidence) {

@@ -23,6 +23,9 @@ pub const BLOB_STORE_FAILED: &str = "blob_store_failed";
 /// The code of an unknown error with which a step reports that the service is still working on its request.
 pub const IN_PROGRESS: &str = "in_progress";
 
+/// The code of an attempt that has reported nothing within its step's `heartbeat`.
+pub const HEARTBEAT_MISSED: &str = "heartbeat_missed";
+
 /// The code of an output that cannot be journaled.
 pub const UNRECORDABLE: &str = "unrecordable_output";
 

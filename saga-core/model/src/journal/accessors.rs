@@ -75,6 +75,7 @@ impl Entry {
             Entry::Recovery(_) => "recovery",
             Entry::Handover(_) => "handover",
             Entry::ContextSet(_) => "context_set",
+            Entry::CheckpointSaved(_) => "checkpoint_saved",
         }
     }
 
@@ -124,6 +125,7 @@ impl Entry {
             | Entry::WaitElapsed { call }
             | Entry::ValueDrawn { call, .. } => Some(*call),
             Entry::BreakerAwaited(hold) => Some(hold.call),
+            Entry::CheckpointSaved(saved) => Some(saved.call),
             Entry::Recovery(event) => event.call(),
             Entry::BreakerPassed(pass) => pass.calls.first().copied(),
             Entry::ReviewOpened { call, .. } | Entry::Detached { call, .. } => *call,
@@ -159,6 +161,7 @@ impl Entry {
             | Entry::Recovery(_)
             | Entry::Handover(_)
             | Entry::ContextSet(_)
+            | Entry::CheckpointSaved(_)
             | Entry::StepIntended { .. }
             | Entry::StepQueued { .. }
             | Entry::BreakerAwaited(_)

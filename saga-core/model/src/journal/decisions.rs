@@ -59,6 +59,7 @@ impl Run {
                 step.doubt = None;
                 step.forward.urge = RetryCause::Asked;
                 step.forward.failed = 0;
+                self.forget_checkpoint(call);
             }
             _ => {}
         }

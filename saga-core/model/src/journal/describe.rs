@@ -126,6 +126,7 @@ pub fn entry(entry: &Entry) -> String {
             format!("the reported failure has {}", Vec::from_iter(time.into_iter().chain(evidence)).join(" and "))
         }
         Entry::ValuesConverted { .. } => "reads its recorded values with a changed type".to_owned(),
+        Entry::CheckpointSaved(_) => "has saved a checkpoint".to_owned(),
         Entry::KeyRenewed { .. } => "gets a new idempotency key".to_owned(),
         Entry::ClaimRequested { name, .. } => format!("requests the claim on its `{name}`"),
         Entry::ClaimTaken { .. } => "holds its claim".to_owned(),

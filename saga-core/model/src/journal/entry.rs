@@ -9,6 +9,7 @@ use super::entry_fields::{By, Cause, ChildReport, Delay, End, Holder, Look, Pare
 use super::handover_event::HandoverEvent;
 use super::label::LabelValue;
 use super::review::{Action, Decision, Discrepancy, Reason};
+use super::saved_checkpoint::SavedCheckpoint;
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
@@ -593,4 +594,6 @@ pub enum Entry {
     Handover(HandoverEvent),
     /// The run's context, as a JSON object of strings. Only valid before the first call. Since journal format 17.
     ContextSet(Payload),
+    /// The running attempt has saved a checkpoint. The end of the attempt follows. Since journal format 17.
+    CheckpointSaved(SavedCheckpoint),
 }

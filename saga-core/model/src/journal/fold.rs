@@ -333,6 +333,7 @@ impl Run {
                 self.running_mut(call, phase)?;
                 self.note_conversion(call, phase, ConvertedValues { digest: digest.clone(), is_lossy });
             }
+            Entry::CheckpointSaved(saved) => self.save_checkpoint(saved, at)?,
             Entry::KeyRenewed { call } => self.renew_key(*call)?,
             Entry::ClaimRequested { call, name, key, remembered } => {
                 self.request_claim(*call, name, key, *remembered)?

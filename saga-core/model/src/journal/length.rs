@@ -33,6 +33,7 @@ impl Run {
             | Entry::TakenOver { .. }
             | Entry::Recovery(_)
             | Entry::Handover(_)
+            | Entry::CheckpointSaved(_)
             | Entry::Looked { .. } => self.rare().retry_entries += 1,
             // A run that waits at a limit is woken for each retry.
             Entry::Dismissed { .. } if self.open_steps().any(|(_, step)| step.forward.started > 0) => {

@@ -10,6 +10,7 @@ mod breaker_wait;
 mod breakers;
 mod call_failures;
 mod catch_up;
+mod checkpoints;
 mod checks;
 mod children;
 mod conversions;
@@ -40,6 +41,7 @@ mod review;
 mod rewind;
 mod rules_version;
 mod run_context;
+mod saved_checkpoint;
 mod shared_inputs;
 mod starts;
 mod state;
@@ -71,6 +73,7 @@ pub use length::JOURNAL_LIMIT_CODE;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
 pub use rules_version::RulesVersion;
 pub use run_context::RunContext;
+pub use saved_checkpoint::SavedCheckpoint;
 pub use shared_inputs::LargePayloads;
 pub use state::{
     Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, OnceClaim, RetryCause, Run, RunPhase, StepState,

@@ -32,6 +32,7 @@ impl Entry {
             Entry::ValuesConverted { digest, .. } => digest.as_mut(),
             Entry::Held { output } => Some(output),
             Entry::ContextSet(pairs) => Some(pairs),
+            Entry::CheckpointSaved(saved) => Some(&mut saved.value),
             Entry::StepFailed { error: StepErrorRecord::Unanswered(_), .. }
             | Entry::UnwindStarted {
                 cause: Cause::Cancelled { .. } | Cause::DeadlineExceeded | Cause::Decided { .. },

@@ -443,6 +443,7 @@ pub(super) struct Rare {
     pub(super) conversions: BTreeMap<(CallNumber, &'static str), ConvertedValues>,
     pub(super) converted_in_doubt: BTreeSet<CallNumber>,
     pub(super) handover: Option<Handover>,
+    pub(super) checkpoints: BTreeMap<CallNumber, Payload>,
 }
 
 /// The values that an attempt received instead of the recorded ones. See the entry `values_converted`.

@@ -8,10 +8,11 @@ use super::history::{PREVIEW_BYTES, PayloadFilter, readable};
 use super::run::RunPage;
 use crate::{Amounts, Operator};
 use saga_engine::client::step_view::MASK;
+use saga_engine::storage::progress::read_reports;
 use saga_engine::{ClientError, storage::codec};
 use saga_model::definition::Values;
 use saga_model::journal::{Entry, Run};
-use saga_model::run::{CallNumber, RunId};
+use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::StoredEntry;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -30,6 +31,9 @@ pub struct RunDetails {
     /// The amounts and links of the steps. Steps with neither are omitted.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub step_facts: BTreeMap<CallNumber, StepFacts>,
+    /// The latest progress of the steps, checks and undos that are running.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub progress: BTreeMap<CallNumber, StepProgress>,
     /// The run's context as a JSON object, or a placeholder if the reader may not see payloads. `redact` does not hide it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,
@@ -55,6 +59,17 @@ impl RunDetails {
     pub fn evidence(&self, call: CallNumber, input: &str) -> Option<&Evidence> {
         self.evidence.get(&call)?.iter().find(|evidence| evidence.input == input)
     }
+}
+
+/// The progress that a running attempt has reported.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct StepProgress {
+    /// The text of the report.
+    pub text: String,
+    /// The time of the report.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub at: Timestamp,
 }
 
 /// The relation of another run to this one. `Display` describes it for people.
@@ -111,6 +126,15 @@ impl Operator {
         let mut amounts = Amounts::default();
         folded.iter().for_each(|run| amounts.add(run));
         let step_facts = step_facts(&metadata, run, folded, &page.steps);
+        let mut progress = BTreeMap::new();
+        if let Some(run) = folded {
+            // The store of an operator with limited access has no registers. That operator was allowed to read the run.
+            for stored in read_reports(&*self.client.unrestricted().store, run).await? {
+                let reported =
+                    stored.report.progress.map(|(text, at)| (stored.attempt.call, StepProgress { text, at }));
+                progress.extend(reported);
+            }
+        }
         // Decode each entry by itself, so that a damaged journal still shows its links.
         let (mut context, mut trace_id, mut related) = (None, None, Vec::new());
         for entry in entries.iter().filter_map(|stored| codec::decode(stored, self.encoding()).ok()) {
@@ -134,7 +158,18 @@ impl Operator {
         let is_truncated = !whole && values(&page).any(|text| text.len() > PREVIEW_BYTES);
         let evidence =
             folded.into_iter().flat_map(|run| run.steps().map(|(call, step)| (call, evidence_in(run, step)))).collect();
-        Ok(RunDetails { page, amounts, step_facts, context, trace_id, related, shows_input, is_truncated, evidence })
+        Ok(RunDetails {
+            page,
+            amounts,
+            step_facts,
+            progress,
+            context,
+            trace_id,
+            related,
+            shows_input,
+            is_truncated,
+            evidence,
+        })
     }
 }
 

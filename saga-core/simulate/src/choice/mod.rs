@@ -84,6 +84,10 @@ pub enum Choice {
     StoredRefusal,
     /// The request takes effect, and the worker is then cut off until the service has forgotten the key.
     KeyForgotten,
+    /// The worker dies as soon as the attempt's first checkpoint is durable.
+    DieAfterCheckpoint,
+    /// A step with a `heartbeat` stops reporting, and its request stays in progress.
+    Stall,
 }
 
 /// A number of faults and events. It is either the cost of a choice or schedule, or the budget that remains.
@@ -143,7 +147,9 @@ impl Choice {
             | Choice::BadGateway
             | Choice::StoredError
             | Choice::StoredRefusal
-            | Choice::KeyForgotten => true,
+            | Choice::KeyForgotten
+            | Choice::DieAfterCheckpoint
+            | Choice::Stall => true,
             Choice::Event(event) => event.kind == Kind::ReportUndoFailed,
             _ => false,
         }
@@ -190,6 +196,8 @@ const NAMES: &[(Choice, &str)] = &[
     (Choice::StoredError, "stored-error"),
     (Choice::StoredRefusal, "stored-refusal"),
     (Choice::KeyForgotten, "key-forgotten"),
+    (Choice::DieAfterCheckpoint, "die-after-checkpoint"),
+    (Choice::Stall, "stall"),
     (Choice::Cancel, "cancel"),
     (Choice::Deadline, "deadline"),
     (Choice::Nothing, "nothing"),

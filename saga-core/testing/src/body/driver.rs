@@ -57,7 +57,7 @@ pub(super) struct Record {
 
 enum Event {
     Message(Command),
-    AttemptEnd { start: AttemptStart, started: Timestamp, outcome: Outcome },
+    AttemptEnd { start: AttemptStart, started: Timestamp, outcome: Outcome, checkpoint: Option<Payload> },
 }
 
 /// The state that lasts for all turns.
@@ -250,7 +250,12 @@ impl<'a> Driver<'a> {
         for (_, event) in self.events.extract_if(.., |(at, _)| *at <= now).collect::<Vec<_>>() {
             match event {
                 Event::Message(command) => self.post(command),
-                Event::AttemptEnd { start, started, outcome } => self.end_attempt(turn, start, started, outcome)?,
+                Event::AttemptEnd { start, started, outcome, checkpoint } => {
+                    if let Some(entry) = turn.run.checkpoint_entry(start.call, checkpoint) {
+                        self.write(turn, &entry)?;
+                    }
+                    self.end_attempt(turn, start, started, outcome)?;
+                }
             }
         }
         Ok(())
@@ -273,9 +278,12 @@ impl<'a> Driver<'a> {
         let replaces =
             |stub: &Stub<'_>| stub.target.name == Some(name) && [Phase::Forward, start.phase].contains(&stub.phase);
         let is_stubbed = self.stubs.iter().any(replaces) || turn.made_up.iter().any(|(call, ..)| *call == start.call);
+        let mut checkpoint = None;
         let (outcome, delay) = match start.phase {
             _ if !is_stubbed && let Some(steps) = &self.real_steps => {
-                (steps.attempt(run, start, self.retries.version())?, Duration::ZERO)
+                let (outcome, saved) = steps.attempt(run, start, self.retries.version())?;
+                checkpoint = saved;
+                (outcome, Duration::ZERO)
             }
             Phase::Undo => (Outcome::Undone, Duration::ZERO),
             phase => match self.call_stub(run, start.call, phase)? {
@@ -287,7 +295,7 @@ impl<'a> Driver<'a> {
                 (Reply::Child(_), _) => return Err("a step has the stub of a saga with the same name".to_owned()),
             },
         };
-        self.events.push((self.now.plus(delay), Event::AttemptEnd { start, started: self.now, outcome }));
+        self.events.push((self.now.plus(delay), Event::AttemptEnd { start, started: self.now, outcome, checkpoint }));
         Ok(())
     }
 

@@ -1,11 +1,13 @@
 //! Runs the steps that have no stub against the test's environment.
 
 use crate::attempt::{Request, TestRun};
+use saga_engine::authoring::reporter::Reporter;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::test_hooks::TestAttempt;
 use saga_model::contract::Defaults;
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
+use saga_model::payload::Payload;
 use std::sync::Arc;
 use tokio::runtime::{Builder, Runtime};
 
@@ -22,8 +24,13 @@ impl RealSteps {
         Ok(RealSteps { steps, test: TestRun::new(None), runtime: Some(runtime) })
     }
 
-    /// Makes one attempt. A panic, or a timeout in real time, fails the test.
-    pub(super) fn attempt(&self, run: &Run, start: AttemptStart, defaults: Defaults) -> Result<Outcome, String> {
+    /// Makes one attempt, and returns its outcome and its checkpoint. A panic, or a timeout in real time, fails the test.
+    pub(super) fn attempt(
+        &self,
+        run: &Run,
+        start: AttemptStart,
+        defaults: Defaults,
+    ) -> Result<(Outcome, Option<Payload>), String> {
         let AttemptStart { call, phase, attempt } = start;
         let state = run.step(call).ok_or_else(|| format!("call {call} is not a step"))?;
         let name = &state.step;
@@ -41,6 +48,7 @@ impl RealSteps {
             needs_described_not_found: defaults.needs_described_not_found(step.contract()),
             cancellation: self.test.cancellation.clone(),
             blobs: self.test.blobs.clone(),
+            reporter: Arc::new(Reporter::resuming(run.checkpoint(call).cloned())),
         };
         self.test.ledger().evidence = run.outputs(state.needs.iter().chain(&state.consumes));
         let request = Request {
@@ -53,7 +61,7 @@ impl RealSteps {
         let execute = || runtime.block_on(request.execute(&self.test, phase, state.output()));
         // The test's own thread may be inside another runtime, where blocking on this one would panic.
         match std::thread::scope(|scope| scope.spawn(execute).join()) {
-            Ok(Ok(result)) => Ok(result.outcome),
+            Ok(Ok(result)) => Ok((result.outcome, request.context.reporter.checkpoint())),
             Ok(Err(failed)) => {
                 Err(format!("an attempt of `{name}` ({}) failed: {}", phase.name(), failed.report.message))
             }

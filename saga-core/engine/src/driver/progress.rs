@@ -1,0 +1,85 @@
+//! Gives each attempt its reporter, and journals the attempt's last checkpoint just before its end.
+
+use super::attempts::AttemptInfo;
+use super::{RunDriver, Stop};
+use crate::authoring::reporter::{Destination, Reporter};
+use crate::key_forms::WrittenRegister;
+use crate::runtime::shared::Shared;
+use crate::storage::codec::LoadError;
+use crate::storage::progress::{StoredReport, read_reports};
+use saga_model::contract::StepContract;
+use saga_model::decide::AttemptStart;
+use saga_model::journal::{Broken, Phase};
+use saga_model::payload::Payload;
+use saga_model::run::CallNumber;
+use std::sync::Arc;
+use tokio::time::Instant;
+
+/// The register of an attempt that was unfinished when the run was claimed.
+pub(super) struct LostReport {
+    attempt: AttemptStart,
+    checkpoint: Option<Payload>,
+    register: WrittenRegister,
+}
+
+impl RunDriver {
+    pub(super) fn reporter(&self, shared: &Shared, contract: &StepContract, attempt: AttemptStart) -> Arc<Reporter> {
+        let extras = self.registered.steps.extras.get(contract.name);
+        let heartbeat = extras.and_then(|extras| extras.heartbeat).filter(|_| attempt.phase == Phase::Forward);
+        let has_checkpoints = extras.is_some_and(|extras| extras.checkpoint.is_some());
+        // Without a declared type, nothing has checked that this code reads the checkpoint in full.
+        let earlier = self.run.checkpoint(attempt.call).filter(|_| has_checkpoints).cloned();
+        let holds_write_lock = contract.is_transactional() && shared.store.has_one_writer();
+        let destination = (!holds_write_lock).then(|| Destination {
+            store: shared.progress.clone(),
+            run: self.id(),
+            attempt,
+            started: (shared.clock.now(), Instant::now()),
+        });
+        Arc::new(Reporter::new(heartbeat, has_checkpoints, earlier, destination))
+    }
+
+    /// Reads what the unfinished attempts of an earlier lease have stored.
+    pub(crate) async fn note_lost_reports(&mut self, shared: &Shared) -> Result<(), LoadError> {
+        self.lost_reports.clear();
+        for StoredReport { attempt, report, text } in read_reports(&*shared.write_ahead.store, &self.run).await? {
+            let (mut checkpoint, sequence) = (report.checkpoint, self.run.length + 1);
+            if let Some(checkpoint) = &mut checkpoint {
+                let undecodable = |source| Broken::Undecodable { sequence, kind: "checkpoint_saved", source };
+                shared.encoding.decode(checkpoint).map_err(undecodable)?;
+            }
+            let register = shared.write_ahead.progress_register(self.id(), attempt).with_text(text);
+            self.lost_reports.push(LostReport { attempt, checkpoint, register });
+        }
+        Ok(())
+    }
+
+    /// Call it before `attempt_lost` is written. The report stays, because a reload can discard that entry.
+    pub(super) fn record_lost_report(&mut self, shared: &Shared, call: CallNumber, phase: Phase) -> Result<(), Stop> {
+        let Some(step) = self.run.step(call) else { return Ok(()) };
+        let attempt = AttemptStart { call, phase, attempt: step.attempts(phase).started };
+        let Some(lost) = self.lost_reports.iter().find(|lost| lost.attempt == attempt) else { return Ok(()) };
+        let (checkpoint, register) = (lost.checkpoint.clone(), lost.register.clone());
+        self.record_checkpoint(shared, call, checkpoint, Some(register))
+    }
+
+    /// Call it before the outcome of the attempt is written.
+    pub(super) fn record_report(&mut self, shared: &Shared, ended: &AttemptInfo) -> Result<(), Stop> {
+        let (checkpoint, register) = ended.reporter.0.take_results();
+        self.record_checkpoint(shared, ended.call, checkpoint, register)
+    }
+
+    fn record_checkpoint(
+        &mut self,
+        shared: &Shared,
+        call: CallNumber,
+        checkpoint: Option<Payload>,
+        register: Option<WrittenRegister>,
+    ) -> Result<(), Stop> {
+        if let Some(entry) = self.run.checkpoint_entry(call, checkpoint) {
+            self.write(shared, entry)?;
+        }
+        self.journal.superseded.extend(register);
+        Ok(())
+    }
+}
