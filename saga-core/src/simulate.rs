@@ -18,7 +18,9 @@
 //! is deterministic. A crashed worker gets no more responses from its store and steps. Payload codecs and notifiers
 //! are left out, because they do not affect what a saga does.
 //!
+//! [`Explore::real_environment`] runs the steps on a real database and through real clients, under the same faults.
+//!
 //! [`Explore::everything`] also simulates operators, reports from remote services and competing runs, and
 //! [`Explore::deploy_from`] simulates a rolling deploy. They act through the same functions as in production.
 
-pub use saga_simulate::{Choice, Counterexample, End, Event, Explore, Fault, Summary, World, explore};
+pub use saga_simulate::{Choice, Counterexample, End, Event, Explore, Fault, Network, Summary, World, explore};

@@ -33,6 +33,9 @@ mod pooler;
 #[cfg(feature = "tls")]
 mod psql_parity;
 mod purge;
+mod real_checkout;
+#[path = "../../tests/databases/real_environment/mod.rs"]
+mod real_environment;
 mod replicated;
 mod restore;
 #[path = "../../tests/databases/run_due.rs"]

@@ -13,6 +13,9 @@ mod effect_keys;
 mod notices;
 mod opening;
 mod processes;
+#[path = "../../tests/databases/real_environment/mod.rs"]
+mod real_environment;
+mod real_environment_rules;
 mod replaced_file;
 mod restored_keys;
 #[path = "../../tests/databases/run_due.rs"]

@@ -26,8 +26,8 @@ pub(crate) const INTERNAL_CRATES: &[&str] = &[
     "saga-engine",
     "saga-http",
     "saga-operator",
-    "saga-simulate",
     "saga-testing",
+    "saga-simulate",
 ];
 
 /// The workspace, as cargo describes it.

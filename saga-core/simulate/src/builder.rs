@@ -1,5 +1,7 @@
 //! [`Explore`], the builder that configures a simulation.
 
+mod real_environment;
+
 use super::context::Message;
 use super::driver::Simulation;
 use super::invariants::base::End;
@@ -51,7 +53,7 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
     Explore {
         start: untyped(start),
         saga: PhantomData,
-        environment: Box::new(|_| ()),
+        environment: Box::new(|_| Some(Arc::new(()))),
         others: Registrations::default(),
         old_start: None,
         setup: Setup { faults: 2, turns: 2, max_schedules: 1_000_000, ..Setup::default() },
@@ -63,24 +65,23 @@ impl<S: SagaType> Explore<S> {
     /// Sets the environment in which the steps' real code runs.
     ///
     /// The function is called for every worker of every schedule. HTTP clients need no change: see `Explore::mock`.
-    /// Replace any other client with a fake that records its effects in the [`World`].
+    /// Replace any other client with a fake that records its effects in the [`World`], or use
+    /// [`Explore::real_environment`].
     pub fn environment<P>(self, environment: impl Fn(&World) -> P + Send + Sync + 'static) -> Explore<S, P> {
+        self.with_environment(Box::new(move |world| Some(Arc::new(environment(world)))))
+    }
+
+    fn with_environment<P>(self, environment: Environment<P>) -> Explore<S, P> {
         let Explore { start, saga, others, setup, config_error, .. } = self;
+        let twice = "`.real_environment(..)` has already set the environment";
+        let config_error = config_error.or_else(|| setup.real_env.is_some().then(|| twice.to_owned()));
         let before_child = "call `.environment(..)` before `.child(..)`: children use the same environment";
         let config_error = config_error.or_else(|| (!others.new.is_empty()).then(|| before_child.to_owned()));
         let old = "call `.environment(..)` before `.deploy_from(..)` and `.old_child(..)`: old workers use it too";
         let config_error = config_error.or_else(|| (!others.old.is_empty()).then(|| old.to_owned()));
         let early = "call `.environment(..)` before registering or configuring sagas";
         let config_error = config_error.or_else(|| (!others.configured.is_empty()).then(|| early.to_owned()));
-        Explore {
-            start,
-            saga,
-            environment: Box::new(environment),
-            others: Registrations::default(),
-            old_start: None,
-            setup,
-            config_error,
-        }
+        Explore { start, saga, environment, others: Registrations::default(), old_start: None, setup, config_error }
     }
 }
 
@@ -140,14 +141,29 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Applies the function that configures your engine to each simulated worker: `.configure(payments::register)`.
     ///
-    /// The simulation uses its sagas, hooks, overrides and default retry policy. It replaces the settings, notifier, codec and
-    /// blob store with its own.
+    /// The simulation uses its sagas, hooks, overrides and default retry policy. It replaces the settings, notifier,
+    /// codec and blob store with its own. If the function takes another environment, use [`Explore::policies_of`].
     pub fn configure(
         mut self,
         configure: impl Fn(EngineBuilder<P>) -> EngineBuilder<P> + Send + Sync + 'static,
     ) -> Self {
         self.others.configured.push(Box::new(configure));
         self
+    }
+
+    /// Takes the defaults, the default retry policy and the overrides from the function that configures your engine:
+    /// `.policies_of(shop::register)`.
+    ///
+    /// Use it instead of [`Explore::configure`] if the simulation has an environment type of its own. The function's
+    /// sagas are bound to the other type, so register the children with [`Explore::with_children`].
+    pub fn policies_of<Production: Send + Sync + 'static>(
+        self,
+        register: impl Fn(EngineBuilder<Production>) -> EngineBuilder<Production> + Send + Sync + 'static,
+    ) -> Self
+    where
+        P: Send + Sync + 'static,
+    {
+        self.configure(move |builder| builder.with_policies_of(register(EngineBuilder::unbound())))
     }
 
     /// Also simulates the actions of operators, providers (the services that steps call) and other runs. These *events*
@@ -324,13 +340,13 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Sets how many faults one schedule may have. The default is 2.
+    /// Sets how many faults one schedule may have. The default is 2, or 1 with [`Explore::real_environment`].
     ///
     /// With one fault, a second search adds a free refusal or cancel before or after it, so that the fault can hit an
     /// undo. That search has no [events](Explore::events), and does not count against [`Explore::at_most`]. Larger
     /// numbers include its schedules. With `0`, nothing is refused or cancelled.
     pub fn faults(mut self, faults: usize) -> Self {
-        self.setup.faults = faults;
+        (self.setup.faults, self.setup.has_chosen_faults) = (faults, true);
         self
     }
 
@@ -445,7 +461,7 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
         S: RunsOn<P>,
     {
         let Explore { start, environment, mut others, old_start, mut setup, config_error, .. } = self;
-        if let Some(config_error) = config_error {
+        if let Some(config_error) = config_error.or(real_environment::config_error(&setup).map(str::to_owned)) {
             return Err(Counterexample::without_schedule(config_error));
         }
         others.new.insert(0, Registration::of::<S>());

@@ -3,8 +3,10 @@
 use super::backups::{Backups, Loss};
 use super::choice::Choice;
 use super::chooser::Chooser;
+use super::executed::Executed;
 use super::notation::Version;
 use super::pace::Pace;
+use super::real_env::RealEnv;
 use super::record::{Generation, Record};
 use super::runs::{RunSnapshot, Runs, effect_key};
 use super::sagas::SagaSet;
@@ -50,6 +52,9 @@ pub(crate) struct Context {
     pub(crate) store: Arc<dyn OperatorStore>,
     pub(crate) clock: VirtualClock,
     pub(crate) world: World,
+    /// Set if the steps use a real database and real clients.
+    pub(crate) real_env: Option<Arc<RealEnv>>,
+    pub(crate) executed: Arc<Executed>,
     pub(crate) messages: Vec<Message>,
     /// A cache of folded journals, updated incrementally.
     pub(crate) folded: Mutex<HashMap<RunId, Arc<Run>>>,

@@ -1,11 +1,14 @@
-//! The features that a saga uses but the simulation skipped, so that a passing test does not overstate its coverage.
+//! The code and the features of a saga that the simulation skipped, so that a passing test does not overstate its coverage.
 
 use super::events::competitors;
+use super::names::{definitions_of, function_name};
+use super::report::Summary;
 use super::sagas::SagaSet;
 use super::setup::Setup;
 use saga_engine::Declarations;
 use saga_model::definition::{ANSWERS, Definition, NodeKind};
-use std::collections::BTreeMap;
+use saga_model::journal::Phase;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Lists the skipped features that apply to the saga. `occurred` counts the events that occurred, by name.
 pub(crate) fn skipped(sagas: &SagaSet, setup: &Setup, occurred: &BTreeMap<&str, usize>) -> Vec<&'static str> {
@@ -43,6 +46,32 @@ pub(crate) fn skipped(sagas: &SagaSet, setup: &Setup, occurred: &BTreeMap<&str, 
         ("adoption", has_steps && (never("adopt") || !setup.mocks.is_empty() || setup.has_record_ids)),
         ("archiving", has_more_runs && lacks("archive")),
         ("signals that the test does not send", lacks_a_signal),
+        ("faults in single requests", setup.real_env.is_some() && !setup.executed.has_proxied_request()),
     ];
     features.into_iter().filter(|(_, is_skipped)| *is_skipped).map(|(feature, _)| feature).collect()
+}
+
+/// Lists the steps, then the undos and then the checks whose own code has not run.
+pub(crate) fn list_untested(sagas: &SagaSet, setup: &Setup, summary: &mut Summary) {
+    let family = definitions_of(sagas.definition());
+    let steps = family.values().copied().flat_map(Definition::steps).filter(|step| !family.contains_key(step.name));
+    let steps = BTreeMap::from_iter(steps.map(|step| ((step.name, step.function()), step)));
+    for phase in [Phase::Forward, Phase::Undo, Phase::Check] {
+        let (mut untested, mut modelled) = (BTreeSet::new(), BTreeSet::new());
+        for step in steps.values() {
+            let exists = match phase {
+                Phase::Forward => true,
+                Phase::Undo => step.is_compensable(),
+                Phase::Check => step.verification.is_some(),
+            };
+            if exists && !setup.executed.has(step.function(), phase) {
+                untested.insert(function_name(step.name, phase));
+                if setup.declared_output(step, sagas.definition()).is_some() {
+                    modelled.insert(function_name(step.name, phase));
+                }
+            }
+        }
+        summary.untested.extend(untested);
+        summary.modelled.extend(modelled);
+    }
 }

@@ -15,6 +15,8 @@ use super::network::real_io::BlockingThreads;
 use super::notation::{Mode, Version};
 use super::other_store::OtherStore;
 use super::pace::{HORIZON, Pace};
+use super::real_env::{EnvironmentSlot, RealEnv};
+use super::real_env_test::Fixture;
 use super::record::{Record, Rollout};
 use super::runs::{Runs, signal_waits, timers};
 use super::sagas::SagaSet;
@@ -79,6 +81,33 @@ impl Simulation {
     }
 
     pub(crate) fn execute_on(&self, other: Option<&OtherStore>, chooser: Chooser) -> Execution {
+        match self.setup.real_env.as_ref().map(|test| test.start(None)) {
+            None => self.execute_in(None, other, chooser),
+            Some(Ok(fixture)) => self.execute_and_check(&fixture, chooser),
+            Some(Err(error)) => {
+                let end = ScheduleEnd::Violation(error);
+                Execution { visited: Vec::new(), pruned_at: None, end, tried: BTreeSet::new() }
+            }
+        }
+    }
+
+    /// Executes a schedule in a real environment, and then runs the test's check. All transactions have ended by then.
+    pub(crate) fn execute_and_check(&self, fixture: &Fixture, chooser: Chooser) -> Execution {
+        let mut execution = self.execute_in(Some(fixture.env.clone()), None, chooser);
+        if let ScheduleEnd::Idle(end, _) = &execution.end
+            && let Err(violation) = fixture.check("check", Arc::new(end.duplicate()))
+        {
+            execution.end = ScheduleEnd::Violation(violation);
+        }
+        execution
+    }
+
+    pub(crate) fn execute_in(
+        &self,
+        real_env: Option<Arc<RealEnv>>,
+        other: Option<&OtherStore>,
+        chooser: Chooser,
+    ) -> Execution {
         let threads = BlockingThreads::default();
         let drive = async || {
             let clock = VirtualClock::start();
@@ -90,7 +119,7 @@ impl Simulation {
                 }
                 None => Arc::new(memory),
             };
-            Driver::new(self, store, backups, clock, chooser.clone(), threads.clone()).drive().await
+            Driver::new(self, store, backups, clock, chooser.clone(), threads.clone(), real_env.clone()).drive().await
         };
         let execute = || {
             let (mut builder, threads) = (tokio::runtime::Builder::new_current_thread(), threads.clone());
@@ -134,6 +163,7 @@ impl<'a> Driver<'a> {
         clock: VirtualClock,
         chooser: Chooser,
         threads: BlockingThreads,
+        real_env: Option<Arc<RealEnv>>,
     ) -> Self {
         let Simulation { sagas, setup, .. } = simulation;
         let mut definitions = definitions_of(sagas.definition());
@@ -149,13 +179,19 @@ impl<'a> Driver<'a> {
         // The first version lacked direct claims only where they would have moved its choice points.
         let has_direct_claims = version >= Version::V2 || has_restore || !sagas.can_use_direct_claims();
         let record = Record { has_direct_claims, ..Record::default() };
+        let world = World::with(setup.form.clone());
+        if let Some(env) = &real_env {
+            world.state::<EnvironmentSlot>().get_or_init(|| env.environment.clone());
+        }
         let context = Arc::new(Context {
             sagas: sagas.clone(),
             chooser,
             store,
             pace: Mutex::new(Pace::new(clock.reading())),
             clock,
-            world: World::with(setup.form.clone()),
+            world,
+            real_env,
+            executed: setup.executed.clone(),
             messages: setup.messages.clone(),
             folded: Mutex::default(),
             has_branches: definitions.values().any(|definition| definition.has_branches()),

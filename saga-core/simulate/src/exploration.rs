@@ -46,9 +46,15 @@ impl Simulation {
         simulation
     }
 
+    /// The schedules of a real environment run one at a time, because they may share a database.
+    fn batch_size(&self) -> usize {
+        if self.setup.real_env.is_some() { 1 } else { BATCH }
+    }
+
     pub(crate) fn run(&self) -> Result<Summary, Box<Counterexample>> {
         let started = Instant::now();
         let mut summary = Summary::default();
+        let happy_path = self.repeat_happy_path().map_err(Counterexample::without_schedule)?;
         if !self.setup.only_walks {
             self.check_messages_are_bounded()?;
         }
@@ -60,8 +66,8 @@ impl Simulation {
         summary.pruned = summary.schedules.saturating_sub(summary.played);
         let mut new_states = HashSet::new();
         let random = usize::try_from(self.setup.walks).unwrap_or(usize::MAX);
-        for offset in (0..random).step_by(BATCH) {
-            let executions = in_parallel(BATCH.min(random - offset), |number| {
+        for offset in (0..random).step_by(self.batch_size()) {
+            let executions = in_parallel(self.batch_size().min(random - offset), |number| {
                 let strategy = Strategy::Random(self.setup.seed.wrapping_add((offset + number) as u64));
                 // An empty set of explored states prunes nothing, but enables the hashing that the state count needs.
                 let known = (!self.setup.only_walks).then(Default::default);
@@ -86,12 +92,14 @@ impl Simulation {
         if self.setup.faults == 1 && !self.setup.only_walks {
             self.search_with_free_fault(&mut summary, &mut tried)?;
         }
+        self.test_the_check(happy_path).map_err(Counterexample::without_schedule)?;
         summary.states += if self.setup.only_walks { 0 } else { new_states.len() };
         let family = definitions_of(self.sagas.definition());
         let all = family.values().copied().flat_map(Definition::steps);
         let missing = all.filter(|step| !tried.contains(&step.function()) && !family.contains_key(step.name));
         summary.never_ran = BTreeSet::from_iter(missing.map(|step| step.name)).into_iter().collect();
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
+        coverage::list_untested(&self.sagas, &self.setup, &mut summary);
         summary.took = started.elapsed();
         Ok(summary)
     }
@@ -108,7 +116,7 @@ impl Simulation {
         let mut batch_size = usize::from(!self.setup.only_walks);
         loop {
             let batch = search.next(batch_size);
-            batch_size = BATCH;
+            batch_size = self.batch_size();
             if batch.is_empty() {
                 break;
             }
@@ -202,6 +210,7 @@ impl Simulation {
         let points = execution.visited.len();
         count_schedule(&mut summary, &execution, || mode.format(&schedule))?;
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
+        coverage::list_untested(&self.sagas, &self.setup, &mut summary);
         // A choice that is never reached tests nothing. Either the saga has changed, or the choice's index is wrong.
         match schedule.0.iter().find(|(point, _)| *point >= points) {
             Some((point, choice)) => Err(Counterexample::without_schedule(format!(
@@ -240,6 +249,9 @@ impl Simulation {
     /// users' tests compare schedules.
     fn text_of(&self, mode: Mode, execution: &Execution) -> String {
         let schedule = schedule_of(execution);
+        if self.setup.real_env.is_some() {
+            return mode.format(&schedule);
+        }
         let older = Version::ALL.into_iter().filter(|version| *version < mode.version);
         let mut older = older.map(|version| Mode { version, ..mode });
         let oldest = older.find(|older| fails_alike(execution, &self.play(&schedule, *older)));

@@ -13,6 +13,8 @@ use super::network::link::{
     arrive_before_next_attempt, arrive_late, finish_arrivals, keep_in_progress, late_delay, may_be_late,
 };
 use super::provider::StoredError;
+use super::real_env_attempt::RealEnvAttempt;
+use super::real_env_reduction;
 use super::real_step::{Outside, RealAttempt, apply_modelled_effect};
 use super::record::{Generation, Killed};
 use super::reduction;
@@ -144,6 +146,7 @@ impl FaultInjector {
         options.extend(long_steps::faults(phase, &cx, self.declared.is_some()));
         reduction::filter_secondary_faults(&context, cx.attempt, &mut options);
         reduction::filter_attempt_faults(&context, &mut options);
+        real_env_reduction::filter_attempt(&context, contract, &mut options);
         let choice = context.chooser.at(label, options, state).await;
         if !choice.is_free() {
             context.chooser.mark_disturbed((cx.run, cx.call, phase));
@@ -366,6 +369,10 @@ impl FaultInjector {
     ) -> Result<AttemptResult, DecodeError> {
         let (contract, world) = (self.contract(), &self.context.world);
         let key = world.sent_as(&cx.effect_key);
+        if let Some(env) = self.context.real_env.as_ref().filter(|_| self.declared.is_none()) {
+            let FaultInjector { step, context, worker, .. } = self;
+            return RealEnvAttempt { step, context, env, worker: *worker, phase, has_faults }.run(cx, input).await;
+        }
         if contract.is_transactional() {
             return self.model_transaction(phase, key);
         }
@@ -447,12 +454,13 @@ impl FaultInjector {
         let Some(output) = &self.declared else {
             let (_, name) = self.contract().function();
             self.context.chooser.report_violation(format!(
-                "`{name}` is transactional, but the simulator has no database: add `.output::<{name}>(..)`"
+                "`{name}` is transactional, but the simulator has no database: use `.real_environment(..)`, or replace \
+                 the step with `.output::<{name}>(..)`"
             ));
             return Ok(Outcome::Interrupted.into());
         };
         let outcome = if phase == Phase::Undo { Outcome::Undone } else { Outcome::Done(output()?) };
-        let store = SimulatedStore { context: self.context.clone(), worker: self.worker, generation: self.generation };
+        let store = SimulatedStore::new(self.context.clone(), self.worker, self.generation);
         let world = self.context.world.clone();
         // No deduplication by key: every commit takes effect.
         let effect = move || match phase {

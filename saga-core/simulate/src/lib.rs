@@ -12,7 +12,8 @@
 //! `exploration` searches the schedules, starting with the fewest faults, and prunes those that reach an explored state
 //! (`state_hash`). `driver` executes one schedule. `store` and `fault_injector` intercept commits and attempts, and ask
 //! the `chooser` which option to take. `real_step` runs the user's own code, whose requests pass through `network`.
-//! `invariants` compares the journals with the effects in the [`World`].
+//! `invariants` compares the journals with the effects in the [`World`]. In a test with a real
+//! database and real clients, `real_env_attempt` takes the place of `real_step`, and `real_env` that of `network`.
 
 mod backups;
 mod builder;
@@ -22,6 +23,7 @@ mod context;
 mod coverage;
 mod driver;
 mod events;
+mod executed;
 mod exploration;
 mod fault_injector;
 mod fleet;
@@ -35,6 +37,11 @@ mod notation;
 mod other_store;
 mod pace;
 mod provider;
+mod real_env;
+mod real_env_attempt;
+mod real_env_reduction;
+mod real_env_test;
+mod real_env_validity;
 mod real_step;
 mod record;
 mod reduction;
@@ -59,5 +66,6 @@ pub use choice::Choice;
 pub use choice::event::Event;
 pub use invariants::base::End;
 pub use network::fake::Fault;
+pub use real_env::proxy::Network;
 pub use report::{Counterexample, Summary};
 pub use world::World;

@@ -50,6 +50,7 @@ impl RealAttempt<'_> {
         world.announce(&cx.key, cx.target());
         let sent = world.sent(&key);
         world.start_attempt(&key);
+        self.context.executed.note(contract.function(), phase);
         let attempt = catch_async_panic(self.step.attempt(phase, cx, input));
         let mut attempt = std::pin::pin!(fake::scope(link.clone(), http.scope(attempt)));
         // Count accesses only during a poll, because other tasks use the world while this one is pending.
@@ -119,16 +120,11 @@ impl RealAttempt<'_> {
     /// Compares an outcome with the world. `existed` is whether the effect existed before the attempt.
     fn mistake(&self, link: &Link, outcome: &Outcome, existed: bool, has_output: bool) -> Option<String> {
         let (world, contract, key, subject) = (&self.context.world, link.contract, link.effect_name(), link.subject());
+        if let Some(mistake) = unreadable_error(link, outcome) {
+            return Some(mistake);
+        }
         Some(match (outcome, self.phase) {
-            // The blob store failed, so the engine reports that error instead of the step's.
-            (Outcome::Failed(..), _) if link.cx.blobs.as_ref().is_some_and(|blobs| blobs.failure().is_some()) => {
-                return None;
-            }
-            (Outcome::Failed(report, None), Phase::Forward) if report.code.as_deref() != Some(UNRECORDABLE) => format!(
-                "{subject} fails with an error that cannot be read back from JSON ({}), so the saga would never see \
-                 it: serde cannot tag a variant that holds a plain string or number, so give it a named field",
-                report.message
-            ),
+            _ if has_blob_failure(link, outcome) => return None,
             (Outcome::Undone, Phase::Undo) if world.has_effect(&key) => {
                 let hint = if world.was_reverted(&world.sent_as(&link.cx.key)) {
                     ": the undo used its own key; use `cx.effect_key()` to identify the effect"
@@ -190,6 +186,25 @@ impl RealAttempt<'_> {
             _ => return None,
         })
     }
+}
+
+/// Whether the blob store failed, so that the engine reports that error instead of the step's.
+fn has_blob_failure(link: &Link, outcome: &Outcome) -> bool {
+    matches!(outcome, Outcome::Failed(..)) && link.cx.blobs.as_ref().is_some_and(|blobs| blobs.failure().is_some())
+}
+
+/// Describes the mistake if the step has failed with an error that cannot be journaled.
+pub(crate) fn unreadable_error(link: &Link, outcome: &Outcome) -> Option<String> {
+    let (Outcome::Failed(report, None), Phase::Forward) = (outcome, link.phase) else { return None };
+    if report.code.as_deref() == Some(UNRECORDABLE) || has_blob_failure(link, outcome) {
+        return None;
+    }
+    Some(format!(
+        "{} fails with an error that cannot be read back from JSON ({}), so the saga would never see it: serde cannot \
+         tag a variant that holds a plain string or number, so give it a named field",
+        link.subject(),
+        report.message
+    ))
 }
 
 /// Applies the effect as the contract declares it, for a step whose requests the simulator does not see.

@@ -24,6 +24,11 @@ pub struct Summary {
     pub ends: BTreeMap<String, usize>,
     /// The steps that no schedule reached. They are unreachable, or the test lacks an input, a message or an output.
     pub never_ran: Vec<&'static str>,
+    /// Every step, undo and check whose own code did not run, such as `reserve` or `the undo of reserve`. Either a model
+    /// replaced it, or no schedule reached it.
+    pub untested: Vec<String>,
+    /// The entries of `untested` that an [output](super::Explore::output) replaced with a model.
+    pub modelled: Vec<String>,
     /// The features that the simulation left out, although they can affect the saga in production.
     /// [`Explore::everything`](super::Explore::everything) covers most of them.
     pub skipped: Vec<&'static str>,
@@ -50,8 +55,14 @@ impl fmt::Display for Summary {
         if self.played_with_free_fault > 0 {
             writeln!(f, "  also played with a free refusal or cancel: {}", self.played_with_free_fault)?;
         }
-        if !self.never_ran.is_empty() {
-            writeln!(f, "  never ran: {}", self.never_ran.join(", "))?;
+        if !self.modelled.is_empty() {
+            writeln!(f, "  replaced by a model: {}", self.modelled.join(", "))?;
+        }
+        // The model of a step can be unreached too.
+        let is_unreached = |name: &&String| !self.modelled.contains(name) || self.never_ran.contains(&name.as_str());
+        let unreached = Vec::from_iter(self.untested.iter().filter(is_unreached).map(String::as_str));
+        if !unreached.is_empty() {
+            writeln!(f, "  never ran: {}", unreached.join(", "))?;
         }
         if !self.events.is_empty() {
             writeln!(f, "  events: {}", Vec::from_iter(self.events.keys().copied()).join(", "))?;

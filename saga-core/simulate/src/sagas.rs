@@ -7,7 +7,7 @@ use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::{SagaType, Start};
 use saga_engine::storage::encoding::Encoding;
 use saga_engine::{
-    Client, ClientError, Completion, Declarations, Engine, EngineBuilder, PreparedRun, StartOptions, UntypedAdoption,
+    Client, ClientError, Completion, Declarations, EngineBuilder, PreparedRun, StartOptions, UntypedAdoption,
     UntypedStart,
 };
 use saga_model::contract::{Breaker, Limit};
@@ -26,7 +26,8 @@ pub(crate) type Wrap<'a> = &'a dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>;
 /// A step that another system has executed: its name, its key, and its output if known.
 pub(crate) type Evidence = (&'static str, String, Option<Payload>);
 
-pub(crate) type Environment<P> = Box<dyn Fn(&World) -> P + Send + Sync>;
+/// Returns the environment of a worker, or `None` if its execution is over.
+pub(crate) type Environment<P> = Box<dyn Fn(&World) -> Option<Arc<P>> + Send + Sync>;
 
 /// Builds the worker with the given number, and registers all sagas of the given generation on it.
 type BuildWorker = Box<dyn Fn(u32, Generation, Arc<dyn Store>, &World, Wrap<'_>) -> EngineBuilder<()> + Send + Sync>;
@@ -68,7 +69,7 @@ impl SagaSet {
         sagas.keep_old_versions();
         let ((declarations, retries), old_declarations) = (sagas.new_declarations(), sagas.old_declarations());
         let build_worker: BuildWorker = Box::new(move |number, generation, store, world, wrap| {
-            let builder = Engine::builder(store, environment(world));
+            let builder = EngineBuilder::sharing(store, environment(world));
             match generation {
                 Generation::Old => sagas.old_worker(builder).simulated(number, wrap),
                 Generation::New => sagas.new_worker(builder).simulated(number, wrap),

@@ -1,17 +1,19 @@
 //! The configuration of a simulation.
 
 use super::context::Message;
+use super::executed::Executed;
 use super::fault_injector::Declared;
 use super::invariants::base::End;
 use super::names::definitions_of;
 use super::network::http::mocks::Mocks;
 use super::other_store::OtherStore;
+use super::real_env_test::RealEnvTest;
 use super::world::Form;
 use saga_model::contract::StepContract;
 use saga_model::definition::Definition;
 use saga_model::journal::RunContext;
 use saga_store::DefinitionRow;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 type Check = Box<dyn Fn(&End) -> bool + Send + Sync>;
@@ -38,6 +40,7 @@ pub(crate) struct Setup {
     /// The size in bytes above which payloads go to the blob store. `None` if there is no blob store.
     pub(crate) blobs_above: Option<usize>,
     pub(crate) faults: usize,
+    pub(crate) has_chosen_faults: bool,
     /// The most events in one schedule; `None` if events are off.
     pub(crate) events: Option<usize>,
     pub(crate) walks: u64,
@@ -47,6 +50,8 @@ pub(crate) struct Setup {
     pub(crate) has_restores: bool,
     pub(crate) allows_violation_reviews: bool,
     pub(crate) other_store: Option<OtherStore>,
+    pub(crate) real_env: Option<RealEnvTest>,
+    pub(crate) executed: Arc<Executed>,
     /// The serialized definitions of old and new workers. Cached, because serializing is as slow as an execution.
     pub(crate) described: [OnceLock<Vec<(DefinitionRow, String)>>; 2],
 }

@@ -31,10 +31,18 @@ impl Context {
         if !self.chooser.needs_state_hash() {
             return 0;
         }
+        self.hash_state(run, label, pending).await
+    }
+
+    /// Like [`Context::state_hash`], even if the next choice point needs no hash.
+    pub(crate) async fn hash_state(&self, run: RunId, label: &str, pending: &[NewEntry]) -> u64 {
         let rows = self.run_rows().await;
         let run_ids: Vec<String> = rows.iter().map(|row| row.run.to_string()).collect();
         let mut state = StateHasher { run_ids: &run_ids, now: self.now(), context: self, hasher: DefaultHasher::new() };
         state.add((label, rows.iter().position(|row| row.run == run), self.world.digest(&run_ids)));
+        if let Some(env) = &self.real_env {
+            state.add((env.digest(), self.chooser.has_taken(|choice| choice == Choice::Slow)));
+        }
         if let Some(schedules) = self.store.schedules().filter(|_| self.is_scheduled) {
             for schedule in schedules.schedules_from("", 1).await.unwrap_or_default() {
                 state.until(schedule.due);
@@ -180,6 +188,14 @@ impl StateHasher<'_> {
         self.text(payload.bytes());
     }
 
+    /// Hashes a value that the steps produce or receive. In a real environment, it may hold IDs and times that differ
+    /// between schedules. It is then left out, because it follows from that environment's history and the signals.
+    fn derived(&mut self, payload: &Payload) {
+        if self.context.real_env.is_none() {
+            self.payload(payload);
+        }
+    }
+
     fn run(&mut self, run: &Run, pending: &[NewEntry], inbox: &[InboxItem]) {
         if pending.is_empty() {
             return self.journal_state(run, inbox);
@@ -201,8 +217,17 @@ impl StateHasher<'_> {
             RunPhase::Unwinding(cause) => self.cause(cause),
             RunPhase::Ended(end) => {
                 self.add(discriminant(end));
-                if let End::Completed { output: payload } | End::Refused { error: payload } = end {
-                    self.payload(payload);
+                match end {
+                    End::Completed { output } => self.derived(output),
+                    End::Refused { error } => self.payload(error),
+                    _ => {}
+                }
+            }
+        }
+        if self.context.real_env.is_some() {
+            for call in &run.calls {
+                if let CallState::Wait(wait) = call {
+                    self.add(wait.ended.as_ref().map(|signal| signal.as_ref().map(Payload::bytes)));
                 }
             }
         }
@@ -296,15 +321,15 @@ impl StateHasher<'_> {
         match &step.status {
             StepStatus::Done { .. } if is_settled && !forward => {}
             StepStatus::Done { output, .. } => {
-                self.payload(output);
-                self.payload(&step.inputs);
+                self.derived(output);
+                self.derived(&step.inputs);
             }
             StepStatus::Failed { .. } if !forward => self.add("failed"),
             StepStatus::Failed { error: StepErrorRecord::Failed(error) } => self.payload(error),
             StepStatus::Failed { error: StepErrorRecord::Unanswered(message) } => self.add(message),
             StepStatus::Open => {
                 let contract = self.context.contract_named(run, &step.step);
-                self.payload(&step.inputs);
+                self.derived(&step.inputs);
                 self.attempts(&step.forward);
                 self.attempts(&step.check);
                 let used = run.key_forms(call, Phase::Forward);
@@ -340,11 +365,11 @@ impl StateHasher<'_> {
 
     fn outcome(&mut self, outcome: &Outcome) {
         match outcome {
-            Outcome::Done(output) => self.payload(output),
+            Outcome::Done(output) => self.derived(output),
             Outcome::Found(found) => {
                 self.add(discriminant(found));
                 if let CheckResult::Applied(output) = found {
-                    self.payload(output);
+                    self.derived(output);
                 }
             }
             Outcome::Failed(report, error) | Outcome::Deferred(report, error, _) => {

@@ -10,6 +10,8 @@ use super::context::Context;
 use super::events::restores::{self, Unnoticed};
 use super::events::{self, deploys, handovers};
 use super::invariants::{self, Commit, quarantines};
+use super::real_env::transaction::Transaction;
+use super::real_env_reduction;
 use super::record::{Generation, Killed, Rollout};
 use super::reduction;
 use saga_model::decide::State;
@@ -37,9 +39,15 @@ pub(crate) struct SimulatedStore {
     pub(crate) context: Arc<Context>,
     pub(crate) worker: u32,
     pub(crate) generation: Generation,
+    /// The transaction in the user's own store that commits with this store's only append.
+    pub(crate) transaction: Option<Transaction>,
 }
 
 impl SimulatedStore {
+    pub(crate) fn new(context: Arc<Context>, worker: u32, generation: Generation) -> SimulatedStore {
+        SimulatedStore { context, worker, generation, transaction: None }
+    }
+
     async fn commit_each(&self, writes: Vec<Operation>) -> CommitResults {
         if !self.context.has_events {
             return self.commit_with_faults(writes, None, &|| ()).await;
@@ -75,6 +83,9 @@ impl SimulatedStore {
         effect: &(impl Fn() + Sync),
     ) -> CommitResults {
         let commit = async |writes: Vec<Operation>| {
+            if let Some(refused) = self.commit_transaction(&writes).await? {
+                return Ok(vec![Err(refused)]);
+            }
             let results = self.write(writes, next_turn.clone()).await?;
             if matches!(results.first(), Some(Ok(_))) {
                 effect();
@@ -117,6 +128,7 @@ impl SimulatedStore {
             reduction::filter_commit_faults(context, append, &mut options);
             options.extend(events::before_commit(context, append).await);
         }
+        real_env_reduction::filter_commit(context, run, self.transaction.is_some(), &mut options).await;
         if context.restores() == 0 {
             options.extend(restores::options(context));
         }
@@ -292,7 +304,7 @@ impl SimulatedStore {
         swap: impl Future<Output = Result<bool, StoreError>>,
     ) -> Result<bool, StoreError> {
         let (context, description) = (&self.context, format!("{verb} the `once` claim of call {}", holder.call));
-        let options = vec![
+        let mut options = vec![
             Choice::Go,
             Choice::Late,
             Choice::DieBefore,
@@ -301,6 +313,7 @@ impl SimulatedStore {
             Choice::ReplyLost,
             Choice::Freeze,
         ];
+        real_env_reduction::filter_once_claim(context, &mut options);
         let state = context.state_hash(holder.run, &description, &[]).await;
         let choice = context.chooser.at(format!("worker {} {description}", self.worker), options, state).await;
         // After a store error, too, the run waits until its lease ends.

@@ -24,6 +24,7 @@ pub use lock::{LockFile, LockReport, lock_file};
 #[doc(hidden)]
 pub use saga_engine::authoring::Provides;
 pub use step::{TestCall, TestCx};
+pub use transaction::TransactionRun;
 
 /// Lets a simulation's environment omit the store that transactional steps take: `without_store!(Remotes, PgStore);`.
 ///

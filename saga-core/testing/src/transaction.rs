@@ -12,7 +12,7 @@ use saga_model::definition::Fingerprint;
 use saga_model::journal::{End, Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Append, DefinitionRow, Due, LeaseAction, NewRun, Refused, WorkerId, Write};
+use saga_store::{Append, DefinitionRow, Due, LeaseAction, NewRun, Refused, StoreError, WorkerId, Write, Written};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,13 +22,16 @@ const NAME: &str = "unit_test";
 /// The lease outlasts the attempt by this much, so that no worker claims the run first.
 const LEASE_MARGIN: Duration = Duration::from_secs(60);
 
-pub(crate) struct TransactionRun {
-    pub(crate) store: Arc<TestStore>,
+/// The run of one attempt of a transactional step.
+pub struct TransactionRun {
+    /// Creates the run when the step begins its transaction.
+    pub store: Arc<TestStore>,
     end: Append,
 }
 
 impl TransactionRun {
-    pub(crate) fn new(timeout: Duration) -> Result<TransactionRun, String> {
+    /// Prepares the run for an attempt with this timeout.
+    pub fn new(timeout: Duration) -> Result<TransactionRun, String> {
         let (id, encoding, inputs) = (RunId::fresh(), Encoding::default(), Payload::from_bytes(*b"{}"));
         let definition = DefinitionRow { saga: NAME.to_owned(), version: 1, fingerprint: Fingerprint(0) };
         let mut started = Entry::Started {
@@ -72,20 +75,32 @@ impl TransactionRun {
     }
 
     /// Ends the run, and commits the step's transaction with it if the step succeeded.
-    pub(crate) async fn finish(self, commit: Option<Commit>) -> Result<(), String> {
-        let result = match commit {
-            None => Ok(()),
-            Some(commit) => match commit(self.end.clone()).await {
-                Ok(Ok(_)) => return Ok(()),
-                Ok(Err(Refused::Rejected(reason))) => Err(format!("the database rejected the commit: {reason}")),
-                Ok(Err(refused)) => Err(format!("the store refused the commit: {refused:?}")),
-                Err(error) => Err(format!("the commit failed: {error}")),
-            },
+    pub async fn finish(self, commit: Option<Commit>) -> Result<(), String> {
+        let Some(commit) = commit else {
+            self.end_alone().await;
+            return Ok(());
         };
+        match self.commit(commit).await {
+            Ok(Ok(_)) => Ok(()),
+            Ok(Err(Refused::Rejected(reason))) => Err(format!("the database rejected the commit: {reason}")),
+            Ok(Err(refused)) => Err(format!("the store refused the commit: {refused:?}")),
+            Err(error) => Err(format!("the commit failed: {error}")),
+        }
+    }
+
+    /// Commits the step's transaction, and ends the run even if that fails.
+    pub async fn commit(self, commit: Commit) -> Result<Result<Written, Refused>, StoreError> {
+        let result = commit(self.end.clone()).await;
+        if !matches!(result, Ok(Ok(_))) {
+            self.end_alone().await;
+        }
+        result
+    }
+
+    async fn end_alone(self) {
         if let Some(store) = self.store.store() {
             // The test is about the step's result, so a failure of this cleanup must not replace it.
             drop(store.commit(vec![Write::Append(self.end)]).await);
         }
-        result
     }
 }

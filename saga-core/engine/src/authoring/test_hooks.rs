@@ -129,6 +129,11 @@ impl TestStore {
     }
 }
 
+/// Lets a transactional attempt of a simulated worker use the store in its environment.
+pub fn with_test_store(cx: AttemptCx, store: Arc<TestStore>) -> AttemptCx {
+    AttemptCx { store, ..cx }
+}
+
 /// Creates the context of a step or a check. `find` selects the step's part of the environment.
 pub fn step_cx<P: Send + Sync + 'static, E: 'static>(env: Arc<P>, find: fn(&P) -> &E, cx: AttemptCx) -> StepCx<E> {
     StepCx::new(Arc::new(Projection(env, find)), cx)

@@ -244,6 +244,12 @@ impl<S: SagaType> Handle<S> {
 }
 
 impl Completion {
+    /// Wraps the end of a simulated run.
+    #[cfg(feature = "simulate")]
+    pub fn of(end: End) -> Completion {
+        Completion { end, error: None }
+    }
+
     /// Decodes the output or the error of the run.
     pub fn read<T: Journaled, E: Journaled>(self) -> Result<RunOutcome<T, E>, ClientError> {
         let Completion { end, error } = self;

@@ -4,8 +4,9 @@ use super::{declarations, liveness, violations};
 use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, detached_by, effect_key};
 use crate::world::World;
-use saga_engine::authoring::AttemptCx;
 use saga_engine::authoring::step_table::UNRECORDABLE;
+use saga_engine::authoring::{AttemptCx, SagaType};
+use saga_engine::{Completion, RunOutcome};
 use saga_model::contract::{Idempotency, Reversibility, StepContract};
 use saga_model::decide::State;
 use saga_model::definition::Definition;
@@ -28,6 +29,31 @@ pub struct End {
     pub review: Option<ReviewRow>,
     /// The run's descendants, detached runs and later turns, in start order. They share the same world.
     pub children: Vec<End>,
+}
+
+impl End {
+    /// Returns whether a review of this run or of one of its `children` is open. Effects may then be left for a person.
+    pub fn needs_person(&self) -> bool {
+        self.review.is_some() || self.children.iter().any(End::needs_person)
+    }
+
+    /// Returns the output or the error of a run of the saga `S`, without the reason of a cancel.
+    ///
+    /// Returns `None` if the run has not ended, belongs to another saga, or was refused without a value of `S::Error`.
+    pub fn outcome<S: SagaType>(&self) -> Option<RunOutcome<S::Output, S::Error>> {
+        let end = self.run.ended().filter(|_| *self.run.saga == *S::DEFINITION.name)?;
+        Completion::of(end.clone()).read().ok()
+    }
+
+    pub(crate) fn duplicate(&self) -> End {
+        End {
+            run: self.run.clone(),
+            world: self.world.clone(),
+            review: self.review.clone(),
+            children: self.children.iter().map(End::duplicate).collect(),
+            ..*self
+        }
+    }
 }
 
 pub(crate) async fn check_attempt(

@@ -2,6 +2,7 @@
 
 use crate::choice::Choice;
 use crate::context::Context;
+use crate::names::function_name;
 use crate::reduction;
 use crate::resources::Writer;
 use saga_engine::authoring::AttemptCx;
@@ -48,7 +49,7 @@ pub(crate) struct Link {
     pub(crate) phase: Phase,
     pub(crate) cx: AttemptCx,
     /// Whether faults are injected. They are not if the attempt as a whole has one.
-    has_faults: bool,
+    pub(crate) has_faults: bool,
     sent: Mutex<Vec<Sent>>,
 }
 
@@ -99,12 +100,7 @@ impl Link {
 
     /// Names the function that is running, for messages.
     pub(crate) fn subject(&self) -> String {
-        let prefix = match self.phase {
-            Phase::Forward => "",
-            Phase::Check => "the check of ",
-            Phase::Undo => "the undo of ",
-        };
-        format!("{prefix}{} ({})", self.contract.name, self.cx.call)
+        format!("{} ({})", function_name(self.contract.name, self.phase), self.cx.call)
     }
 
     /// Chooses what happens to a request. Returns its index in [`Link::sent`] too. `extra` lists the faults that only
@@ -120,15 +116,20 @@ impl Link {
             reduction::filter_secondary_faults(context, cx.attempt, &mut options);
             choice = context.chooser.at(format!("  {} sends {request}", self.subject()), options, state).await;
         }
+        (self.note_request(request, has_effect, choice), choice)
+    }
+
+    /// Records what happens to a request, and returns its index in [`Link::sent`].
+    pub(crate) fn note_request(&self, request: String, has_effect: bool, choice: Choice) -> usize {
         if !choice.is_free() {
-            context.chooser.mark_disturbed((cx.run, cx.call, self.phase));
+            self.context.chooser.mark_disturbed((self.cx.run, self.cx.call, self.phase));
         }
         let mut sent = self.sent();
         sent.push(Sent { request, has_effect, choice, was_rejected: false });
-        (sent.len() - 1, choice)
+        sent.len() - 1
     }
 
-    fn options(&self, has_effect: bool) -> Vec<Choice> {
+    pub(crate) fn options(&self, has_effect: bool) -> Vec<Choice> {
         use Choice::{Duplicated, Go, Late, ReplyLost, RequestLost, ServerError, Throttled, Unreachable};
         let mut options = vec![Go, ReplyLost, RequestLost, ServerError, Unreachable, Throttled];
         if has_effect {

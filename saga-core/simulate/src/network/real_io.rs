@@ -4,9 +4,9 @@ use saga_model::decide::Outcome;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-const ADVICE: &str = "does real I/O, which a simulation cannot run in virtual time. Send HTTP requests with \
-     `http::Remote` or `send_step`, and give the simulation a mock with `.mock(url, ..)`. For another protocol, put a \
-     fake that calls `World::send` into the environment. To skip the step's code, use `.output::<step>(..)`";
+const ADVICE: &str = "does real I/O, which a simulation cannot run in virtual time. To test it with a real \
+     database or an SDK, use `.real_environment(..)` instead of `.environment(..)`. Requests that are sent with \
+     `http::Remote` or `send_step` need only `.mock(url, ..)`. To skip the step's code, use `.output::<step>(..)`";
 
 /// Whether a runtime has started a blocking thread, as it does to resolve a host name.
 #[derive(Debug, Clone, Default)]

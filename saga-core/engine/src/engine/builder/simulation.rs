@@ -11,7 +11,9 @@ use saga_model::decide::RetryDefaults;
 use saga_model::definition::{Definition, PartVersions};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
+use saga_store::Store;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 type BuildBody = fn(RunId, Payload) -> Body;
 
@@ -71,6 +73,11 @@ impl Declarations {
 
 #[doc(hidden)]
 impl<P: Send + Sync + 'static> EngineBuilder<P> {
+    /// Creates the builder of a simulated worker, which may share its environment with others.
+    pub fn sharing(store: Arc<dyn Store>, environment: Option<Arc<P>>) -> Self {
+        EngineBuilder::new(store, environment)
+    }
+
     /// Returns the registered sagas, and the default retry policies.
     pub fn declarations(self) -> (Vec<Declarations>, RetryDefaults) {
         let registry = self.without_environment().resolved().registry;
@@ -82,6 +89,12 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     pub fn with_retries(mut self, retries: RetryDefaults) -> Self {
         self.registry.retries = retries;
         self
+    }
+
+    /// Takes the defaults and the overrides of a builder with another environment.
+    pub fn with_policies_of<Other>(mut self, other: EngineBuilder<Other>) -> Self {
+        self.overrides.inherited = Some(Box::new(other.overrides));
+        self.with_retries(other.registry.retries)
     }
 
     /// Sets whether a simulated worker derives IDs as a real one does.

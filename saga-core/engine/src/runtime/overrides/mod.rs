@@ -27,6 +27,9 @@ pub(crate) struct Overrides {
     pub(crate) sagas: Vec<(Target, String)>,
     /// The owners who are asked for signals.
     pub(crate) signals: Vec<(Target, String)>,
+    /// The overrides that a simulation takes from the application's engine. That engine may have more sagas, so their
+    /// targets are not checked.
+    pub(crate) inherited: Option<Box<Overrides>>,
 }
 
 impl Overrides {
@@ -62,6 +65,9 @@ impl Overrides {
 
     /// Applies overrides that [`Overrides::check`] has accepted.
     pub(crate) fn apply(&self, registry: &mut Registry) {
+        if let Some(inherited) = &self.inherited {
+            inherited.apply(registry);
+        }
         if self.is_empty() {
             return;
         }

@@ -1,0 +1,205 @@
+//! The HTTP proxy between a step's real client and the user's mock, which injects faults into single requests.
+
+use crate::choice::Choice;
+use bytes::Bytes;
+use http::header::TRANSFER_ENCODING;
+use http::{Method, Request, Response, StatusCode, Uri};
+use http_body_util::{BodyExt, Full};
+use hyper::body::Incoming;
+use hyper_util::rt::TokioIo;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::{fmt, io};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime::Handle;
+
+/// Closes the client's connection without a response.
+type Hangup = Box<dyn std::error::Error + Send + Sync>;
+
+/// Chooses what happens to a request, given its method and path.
+pub(crate) type Choose = Box<dyn FnMut(&Method, &str) -> Choice + Send>;
+
+/// The network between the steps and their mocks during one schedule of
+/// [`Explore::real_environment`](crate::Explore::real_environment).
+#[derive(Clone)]
+pub struct Network {
+    /// Ends with the schedule, and the proxies with it.
+    runtime: Handle,
+    state: Arc<Mutex<State>>,
+}
+
+#[derive(Default)]
+struct State {
+    /// Set during an attempt. Other requests, such as those of the test's check, get no faults.
+    choose: Option<Choose>,
+    delayed: Vec<(Choice, Delivery)>,
+    /// The first failure to connect to a mock.
+    error: Option<String>,
+}
+
+impl fmt::Debug for Network {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Network").finish_non_exhaustive()
+    }
+}
+
+impl Network {
+    pub(crate) fn new(runtime: Handle) -> Network {
+        Network { runtime, state: Arc::default() }
+    }
+
+    /// Starts a proxy in front of the mock at `url`, and returns the URL to give to your client instead.
+    ///
+    /// The proxy can lose or delay each request of a step, check or undo, lose its response, or answer with 429, 500 or
+    /// 504. Your client and your error handling see these faults as they would in production. The proxy speaks HTTP/1
+    /// without TLS, and forwards only to the address in `url`.
+    ///
+    /// # Panics
+    /// Panics unless `url` is an `http://` URL of this machine, such as `http://127.0.0.1:8420/v1`.
+    #[track_caller]
+    #[must_use = "give this URL to your client, or its requests get no faults"]
+    #[allow(clippy::panic, reason = "that is how a test fails")]
+    pub fn proxy(&self, url: impl AsRef<str>) -> String {
+        let url = url.as_ref();
+        let Some((mock, path)) = parse_loopback_url(url) else {
+            panic!(
+                "`proxy` expects the URL of a mock on this machine, such as `http://127.0.0.1:8420`, but got `{url}`"
+            )
+        };
+        match self.listen(mock) {
+            Ok(address) => format!("http://{address}{path}"),
+            Err(error) => panic!("the proxy for `{url}` cannot listen: {error}"),
+        }
+    }
+
+    fn listen(&self, mock: Vec<SocketAddr>) -> io::Result<SocketAddr> {
+        let _entered = self.runtime.enter();
+        let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+        listener.set_nonblocking(true)?;
+        let (address, listener, network) = (listener.local_addr()?, TcpListener::from_std(listener)?, self.clone());
+        tokio::spawn(async move {
+            loop {
+                match listener.accept().await {
+                    Ok((stream, _)) => drop(tokio::spawn(network.clone().serve(stream, mock.clone()))),
+                    Err(error) => return network.fail(format!("the proxy cannot accept a connection: {error}")),
+                }
+            }
+        });
+        Ok(address)
+    }
+
+    async fn serve(self, stream: TcpStream, mock: Vec<SocketAddr>) {
+        let service = hyper::service::service_fn(move |request| self.clone().answer(request, mock.clone()));
+        // Clients may repeat a request that fails on a reused connection, so reuse would make schedules vary.
+        let connection = hyper::server::conn::http1::Builder::new()
+            .keep_alive(false)
+            .serve_connection(TokioIo::new(stream), service);
+        // An error is an injected fault, or a client that has given up.
+        let _ = connection.await;
+    }
+
+    async fn answer(self, request: Request<Incoming>, mock: Vec<SocketAddr>) -> Result<Response<Full<Bytes>>, Hangup> {
+        let (mut head, body) = request.into_parts();
+        let body = body.collect().await?.to_bytes();
+        head.headers.remove(TRANSFER_ENCODING);
+        head.uri = head.uri.path_and_query().map_or("/", |target| target.as_str()).parse()?;
+        let choice = match &mut self.state().choose {
+            Some(choose) => choose(&head.method, head.uri.path()),
+            None => Choice::Go,
+        };
+        let delivery = Delivery { network: self.clone(), mock, request: Request::from_parts(head, Full::new(body)) };
+        match choice {
+            Choice::RequestLost | Choice::Throttled => {}
+            Choice::Late | Choice::InProgress => self.state().delayed.push((choice, delivery)),
+            Choice::ReplyLost | Choice::ServerError => drop(delivery.send().await?),
+            _ => return delivery.send().await,
+        }
+        let status = match choice {
+            Choice::Throttled => StatusCode::TOO_MANY_REQUESTS,
+            Choice::ServerError => StatusCode::INTERNAL_SERVER_ERROR,
+            Choice::InProgress => StatusCode::GATEWAY_TIMEOUT,
+            _ => return Err("an injected fault".into()),
+        };
+        Ok(Response::builder().status(status).body(Full::from(status.to_string()))?)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn start_attempt(&self, choose: Choose) {
+        self.state().choose = Some(choose);
+    }
+
+    /// Stops injecting faults. Returns the requests that have not been delivered yet, each with its fault.
+    pub(crate) fn end_attempt(&self) -> Vec<(Choice, Delivery)> {
+        let mut state = self.state();
+        state.choose = None;
+        std::mem::take(&mut state.delayed)
+    }
+
+    fn fail(&self, error: String) {
+        self.state().error.get_or_insert(error);
+    }
+
+    pub(crate) fn error(&self) -> Option<String> {
+        self.state().error.clone()
+    }
+}
+
+/// A request on its way to a mock.
+pub(crate) struct Delivery {
+    network: Network,
+    mock: Vec<SocketAddr>,
+    request: Request<Full<Bytes>>,
+}
+
+impl Delivery {
+    pub(crate) async fn send(self) -> Result<Response<Full<Bytes>>, Hangup> {
+        let Delivery { network, mock, request } = self;
+        let stream = TcpStream::connect(&*mock).await.inspect_err(|error| {
+            network.fail(format!("the proxy cannot connect to the mock at {mock:?}: {error}"));
+        })?;
+        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
+        tokio::spawn(connection);
+        let (mut head, body) = sender.send_request(request).await?.into_parts();
+        head.headers.remove(TRANSFER_ENCODING);
+        Ok(Response::from_parts(head, Full::new(body.collect().await?.to_bytes())))
+    }
+}
+
+/// Returns the addresses of the URL's host, and the text after its port. Resolves no names.
+fn parse_loopback_url(url: &str) -> Option<(Vec<SocketAddr>, &str)> {
+    let uri: Uri = url.parse().ok()?;
+    let authority = uri.authority().filter(|authority| !authority.as_str().contains('@'))?;
+    let path = url.strip_prefix("http://")?.strip_prefix(authority.as_str())?;
+    let hosts: Vec<IpAddr> = match authority.host() {
+        "localhost" => vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()],
+        host => vec![host.trim_matches(['[', ']']).parse().ok().filter(IpAddr::is_loopback)?],
+    };
+    let port = if authority.as_str() == authority.host() { 80 } else { authority.port_u16()? };
+    Some((hosts.into_iter().map(|host| SocketAddr::new(host, port)).collect(), path))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_plain_loopback_urls_are_accepted() {
+        let parse = |url| parse_loopback_url(url).map(|(addresses, path)| format!("{addresses:?} {path}"));
+        assert_eq!(parse("http://127.0.0.1:8420/v1/").as_deref(), Some("[127.0.0.1:8420] /v1/"));
+        assert_eq!(parse("http://[::1]:81").as_deref(), Some("[[::1]:81] "));
+        assert_eq!(parse("http://localhost").as_deref(), Some("[127.0.0.1:80, [::1]:80] "));
+        for url in [
+            "https://127.0.0.1:1",
+            "127.0.0.1:1",
+            "http://127.0.0.1:99999",
+            "http://192.0.2.1",
+            "http://localhost.example",
+            "http://localhost@pay.example",
+        ] {
+            assert_eq!(parse(url), None, "{url}");
+        }
+    }
+}

@@ -1,0 +1,232 @@
+//! Runs one attempt of the user's code in the real environment.
+//!
+//! The simulator cannot see the effects there. The [`World`](crate::World) only follows what the code reports, so the
+//! invariants still check the journal against those reports. Whether a report is true is for the test's check to say.
+
+use super::choice::Choice;
+use super::context::Context;
+use super::invariants::once;
+use super::network::link::{Link, arrive_late, keep_in_progress, late_delay};
+use super::real_env::RealEnv;
+use super::real_env::proxy::{Choose, Delivery};
+use super::real_env::runtime::{LONGEST_WAIT, wait_for};
+use super::real_env::transaction::Uncommitted;
+use super::real_env_reduction;
+use super::real_step::unreadable_error;
+use super::record::{Generation, hash};
+use super::reduction;
+use super::store::SimulatedStore;
+use saga_engine::authoring::step::{AttemptEnd, Commit};
+use saga_engine::authoring::step_table::{AnyStep, AttemptInput, AttemptResult};
+use saga_engine::authoring::test_hooks::with_test_store;
+use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError};
+use saga_model::decide::Outcome;
+use saga_model::journal::Phase;
+use saga_store::backend::Operation;
+use saga_store::{Refused, StoreError, Write};
+use saga_testing::TransactionRun;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// An attempt gets at least this much real time, so that a short `timeout` does not fail on a busy machine.
+const SHORTEST_WAIT: Duration = Duration::from_secs(5);
+
+pub(crate) struct RealEnvAttempt<'a> {
+    pub(crate) step: &'a Arc<dyn AnyStep>,
+    pub(crate) context: &'a Arc<Context>,
+    pub(crate) env: &'a Arc<RealEnv>,
+    pub(crate) worker: u32,
+    pub(crate) phase: Phase,
+    /// Whether faults are injected into the attempt's requests.
+    pub(crate) has_faults: bool,
+}
+
+impl RealEnvAttempt<'_> {
+    pub(crate) async fn run(self, cx: AttemptCx, input: AttemptInput) -> AttemptEnd {
+        let RealEnvAttempt { step, context, env, phase, has_faults, .. } = self;
+        let (contract, chooser) = (step.contract(), &context.chooser);
+        let link = Arc::new(Link::new(context.clone(), contract, phase, cx.clone(), has_faults));
+        let call = (context.run_rows().await.iter().position(|row| row.run == cx.run), cx.call, phase);
+        env.transaction.until_closed(|worker| chooser.is_healthy(worker)).await;
+        if !link.is_lookup() && env.max_effects == Some(env.effects()) {
+            chooser.report_violation("the execution has had its last effect".to_owned());
+        }
+        if chooser.violation().is_some() || chooser.pruned_at().is_some() {
+            return std::future::pending().await;
+        }
+        // No other attempt may begin from here until the transaction is held, so this must not yield.
+        let state = tokio::task::unconstrained(context.hash_state(cx.run, &link.subject(), &[])).await;
+        context.executed.note(contract.function(), phase);
+        env.network.start_attempt(choose_for(link.clone(), state));
+        let executed = self.execute(cx, input);
+        let delayed = env.network.end_attempt();
+        let (mut result, uncommitted) = match (executed, env.network.error()) {
+            (Ok(executed), None) => executed?,
+            (Err(problem), None) => return self.fail(format!("{} {problem}", link.subject())).await,
+            (_, Some(error)) => return self.fail(error).await,
+        };
+        if let Some(uncommitted) = uncommitted {
+            result.commit = Some(self.commit_with_journal(uncommitted, &link, hash(call)));
+        } else {
+            note_outcome(&link, &result.outcome);
+        }
+        let requests = Vec::from_iter(link.sent().iter().map(|sent| sent.choice));
+        if contract.is_read_only() {
+            env.note_read(call, requests);
+        } else {
+            env.note((call, requests));
+        }
+        if !link.is_lookup() && matches!(result.outcome, Outcome::Done(_) | Outcome::Undone) {
+            env.note_effect();
+        }
+        if let (Outcome::Failed(report, _) | Outcome::Deferred(report, ..), Some(_)) =
+            (&result.outcome, result.store_failed)
+        {
+            return self.fail(format!("{} cannot use its database: {}", link.subject(), report.message)).await;
+        }
+        if let Some(mistake) = unreadable_error(&link, &result.outcome).filter(|_| result.returned_class.is_some()) {
+            return self.fail(mistake).await;
+        }
+        for (number, (choice, delivery)) in delayed.into_iter().enumerate() {
+            let arrival = deliver_late(context.clone(), env.clone(), delivery, hash((call, number)));
+            if choice == Choice::Late {
+                arrive_late(context.clone(), late_delay(contract), link.effect_name(), arrival);
+            } else {
+                keep_in_progress(context, contract, &link.cx, arrival).await;
+            }
+        }
+        Ok(result)
+    }
+
+    async fn fail<T>(&self, message: String) -> T {
+        self.context.report_bug(&**self.step, message);
+        std::future::pending().await
+    }
+
+    /// Runs the code. A transactional step that succeeds leaves its transaction open.
+    fn execute(
+        &self,
+        cx: AttemptCx,
+        input: AttemptInput,
+    ) -> Result<Result<(AttemptResult, Option<Uncommitted>), DecodeError>, String> {
+        let (step, contract, phase) = (self.step.clone(), self.step.contract(), self.phase);
+        let limit = contract.timeout.clamp(SHORTEST_WAIT, LONGEST_WAIT);
+        let run = if contract.is_transactional() { Some(TransactionRun::new(limit)?) } else { None };
+        let span = tracing::Span::current();
+        let attempt = move || async move {
+            // The deadline was in virtual time.
+            let cx = cx.with_timeout(limit);
+            let Some(run) = run else { return Ok((step.attempt(phase, cx, input).await?, None)) };
+            let mut result = step.attempt(phase, with_test_store(cx, run.store.clone()), input).await?;
+            match result.commit.take() {
+                Some(commit) => Ok((result, Some(Uncommitted { run, commit }))),
+                None => {
+                    drop(run.finish(None).await);
+                    Ok((result, None))
+                }
+            }
+        };
+        wait_for(contract.name, limit, move || tracing::Instrument::instrument(attempt(), span))
+            .map_err(|stopped| stopped.to_string())
+    }
+
+    /// Returns the function that commits the transaction exactly if the simulated store accepts the step's outcome.
+    fn commit_with_journal(&self, uncommitted: Uncommitted, link: &Link, call: u64) -> Commit {
+        let (context, env, worker) = (self.context.clone(), self.env.clone(), self.worker);
+        let transaction = Some(env.transaction.hold(worker, uncommitted));
+        let store = SimulatedStore { context, worker, generation: Generation::New, transaction };
+        let (phase, key) = (self.phase, link.effect_name());
+        Box::new(move |append| {
+            Box::pin(async move {
+                let effect = || {
+                    env.note(("commit", call));
+                    match phase {
+                        Phase::Undo => store.context.world.revert_any_form(&key),
+                        _ => store.context.world.add(&key),
+                    }
+                };
+                let result = store.commit_append(append, None, &effect).await;
+                once::after_effect(&store.context).await;
+                result
+            })
+        })
+    }
+}
+
+impl SimulatedStore {
+    /// Commits the step's real transaction, if there is one and this store will accept the append that follows.
+    /// Returns a refusal if the append must not be written.
+    pub(crate) async fn commit_transaction(&self, writes: &[Operation]) -> Result<Option<Refused>, StoreError> {
+        let (Some(transaction), Some(Write::Append(append))) =
+            (&self.transaction, writes.first().and_then(Operation::as_write))
+        else {
+            return Ok(None);
+        };
+        // Such an append does not depend on the inbox, so the store refuses it only if the worker has lost the run.
+        let row = self.context.store.run(append.run).await?;
+        if !row.is_some_and(|row| row.worker.is_some() && (row.fence, row.length) == (append.fence, append.length)) {
+            return Ok(Some(Refused::StaleFence { run: append.run, fence: append.fence }));
+        }
+        if !transaction.is_open() {
+            return Err(StoreError::Unavailable(
+                "the database has ended the transaction of a stalled worker".to_owned(),
+            ));
+        }
+        transaction.commit().map_err(|error| {
+            self.context.chooser.report_violation(format!("a transactional step cannot commit: {error}"));
+            StoreError::Unavailable(error)
+        })
+    }
+}
+
+/// Returns the function with which the proxy makes each request a choice point. `state` is the hash of the state at
+/// the start of the attempt, which does not change while the simulator's thread waits.
+fn choose_for(link: Arc<Link>, state: u64) -> Choose {
+    Box::new(move |method, path| {
+        let (context, request) = (&link.context, format!("{method} {path}"));
+        let has_effect = !method.is_safe() && !link.is_lookup();
+        let mut choice = Choice::Go;
+        if link.has_faults {
+            let mut options = link.options(has_effect);
+            options.retain(|option| match option {
+                // The connection exists already, and only the client itself can repeat an HTTP request.
+                Choice::Unreachable | Choice::Duplicated => false,
+                // For a lookup, this is the same as a lost request.
+                Choice::ReplyLost => has_effect,
+                _ => true,
+            });
+            reduction::filter_secondary_faults(context, link.cx.attempt, &mut options);
+            real_env_reduction::filter_request(context, &mut options);
+            let earlier = Vec::from_iter(link.sent().iter().map(|sent| sent.choice));
+            let label = format!("  {} sends {request}", link.subject());
+            // A pruned execution stops after this attempt.
+            choice = context.chooser.choose(label, options, hash((state, earlier))).unwrap_or(Choice::Go);
+        }
+        context.executed.note_proxied_request();
+        link.note_request(request, has_effect, choice);
+        choice
+    })
+}
+
+async fn deliver_late(context: Arc<Context>, env: Arc<RealEnv>, delivery: Delivery, request: u64) {
+    // The mock may use the same database.
+    env.transaction.until_closed(|worker| context.chooser.is_healthy(worker)).await;
+    env.note(("arrival", request));
+    let stopped = wait_for("late request", LONGEST_WAIT, move || async { drop(delivery.send().await) }).err();
+    if let Some(error) = stopped.map(|stopped| format!("a late request {stopped}")).or(env.network.error()) {
+        context.chooser.report_violation(error);
+    }
+}
+
+/// Makes the world agree with what the code has reported.
+fn note_outcome(link: &Link, outcome: &Outcome) {
+    let (world, key) = (&link.context.world, link.effect_name());
+    match outcome {
+        _ if link.contract.is_read_only() => {}
+        // Two reports may be about one effect, such as a payment that the customer has made before the run.
+        Outcome::Done(_) | Outcome::Found(CheckResult::Applied(_)) => drop(world.apply(&key)),
+        Outcome::Found(CheckResult::NotApplied) => world.lose(&key),
+        Outcome::Undone => world.revert_any_form(&key),
+        _ => {}
+    }
+}

@@ -1,0 +1,81 @@
+//! Makes sure that a test with a real environment proves something.
+
+use super::choice::Schedule;
+use super::chooser::{Chooser, Strategy};
+use super::driver::{Execution, ScheduleEnd, Simulation};
+use super::invariants::base::End;
+use std::sync::Arc;
+
+/// Appears in the output of `--nocapture`, in front of the panic that shows that the check works.
+const EXPECTED_FAILURE: &str = "check of an unfinished run, expected to fail";
+
+/// The result of the schedule without faults.
+pub(crate) struct HappyPath {
+    end: End,
+    /// The number of steps and undos that have succeeded.
+    effects: usize,
+}
+
+fn without_faults() -> Chooser {
+    Chooser::new(&Schedule::default(), Strategy::HappyPath, None)
+}
+
+impl Simulation {
+    /// Fails if the happy path has no effect, or goes differently a second time. Returns `None` without a real
+    /// environment, and if the happy path has a violation, which the search will report.
+    pub(crate) fn repeat_happy_path(&self) -> Result<Option<HappyPath>, String> {
+        let Some(test) = &self.setup.real_env else { return Ok(None) };
+        let fixture = test.start(None)?;
+        let first = self.execute_and_check(&fixture, without_faults());
+        let effects = fixture.env.effects();
+        drop(fixture);
+        let ScheduleEnd::Idle(end, _) = &first.end else { return Ok(None) };
+        if effects == 0 {
+            return Err(format!(
+                "this test proves nothing, because no real step has an effect even without faults (the run's state is \
+                 `{}`): create the rows and the mock's records that the saga needs",
+                end.state
+            ));
+        }
+        if let Some(difference) = difference(&first, &self.execute_on(None, without_faults())) {
+            return Err(format!(
+                "the schedule without faults goes differently when it is repeated: {difference}\nThe closure that \
+                 creates the environment must reset the tables and the mocks, and no other test may use them"
+            ));
+        }
+        Ok(Some(HappyPath { end: end.duplicate(), effects }))
+    }
+
+    /// Fails if the test's check accepts the end of the happy path together with the books of every earlier moment.
+    ///
+    /// Call it after the search, so that the output of a failing test does not start with the expected panic.
+    pub(crate) fn test_the_check(&self, happy_path: Option<HappyPath>) -> Result<(), String> {
+        let (Some(test), Some(HappyPath { end, effects })) = (&self.setup.real_env, happy_path) else { return Ok(()) };
+        let end = Arc::new(end);
+        for effects_so_far in 0..effects {
+            let fixture = test.start(Some(effects_so_far))?;
+            self.execute_in(Some(fixture.env.clone()), None, without_faults());
+            if fixture.check(EXPECTED_FAILURE, end.clone()).is_err() {
+                return Ok(());
+            }
+        }
+        Err(format!(
+            "this test proves nothing, because its check also accepts the state `{}` if the run is stopped before any \
+             of its effects or undos: assert that the tables and the mocks have exactly the effects that `end.state` \
+             implies",
+            end.state
+        ))
+    }
+}
+
+fn difference(first: &Execution, second: &Execution) -> Option<String> {
+    if let ScheduleEnd::Violation(violation) = &second.end {
+        return Some(violation.clone());
+    }
+    let mut points = first.visited.iter().zip(&second.visited);
+    if let Some((before, now)) = points.find(|(before, now)| before.options != now.options) {
+        return Some(format!("\"{}\" instead of \"{}\"", now.label.trim(), before.label.trim()));
+    }
+    let (before, now) = (first.visited.len(), second.visited.len());
+    (before != now).then(|| format!("{now} commits, attempts and requests instead of {before}"))
+}
