@@ -27,7 +27,10 @@ pub(super) async fn next_due_in(shared: &Shared, has_notifier: bool) -> Result<O
         let first = table.due_schedules(Some(sagas), saga_model::run::Timestamp::LATEST, 1).await?;
         times.extend(first.into_iter().map(|row| row.due.unwrap_or_else(|| shared.clock.now())));
     }
-    if has_unread_runs || has_queues(shared).await? || has_notifier && may_have_notices(shared).await? {
+    // A recovery wakes its runs only some seconds after it has started.
+    let is_recovering = shared.losses.recovery().is_some_and(|recovery| recovery.finished.is_none());
+    let awaits_notices = has_notifier && may_have_notices(shared).await?;
+    if has_unread_runs || is_recovering || awaits_notices || has_queues(shared).await? {
         times.push(shared.clock.now().plus(DueReport::RECHECK));
     }
     let now = shared.store.now().await?;

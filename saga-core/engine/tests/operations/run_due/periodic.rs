@@ -4,11 +4,13 @@ use super::{client, follow_reports, invoke, napping};
 use crate::outages::bank::*;
 use saga_core::decide::State;
 use saga_core::journal::{Decision, Reason};
+use saga_core::store::Store;
 use saga_core::time::{hours, minutes, seconds};
 use saga_core::{
     Defaults, Incident, IncidentCause, IncidentNotifier, Limit, Notice, Notifier, NotifyError, PlainFailure,
     Resolution, Saga, StepCx, saga, step,
 };
+use saga_model::recovery::Recovery;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -53,6 +55,7 @@ impl IncidentNotifier for Pager {
             IncidentCause::KeepsFailing { .. } => "keeps failing",
             IncidentCause::Breaker { .. } => "breaker",
             IncidentCause::Reviews { .. } => "reviews",
+            IncidentCause::Recovery { .. } => "recovery",
             _ => "other",
         };
         self.record(call).await
@@ -113,6 +116,22 @@ async fn a_breaker_opens_holds_its_runs_and_releases_them() {
     site.recover();
     assert_eq!(follow_reports(&site, minutes(20), builder).await.next_due_in, None);
     assert_eq!((site.count(State::Completed).await, pager.calls()), (20, vec!["breaker", "ended"]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_recovery_wakes_its_runs_and_is_reported() {
+    let (site, pager) = (Site::new(), Pager::default());
+    let since = site.store.now().await.unwrap();
+    sleep(seconds(1)).await;
+    let run = client(&site).start(napping()).await.unwrap();
+    invoke(&site, site.builder().saga::<napping>()).await;
+    let now = site.store.now().await.unwrap();
+    let start = |earlier: Option<&Recovery>| Recovery::new(earlier, since, now, "anna", "restored");
+    saga_store::recovery::update(site.store.registers().unwrap(), start).await.unwrap();
+    follow_reports(&site, minutes(1), || site.builder().saga::<napping>()).await;
+    assert_eq!(site.store.run(run.id()).await.unwrap().unwrap().inbox_last, 1);
+    follow_reports(&site, minutes(1), || site.builder().saga::<napping>().notify_by_cause(pager.clone(), None)).await;
+    assert!(pager.calls().contains(&"recovery"), "{:?}", pager.calls());
 }
 
 const STATEMENTS: Limit = Limit::named("statements").rate(1, minutes(2));
