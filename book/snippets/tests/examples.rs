@@ -58,10 +58,10 @@ pub mod requests;
 pub mod reviews;
 #[path = "../examples/rewind.rs"]
 pub mod rewind;
-#[path = "../examples/run_due.rs"]
-pub mod run_due;
 #[path = "../examples/run_context.rs"]
 pub mod run_context;
+#[path = "../examples/run_due.rs"]
+pub mod run_due;
 #[path = "../examples/schedules.rs"]
 pub mod schedules;
 #[path = "../examples/stopping.rs"]

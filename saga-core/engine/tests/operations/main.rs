@@ -11,6 +11,6 @@ mod long_outages;
 mod outages;
 mod paused_time;
 mod recovery;
-mod run_due;
 mod run_context;
+mod run_due;
 mod shared_keys;

@@ -14,7 +14,8 @@ mod unread;
 
 pub use failure::{
     BLOB_STORE_FAILED, Basis, CheckResult, Failure, FailureReport, HEARTBEAT_MISSED, IN_PROGRESS, KEY_FORGOTTEN,
-    KEY_MISMATCH, KEY_REUSED, NO_ERROR, StepError, StepErrorRecord, UNRECORDABLE, Unanswered, catch_panic, cut, display_safely,
+    KEY_MISMATCH, KEY_REUSED, NO_ERROR, StepError, StepErrorRecord, UNRECORDABLE, Unanswered, catch_panic, cut,
+    display_safely,
 };
 pub use fan_outs::FanOuts;
 pub use inputs::{Callee, DecodeError, EncodeError, WrittenInputs};
