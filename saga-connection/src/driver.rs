@@ -12,7 +12,7 @@ pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// An SQL statement with text parameters. It returns at most one row, with one text column named `value`.
 ///
-/// Do not keep it prepared on the server, because a pooler may share sessions.
+/// If the driver has the choice, do not keep it prepared on the server, because a pooler may share sessions.
 #[non_exhaustive]
 pub struct Statement {
     /// The SQL, which contains no user input.

@@ -9,6 +9,8 @@ use sqlx::postgres::PgPoolOptions;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection, PgTransaction, Postgres};
 use suite::awaited as answer;
 
+const POOL_MODE: &str = "transaction";
+
 fn connect(url: &str, size: u32) -> Database {
     Database::new(PgPoolOptions::new().max_connections(size).connect_lazy(url).unwrap())
 }

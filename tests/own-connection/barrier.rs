@@ -38,10 +38,10 @@ async fn a_step_and_its_undo_each_run_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn clients_can_share_the_sessions_of_a_transaction_pooler() {
+async fn clients_can_share_the_sessions_of_a_pooler() {
     let app = App::start().await;
-    let settings =
-        ["pool_mode = transaction", "default_pool_size = 1", "ignore_startup_parameters = extra_float_digits"];
+    let mode = format!("pool_mode = {}", adapter::POOL_MODE);
+    let settings = [&*mode, "default_pool_size = 1", "ignore_startup_parameters = extra_float_digits"];
     let bouncer = Bouncer::before(&app.cluster, &settings).unwrap();
     for _ in 0..2 {
         repeat_everything(&app, Call { database: adapter::connect(&bouncer.url(), 1), ..app.call(Then::Return) }).await;

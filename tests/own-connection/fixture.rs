@@ -29,8 +29,8 @@ pub(super) enum Then {
     Hang,
 }
 
-/// Adds a new ID to the ledger, and returns it.
-#[step(transactional(own_connection), compensable(undo = release), timeout = "20s")]
+/// Adds a new ID to the ledger, and returns it. No test can pass by waiting for the timeout.
+#[step(transactional(own_connection), compensable(undo = release), timeout = "1h")]
 pub(super) async fn reserve(cx: &StepCx<Database>, tx: &mut Transaction, then: &Then) -> Result<String, AnyError> {
     let id = uuid::Uuid::new_v4().to_string();
     adapter::execute(tx, format!("INSERT INTO ledger VALUES ('{}', '+{id}')", cx.run())).await?;

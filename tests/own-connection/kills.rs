@@ -86,7 +86,9 @@ async fn a_kill_at_any_commit_neither_doubles_nor_loses_an_effect() {
     let app = App::start().await;
     app.sql("CREATE DATABASE store").await;
     let mut schemas = Vec::new();
-    for commit in COMMITS {
+    // Other crash tests cover the journal's commits, so the default check leaves them out.
+    let is_short = std::env::var_os("SAGA_SHORT_TESTS").is_some();
+    for commit in COMMITS.into_iter().filter(|(table, _)| !is_short || *table == "saga_barriers") {
         for commits in [false, true] {
             let schema = format!("store{}", schemas.len());
             kill_at(&app, &schema, commit, commits).await;

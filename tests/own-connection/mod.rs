@@ -5,6 +5,7 @@
 //! - `connect(url, size)`, which creates a pool, and `execute(tx, sql)`, which runs SQL in a step;
 //! - `acquire`, `begin`, `borrow` and `end`, for a transaction of the application;
 //! - `without_transaction`, which is `None` if the types rule that mistake out;
+//! - `POOL_MODE`, the most demanding mode of PgBouncer that the driver supports;
 //! - `answer`, which awaits the result of a call, unless the driver blocks.
 
 mod barrier;

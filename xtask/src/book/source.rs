@@ -12,7 +12,9 @@ const COMPILED: &[&str] = &["src", "tests", "examples", "benches", "ui"];
 pub(super) fn lines(workspace: &Workspace, origin: Origin<'_>) -> Result<String, String> {
     let path = workspace.root.join(origin.path);
     let text = std::fs::read_to_string(&path).map_err(|error| format!("`{}`: {error}", origin.path))?;
-    if origin.rust && !is_compiled(&workspace.members, &path) {
+    // The full check compiles the workspace `integrations`.
+    let is_integration = origin.path.starts_with("integrations/");
+    if origin.rust && !is_integration && !is_compiled(&workspace.members, &path) {
         return Err(format!("cargo does not compile `{}`: it belongs to no package of the workspace", origin.path));
     }
     match origin.anchor {

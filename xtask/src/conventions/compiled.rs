@@ -16,6 +16,7 @@ const EXEMPT_FOLDERS: &[&str] = &[
     "tests/compat",
     "tests/upgrade/payments-1.0",
     "benches/peers",
+    "integrations",
 ];
 
 /// Returns the candidate files for the `mod` lines of `file`, each with the folder of its own submodules.

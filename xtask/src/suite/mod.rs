@@ -1,6 +1,7 @@
 //! `cargo xtask test`: selects the stages, sets up what they need, and runs them.
 
 mod features;
+mod integrations;
 mod stages;
 mod tests;
 

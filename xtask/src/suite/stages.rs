@@ -3,7 +3,7 @@
 //! The stages that fail fastest come first. Stages share one target folder and one feature set where they can, so that
 //! nothing is built twice. Stages that need a separate build come after the tests.
 
-use super::{features, tests};
+use super::{features, integrations, tests};
 use crate::command::run_command;
 use crate::stage::{Count, Failed, Stage};
 use crate::tools::Tool::{self, System};
@@ -28,6 +28,7 @@ pub(super) const FULL_ONLY: &[Stage] = &[
     DRILL,
     UPGRADE,
     WITHOUT_TLS,
+    INTEGRATIONS,
     EACH_FEATURE,
     NEIGHBOURS,
     WORKFLOW,
@@ -138,6 +139,14 @@ pub(super) const WITHOUT_TLS: Stage = Stage {
     remedy: "run `cargo test -p saga-postgres encrypted`",
     needs: &[RUNNER, POSTGRES],
     run: tests::without_tls,
+};
+
+const INTEGRATIONS: Stage = Stage {
+    name: "integrations",
+    description: "the adapters for Diesel, SeaORM and other drivers have no warning, and pass the suite with its kills",
+    remedy: "run `cargo test --all-features` in the folder `integrations`; Diesel links to libpq, which is Debian's `libpq-dev`",
+    needs: &[POSTGRES, PGBOUNCER],
+    run: integrations::check,
 };
 
 const STORM: Stage = Stage {
