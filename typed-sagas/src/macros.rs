@@ -160,6 +160,10 @@
 /// }
 /// ```
 ///
+/// `transactional(own_connection)` writes through the application's own PostgreSQL pool instead, with any driver and any
+/// store. The environment and the transaction are the `Database` and the `Transaction` of an adapter: see the crate
+/// `saga-connection`. The undo takes the output as `&Output`.
+///
 /// # Retries and timeouts
 ///
 /// `retry(max_attempts, initial_interval, factor, max_interval, jitter)` retries transient failures with exponential

@@ -40,6 +40,8 @@ pub mod operator_actions;
 pub mod outbox;
 #[path = "../examples/outcomes.rs"]
 pub mod outcomes;
+#[path = "../examples/own_connection.rs"]
+pub mod own_connection;
 #[path = "../examples/own_transaction.rs"]
 pub mod own_transaction;
 #[path = "../examples/parts.rs"]

@@ -107,7 +107,8 @@ pub type StoreFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, StoreError>>
 /// `T` is the transaction type, on which the step runs its statements.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a store with transactions of type `{T}`",
-    label = "a `transactional` step uses its engine's store: write `cx: &StepCx<PgStore>, tx: &mut PgTransaction`, or the MySQL or SQLite equivalent"
+    label = "a `transactional` step uses its engine's store: write `cx: &StepCx<PgStore>, tx: &mut PgTransaction`, or the MySQL or SQLite equivalent",
+    note = "with the `Database` of a driver's adapter, declare `transactional(own_connection)`"
 )]
 pub trait TransactionalStore<T>: Store + Clone {
     /// Returns whether both are handles to the same store. It is not enough that they use the same database server.

@@ -17,7 +17,7 @@ const GUARANTEES: &[(&str, &str, &str)] = &[
     ("read_only", "reversibility", "the step has no effect"),
     ("idempotent", "idempotency", "the step may be sent again after an unknown outcome"),
     ("not_idempotent", "idempotency", "the step is not sent again while its effect may exist"),
-    ("transactional", "idempotency", "the effect commits together with the journal"),
+    ("transactional", "idempotency", "the effect commits together with a record of it"),
     ("verifiable", "check", "an unknown outcome is looked up"),
 ];
 
