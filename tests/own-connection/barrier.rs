@@ -101,7 +101,8 @@ async fn an_abandoned_attempt_releases_its_locks_and_its_connection() {
         () = async { wait_until!(app.count(HANGING).await == 1) } => {}
     }
     let successor = Call { database: adapter::connect(&app.cluster.url(), 1), ..app.call(Then::Return) };
-    assert_eq!(Call { run: frozen.run, epoch: 2, ..successor }.check().await, Ended::NotApplied);
+    let successor = Call { run: frozen.run, epoch: 2, ..successor };
+    assert_eq!(tokio::time::timeout(Duration::from_secs(60), successor.check()).await.unwrap(), Ended::NotApplied);
     assert!(app.ledger(frozen.run).await.is_empty());
 }
 
