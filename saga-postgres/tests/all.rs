@@ -27,6 +27,7 @@ mod notifications;
 mod opening;
 mod operator_races;
 mod own_connection;
+mod own_connection_deploys;
 mod participant;
 mod poison;
 mod pooler;

@@ -14,10 +14,14 @@ impl StepContract {
         self.with_undo_detection()
     }
 
+    pub(crate) const fn uses_own_connection(&self) -> bool {
+        self.inputs.0.uses_own_connection
+    }
+
     /// Returns whether the step is `transactional`, in the store or on the application's own connection. No other
     /// system can then have sent it under a key.
     #[doc(hidden)]
     pub const fn writes_in_a_transaction(&self) -> bool {
-        self.is_transactional() || self.inputs.0.uses_own_connection
+        self.is_transactional() || self.uses_own_connection()
     }
 }

@@ -75,6 +75,7 @@ const fn node(mut hash: u64, kind: &NodeKind, next: &[Edge]) -> u64 {
             };
             let idempotency = match contract.idempotency {
                 Idempotency::Idempotent => 1,
+                Idempotency::ByKey if contract.uses_own_connection() => 5,
                 Idempotency::ByKey => 2,
                 Idempotency::NotIdempotent => 3,
                 Idempotency::Transactional => 4,

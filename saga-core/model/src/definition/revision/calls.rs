@@ -25,6 +25,9 @@ pub(super) enum Call {
         /// Whether only a check prevents a second effect. A new check may not find the effects of earlier code.
         #[serde(default, skip_serializing_if = "Not::not")]
         relies_on_check: bool,
+        /// Whether a barrier row records the effect. The attempts of earlier code have left no such row.
+        #[serde(default, skip_serializing_if = "Not::not")]
+        own_connection: bool,
     },
     Child {
         name: String,
@@ -55,6 +58,7 @@ impl Call {
                 idempotency: step.idempotency,
                 retriable: step.retriable,
                 relies_on_check: step.verification.is_some() && step.idempotency == Idempotency::NotIdempotent,
+                own_connection: step.uses_own_connection(),
             },
             NodeKind::Child { contract, .. } if kind.is_detached() => Call::Detached(contract.name.to_owned()),
             NodeKind::Child { contract, .. } => {
