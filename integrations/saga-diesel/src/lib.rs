@@ -68,7 +68,8 @@ impl fmt::Debug for Connection {
 }
 
 impl Connection {
-    /// Runs queries in the step's transaction, on a thread that may block.
+    /// Runs queries in the step's transaction, on a thread that may block. That thread is in the attempt's span, but
+    /// has no task-locals.
     ///
     /// # Errors
     /// Returns the error of `queries`. If you drop the future, the transaction rolls back, and later calls fail.
@@ -77,7 +78,8 @@ impl Connection {
         queries: impl FnOnce(&mut PgConnection) -> QueryResult<T> + Send + 'static,
     ) -> QueryResult<T> {
         let mut pooled = self.pooled.take().ok_or(Error::BrokenTransactionManager)?;
-        match spawn_blocking(move || (queries(&mut pooled), pooled)).await {
+        let span = tracing::Span::current();
+        match spawn_blocking(move || (span.in_scope(|| queries(&mut pooled)), pooled)).await {
             Ok((result, pooled)) => {
                 self.pooled = Some(pooled);
                 result
