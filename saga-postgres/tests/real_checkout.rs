@@ -1,8 +1,8 @@
-//! The book's simulation with a real environment.
+//! Simulations with a real environment that run only on PostgreSQL, including that of the book.
 
 use crate::real_environment::provider::{Provider, Sdk};
 use crate::real_environment::shop::{Bug, Services, checkout, register};
-use crate::real_environment::{DOWNLOAD, RESET, database};
+use crate::real_environment::{DOWNLOAD, RESET, database, services};
 use saga_core::Start;
 use saga_core::decide::State as RunState;
 use saga_core::simulate::explore;
@@ -38,4 +38,20 @@ async fn no_fault_breaks_the_books() {
     // ANCHOR_END: test
     assert_eq!(summary.untested, ["award_points", "take_item", "the undo of take_item"]);
     assert!(summary.modelled.is_empty() && !summary.skipped.contains(&"faults in single requests"), "{summary}");
+}
+
+#[tokio::test]
+async fn a_commit_that_the_database_rejects_is_a_refusal() {
+    let db = database().await;
+    db.change("ALTER TABLE orders ADD UNIQUE (number) DEFERRABLE INITIALLY DEFERRED").await;
+    let simulation = explore(buy_a_download).real_environment(
+        async move |network| {
+            let created = services(&db, &network).await;
+            db.change("INSERT INTO orders VALUES (1)").await;
+            created
+        },
+        async |services, provider, _| assert_eq!((provider.charges(), services.db.count("saga_outbox").await), (0, 0)),
+    );
+    let summary = simulation.replay_async("").await.unwrap();
+    assert!(summary.ends.contains_key("refused, there: nothing"), "{summary}");
 }

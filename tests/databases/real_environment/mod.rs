@@ -115,7 +115,9 @@ async fn a_payment_from_before_the_run_is_no_false_alarm() {
 
 #[tokio::test]
 async fn a_key_that_is_not_sent_is_found() {
-    find(DOWNLOAD, Bug::KeyNotSent, "charges").await;
+    let found = find(DOWNLOAD, Bug::KeyNotSent, "charges").await;
+    // After the retry, only the mock differs from the happy path. The search must not take the two for equal.
+    assert_eq!(last_fault(&found), "worker 1 runs charge (0), attempt 1 die-after");
 }
 
 #[tokio::test]
