@@ -23,6 +23,7 @@ mod logging;
 pub mod authoring;
 pub mod client;
 mod driver;
+pub mod encoding;
 mod engine;
 mod key_forms;
 pub mod replay;

@@ -16,7 +16,7 @@ use super::arity::{by_number_of_inputs, offer};
 use super::returned_error::{Downcast, IntoFailure, ReturnedError};
 use super::step::{AttemptResult, Operation, OperationFuture, UNRECORDABLE, failed, step_failed};
 use super::{Attempt, CheckResult, FailureReport, Input, PlainFailure, Step, StepCx};
-use crate::storage::encoding::Encoding;
+use crate::encoding::Encoding;
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
 use saga_model::exchange::Basis;

@@ -3,8 +3,8 @@
 use super::attempt_view::{AttemptView, Requests};
 use super::extras::CheckpointType;
 use super::reporter::Reporter;
+use crate::encoding::Encoding;
 use crate::key_forms::{AttemptForms, KeyUse};
-use crate::storage::encoding::Encoding;
 use saga_model::contract::Idempotency;
 use saga_model::journal::RunContext;
 use saga_model::key::{KeyForm, KeyTarget};

@@ -2,7 +2,6 @@
 //! commits.
 
 pub mod codec;
-pub mod encoding;
 pub(crate) mod family;
 mod large_payloads;
 pub(crate) mod metadata;
@@ -10,3 +9,5 @@ pub mod new_run;
 pub mod progress;
 pub mod reviews;
 pub(crate) mod writer;
+
+pub use crate::encoding;
