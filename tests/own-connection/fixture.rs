@@ -177,6 +177,7 @@ impl Call {
         let attempt = TestAttempt {
             run: self.run,
             tenant: Arc::default(),
+            run_context: Default::default(),
             call: CallNumber(0),
             effect_key: format!("{}:0:reserve", self.run),
             undo_key: format!("{}:0:reserve:undo", self.run),
@@ -185,6 +186,7 @@ impl Call {
             needs_described_not_found: false,
             cancellation: Default::default(),
             blobs: Blobs::new(MemoryBlobs::default()),
+            reporter: Arc::default(),
         };
         let mut cx = attempt.context(phase, None);
         cx.fence.epoch = self.epoch;
