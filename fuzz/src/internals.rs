@@ -1,7 +1,7 @@
 //! Thin wrappers around the internal crates, shared by the fuzz targets.
 
+use saga_engine::encoding::Encoding;
 use saga_engine::storage::codec;
-use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::{self, BodyState, Item, Next, Situation, walk};
 use saga_model::definition::{Checked, Definition, NodeKind};
 use saga_model::exchange::{Limit, Request, RequestKind, SignalReader, WrittenInputs};

@@ -1,10 +1,10 @@
 //! Replays exported journals against a saga's body in a test. It calls no step, and needs no store or runtime.
 
 use crate::authoring::{SagaType, full_saga_readers};
+use crate::encoding::{Encoding, PayloadCodec};
 use crate::runtime::body::Body;
 use crate::runtime::registry::{definition_of, needs_history};
 use crate::storage::codec;
-use crate::storage::encoding::{Encoding, PayloadCodec};
 use saga_model::decide::{BodyState, Next, check_open_call, recorded_answer, unread_answer, unread_input};
 use saga_model::definition::PartVersions;
 use saga_model::definition::notes::SinceCalls;

@@ -3,7 +3,7 @@
 use crate::limited_store::LimitedStore;
 use crate::role::is_same_person;
 use crate::{Access, AnyRole, Identity, Principal, Refusal, Right};
-use saga_engine::storage::encoding::Encoding;
+use saga_engine::encoding::Encoding;
 use saga_engine::{Client, ClientError, PayloadCodec};
 use saga_model::definition::{StoredDefinition, Values};
 use saga_model::run::{RunId, Timestamp};

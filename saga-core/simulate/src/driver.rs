@@ -24,7 +24,7 @@ use super::search::{ChoicePoint, ExploredStates};
 use super::setup::{Setup, Starter};
 use super::transactional_start::start_in_a_transaction;
 use super::world::{KEY, World};
-use saga_engine::storage::encoding::Encoding;
+use saga_engine::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::exchange::catch_panic;
 use saga_model::journal::{Run, WaitName};

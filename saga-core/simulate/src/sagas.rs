@@ -5,7 +5,7 @@ use super::registration::Registrations;
 use super::world::{KEY, World};
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::{SagaType, Start};
-use saga_engine::storage::encoding::Encoding;
+use saga_engine::encoding::Encoding;
 use saga_engine::{
     Client, ClientError, Completion, Declarations, EngineBuilder, PreparedRun, StartOptions, UntypedAdoption,
     UntypedStart,

@@ -5,8 +5,8 @@
 
 use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::test_hooks::TestStore;
+use saga_engine::encoding::Encoding;
 use saga_engine::storage::codec::encode;
-use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::RunSummary;
 use saga_model::definition::Fingerprint;
 use saga_model::journal::{End, Entry, Run};

@@ -1,8 +1,8 @@
 //! Totals of the amounts (of money, for example) that steps declare for their effects. They are computed from the
 //! journals each time, so they are never stale.
 
+use crate::encoding::Encoding;
 use crate::storage::codec;
-use crate::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::journal::{Amount, End, Run, StepStatus};
 use saga_store::{RunPages, RunQuery, Store, StoreError};

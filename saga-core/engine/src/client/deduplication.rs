@@ -4,8 +4,8 @@
 
 use super::error::ClientError;
 use crate::authoring::Signal;
+use crate::encoding::Encoding;
 use crate::storage::codec;
-use crate::storage::encoding::Encoding;
 use saga_model::decide::Command;
 use saga_model::exchange::Reread;
 use saga_model::payload::Payload;

@@ -6,8 +6,8 @@
 use super::Client;
 use super::error::ClientError;
 use super::untyped_handle::{Ignored, Origin, UntypedHandle};
+use crate::encoding::Encoding;
 use crate::storage::codec::{self, LoadError};
-use crate::storage::encoding::Encoding;
 use saga_model::contract::duration::LONGEST;
 use saga_model::definition::Definition;
 use saga_model::exchange::{Reread, ValueReader};

@@ -1,7 +1,7 @@
 //! Tracks the state of the user's body, and handles results that cannot be journaled.
 
+use crate::encoding::Encoding;
 use crate::runtime::body::Body;
-use crate::storage::encoding::Encoding;
 use saga_model::decide::BodyState;
 use saga_model::exchange::{Answer, NO_ERROR, cut};
 use saga_model::journal::Run;

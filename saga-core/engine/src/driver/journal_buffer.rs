@@ -1,7 +1,7 @@
 //! The buffer of a run's uncommitted journal entries.
 
+use crate::encoding::Encoding;
 use crate::key_forms::WrittenRegister;
-use crate::storage::encoding::Encoding;
 use crate::storage::{codec, reviews};
 use saga_model::decide::{RunSummary, State};
 use saga_model::journal::{Decision, Entry, Run};

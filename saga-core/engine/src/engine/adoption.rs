@@ -10,7 +10,7 @@ use crate::authoring::{AttemptCx, DecodeError, Identity, RunsOn, SentTo, Signal,
 use crate::client::error::{ClientError, ClientFuture};
 use crate::client::start::{StartOptions, UntypedStart};
 use crate::client::step_view::{self, StepView};
-use crate::storage::encoding::Encoding;
+use crate::encoding::Encoding;
 use crate::storage::{codec, new_run};
 use crate::sync::Mutex;
 use saga_model::decide::{Item, Outcome, RunSummary, State};

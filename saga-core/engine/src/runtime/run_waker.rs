@@ -1,8 +1,8 @@
 //! Wakes a run that is suspended for a permit, a pass or a key, by posting a directive to its inbox.
 
 use super::shared::Shared;
+use crate::encoding::Encoding;
 use crate::storage::codec;
-use crate::storage::encoding::Encoding;
 use crate::storage::writer::Writer;
 use saga_model::decide::directive::Directive;
 use saga_model::run::RunId;

@@ -1,6 +1,6 @@
 //! Converts entries and inbox items to and from their stored form, and loads runs from their journals.
 
-use super::encoding::Encoding;
+use crate::encoding::Encoding;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::{Command, Item};
 use saga_model::exchange::cut;

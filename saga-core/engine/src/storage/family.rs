@@ -3,9 +3,9 @@
 //! [`saga_model::decide::child_effects`] determines them; this module encodes them for the store.
 
 use super::codec;
-use super::encoding::Encoding;
 use super::new_run::{RunNames, prepare_run, row_of};
 use crate::authoring::Labels;
+use crate::encoding::Encoding;
 use saga_model::decide::{ChildEffect, Command, child_effects};
 use saga_model::definition::Definition;
 use saga_model::journal::{Entry, RecoveryEvent, Run};

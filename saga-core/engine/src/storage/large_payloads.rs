@@ -4,7 +4,7 @@
 //! readable without the blob store. Each run gets its own copy, so that purging one run cannot affect another.
 
 use super::codec::LoadError;
-use super::encoding::Encoding;
+use crate::encoding::Encoding;
 use saga_model::decide::Command;
 use saga_model::journal::{Broken, Entry};
 use saga_model::payload::{LARGE, Payload, PayloadError};

@@ -9,5 +9,3 @@ pub mod new_run;
 pub mod progress;
 pub mod reviews;
 pub(crate) mod writer;
-
-pub use crate::encoding;

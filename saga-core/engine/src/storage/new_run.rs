@@ -1,8 +1,8 @@
 //! Prepares a new run for the store: its first entries and its summary.
 
 use super::codec;
-use super::encoding::Encoding;
 use crate::authoring::Labels;
+use crate::encoding::Encoding;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::RunSummary;
 use saga_model::definition::Definition;

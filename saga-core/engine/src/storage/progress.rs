@@ -3,8 +3,8 @@
 //! They are in a register that is overwritten, so the journal does not grow. When the attempt ends, its last checkpoint
 //! moves to the journal. Each attempt has its own register, so a worker that has lost its run overwrites nothing.
 
-use super::encoding::Encoding;
 use crate::authoring::reporter::{Report, ReportStore, Reporter};
+use crate::encoding::Encoding;
 use crate::key_forms::{AttemptRegister, RegisterKind, WriteAhead};
 use saga_model::decide::AttemptStart;
 use saga_model::journal::Run;

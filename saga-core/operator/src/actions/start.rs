@@ -7,7 +7,7 @@ use super::plan::ActionOutcome;
 use super::receipts::Accepted;
 use crate::refusal::Checked;
 use crate::{Form, Operator, Refusal};
-use saga_engine::storage::encoding::Encoding;
+use saga_engine::encoding::Encoding;
 use saga_engine::{ClientError, Status, storage::codec, storage::new_run};
 use saga_model::decide::RunSummary;
 use saga_model::identity;

@@ -4,8 +4,8 @@
 //! does not hide the others.
 
 use saga_engine::client::step_view::{MASK, inputs};
+use saga_engine::encoding::Encoding;
 use saga_engine::storage::codec;
-use saga_engine::storage::encoding::Encoding;
 use saga_model::definition::StoredDefinition;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Entry, Phase, describe};

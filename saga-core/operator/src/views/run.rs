@@ -5,7 +5,7 @@ use super::journal::journal;
 use super::reviews::ReviewView;
 use crate::Operator;
 use saga_engine::client::step_view::{self, MASK, StepView};
-use saga_engine::storage::encoding::Encoding;
+use saga_engine::encoding::Encoding;
 use saga_engine::{ClientError, Status, storage::codec};
 use saga_model::definition::{Fingerprint, Promise, StoredDefinition};
 use saga_model::journal::{End, Entry, Phase, Run};

@@ -5,8 +5,8 @@
 use super::evidence::evidence_in;
 use super::history::HistoryEntry;
 use super::names::call_name;
+use saga_engine::encoding::Encoding;
 use saga_engine::storage::codec;
-use saga_engine::storage::encoding::Encoding;
 use saga_model::journal::{Entry, ReviewKind, Run, ValueKind};
 use saga_model::run::CallNumber;
 use saga_store::StoredEntry;

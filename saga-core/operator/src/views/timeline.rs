@@ -2,8 +2,8 @@
 
 use super::history::{AttemptView, attempts};
 use super::names::call_name;
+use saga_engine::encoding::Encoding;
 use saga_engine::storage::codec;
-use saga_engine::storage::encoding::Encoding;
 use saga_model::journal::{
     ChildReport, Decision, Entry, PauseCause, Phase, Reason, RecoveryEvent, ReviewKind, Run, WaitKind,
 };

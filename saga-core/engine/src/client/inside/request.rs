@@ -5,7 +5,7 @@ use crate::client::descriptions::{self, OwnerLookup};
 use crate::client::error::ClientError;
 use crate::client::repeated_start::StartRequest;
 use crate::client::untyped_handle::{Ignored, Origin};
-use crate::storage::encoding::Encoding;
+use crate::encoding::Encoding;
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, InboxItem, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits};
 use std::fmt;
