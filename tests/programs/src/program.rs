@@ -55,7 +55,8 @@ impl Program {
             variable: None,
         };
         match self {
-            Program::Postgres => path("PostgreSQL", &["initdb"], &["postgresql"], Some("SAGA_POSTGRES")),
+            // The tests of the Diesel adapters link to libpq.
+            Program::Postgres => path("PostgreSQL", &["initdb"], &["postgresql", "libpq-dev"], Some("SAGA_POSTGRES")),
             Program::MySql => path(
                 "MariaDB or MySQL",
                 &["mariadbd", "mysqld"],
