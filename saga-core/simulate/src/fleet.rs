@@ -129,6 +129,7 @@ impl<'a> Fleet<'a> {
         let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
         let builder = builder.with_retries(self.setup.retries);
         let builder = builder.deriving_ids(context.backups.is_some());
+        let builder = builder.with_id_prefix(context.real_env.as_ref().map_or(0, |env| env.id_prefix));
         let engine =
             builder.simulating_events(context.has_events).with_plain_store(context.store.clone()).start().await;
         // Where new code has started the run, the first old worker stands for one that was up before the deploy.

@@ -9,13 +9,14 @@ pub(crate) enum Random {
     #[default]
     System,
     /// Constant jitter and sequential IDs. Only a simulation of restores derives IDs, because it fixes its first one.
-    Deterministic { count: AtomicU64, derives_ids: bool },
+    /// `prefix` is the upper half of each ID.
+    Deterministic { prefix: u64, count: AtomicU64, derives_ids: bool },
 }
 
 impl Random {
     /// Creates a deterministic source. Each `worker` generates distinct IDs.
     pub(crate) fn deterministic(worker: u32) -> Random {
-        Random::Deterministic { count: AtomicU64::new((u64::from(worker) << 32) + 1), derives_ids: false }
+        Random::Deterministic { prefix: 0, count: AtomicU64::new((u64::from(worker) << 32) + 1), derives_ids: false }
     }
 
     /// Returns a number between 0 and 1.
@@ -45,7 +46,9 @@ impl Random {
     pub(crate) fn uuid(&self) -> Uuid {
         match self {
             Random::System => Uuid::new_v4(),
-            Random::Deterministic { count, .. } => Uuid::from_u64_pair(0, count.fetch_add(1, Ordering::Relaxed)),
+            Random::Deterministic { prefix, count, .. } => {
+                Uuid::from_u64_pair(*prefix, count.fetch_add(1, Ordering::Relaxed))
+            }
         }
     }
 }

@@ -13,6 +13,7 @@ use crate::record::hash;
 use std::any::Any;
 use std::hash::Hash;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use uuid::Uuid;
 
 pub(crate) struct RealEnv {
     /// The steps' environment. Weak, so that the result of an execution keeps no connection open.
@@ -21,6 +22,12 @@ pub(crate) struct RealEnv {
     pub(crate) transaction: Arc<OpenTransaction>,
     /// Stops the execution before it has more than this many effects.
     pub(crate) max_effects: Option<usize>,
+    /// Gives the children and later turns of this execution their own IDs, and so their own keys and message IDs. The
+    /// explored run has a fresh ID anyway.
+    ///
+    /// The database remembers earlier executions in tables that the test does not reset. With a repeated ID, a step on
+    /// the application's own connection would find its barrier row, and return the stored output without running.
+    pub(crate) id_prefix: u64,
     history: Mutex<History>,
 }
 
@@ -40,7 +47,9 @@ struct History {
 
 impl RealEnv {
     pub(crate) fn new(environment: Weak<dyn Any + Send + Sync>, network: Network, max_effects: Option<usize>) -> Self {
-        RealEnv { environment, network, transaction: Arc::default(), max_effects, history: Mutex::default() }
+        // The first byte is zero, so these IDs always sort before that of the explored run, which starts with the time.
+        let id_prefix = Uuid::new_v4().as_u64_pair().1 & (u64::MAX >> 8);
+        RealEnv { environment, network, transaction: Arc::default(), max_effects, id_prefix, history: Mutex::default() }
     }
 
     fn history(&self) -> MutexGuard<'_, History> {

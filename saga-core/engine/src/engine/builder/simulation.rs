@@ -105,6 +105,14 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
+    /// Sets the upper half of the sequential IDs that a simulated worker generates.
+    pub fn with_id_prefix(mut self, id_prefix: u64) -> Self {
+        if let Random::Deterministic { prefix, .. } = &mut self.random {
+            *prefix = id_prefix;
+        }
+        self
+    }
+
     /// Removes all versions of a saga, so that a worker from before a deploy can register an earlier one.
     pub fn without_saga(mut self, name: &str) -> Self {
         self.registry.sagas.retain(|row, _| row.saga != name);
