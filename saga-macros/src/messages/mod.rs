@@ -245,7 +245,7 @@ pub(crate) const EVIDENCE_INSIDE: &str = "evidence cannot be part of another typ
      declaration, and take the output's data";
 pub(crate) const STEP_WITHOUT_CONTEXT: &str = "the first parameter of a step is its context\nhelp: write `cx: &StepCx<YourEnvironment>`; only the environment can be a type alias";
 pub(crate) const STEP_WITHOUT_TRANSACTION: &str = "the second parameter of a `transactional` step is the engine's transaction\nhelp: write `tx: &mut PgTransaction`, `tx: &mut MySqlTransaction` or `tx: &mut SqliteTransaction`";
-pub(crate) const TRANSACTIONAL_LONG: &str = "a `transactional` step has neither a heartbeat nor checkpoints\nnote: it waits for the store, and a failure rolls all of its work back\nhelp: call the step once for each batch, or remove `transactional`";
+pub(crate) const TRANSACTIONAL_LONG: &str = "a `transactional` step has neither a heartbeat nor checkpoints\nnote: it holds its locks until it ends, and a failure rolls all of its work back\nhelp: call the step once for each batch, or remove `transactional`";
 pub(crate) const TRANSACTIONAL_VERIFIABLE: &str = "a `transactional` step has nothing to look up\nnote: the journal records whether it has completed\nhelp: remove `verifiable`";
 pub(crate) const TRANSACTIONAL_UNKNOWN: &str =
     "whether a `transactional` step has completed is never unknown\nhelp: remove `unknown`";
