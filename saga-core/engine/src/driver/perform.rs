@@ -202,8 +202,12 @@ impl RunDriver {
             }
             let now = Instant::now();
             if shared.grace().is_some_and(|end| end <= now) {
-                let interrupted = self.attempts.interrupt().into_iter();
-                break Some(interrupted.map(|info| (info, Ok(Outcome::Interrupted.into()))).collect());
+                let mut interrupted = Vec::new();
+                for info in self.attempts.interrupt() {
+                    let outcome = self.outcome_at_stop(shared, &info);
+                    interrupted.push((info, Ok(outcome.into())));
+                }
+                break Some(interrupted);
             }
             if until.is_some_and(|until| until <= now) {
                 return Ok(());

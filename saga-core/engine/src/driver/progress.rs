@@ -7,8 +7,9 @@ use crate::key_forms::WrittenRegister;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::LoadError;
 use crate::storage::progress::{StoredReport, read_reports};
-use saga_model::contract::StepContract;
-use saga_model::decide::AttemptStart;
+use saga_model::contract::{Class, StepContract};
+use saga_model::decide::{AttemptStart, Outcome};
+use saga_model::exchange::FailureReport;
 use saga_model::journal::{Broken, Phase};
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
@@ -67,6 +68,22 @@ impl RunDriver {
     pub(super) fn record_report(&mut self, shared: &Shared, ended: &AttemptInfo) -> Result<(), Stop> {
         let (checkpoint, register) = ended.reporter.0.take_results();
         self.record_checkpoint(shared, ended.call, checkpoint, register)
+    }
+
+    /// Returns the outcome of an attempt that is still running when its worker stops.
+    ///
+    /// An undo that takes ten minutes never ends in invocations of one minute. If its interruptions were free, they would
+    /// go on for ever, and nobody would be told.
+    pub(super) fn outcome_at_stop(&self, shared: &Shared, attempt: &AttemptInfo) -> Outcome {
+        let elapsed = shared.clock.now().since(attempt.started_at);
+        let had_enough_time = shared.checkpoint_within.get().is_some_and(|limit| elapsed >= *limit);
+        let has_advanced = self.run.checkpoint_entry(attempt.call, attempt.reporter.0.checkpoint()).is_some();
+        if has_advanced || !had_enough_time {
+            return Outcome::Interrupted;
+        }
+        let message =
+            "the attempt neither ended nor saved a new checkpoint within the budget of `run_due`: raise the budget";
+        Outcome::Failed(FailureReport::internal(Class::Unknown, "timed_out", message), None)
     }
 
     fn record_checkpoint(

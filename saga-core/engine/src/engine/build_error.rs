@@ -118,7 +118,7 @@ pub enum BuildError {
     BudgetTooShort {
         /// The shortest budget that the registered steps allow.
         minimum: Duration,
-        /// The step with the longest timeout, if there are steps.
+        /// The step with the longest timeout among those that cannot resume from a checkpoint, if there is one.
         step: Option<&'static str>,
     },
 }

@@ -30,8 +30,8 @@ use saga_model::exchange::cut;
 use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
 use saga_store::{Capability, DefinitionRow, PausedRow, QuarantineRequest, Store, StoreError, WorkerId, registers};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::{Notify, OnceCell, SetOnce};
 use tokio::time::Instant;
@@ -53,6 +53,8 @@ pub(crate) struct Shared {
     pub(crate) leases: Arc<HeldLeases>,
     /// Holds the end of the grace period once a stop is requested. Until then, checking it takes no lock.
     pub(crate) stopping: SetOnce<Mutex<Instant>>,
+    /// Set by `run_due`. An attempt that the stop interrupts has timed out if it ran this long without a new checkpoint.
+    pub(crate) checkpoint_within: OnceLock<Duration>,
     /// Notified when a run may be due, because it was created or an inbox item arrived.
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,

@@ -3,9 +3,10 @@
 use super::EngineBuilder;
 use crate::engine::Engine;
 use crate::engine::build_error::BuildError;
-use crate::runtime::registry::Registry;
+use crate::runtime::registry::{RegisteredSaga, Registry};
 use crate::sync::Mutex;
 use crate::worker::invocation::Invocation;
+use saga_model::contract::{OnUnknown, StepContract};
 use saga_store::{Budget, DueReport, StoreError};
 use std::pin::Pin;
 use std::time::Duration;
@@ -19,7 +20,10 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// notifier, serves the queues of limits and breakers, and sweeps. It leaves no lease and no task behind.
     ///
     /// - Attempts start only while the budget has room for the longest `timeout` of all registered steps, plus 2 seconds.
-    ///   The end of the budget therefore interrupts none.
+    ///   The end of the budget therefore interrupts only the steps of the next rule.
+    /// - The `timeout` of an idempotent step with a `checkpoint` does not count, unless it declares `unknown = review`.
+    ///   The end of the budget interrupts such a step, its check or its undo, and a later invocation repeats it. That uses
+    ///   up no retry, unless the attempt had half of the budget and saved no new checkpoint: it has then timed out.
     /// - An invocation waits out a sleep or a backoff of up to a second. It also waits a second for the queue of a limit
     ///   or a breaker to move. The report tells you when to call again for the rest.
     /// - Invocations can overlap, and can share a store with permanent workers. If one is killed, a later one takes over
@@ -31,7 +35,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     ///
     /// # Errors
     /// Fails like [`EngineBuilder::start`], and if the store does not answer within the budget. Fails with
-    /// [`BuildError::BudgetTooShort`] if `budget` is less than the longest `timeout` plus 5 seconds.
+    /// [`BuildError::BudgetTooShort`] if `budget` is less than that longest `timeout` plus 5 seconds.
     #[doc(alias = "serverless", alias = "lambda", alias = "cron")]
     pub async fn run_due(self, budget: Duration) -> Result<DueReport, BuildError> {
         self.note_unselected_defaults();
@@ -46,11 +50,12 @@ impl EngineBuilder<()> {
         Box::pin(self.resolved().invoke(budget))
     }
 
-    async fn invoke(self, budget: Duration) -> Result<DueReport, BuildError> {
-        let budget = start_budget(&self.registry, budget)?;
+    async fn invoke(self, length: Duration) -> Result<DueReport, BuildError> {
+        let budget = start_budget(&self.registry, length)?;
         let too_slow = |_| StoreError::Unavailable("no response within the budget".to_owned());
         let (worker, client, notifier) =
             timeout_at(budget.last_start, self.check_and_build()).await.map_err(too_slow)??;
+        worker.shared.checkpoint_within.get_or_init(|| length / 2);
         let loops = Mutex::new(worker.spawn_execution_loops());
         let engine = Engine::<()> { worker: worker.clone(), client: client.clone(), loops, _environment: None };
         let invocation = Invocation::new(worker, client, notifier);
@@ -64,11 +69,17 @@ impl EngineBuilder<()> {
 }
 
 fn start_budget(registry: &Registry, budget: Duration) -> Result<Budget, BuildError> {
-    let contracts = registry.sorted().flat_map(|saga| saga.steps.contracts());
+    let contracts = registry.sorted().flat_map(|saga| saga.steps.contracts().filter(|step| !can_resume(saga, step)));
     let slowest = contracts.max_by_key(|contract| contract.timeout);
     let timeout = slowest.map_or(Duration::ZERO, |contract| contract.timeout);
     Budget::start(budget, timeout).ok_or_else(|| BuildError::BudgetTooShort {
         minimum: Budget::minimum(timeout),
         step: slowest.map(|contract| contract.name),
     })
+}
+
+/// Returns whether an interrupted attempt of the step is repeated from its checkpoint, without a person.
+fn can_resume(saga: &RegisteredSaga, step: &StepContract) -> bool {
+    let has_checkpoints = saga.steps.extras.get(step.name).is_some_and(|extras| extras.checkpoint.is_some());
+    has_checkpoints && step.may_be_sent_again() && step.unknown == OnUnknown::Resolve
 }
