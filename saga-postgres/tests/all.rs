@@ -37,6 +37,7 @@ mod purge;
 mod real_checkout;
 #[path = "../../tests/databases/real_environment/mod.rs"]
 mod real_environment;
+mod real_long_steps;
 mod real_own_connection;
 mod replicated;
 mod restore;

@@ -13,6 +13,7 @@ use super::network::link::{
     arrive_before_next_attempt, arrive_late, finish_arrivals, keep_in_progress, late_delay, may_be_late,
 };
 use super::provider::StoredError;
+use super::real_env::RealEnv;
 use super::real_env_attempt::RealEnvAttempt;
 use super::real_env_reduction;
 use super::real_step::{Outside, RealAttempt, apply_modelled_effect};
@@ -20,7 +21,7 @@ use super::record::{Generation, Killed};
 use super::reduction;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::Commit;
-use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult};
+use saga_engine::authoring::step_table::{AnyStep, ApplyHooks, AttemptFuture, AttemptInput, AttemptResult};
 use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError, FailureReport};
 use saga_model::contract::{Class, DEFAULT_MEMORY, Idempotency, StepContract};
 use saga_model::decide::{Outcome, RetryDefaults};
@@ -55,6 +56,8 @@ pub(crate) struct FaultInjector {
     pub(crate) outside: Outside,
     pub(crate) retries: RetryDefaults,
     pub(crate) first_senders: FirstSenders,
+    /// The hooks of one attempt in the real environment.
+    pub(crate) hooks: Option<ApplyHooks>,
 }
 
 impl AnyStep for FaultInjector {
@@ -68,6 +71,11 @@ impl AnyStep for FaultInjector {
 
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
         self.step.can_be_output(output)
+    }
+
+    fn with_hooks(&self, hooks: &ApplyHooks) -> Option<Arc<dyn AnyStep>> {
+        self.real_env()?;
+        Some(Arc::new(FaultInjector { hooks: Some(hooks.clone()), ..self.clone() }))
     }
 
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
@@ -203,7 +211,12 @@ impl FaultInjector {
             }
             Choice::DieAfterCheckpoint => {
                 context.excuse_lost_worker();
-                let _ = long_steps::until_checkpoint(cx.reporter.clone(), self.deliver(phase, cx, input, false)).await;
+                let _ = match self.real_env_attempt(phase) {
+                    Some(attempt) => RealEnvAttempt { stops_at_checkpoint: true, ..attempt }.run(cx, input).await,
+                    None => {
+                        long_steps::until_checkpoint(cx.reporter.clone(), self.deliver(phase, cx, input, false)).await
+                    }
+                };
                 context.chooser.die(worker).await
             }
             Choice::Stall => {
@@ -369,9 +382,8 @@ impl FaultInjector {
     ) -> Result<AttemptResult, DecodeError> {
         let (contract, world) = (self.contract(), &self.context.world);
         let key = world.sent_as(&cx.effect_key);
-        if let Some(env) = self.context.real_env.as_ref().filter(|_| self.declared.is_none()) {
-            let FaultInjector { step, context, worker, .. } = self;
-            return RealEnvAttempt { step, context, env, worker: *worker, phase, has_faults }.run(cx, input).await;
+        if let Some(attempt) = self.real_env_attempt(phase) {
+            return RealEnvAttempt { has_faults, ..attempt }.run(cx, input).await;
         }
         if contract.is_transactional() {
             return self.model_transaction(phase, key);
@@ -410,6 +422,17 @@ impl FaultInjector {
         } else {
             self.step.clone()
         }
+    }
+
+    /// Returns the real environment, if the step's code runs in one.
+    fn real_env(&self) -> Option<&Arc<RealEnv>> {
+        self.context.real_env.as_ref().filter(|_| self.declared.is_none())
+    }
+
+    fn real_env_attempt(&self, phase: Phase) -> Option<RealEnvAttempt<'_>> {
+        let FaultInjector { step, context, hooks, .. } = self;
+        let (env, worker) = (self.real_env()?, self.worker);
+        Some(RealEnvAttempt { step, context, env, hooks, worker, phase, has_faults: false, stops_at_checkpoint: false })
     }
 
     fn real(&self, phase: Phase) -> RealAttempt<'_> {

@@ -122,6 +122,7 @@ impl<'a> Fleet<'a> {
                 outside: self.outside.clone(),
                 retries: self.setup.retries,
                 first_senders: self.first_senders.clone(),
+                hooks: None,
             })
         };
         let builder =

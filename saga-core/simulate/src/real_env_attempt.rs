@@ -6,8 +6,10 @@
 use super::choice::Choice;
 use super::context::Context;
 use super::invariants::once;
+use super::long_steps;
 use super::network::link::{Link, arrive_late, keep_in_progress, late_delay};
 use super::real_env::RealEnv;
+use super::real_env::hooks::inside_hooks;
 use super::real_env::proxy::{Choose, Delivery};
 use super::real_env::runtime::{LONGEST_WAIT, wait_for};
 use super::real_env::transaction::Uncommitted;
@@ -17,7 +19,7 @@ use super::record::{Generation, hash};
 use super::reduction;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::{AttemptEnd, Commit};
-use saga_engine::authoring::step_table::{AnyStep, AttemptInput, AttemptResult};
+use saga_engine::authoring::step_table::{AnyStep, ApplyHooks, AttemptInput, AttemptResult};
 use saga_engine::authoring::test_hooks::with_test_store;
 use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError};
 use saga_model::decide::Outcome;
@@ -35,14 +37,17 @@ pub(crate) struct RealEnvAttempt<'a> {
     pub(crate) step: &'a Arc<dyn AnyStep>,
     pub(crate) context: &'a Arc<Context>,
     pub(crate) env: &'a Arc<RealEnv>,
+    pub(crate) hooks: &'a Option<ApplyHooks>,
     pub(crate) worker: u32,
     pub(crate) phase: Phase,
     /// Whether faults are injected into the attempt's requests.
     pub(crate) has_faults: bool,
+    /// Whether the worker dies after the attempt's first checkpoint.
+    pub(crate) stops_at_checkpoint: bool,
 }
 
 impl RealEnvAttempt<'_> {
-    pub(crate) async fn run(self, cx: AttemptCx, input: AttemptInput) -> AttemptEnd {
+    pub(crate) async fn run(self, mut cx: AttemptCx, input: AttemptInput) -> AttemptEnd {
         let RealEnvAttempt { step, context, env, phase, has_faults, .. } = self;
         let (contract, chooser) = (step.contract(), &context.chooser);
         let link = Arc::new(Link::new(context.clone(), contract, phase, cx.clone(), has_faults));
@@ -58,6 +63,10 @@ impl RealEnvAttempt<'_> {
         let state = tokio::task::unconstrained(context.hash_state(cx.run, &link.subject(), &[])).await;
         context.executed.note(contract.function(), phase);
         env.network.start_attempt(choose_for(link.clone(), state));
+        // The simulated store cannot answer while this thread waits, so the last checkpoint is saved afterwards. A late
+        // request of an attempt that has ended stops at its first checkpoint: a real attempt would have got no further.
+        let reporter = Arc::new(cx.reporter.for_another_runtime(self.stops_at_checkpoint || cx.reporter.is_ended()));
+        cx.reporter = reporter.clone();
         let executed = self.execute(cx, input);
         let delayed = env.network.end_attempt();
         let (mut result, uncommitted) = match (executed, env.network.error()) {
@@ -74,7 +83,7 @@ impl RealEnvAttempt<'_> {
         if contract.is_read_only() {
             env.note_read(call, requests);
         } else {
-            env.note((call, requests));
+            env.note((call, requests, matches!(result.outcome, Outcome::Interrupted)));
         }
         if !link.is_lookup() && matches!(result.outcome, Outcome::Done(_) | Outcome::Undone) {
             env.note_effect();
@@ -95,6 +104,9 @@ impl RealEnvAttempt<'_> {
                 keep_in_progress(context, contract, &link.cx, arrival).await;
             }
         }
+        if let Err(error) = link.cx.reporter.save_checkpoint_of(&reporter).await {
+            return self.fail(format!("{} cannot save its checkpoint: {error}", link.subject())).await;
+        }
         Ok(result)
     }
 
@@ -112,12 +124,17 @@ impl RealEnvAttempt<'_> {
         let (step, contract, phase) = (self.step.clone(), self.step.contract(), self.phase);
         let limit = contract.timeout.clamp(SHORTEST_WAIT, LONGEST_WAIT);
         let run = if contract.is_transactional() { Some(TransactionRun::new(limit)?) } else { None };
-        let span = tracing::Span::current();
+        let (span, hooks) = (tracing::Span::current(), self.hooks.clone());
         let attempt = move || async move {
             // The deadline was in virtual time.
-            let cx = cx.with_timeout(limit);
-            let Some(run) = run else { return Ok((step.attempt(phase, cx, input).await?, None)) };
-            let mut result = step.attempt(phase, with_test_store(cx, run.store.clone()), input).await?;
+            let mut cx = cx.with_timeout(limit);
+            if let Some(run) = &run {
+                cx = with_test_store(cx, run.store.clone());
+            }
+            let reporter = cx.reporter.clone();
+            let attempt = inside_hooks(hooks, step.attempt(phase, cx, input), limit);
+            let mut result = long_steps::until_checkpoint(reporter, attempt).await?;
+            let Some(run) = run else { return Ok((result, None)) };
             match result.commit.take() {
                 Some(commit) => Ok((result, Some(Uncommitted { run, commit }))),
                 None => {

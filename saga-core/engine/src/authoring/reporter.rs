@@ -61,6 +61,8 @@ pub struct Reporter {
     /// The last checkpoint of earlier attempts.
     earlier: Option<Payload>,
     destination: Option<Destination>,
+    /// Whether [`Reporter::save`] never returns, so that the simulator can drop the step there.
+    stops_at_checkpoint: bool,
     state: Mutex<State>,
     /// Wakes the writer.
     changed: Notify,
@@ -108,6 +110,21 @@ impl Reporter {
         Reporter::resuming(self.earlier.clone())
     }
 
+    /// Returns a reporter that stores nothing, for code that the simulator runs on another runtime. If it
+    /// `stops_at_checkpoint`, the step gets no further than [`Reporter::next_checkpoint`].
+    pub fn for_another_runtime(&self, stops_at_checkpoint: bool) -> Reporter {
+        Reporter { stops_at_checkpoint, ..self.detached() }
+    }
+
+    /// Saves the last checkpoint of a reporter [for another runtime](Reporter::for_another_runtime), unless this attempt
+    /// has ended.
+    pub async fn save_checkpoint_of(self: &Arc<Self>, other: &Reporter) -> Result<(), PayloadError> {
+        match other.take_results() {
+            (Some(checkpoint), _) if !self.is_ended() => self.save(checkpoint).await,
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the last checkpoint of this attempt, or else of an earlier one.
     pub fn checkpoint(&self) -> Option<Payload> {
         self.state.lock().report.checkpoint.clone().or_else(|| self.earlier.clone())
@@ -128,12 +145,11 @@ impl Reporter {
     pub(super) async fn save(self: &Arc<Self>, mut checkpoint: Payload) -> Result<(), PayloadError> {
         let Some(destination) = &self.destination else {
             self.state.lock().report.checkpoint = Some(checkpoint);
-            return Ok(());
+            return if self.stops_at_checkpoint { self.stop().await } else { Ok(()) };
         };
         if self.is_ended() {
             // The simulator delivers a late request by running the step again. It stops the step at this point.
-            self.saved.notify_waiters();
-            return std::future::pending().await;
+            return self.stop().await;
         }
         destination.store.encode(&mut checkpoint)?;
         self.update(|state| (state.report.checkpoint, state.checkpoint_version) = (Some(checkpoint), state.version));
@@ -144,6 +160,12 @@ impl Reporter {
             }
             saved.await;
         }
+    }
+
+    /// Completes [`Reporter::next_checkpoint`], and waits to be dropped.
+    async fn stop<T>(&self) -> T {
+        self.saved.notify_waiters();
+        std::future::pending().await
     }
 
     fn update(self: &Arc<Self>, change: impl FnOnce(&mut State)) {

@@ -21,6 +21,7 @@ use std::fmt;
 use std::panic::Location;
 use std::pin::Pin;
 use std::sync::Arc;
+use tokio::time::Instant;
 
 /// The steps of one saga, for an engine with environment `P`. Filled by generated code.
 pub struct StepTable<P> {
@@ -81,6 +82,9 @@ pub struct AttemptInput {
 /// An attempt in flight.
 pub type AttemptFuture = Pin<Box<dyn Future<Output = AttemptEnd> + Send>>;
 
+/// Wraps an attempt, which times out at the given time, in the engine's hooks.
+pub type ApplyHooks = Arc<dyn Fn(AttemptFuture, Instant) -> AttemptFuture + Send + Sync>;
+
 /// A type-erased step.
 pub trait AnyStep: Send + Sync {
     /// Returns the step's declaration.
@@ -91,6 +95,11 @@ pub trait AnyStep: Send + Sync {
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError>;
     /// Prepares one attempt of the step, its check or its undo.
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture;
+    /// Returns a step that applies the hooks of one attempt itself, if this one runs the user's code on another thread.
+    /// The task-locals of a hook would not reach that code from the engine's task.
+    fn with_hooks(&self, _: &ApplyHooks) -> Option<Arc<dyn AnyStep>> {
+        None
+    }
     /// Returns the shape of the output, for people who enter one manually.
     fn shape(&self, _: &Schemas) -> JsonShape {
         JsonShape::Any

@@ -3,7 +3,7 @@
 use crate::authoring::AttemptCx;
 use crate::authoring::reporter::Reporter;
 use crate::authoring::step::AttemptEnd;
-use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
+use crate::authoring::step_table::{AnyStep, ApplyHooks, AttemptFuture, AttemptInput};
 use crate::runtime::body::catch_async_panic;
 use crate::runtime::hooks::HookChain;
 use saga_model::contract::duration::LONGEST;
@@ -25,6 +25,10 @@ pub(crate) fn perform(
     input: AttemptInput,
     hooks: Option<HookChain>,
 ) -> AttemptFuture {
+    let hooks = hooks.map(|chain| -> ApplyHooks { Arc::new(move |attempt, deadline| chain.wrap(attempt, deadline)) });
+    if let Some(hooked_step) = hooks.as_ref().and_then(|hooks| step.with_hooks(hooks)) {
+        return perform(&*hooked_step, phase, cx, input, None);
+    }
     let (contract, span, blobs) = (step.contract(), cx.span.clone(), cx.blobs.clone());
     let heartbeat = cx.reporter.heartbeat.map(|heartbeat| (cx.reporter.clone(), heartbeat));
     // Move the inputs into the attempt first, so that this future does not hold a second copy.
@@ -38,7 +42,7 @@ pub(crate) fn perform(
     let hooked = async move {
         let deadline = Instant::now() + contract.timeout.min(LONGEST);
         let attempt = Box::pin(unless_overdue(attempt, deadline));
-        hooks.wrap(Box::pin(run_with_timeout(contract, phase, attempt, blobs, Some(deadline))), deadline).await
+        hooks(Box::pin(run_with_timeout(contract, phase, attempt, blobs, Some(deadline))), deadline).await
     };
     Box::pin(hooked.instrument(span))
 }

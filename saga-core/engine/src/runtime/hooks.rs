@@ -133,9 +133,9 @@ pub(crate) struct HookChain {
 
 impl HookChain {
     /// Wraps an attempt that times out at `deadline`.
-    pub(crate) fn wrap(self, mut attempt: AttemptFuture, deadline: Instant) -> AttemptFuture {
-        for hook in self.hooks.into_iter().rev() {
-            attempt = Box::pin(run_hook(hook, self.info.clone(), attempt, deadline));
+    pub(crate) fn wrap(&self, mut attempt: AttemptFuture, deadline: Instant) -> AttemptFuture {
+        for hook in self.hooks.iter().rev() {
+            attempt = Box::pin(run_hook(hook.clone(), self.info.clone(), attempt, deadline));
         }
         attempt
     }

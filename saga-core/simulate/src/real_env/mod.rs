@@ -3,6 +3,7 @@
 //! The engine still runs on the memory store in virtual time. The user's code runs on a real runtime while the
 //! simulator's thread waits, so it appears to take no time, and only one piece of it runs at once.
 
+pub(crate) mod hooks;
 pub(crate) mod proxy;
 pub(crate) mod runtime;
 pub(crate) mod transaction;
