@@ -21,7 +21,7 @@ async fn no_fault_breaks_the_books() {
             async move |network| {
                 db.change(RESET).await;
                 let provider = Arc::new(Provider::default());
-                let payments = Sdk::new(network.proxy(provider.serve().await));
+                let payments = Sdk::new(network.proxy(provider.serve(&network).await));
                 (Services { store: db.store.clone(), db: db.clone(), payments }, provider)
             },
             async |services, provider, end| {

@@ -5,7 +5,7 @@ use saga_connection::sqlx::{Database, Transaction};
 use saga_core::decide::State as RunState;
 use saga_core::simulate::{Explore, explore};
 use saga_core::{Defaults, PlainFailure, Saga, SagaType, Start, StepCx, UndoCx, child, continue_as_new, saga, step};
-use sqlx::{Executor, PgPool};
+use sqlx::{Connection, Executor, PgConnection, PgPool};
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
 use uuid::Uuid;
@@ -85,4 +85,29 @@ async fn each_execution_has_its_own_barrier_rows_and_message_ids() {
 
     let messages = MESSAGES.lock().unwrap();
     assert_eq!(messages.iter().collect::<HashSet<_>>().len(), messages.len());
+}
+
+#[tokio::test]
+async fn a_connection_that_the_reset_opens_outlives_its_schedule_and_a_mock_does_not() {
+    let server = Arc::new(Server::open().await);
+    let database = Database::new(PgPool::connect(&server.location()).await.unwrap());
+    let (connection, mocks) = (Arc::new(tokio::sync::Mutex::new(None)), Arc::new(()));
+    let (opened, serving, db) = (connection.clone(), mocks.clone(), server.clone());
+    database.install().await.unwrap();
+    explore(order)
+        .real_environment(
+            async move |network| {
+                db.change("DELETE FROM orders").await;
+                *opened.lock().await = Some(PgConnection::connect(&db.location()).await.unwrap());
+                let mock = serving.clone();
+                network.spawn(async move { (std::future::pending::<()>().await, mock) });
+                (database.clone().with_store(db.store.clone()), db.clone())
+            },
+            async |_, db, _| assert_eq!(db.count("orders").await, 1),
+        )
+        .replay_async("")
+        .await
+        .unwrap();
+    connection.lock().await.take().unwrap().execute("SELECT pg_sleep(0.05)").await.unwrap();
+    assert_eq!(Arc::strong_count(&mocks), 1);
 }

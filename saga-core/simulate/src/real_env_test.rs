@@ -3,7 +3,7 @@
 use super::invariants::base::End;
 use super::real_env::RealEnv;
 use super::real_env::proxy::Network;
-use super::real_env::runtime::{LONGEST_WAIT, Stopped, new_runtime, shared_runtime, wait_for, wait_on};
+use super::real_env::runtime::{LONGEST_WAIT, Stopped, new_runtime, shared_runtime, wait_for};
 use std::any::Any;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -54,7 +54,9 @@ impl RealEnvTest {
         let runtime = new_runtime().map_err(|error| describe(Stopped::NotStarted(error.to_string())))?;
         let (create, network) = (self.create.clone(), Network::new(runtime.handle().clone()));
         let own_network = network.clone();
-        match wait_on(runtime.handle(), "environment", LONGEST_WAIT, move || create(own_network)) {
+        // The reset of the tables may add a connection to a pool that all schedules share. It would break with the
+        // schedule's runtime, so `create` runs on the shared one.
+        match wait_for("environment", LONGEST_WAIT, move || create(own_network)) {
             Ok(created) => {
                 let env = Arc::new(RealEnv::new(Arc::downgrade(&created.environment), network, max_effects));
                 Ok(Fixture { env, owned: Some((created, runtime)) })
@@ -67,7 +69,7 @@ impl RealEnvTest {
     }
 }
 
-/// The environment of one schedule. Dropping it stops the tasks that the test has spawned for it, such as its mocks.
+/// The environment of one schedule. Dropping it stops its proxies, and the tasks of [`Network::spawn`].
 pub(crate) struct Fixture {
     pub(crate) env: Arc<RealEnv>,
     /// `None` only during `drop`.

@@ -26,7 +26,7 @@ pub(crate) async fn database() -> Arc<Database> {
 pub(crate) async fn services(db: &Arc<Database>, network: &Network) -> (Services, Arc<Provider>) {
     db.change(RESET).await;
     let provider = Arc::new(Provider::default());
-    let payments = Sdk::new(network.proxy(provider.serve().await));
+    let payments = Sdk::new(network.proxy(provider.serve(network).await));
     (Services { store: db.store.clone(), db: db.clone(), payments }, provider)
 }
 

@@ -1,9 +1,10 @@
-//! A payment provider's mock, and a client in the style of a vendor's SDK. Neither knows about sagas.
+//! A payment provider's mock, and a client in the style of a vendor's SDK.
 
 use axum::Router;
 use axum::extract::{Path, State};
 use axum::http::HeaderMap;
 use axum::routing::post;
+use saga_core::simulate::Network;
 use std::sync::{Arc, Mutex};
 
 struct Charge {
@@ -39,7 +40,7 @@ impl Provider {
     }
 
     /// Serves the mock on loopback, and returns its URL.
-    pub(crate) async fn serve(self: &Arc<Self>) -> String {
+    pub(crate) async fn serve(self: &Arc<Self>, network: &Network) -> String {
         type Mock = State<Arc<Provider>>;
         let charge = async |mock: Mock, Path(order): Path<String>, headers: HeaderMap| {
             mock.charge(&order, headers.get("idempotency-key").map(|key| key.to_str().unwrap()))
@@ -57,7 +58,7 @@ impl Provider {
             .with_state(self.clone());
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/v1", listener.local_addr().unwrap());
-        tokio::spawn(axum::serve(listener, router).into_future());
+        network.spawn(axum::serve(listener, router).into_future());
         url
     }
 }

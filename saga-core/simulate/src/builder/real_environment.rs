@@ -17,8 +17,8 @@ impl<S: SagaType> Explore<S> {
     ///
     /// `create` is called for each schedule. It resets the tables, starts the mocks, and returns the environment and
     /// whatever `check` needs to read the mocks. Point each HTTP client at [`Network::proxy`], so that faults hit its
-    /// single requests. Other I/O gets only the faults of a whole attempt. The tasks that `create` spawns end with the
-    /// schedule, so open a pool that several schedules share before the simulation.
+    /// single requests. Other I/O gets only the faults of a whole attempt. Serve a mock with [`Network::spawn`], so
+    /// that it ends with the schedule.
     ///
     /// `check` is called at the end of each schedule, and panics if the books are wrong. Only it can see the effects.
     /// They may be incomplete if [`End::needs_person`].

@@ -72,6 +72,12 @@ impl Network {
         }
     }
 
+    /// Spawns a task that ends with the schedule, such as the server of a mock. A task of `tokio::spawn` would stay until
+    /// the process ends.
+    pub fn spawn(&self, task: impl Future<Output: Send> + Send + 'static) {
+        self.runtime.spawn(async move { drop(task.await) });
+    }
+
     fn listen(&self, mock: Vec<SocketAddr>) -> io::Result<SocketAddr> {
         let _entered = self.runtime.enter();
         let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;

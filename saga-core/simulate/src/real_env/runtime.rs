@@ -35,7 +35,7 @@ pub(crate) fn new_runtime() -> io::Result<Runtime> {
     Builder::new_multi_thread().worker_threads(1).enable_all().build()
 }
 
-/// Returns the runtime of steps and checks. It is never shut down, because a connection works only as long as the
+/// Returns the runtime of the user's code. It is never shut down, because a connection works only as long as the
 /// runtime that has opened it, and a test may use one pool for many simulations.
 pub(crate) fn shared_runtime() -> Result<&'static Handle, Stopped> {
     static RUNTIME: LazyLock<io::Result<Runtime>> = LazyLock::new(new_runtime);
@@ -45,25 +45,15 @@ pub(crate) fn shared_runtime() -> Result<&'static Handle, Stopped> {
     }
 }
 
-/// Runs a future on the shared runtime: see [`wait_on`].
+/// Runs the future that `start` returns on the shared runtime, and drops it after `limit`.
+///
+/// The future gets its own thread, so it need not be `Send`, and the limit holds even if it blocks that thread.
 pub(crate) fn wait_for<F: Future<Output: Send + 'static>>(
     thread_name: &str,
     limit: Duration,
     start: impl FnOnce() -> F + Send + 'static,
 ) -> Result<F::Output, Stopped> {
-    wait_on(shared_runtime()?, thread_name, limit, start)
-}
-
-/// Runs the future that `start` returns, and drops it after `limit`.
-///
-/// The future gets its own thread, so it need not be `Send`, and the limit holds even if it blocks that thread.
-pub(crate) fn wait_on<F: Future<Output: Send + 'static>>(
-    runtime: &Handle,
-    thread_name: &str,
-    limit: Duration,
-    start: impl FnOnce() -> F + Send + 'static,
-) -> Result<F::Output, Stopped> {
-    let (runtime, (sender, result)) = (runtime.clone(), channel());
+    let (runtime, (sender, result)) = (shared_runtime()?, channel());
     let (_is_waiting, stopped_waiting) = tokio::sync::oneshot::channel::<()>();
     let work = move || async move {
         tokio::select! {
