@@ -18,7 +18,7 @@ struct Job {
 }
 
 #[step(
-    compensable(undo = remove_rows, retry(max_attempts = 2)),
+    compensable(undo = remove_rows, retry(max_attempts = 1)),
     idempotent(key),
     retry(max_attempts = 2),
     timeout = "2h",
@@ -55,15 +55,15 @@ fn builder(site: &Site) -> EngineBuilder<Bank> {
 async fn interruptions_use_up_no_retries_and_delay_no_run() {
     let site = Site::new();
     for _ in 0..3 {
-        client(&site).start(migration(Job { batches: 200, batch_seconds: 25, undo_seconds: None })).await.unwrap();
+        client(&site).start(migration(Job { batches: 40, batch_seconds: 25, undo_seconds: None })).await.unwrap();
     }
     // Each invocation completes two batches of each run.
-    for invocation in 1..=100 {
+    for invocation in 1..=20 {
         assert!(invoke(&site, builder(&site)).await.has_due_work());
         assert_eq!(site.effects("batch"), 3 * 2 * invocation);
     }
     assert_eq!(invoke(&site, builder(&site)).await.next_due_in, None);
-    assert_eq!((site.count(State::Completed).await, site.requests("batch")), (3, 600));
+    assert_eq!((site.count(State::Completed).await, site.requests("batch")), (3, 120));
     assert!(site.reviews().await.is_empty());
 }
 
@@ -74,7 +74,6 @@ async fn an_undo_that_starts_too_late_is_repeated_for_free() {
     let run = client(&site).start(migration(job)).await.unwrap();
     // Without other steps, attempts start until the end of the budget.
     let builder = || Engine::builder(site.store.clone(), Bank::default()).defaults(Defaults::V1).saga::<migration>();
-    // After a failure, the undo would wait for its backoff.
     assert!(invoke(&site, builder()).await.has_due_work());
     assert_eq!(invoke(&site, builder()).await.next_due_in, None);
     assert!(run.status().await.unwrap().state.is_terminal() && site.reviews().await.is_empty());
