@@ -206,8 +206,11 @@ fn spawn_driver(
     let key = new.key.clone();
     let create = Box::new(PendingCreate { run: new, answer });
     let driver = RunDriver::of_new_run(create, run, first, registered, lease);
+    // The caller's runtime may end before the engine stops, as that of an actix-web worker does. That would abort the
+    // run's attempt, and leave its outcome unknown.
+    let runtime = worker.shared.writer.runtime();
     let worker = worker.clone();
-    tokio::spawn(async move {
+    runtime.spawn(async move {
         drive_run(&worker, driver, key).await;
         drop(guard);
     });

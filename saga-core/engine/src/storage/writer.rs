@@ -87,6 +87,11 @@ impl Writer {
         Writer { store, queue: CommitQueue::new(GROUPING), runtime: Handle::current(), claimant: Arc::default() }
     }
 
+    /// Returns the runtime on which the engine or the client was created.
+    pub(crate) fn runtime(&self) -> &Handle {
+        &self.runtime
+    }
+
     /// Returns whether the store can commit [`Extras`].
     pub(crate) fn has_extras(&self) -> bool {
         self.store.operations().is_some()

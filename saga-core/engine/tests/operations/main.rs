@@ -8,6 +8,7 @@ mod hooks;
 mod key_policy;
 mod logs;
 mod long_outages;
+mod other_runtime;
 mod outages;
 mod paused_time;
 mod recovery;
