@@ -120,12 +120,11 @@ impl Companion {
             return None;
         };
         let uses_whole_key = key_usage::is_sent_unchanged(&self.function.block, &self.context);
+        let sends_whole_key = key_usage::is_sent_unchanged(body, context) || key_usage::is_parsed(body, context);
         match key_usage::analyse(&step.item.body, context) {
             // The step already gets a warning for its shortened key.
             _ if shortened_keys::in_step(step, sent).is_some() => None,
-            Key::Sent if uses_whole_key && !key_usage::is_sent_unchanged(body, context) => {
-                Some(messages::KEY_IN_ANOTHER_FORM)
-            }
+            Key::Sent if uses_whole_key && !sends_whole_key => Some(messages::KEY_IN_ANOTHER_FORM),
             Key::NotSent | Key::Discarded(_) if !in_step.awaited.is_empty() && !step.sends_its_key() => {
                 Some(messages::KEY_THAT_WAS_NOT_SENT)
             }

@@ -102,6 +102,17 @@ pub(super) fn is_sent_unchanged(body: &Block, context: &Ident) -> bool {
     finder.sent_unchanged
 }
 
+/// Returns whether a body converts the unchanged key to another type, as `cx.key().parse()` does for a header or for
+/// gRPC metadata. The text of the key stays the same.
+pub(super) fn is_parsed(body: &Block, context: &Ident) -> bool {
+    let mut finder = Finder { context: context.to_string(), ..Finder::default() };
+    finder.visit_block(body);
+    Nodes::in_block(body).exprs.iter().any(|expr| match expr {
+        Expr::MethodCall(call) => is_one_of(&call.method, &["parse", "try_into"]) && finder.is_the_key(&call.receiver),
+        _ => false,
+    })
+}
+
 /// Returns whether a body awaits anything other than `sleep`.
 fn awaits_a_call(body: &Block) -> bool {
     Nodes::in_block(body).exprs.iter().any(|expr| matches!(expr, Expr::Await(wait) if !is_call_of(&wait.base, "sleep")))
