@@ -143,7 +143,7 @@ pub(super) const WITHOUT_TLS: Stage = Stage {
 
 const INTEGRATIONS: Stage = Stage {
     name: "integrations",
-    description: "the adapters for Diesel, SeaORM and other drivers have no warning, and pass the suite with its kills",
+    description: "the adapters for other drivers, and the recipes for other frameworks, have no warning and pass their tests",
     remedy: "run `cargo test --all-features` in the folder `integrations`; Diesel links to libpq, which is Debian's `libpq-dev`",
     needs: &[POSTGRES, PGBOUNCER],
     run: integrations::check,
