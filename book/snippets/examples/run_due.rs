@@ -1,4 +1,5 @@
 //! A process that starts a run, executes what is due, and exits.
+#![allow(clippy::print_stdout, reason = "a command-line tool prints its result")]
 
 use book_snippets::{Gateway, GatewayError};
 use std::error::Error;

@@ -111,7 +111,7 @@ pub async fn load_twice(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[saga(version = 1, owner = "data")]
 pub async fn load_beside(cx: &mut Saga) -> Result<(), PlainFailure> {
-    join!(cx, { Ok(import(cx).await?.into_inner()) }, { Ok(glance(cx).await?.into_inner()) }).await?;
+    join!(cx, { Ok(import(cx).await.map(drop)?) }, { Ok(glance(cx).await.map(drop)?) }).await?;
     Ok(())
 }
 
