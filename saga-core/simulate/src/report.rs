@@ -43,7 +43,7 @@ pub struct Summary {
 
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let rate = self.played as f64 / self.took.as_secs_f64().max(1e-9);
+        let rate = (self.played + self.played_with_free_fault) as f64 / self.took.as_secs_f64().max(1e-9);
         let (Summary { schedules, played, states, .. }, ends) = (self, self.ends.len());
         writeln!(
             f,
