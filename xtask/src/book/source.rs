@@ -13,7 +13,7 @@ pub(super) fn lines(workspace: &Workspace, origin: Origin<'_>) -> Result<String,
     let path = workspace.root.join(origin.path);
     let text = std::fs::read_to_string(&path).map_err(|error| format!("`{}`: {error}", origin.path))?;
     // The full check compiles the workspace `integrations`.
-    let is_integration = origin.path.starts_with("integrations/");
+    let is_integration = ["integrations/", "examples/checkout/"].iter().any(|folder| origin.path.starts_with(folder));
     if origin.rust && !is_integration && !is_compiled(&workspace.members, &path) {
         return Err(format!("cargo does not compile `{}`: it belongs to no package of the workspace", origin.path));
     }

@@ -17,6 +17,7 @@ const EXEMPT_FOLDERS: &[&str] = &[
     "tests/upgrade/payments-1.0",
     "benches/peers",
     "integrations",
+    "examples/checkout",
 ];
 
 /// Returns the candidate files for the `mod` lines of `file`, each with the folder of its own submodules.

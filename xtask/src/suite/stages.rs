@@ -143,9 +143,9 @@ pub(super) const WITHOUT_TLS: Stage = Stage {
 
 const INTEGRATIONS: Stage = Stage {
     name: "integrations",
-    description: "the adapters for other drivers, and the recipes for other frameworks, have no warning and pass their tests",
+    description: "the adapters for other drivers, the recipes and the checkout example have no warning and pass their tests",
     remedy: "run `cargo test --all-features` in the folder `integrations`; Diesel links to libpq, which is Debian's `libpq-dev`",
-    needs: &[POSTGRES, PGBOUNCER],
+    needs: &[POSTGRES, PGBOUNCER, Tool::Venv(&packages::LOCALSTRIPE)],
     run: integrations::check,
 };
 
