@@ -69,7 +69,7 @@ impl<S: SagaType> StartRun<S> {
     /// a different input or saga, the call fails with [`Refused::KeyTaken`]. To accept
     /// a different input, add [`StartRun::or_existing`].
     ///
-    /// A cancelled run keeps its key. Starting again then returns the cancelled run and starts nothing:
+    /// A refused or cancelled run keeps its key. Starting again then returns that run and starts nothing:
     /// see [`Handle::was_cancelled`]. If the two calls ask for different start times, the second fails with `KeyTaken`.
     ///
     /// Under `Defaults::V1`, the key stays taken for 400 days after its run is purged or archived: see
