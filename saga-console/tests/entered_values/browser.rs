@@ -226,7 +226,8 @@ async fn lists_are_rows_and_a_choice_can_be_unset(fixture: &Fixture) {
     // Enter submits the form, and does not press the first button of a list.
     fixture.browser.write("[name=why]", "by mail").await;
     fixture.browser.write(&control("form.sum"), "12\n").await;
-    fixture.browser.wait_for_text("waits for the signal Identity").await;
+    // The page of the run may be rendered before the run reaches its wait.
+    fixture.browser.wait_for_text("Runs / apply v1").await;
     let received = fixture.received().await;
     assert!(received.contains(r#"address: None, tags: ["first", "\n third "], extra: {"a": 1}"#), "{received}");
 }
