@@ -217,4 +217,6 @@ pub const COMMANDS: &[&str] = &[
     "api --people people.json",
     "token --role viewer",
     "completions bash",
+    // The name is invalid, so that no folder is written.
+    "new 1",
 ];

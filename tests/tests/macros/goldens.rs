@@ -42,6 +42,7 @@ const OUR_TRAITS: &[&str] = &[
     "a label cannot be",
     "an amount cannot be",
     "is not a saga",
+    "is not an application's database",
     "never answers",
     "never shows a state",
     "does not declare a field for a wait to match on",
