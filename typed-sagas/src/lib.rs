@@ -82,6 +82,7 @@
 //! | `object-store` | `blobs::ObjectBlobs`, for large payloads in S3, Google Cloud Storage, Azure or a folder |
 //! | `testing` | the `testing` module, for unit tests and contract tests; `simulate` enables it too |
 //! | `simulate` | the `simulate` module, which tests a saga with faults and operator actions |
+//! | `simulate-proxy` | `simulate::Network::proxy`, which injects faults into the requests of a real HTTP client |
 //! | `api` | the `api` module, an HTTP API for scripts and services in other languages |
 //! | `console` | the `console` module, a web console for operators |
 //! | `console-oidc` | `console`, and login to it with OpenID Connect |

@@ -66,6 +66,6 @@ pub use choice::Choice;
 pub use choice::event::Event;
 pub use invariants::base::End;
 pub use network::fake::Fault;
-pub use real_env::proxy::Network;
+pub use real_env::network::Network;
 pub use report::{Counterexample, Summary};
 pub use world::World;

@@ -10,7 +10,7 @@ use super::long_steps;
 use super::network::link::{Link, arrive_late, keep_in_progress, late_delay};
 use super::real_env::RealEnv;
 use super::real_env::hooks::inside_hooks;
-use super::real_env::proxy::{Choose, Delivery};
+use super::real_env::network::{Choose, Delivery};
 use super::real_env::runtime::{LONGEST_WAIT, wait_for};
 use super::real_env::transaction::Uncommitted;
 use super::real_env_reduction;
@@ -199,9 +199,9 @@ impl SimulatedStore {
 /// Returns the function with which the proxy makes each request a choice point. `state` is the hash of the state at
 /// the start of the attempt, which does not change while the simulator's thread waits.
 fn choose_for(link: Arc<Link>, state: u64) -> Choose {
-    Box::new(move |method, path| {
-        let (context, request) = (&link.context, format!("{method} {path}"));
-        let has_effect = !method.is_safe() && !link.is_lookup();
+    Box::new(move |request, is_safe| {
+        let context = &link.context;
+        let has_effect = !is_safe && !link.is_lookup();
         let mut choice = Choice::Go;
         if link.has_faults {
             let mut options = link.options(has_effect);
@@ -229,7 +229,7 @@ async fn deliver_late(context: Arc<Context>, env: Arc<RealEnv>, delivery: Delive
     // The mock may use the same database.
     env.transaction.until_closed(|worker| context.chooser.is_healthy(worker)).await;
     env.note(("arrival", request));
-    let stopped = wait_for("late request", LONGEST_WAIT, move || async { drop(delivery.send().await) }).err();
+    let stopped = wait_for("late request", LONGEST_WAIT, move || delivery).err();
     if let Some(error) = stopped.map(|stopped| format!("a late request {stopped}")).or(env.network.error()) {
         context.chooser.report_violation(error);
     }

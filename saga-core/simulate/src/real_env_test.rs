@@ -2,7 +2,7 @@
 
 use super::invariants::base::End;
 use super::real_env::RealEnv;
-use super::real_env::proxy::Network;
+use super::real_env::network::Network;
 use super::real_env::runtime::{LONGEST_WAIT, Stopped, new_runtime, shared_runtime, wait_for};
 use std::any::Any;
 use std::pin::Pin;

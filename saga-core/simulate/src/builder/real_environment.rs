@@ -3,7 +3,7 @@
 use super::Explore;
 use crate::invariants::base::End;
 use crate::real_env::EnvironmentSlot;
-use crate::real_env::proxy::Network;
+use crate::real_env::network::Network;
 use crate::real_env_test::RealEnvTest;
 use crate::report::{Counterexample, Summary};
 use crate::setup::Setup;
@@ -16,7 +16,7 @@ impl<S: SagaType> Explore<S> {
     /// instead of [`Explore::environment`].
     ///
     /// `create` is called for each schedule. It resets the tables, starts the mocks, and returns the environment and
-    /// whatever `check` needs to read the mocks. Point each HTTP client at [`Network::proxy`], so that faults hit its
+    /// whatever `check` needs to read the mocks. Point each HTTP client at `Network::proxy`, so that faults hit its
     /// single requests. Other I/O gets only the faults of a whole attempt. Serve a mock with [`Network::spawn`], so
     /// that it ends with the schedule.
     ///

@@ -4,11 +4,13 @@
 //! simulator's thread waits, so it appears to take no time, and only one piece of it runs at once.
 
 pub(crate) mod hooks;
-pub(crate) mod proxy;
+pub(crate) mod network;
+#[cfg(feature = "proxy")]
+mod proxy;
 pub(crate) mod runtime;
 pub(crate) mod transaction;
 
-use self::proxy::Network;
+use self::network::Network;
 use self::transaction::OpenTransaction;
 use crate::record::hash;
 use std::any::Any;

@@ -1,54 +1,23 @@
 //! The HTTP proxy between a step's real client and the user's mock, which injects faults into single requests.
 
+use super::network::Network;
 use crate::choice::Choice;
 use bytes::Bytes;
 use http::header::TRANSFER_ENCODING;
-use http::{Method, Request, Response, StatusCode, Uri};
+use http::{Request, Response, StatusCode, Uri};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
+use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::{fmt, io};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::runtime::Handle;
 
 /// Closes the client's connection without a response.
 type Hangup = Box<dyn std::error::Error + Send + Sync>;
 
-/// Chooses what happens to a request, given its method and path.
-pub(crate) type Choose = Box<dyn FnMut(&Method, &str) -> Choice + Send>;
-
-/// The network between the steps and their mocks during one schedule of
-/// [`Explore::real_environment`](crate::Explore::real_environment).
-#[derive(Clone)]
-pub struct Network {
-    /// Ends with the schedule, and the proxies with it.
-    runtime: Handle,
-    state: Arc<Mutex<State>>,
-}
-
-#[derive(Default)]
-struct State {
-    /// Set during an attempt. Other requests, such as those of the test's check, get no faults.
-    choose: Option<Choose>,
-    delayed: Vec<(Choice, Delivery)>,
-    /// The first failure to connect to a mock.
-    error: Option<String>,
-}
-
-impl fmt::Debug for Network {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Network").finish_non_exhaustive()
-    }
-}
-
 impl Network {
-    pub(crate) fn new(runtime: Handle) -> Network {
-        Network { runtime, state: Arc::default() }
-    }
-
-    /// Starts a proxy in front of the mock at `url`, and returns the URL to give to your client instead.
+    /// Starts a proxy in front of the mock at `url`, and returns the URL to give to your client instead. Needs the
+    /// feature `simulate-proxy`.
     ///
     /// The proxy can lose or delay each request of a step, check or undo, lose its response, or answer with 429, 500 or
     /// 504. Your client and your error handling see these faults as they would in production. The proxy speaks HTTP/1
@@ -70,12 +39,6 @@ impl Network {
             Ok(address) => format!("http://{address}{path}"),
             Err(error) => panic!("the proxy for `{url}` cannot listen: {error}"),
         }
-    }
-
-    /// Spawns a task that ends with the schedule, such as the server of a mock. A task of `tokio::spawn` would stay until
-    /// the process ends.
-    pub fn spawn(&self, task: impl Future<Output: Send> + Send + 'static) {
-        self.runtime.spawn(async move { drop(task.await) });
     }
 
     fn listen(&self, mock: Vec<SocketAddr>) -> io::Result<SocketAddr> {
@@ -110,15 +73,18 @@ impl Network {
         head.headers.remove(TRANSFER_ENCODING);
         head.uri = head.uri.path_and_query().map_or("/", |target| target.as_str()).parse()?;
         let choice = match &mut self.state().choose {
-            Some(choose) => choose(&head.method, head.uri.path()),
+            Some(choose) => choose(format!("{} {}", head.method, head.uri.path()), head.method.is_safe()),
             None => Choice::Go,
         };
-        let delivery = Delivery { network: self.clone(), mock, request: Request::from_parts(head, Full::new(body)) };
+        let forwarded = Forwarded { network: self.clone(), mock, request: Request::from_parts(head, Full::new(body)) };
         match choice {
             Choice::RequestLost | Choice::Throttled => {}
-            Choice::Late | Choice::InProgress => self.state().delayed.push((choice, delivery)),
-            Choice::ReplyLost | Choice::ServerError => drop(delivery.send().await?),
-            _ => return delivery.send().await,
+            Choice::Late | Choice::InProgress => {
+                let delivery = Box::pin(async move { drop(forwarded.send().await) });
+                self.state().delayed.push((choice, delivery));
+            }
+            Choice::ReplyLost | Choice::ServerError => drop(forwarded.send().await?),
+            _ => return forwarded.send().await,
         }
         let status = match choice {
             Choice::Throttled => StatusCode::TOO_MANY_REQUESTS,
@@ -129,40 +95,21 @@ impl Network {
         Ok(Response::builder().status(status).body(Full::from(status.to_string()))?)
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(crate) fn start_attempt(&self, choose: Choose) {
-        self.state().choose = Some(choose);
-    }
-
-    /// Stops injecting faults. Returns the requests that have not been delivered yet, each with its fault.
-    pub(crate) fn end_attempt(&self) -> Vec<(Choice, Delivery)> {
-        let mut state = self.state();
-        state.choose = None;
-        std::mem::take(&mut state.delayed)
-    }
-
     fn fail(&self, error: String) {
         self.state().error.get_or_insert(error);
-    }
-
-    pub(crate) fn error(&self) -> Option<String> {
-        self.state().error.clone()
     }
 }
 
 /// A request on its way to a mock.
-pub(crate) struct Delivery {
+struct Forwarded {
     network: Network,
     mock: Vec<SocketAddr>,
     request: Request<Full<Bytes>>,
 }
 
-impl Delivery {
-    pub(crate) async fn send(self) -> Result<Response<Full<Bytes>>, Hangup> {
-        let Delivery { network, mock, request } = self;
+impl Forwarded {
+    async fn send(self) -> Result<Response<Full<Bytes>>, Hangup> {
+        let Forwarded { network, mock, request } = self;
         let stream = TcpStream::connect(&*mock).await.inspect_err(|error| {
             network.fail(format!("the proxy cannot connect to the mock at {mock:?}: {error}"));
         })?;
