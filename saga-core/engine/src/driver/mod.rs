@@ -13,6 +13,7 @@ mod attempts;
 mod body_driver;
 mod breakers;
 mod checkpoint;
+mod entered_values;
 mod exclusive;
 pub(crate) mod execution;
 mod handover;
@@ -391,7 +392,7 @@ impl RunDriver {
         let endless_holder = self.key.endless_holder.take();
         let fresh = shared.random.uuid();
         let recovery = shared.losses.recovery();
-        let entered_values = validation::EnteredValueCheck { driver: self, shared };
+        let entered_values = entered_values::EnteredValueCheck { run: &self.run, registered: &self.registered, shared };
         let situation = Situation {
             permits: Permits {
                 limited,

@@ -11,11 +11,9 @@ use crate::storage::reviews::{answer_wanted, discrepancy};
 use saga_model::contract::Class;
 use saga_model::decide::{effect_reports, once};
 use saga_model::exchange::FailureReport;
-use saga_model::journal::describe;
 use saga_model::journal::{
     CallState, Discrepancy, Entry, Reason, ReviewKind, RunPhase, Settlement, StepStatus, WaitKind, WaitName,
 };
-use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
 use saga_store::ReviewChange;
 
@@ -132,19 +130,5 @@ impl RunDriver {
         let (definition, step) = (self.registered.definition, self.run.step(call)?);
         let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
         Some(discrepancy(&self.run, call, review, owner, message))
-    }
-
-    /// Returns the reason that a person's answer does not match this wait, if any.
-    pub(super) fn answer_mismatch(&self, call: CallNumber, answer: &Payload) -> Option<String> {
-        let wait = self.wait_name(call)?;
-        // Search all signals, not only those with `ask`: an earlier version may have opened the review.
-        let Some(signal) = self.registered.signals.iter().find(|signal| WaitName(wait).is_for(signal.name)) else {
-            return Some(format!("this worker's saga does not wait for {wait}"));
-        };
-        match (signal.reads.matching)(answer) {
-            Ok(chosen) if wait == signal.name || WaitName::encode(signal.name, chosen.as_deref()) == wait => None,
-            Ok(_) => Some(format!("the run waits for {wait}, but the answer is for another wait")),
-            Err(error) => Some(describe::rejected_value(&error)),
-        }
     }
 }

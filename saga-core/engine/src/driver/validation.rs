@@ -1,37 +1,18 @@
 //! Validates entries before they are journaled, so that this worker can read each of them back after a crash.
 
 use super::RunDriver;
+use super::entered_values::EnteredValueCheck;
 use crate::authoring::InputReader;
 use crate::authoring::step_table::AttemptInput;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
-use saga_model::decide::{EnteredValues, unread_call};
+use saga_model::decide::unread_call;
 use saga_model::exchange::{catch_panic, cut};
-use saga_model::journal::{Amount, Decision, Entry, ReviewKind, StepState, describe};
-use saga_model::payload::{Payload, PayloadError};
+use saga_model::journal::{Amount, Decision, Entry, StepState};
 use saga_model::run::CallNumber;
-use std::fmt;
 
 /// The length in bytes to which a currency name is truncated.
 const MAX_CURRENCY_LEN: usize = 32;
-
-/// Lets `decide` check an entered value with the types of a driver's saga.
-pub(super) struct EnteredValueCheck<'a> {
-    pub(super) driver: &'a RunDriver,
-    pub(super) shared: &'a Shared,
-}
-
-impl fmt::Debug for EnteredValueCheck<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("EnteredValueCheck").finish_non_exhaustive()
-    }
-}
-
-impl EnteredValues for EnteredValueCheck<'_> {
-    fn mismatch(&self, review: u32, value: &Payload) -> Option<String> {
-        self.driver.entered_mismatch(self.shared, review, &mut value.clone())
-    }
-}
 
 impl RunDriver {
     /// Encodes the entry's payload, and returns an error message if it is too large or could not be read back.
@@ -86,28 +67,9 @@ impl RunDriver {
         else {
             return entries;
         };
-        let Some(why) = self.entered_mismatch(shared, *review, output) else { return entries };
+        let check = EnteredValueCheck { run: &self.run, registered: &self.registered, shared };
+        let Some(why) = check.encode_and_check(*review, output) else { return entries };
         vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why: cut(&why) }]
-    }
-
-    /// Returns the reason that the value of a `MarkApplied` decision does not fit its review, if any.
-    fn entered_mismatch(&self, shared: &Shared, review: u32, output: &mut Payload) -> Option<String> {
-        match ReviewKind::of(review) {
-            ReviewKind::Signal(call) => self.answer_mismatch(call, output),
-            _ => self.check_output(shared, output).err().map(|error| describe::rejected_value(&error)),
-        }
-    }
-
-    /// Encodes an output that a person has entered, and checks that it fits the step or child under review.
-    fn check_output(&self, shared: &Shared, output: &mut Payload) -> Result<(), PayloadError> {
-        shared.encoding.encode("the output", output)?;
-        // A leftover keeps its recorded output.
-        let review = self.run.open_review().filter(|_| !self.run.reviews_a_leftover());
-        let Some(step) = review.and_then(|review| self.run.step(review.call?)) else { return Ok(()) };
-        match self.child(shared, &step.step) {
-            Some(child) => (child.can_be_output)(output),
-            None => self.registered.steps.get(&step.step).map_or(Ok(()), |step| step.can_be_output(output)),
-        }
     }
 
     /// Returns the entry that records the amount of a call, if its step declares `amount`.

@@ -47,7 +47,7 @@ pub struct StepTypes<'a> {
 }
 
 /// Checks a value that a person has entered against the current types.
-pub trait EnteredValues: Debug {
+pub trait EnteredValues: Debug + Send + Sync {
     /// Returns the reason that the value does not fit its review, if any.
     fn mismatch(&self, review: u32, value: &Payload) -> Option<String>;
 }
