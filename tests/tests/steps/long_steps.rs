@@ -448,3 +448,21 @@ async fn a_worker_that_cannot_read_the_whole_checkpoint_leaves_the_run() {
     assert_eq!(site.state_after(minutes(5), run).await, State::Completed);
     assert_eq!(site.script.seen(), ["new at 0", "new at 0"]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_damaged_report_of_a_lost_attempt_is_not_taken_for_an_empty_one() {
+    let site = Site::new(&[&[Save(5), Hang]]);
+    let (engine, network) = site.worker().await;
+    let run = engine.start(load()).await.unwrap().id();
+    sleep(seconds(1)).await;
+    network.cut_off();
+    let registers = site.store.registers().unwrap();
+    let (name, text) = registers.registers_from("attempt-progress", 1).await.unwrap().remove(0);
+    assert!(registers.swap_register(&name, Some(text), Some("{\"checkpo".to_owned())).await.unwrap());
+    let _successor = site.worker().await;
+    sleep(minutes(5)).await;
+    let cause = site.store.run(run).await.unwrap().unwrap().quarantined.unwrap();
+    assert!(cause.contains("checkpoint_saved"), "{cause}");
+    assert_eq!(site.script.seen(), ["step at 0"]);
+    assert!(site.details(run).await.progress.is_empty());
+}

@@ -43,12 +43,15 @@ impl RunDriver {
     /// Reads what the unfinished attempts of an earlier lease have stored.
     pub(crate) async fn note_lost_reports(&mut self, shared: &Shared) -> Result<(), LoadError> {
         self.lost_reports.clear();
-        for StoredReport { attempt, report, text } in read_reports(&*shared.write_ahead.store, &self.run).await? {
-            let (mut checkpoint, sequence) = (report.checkpoint, self.run.length + 1);
+        let sequence = self.run.length + 1;
+        let undecodable = |source| Broken::Undecodable { sequence, kind: "checkpoint_saved", source };
+        for stored in read_reports(&*shared.write_ahead.store, &self.run).await? {
+            // A damaged report may have had a checkpoint, without which a part of the effect could be left behind.
+            let mut checkpoint = stored.report().map_err(undecodable)?.checkpoint;
             if let Some(checkpoint) = &mut checkpoint {
-                let undecodable = |source| Broken::Undecodable { sequence, kind: "checkpoint_saved", source };
                 shared.encoding.decode(checkpoint).map_err(undecodable)?;
             }
+            let StoredReport { attempt, text } = stored;
             let register = shared.write_ahead.progress_register(self.id(), attempt).with_text(text);
             self.lost_reports.push(LostReport { attempt, checkpoint, register });
         }

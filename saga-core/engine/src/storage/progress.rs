@@ -8,6 +8,7 @@ use crate::encoding::Encoding;
 use crate::key_forms::{AttemptRegister, RegisterKind, WriteAhead};
 use saga_model::decide::AttemptStart;
 use saga_model::journal::Run;
+use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::RunId;
 use saga_store::registers::{self, RegisterPage};
@@ -69,9 +70,14 @@ async fn write_reports(run: RunId, register: AttemptRegister, reporter: Arc<Repo
 pub struct StoredReport {
     /// The attempt.
     pub attempt: AttemptStart,
-    /// Its latest reports. The checkpoint is still encoded.
-    pub report: Report,
     pub(crate) text: String,
+}
+
+impl StoredReport {
+    /// Returns the attempt's latest reports. The checkpoint is still encoded.
+    pub fn report(&self) -> Result<Report, PayloadError> {
+        Report::recall(self.text.as_bytes())
+    }
 }
 
 /// Reads the reports of the run's attempts that have no recorded end.
@@ -93,7 +99,7 @@ pub async fn read_reports(store: &dyn Store, run: &Run) -> Result<Vec<StoredRepo
         let Some(step) = run.step(call) else { continue };
         let attempt = AttemptStart { call, phase, attempt: step.attempts(phase).started };
         if let Some(text) = texts.remove(&RegisterKind::Progress.name(run.id, attempt)) {
-            reports.push(StoredReport { attempt, report: serde_json::from_str(&text).unwrap_or_default(), text });
+            reports.push(StoredReport { attempt, text });
         }
     }
     Ok(reports)

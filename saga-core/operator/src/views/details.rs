@@ -7,6 +7,7 @@ use super::evidence::{Evidence, evidence_in};
 use super::history::{PREVIEW_BYTES, PayloadFilter, readable};
 use super::run::RunPage;
 use crate::{Amounts, Operator};
+use saga_engine::authoring::reporter::Report;
 use saga_engine::client::step_view::MASK;
 use saga_engine::storage::progress::read_reports;
 use saga_engine::{ClientError, storage::codec};
@@ -130,9 +131,10 @@ impl Operator {
         if let Some(run) = folded {
             // The store of an operator with limited access has no registers. That operator was allowed to read the run.
             for stored in read_reports(&*self.client.unrestricted().store, run).await? {
-                let reported =
-                    stored.report.progress.map(|(text, at)| (stored.attempt.call, StepProgress { text, at }));
-                progress.extend(reported);
+                // The page of a run that is quarantined for a damaged report must still open.
+                if let Ok(Report { progress: Some((text, at)), .. }) = stored.report() {
+                    progress.insert(stored.attempt.call, StepProgress { text, at });
+                }
             }
         }
         // Decode each entry by itself, so that a damaged journal still shows its links.
