@@ -58,3 +58,31 @@ fn a_parameter_counts_like_a_field() {
     let report = compare(LockFile::saga::<first::order>, LockFile::saga::<removes_a_parameter::order>);
     assert!(report.is_breaking() && report.to_string().contains("`_note` is unknown"), "{report}");
 }
+
+macro_rules! release_with_checkpoint {
+    ($name:ident, $checkpoint:ident) => {
+        pub mod $name {
+            use super::*;
+
+            #[step(no_undo, idempotent, checkpoint = $checkpoint)]
+            pub async fn import(_cx: &StepCx) -> Result<(), PlainFailure> {
+                Ok(())
+            }
+
+            #[saga(version = 1, owner = "shop")]
+            pub async fn load(cx: &mut Saga) -> Result<(), PlainFailure> {
+                import(cx).await?;
+                Ok(())
+            }
+        }
+    };
+}
+
+release_with_checkpoint!(counts_rows, u64);
+release_with_checkpoint!(has_a_cursor, String);
+
+#[test]
+fn a_checkpoint_counts_like_an_output() {
+    let report = compare(LockFile::saga::<counts_rows::load>, LockFile::saga::<has_a_cursor::load>);
+    assert!(report.is_breaking() && report.to_string().contains("in the checkpoint of `import`"), "{report}");
+}

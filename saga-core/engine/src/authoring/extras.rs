@@ -8,6 +8,7 @@ use saga_model::journal::Amount;
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId};
+use saga_model::shape::ShapeOf;
 use std::any::{TypeId, type_name};
 use std::time::Duration;
 
@@ -60,12 +61,13 @@ pub struct CheckpointType {
     pub(super) id: fn() -> TypeId,
     pub(super) name: fn() -> &'static str,
     pub(super) reader: FullReader,
+    pub(crate) shape: ShapeOf,
 }
 
 impl CheckpointType {
     /// Describes the type `T`.
     pub const fn of<T: Journaled + 'static>() -> CheckpointType {
-        CheckpointType { id: TypeId::of::<T>, name: type_name::<T>, reader: FullReader::of::<T>() }
+        CheckpointType { id: TypeId::of::<T>, name: type_name::<T>, reader: FullReader::of::<T>(), shape: T::shape }
     }
 }
 

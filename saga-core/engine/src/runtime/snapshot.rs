@@ -109,6 +109,12 @@ impl Snapshot {
             parts: types.parts_by_path().collect(),
         };
         types.shapes.iter().for_each(|(step, shapes)| snapshot.add(&format!("`{step}`"), shapes()));
+        for (step, extras) in extras {
+            if let Some(checkpoint) = extras.checkpoint {
+                let shape = (checkpoint.shape)(Schemas::FOR_LOCK_FILES);
+                snapshot.payloads.insert(format!("the checkpoint of `{step}`"), shape);
+            }
+        }
         for (step, extras) in current {
             snapshot.add_keys(step, extras);
         }
