@@ -7,7 +7,7 @@ use saga_core::outbox::{AfterFailure, Outbox};
 use saga_core::shards::{ShardTable, Shards};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{OperatorStore, Page, RunFilter, Store, TransactionalStore};
-use saga_core::{Client, Engine, cron};
+use saga_core::{Client, Engine, PlainFailure, Saga, StepCx, cron, saga, step};
 use saga_faults::{Act, FakeRemote, person, wait_until};
 use saga_postgres::PgStore;
 use saga_programs::skip_without;
@@ -305,4 +305,25 @@ async fn a_recovery_concerns_only_the_restored_shard() {
     let (code, refusal) = two.run(&format!("{finish} --yes"));
     assert!(code == 3 && refusal.contains("has not caught up"), "{refusal}");
     two.json(&format!("{finish} --force --yes"));
+}
+
+#[step(read_only, idempotent, timeout = "1h")]
+async fn scan_files(cx: &StepCx) -> Result<(), PlainFailure> {
+    cx.report_progress("3 of 9 files");
+    std::future::pending().await
+}
+
+#[saga(version = 1, owner = "data")]
+async fn inventory(cx: &mut Saga) -> Result<(), PlainFailure> {
+    scan_files(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_progress_of_a_step_is_read_from_its_shard() {
+    let two = TwoShards::new().await;
+    let store = Arc::new(two.stores.of("acme").clone());
+    let engine = Engine::builder(store, ()).saga::<inventory>().start().await.unwrap();
+    let run = engine.start(inventory()).tenant("acme").await.unwrap().id();
+    wait_until!(two.run(&format!("run show {run}")).1.contains("3 of 9 files"));
 }

@@ -476,6 +476,12 @@ pub trait Store: Any + Send + Sync {
         Vec::new()
     }
 
+    /// Returns the store that has the runs of a tenant, if this is a view of several shards.
+    #[doc(hidden)]
+    fn shard_of_tenant(&self, _tenant: &str) -> Option<&dyn Store> {
+        None
+    }
+
     /// Returns the live workers and their definitions.
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>>;
 

@@ -130,7 +130,8 @@ impl Operator {
         let mut progress = BTreeMap::new();
         if let Some(run) = folded {
             // The store of an operator with limited access has no registers. That operator was allowed to read the run.
-            for stored in read_reports(&*self.client.unrestricted().store, run).await? {
+            let store = &*self.client.unrestricted().store;
+            for stored in read_reports(store.shard_of_tenant(&run.tenant).unwrap_or(store), run).await? {
                 // The page of a run that is quarantined for a damaged report must still open.
                 if let Ok(Report { progress: Some((text, at)), .. }) = stored.report() {
                     progress.insert(stored.attempt.call, StepProgress { text, at });

@@ -256,6 +256,10 @@ impl<O: Send + Sync + 'static> Store for InterceptedStore<O> {
     fn shards(&self) -> Vec<&dyn Store> {
         self.store.shards()
     }
+
+    fn shard_of_tenant(&self, tenant: &str) -> Option<&dyn Store> {
+        self.store.shard_of_tenant(tenant)
+    }
 }
 
 impl<O: Send + Sync + 'static> OperationStore for InterceptedStore<O> {

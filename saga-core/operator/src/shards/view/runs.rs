@@ -152,6 +152,10 @@ impl Store for ShardedStore {
         self.shards.values.iter().map(|store| &**store as &dyn Store).collect()
     }
 
+    fn shard_of_tenant(&self, tenant: &str) -> Option<&dyn Store> {
+        Some(&**self.shards.of(tenant))
+    }
+
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
         Box::pin(self.merged(page, move |store, page| store.reviews(only_open, page), ReviewRow::sort_key))
     }
