@@ -132,6 +132,11 @@ pub async fn billing(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
+pub fn admin() -> Principal {
+    let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
+    Principal { actor, role: Role::Admin, payloads: false, origin: "a test".to_owned() }
+}
+
 /// A store and a bank that several workers can share.
 pub struct Site {
     pub store: Arc<MemoryStore>,
@@ -206,9 +211,7 @@ impl Site {
     }
 
     pub fn operator(&self) -> Operator {
-        let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
-        let admin = Principal { actor, role: Role::Admin, payloads: false, origin: "a test".to_owned() };
-        OperatorClient::new(self.store.clone()).operator(admin)
+        OperatorClient::new(self.store.clone()).operator(admin())
     }
 
     pub async fn registers(&self, prefix: &str) -> usize {

@@ -1,5 +1,6 @@
 //! `run_due`: an invocation does all that is due, stays within its budget, and leaves nothing behind.
 
+mod deploys;
 mod long_steps;
 mod periodic;
 

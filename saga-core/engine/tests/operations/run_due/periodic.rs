@@ -1,16 +1,18 @@
 //! The periodic tasks of a permanent worker also happen in short invocations, and the gaps cause no false alarm.
 
-use super::{client, follow_reports, invoke, napping};
+use super::{BUDGET, booking, client, follow_reports, invoke, napping};
 use crate::outages::bank::*;
+use saga_core::blobs::{BlobStore, Blobs, MemoryBlobs};
 use saga_core::decide::State;
 use saga_core::journal::{Decision, Reason};
-use saga_core::store::Store;
+use saga_core::operator::OperatorClient;
 use saga_core::time::{hours, minutes, seconds};
 use saga_core::{
-    Defaults, Incident, IncidentCause, IncidentNotifier, Limit, Notice, Notifier, NotifyError, PlainFailure,
-    Resolution, Saga, StepCx, saga, step,
+    Client, Defaults, Engine, Incident, IncidentCause, IncidentNotifier, Limit, Notice, Notifier, NotifyError,
+    PlainFailure, Resolution, Saga, StepCx, saga, step,
 };
 use saga_model::recovery::Recovery;
+use saga_store::{Clock, ManualClock, MemoryStore, Store, SystemClock};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -193,4 +195,21 @@ async fn a_saga_that_no_invocation_has_is_missing_after_the_usual_time() {
     sleep(minutes(2)).await;
     invoke(&site, site.builder()).await;
     assert_eq!(site.reviews().await.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_blobs_of_a_purged_run_are_removed() {
+    // The blob store dates its pieces by the system's clock.
+    let clock = ManualClock::at(SystemClock.reading());
+    let (store, pieces) = (Arc::new(MemoryStore::with_clock(clock.clone())), MemoryBlobs::default());
+    let blobs = Blobs::new(pieces.clone()).above(1);
+    let invocation = || Engine::builder(store.clone(), Bank::default()).saga::<booking>().blobs(blobs.clone());
+    let run = Client::new(store.clone()).with_blobs(blobs.clone()).start(booking(1_000)).await.unwrap();
+    invocation().run_due(BUDGET).await.unwrap();
+    assert_eq!(pieces.owners().await.unwrap(), [run.id()]);
+
+    clock.advance(hours(2));
+    OperatorClient::new(store.clone()).operator(admin()).purge(Duration::ZERO, "retention").await.unwrap();
+    invocation().run_due(BUDGET).await.unwrap();
+    assert!(pieces.owners().await.unwrap().is_empty());
 }
