@@ -109,10 +109,8 @@ impl RunDriver {
         let input = self.attempt_input(state);
         let cancelled: Arc<CancelFlag> = Arc::default();
         let contract = step.contract();
-        let spans = match Fields::of(shared.registry.retries.version()) {
-            Fields::All => AttemptSpans::new(name, start, &sent),
-            Fields::Lean => AttemptSpans::lean(name, start, state.key.is_some().then_some(&*sent)),
-        };
+        let fields = Fields::of(shared.registry.retries.version());
+        let spans = AttemptSpans::new(name, start, &sent, state.key.is_none(), fields);
         // A transactional attempt may hold the store's only write lock.
         let registers = shared.key_forms.clone().filter(|_| !contract.is_transactional());
         let started_at = shared.clock.now();

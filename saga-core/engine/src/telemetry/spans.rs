@@ -28,32 +28,45 @@ impl Fields {
     pub(crate) fn of(defaults: Defaults) -> Fields {
         if defaults >= Defaults::V1 && !has_propagator() { Fields::Lean } else { Fields::All }
     }
+
+    fn exported_name(self, operation: &str, subject: &str) -> Option<String> {
+        match self {
+            Fields::All => exported_name(operation, subject),
+            Fields::Lean => None,
+        }
+    }
+
+    /// Returns the value of a field that repeats another one under its name for OpenTelemetry.
+    fn repeated<T>(self, value: T) -> Option<T> {
+        self.unless_usual(true, value)
+    }
+
+    /// Returns the value of a field that a lean span has only if it is not the usual one.
+    fn unless_usual<T>(self, is_usual: bool, value: T) -> Option<T> {
+        (self == Fields::All || !is_usual).then_some(value)
+    }
 }
 
 /// Returns the span that covers a run while one worker drives it. `key` is the run's idempotency key.
 pub(crate) fn of_run(run: &Run, key: &str, fields: Fields) -> Span {
     let Run { id, saga, version, tenant, .. } = run;
     let context = (!run.context().is_empty()).then(|| display(run.context()));
-    if fields == Fields::Lean {
-        let tenant = (!tenant.is_empty()).then_some(tenant);
-        // The key of a run defaults to its ID.
-        let key = (key.parse::<RunId>().ok() != Some(*id)).then_some(key);
-        return info_span!("run", run = %id, saga, version, tenant, key, context);
-    }
+    // The key of a run defaults to its ID.
+    let has_default_key = fields == Fields::Lean && key.parse::<RunId>().ok() == Some(*id);
     info_span!(
         "run",
         run = %id,
         saga,
         version,
-        tenant,
-        key,
+        tenant = fields.unless_usual(tenant.is_empty(), tenant),
+        key = fields.unless_usual(has_default_key, key),
         context,
-        otel.name = exported_name("run", saga),
-        typed_sagas.run.id = %id,
-        typed_sagas.run.key = key,
-        typed_sagas.saga.name = saga,
-        typed_sagas.saga.version = i64::from(*version),
-        typed_sagas.tenant = tenant,
+        otel.name = fields.exported_name("run", saga),
+        typed_sagas.run.id = fields.repeated(display(id)),
+        typed_sagas.run.key = fields.repeated(key),
+        typed_sagas.saga.name = fields.repeated(saga),
+        typed_sagas.saga.version = fields.repeated(i64::from(*version)),
+        typed_sagas.tenant = fields.repeated(tenant),
     )
 }
 
@@ -64,17 +77,24 @@ pub(crate) struct AttemptSpans {
 }
 
 impl AttemptSpans {
-    pub(crate) fn new(name: &'static str, start: AttemptStart, key: &str) -> AttemptSpans {
+    /// The usual form of `key` is `run:call:step`.
+    pub(crate) fn new(
+        name: &'static str,
+        start: AttemptStart,
+        key: &str,
+        has_usual_key: bool,
+        fields: Fields,
+    ) -> AttemptSpans {
         let AttemptStart { call, phase, attempt } = start;
         let step = info_span!(
             "step",
             step = name,
             call = call.0,
-            idempotency_key = key,
-            otel.name = exported_name("step", name),
-            typed_sagas.step.name = name,
-            typed_sagas.step.call = i64::from(call.0),
-            typed_sagas.step.idempotency_key = key,
+            idempotency_key = fields.unless_usual(has_usual_key, key),
+            otel.name = fields.exported_name("step", name),
+            typed_sagas.step.name = fields.repeated(name),
+            typed_sagas.step.call = fields.repeated(i64::from(call.0)),
+            typed_sagas.step.idempotency_key = fields.repeated(key),
             otel.status_code = Empty,
             "error.type" = Empty,
         );
@@ -82,31 +102,14 @@ impl AttemptSpans {
         let attempt = info_span!(
             parent: &step,
             "attempt",
-            phase = phase.name(),
+            phase = fields.unless_usual(phase == Phase::Forward, phase.name()),
             attempt,
-            otel.name = exported_name(operation, name),
-            typed_sagas.attempt.phase = phase.name(),
-            typed_sagas.attempt.number = i64::from(attempt),
+            otel.name = fields.exported_name(operation, name),
+            typed_sagas.attempt.phase = fields.repeated(phase.name()),
+            typed_sagas.attempt.number = fields.repeated(i64::from(attempt)),
             otel.status_code = Empty,
             "error.type" = Empty,
         );
-        AttemptSpans { attempt, step }
-    }
-
-    /// Like [`AttemptSpans::new`], with [`Fields::Lean`]. `key` is `None` if it has the usual form, `run:call:step`.
-    pub(crate) fn lean(name: &'static str, start: AttemptStart, key: Option<&str>) -> AttemptSpans {
-        let AttemptStart { call, phase, attempt } = start;
-        let step = info_span!(
-            "step",
-            step = name,
-            call = call.0,
-            idempotency_key = key,
-            otel.status_code = Empty,
-            "error.type" = Empty,
-        );
-        let phase = (phase != Phase::Forward).then(|| phase.name());
-        let attempt =
-            info_span!(parent: &step, "attempt", phase, attempt, otel.status_code = Empty, "error.type" = Empty);
         AttemptSpans { attempt, step }
     }
 
