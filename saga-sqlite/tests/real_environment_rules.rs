@@ -6,7 +6,7 @@ use crate::real_environment::shop::{Bug, Services, charge, checkout, register};
 use crate::real_environment::{DOWNLOAD, check_books, database, services, simulation};
 use saga_core::decide::State as RunState;
 use saga_core::simulate::{End, Explore, Network, explore};
-use saga_core::{PlainFailure, Saga, StepCx, saga, step};
+use saga_core::{PlainFailure, Saga, StepCx, UndoCx, child, continue_as_new, saga, step};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -162,4 +162,91 @@ fn a_run_without_an_effect_is_no_proof() {
 fn a_step_that_hangs_is_reported() {
     let found = browsing(true).replay("").unwrap_err();
     assert!(found.fault.starts_with("look (0) hangs: it has not returned after 5s"), "{found}");
+}
+
+#[derive(Default)]
+pub struct Seat {
+    is_held: AtomicBool,
+}
+
+#[step(compensable(undo = free_seat), idempotent)]
+pub async fn hold_seat(cx: &StepCx<Seat>) -> Result<(), PlainFailure> {
+    cx.env().is_held.store(true, Ordering::Relaxed);
+    Ok(())
+}
+
+async fn free_seat(cx: &UndoCx<Seat>) -> Result<(), PlainFailure> {
+    cx.env().is_held.store(false, Ordering::Relaxed);
+    Ok(())
+}
+
+#[step(read_only, idempotent)]
+pub async fn verify_card(_cx: &StepCx<Seat>, error: Option<String>) -> Result<(), PlainFailure> {
+    error.map_or(Ok(()), |error| Err(PlainFailure::refused(error)))
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn ticket(cx: &mut Saga, holds_seat: bool, error: Option<String>) -> Result<(), PlainFailure> {
+    if holds_seat {
+        hold_seat(cx).await?;
+    }
+    verify_card(cx, error).await.map_err(|_| PlainFailure::refused("no ticket"))?;
+    Ok(())
+}
+
+fn tickets(holds_seat: bool, error: Option<&'static str>) -> Explore<ticket, Seat> {
+    explore(move || ticket(holds_seat, error.map(str::to_owned))).real_environment(
+        async |_| (Seat::default(), ()),
+        async |seat, (), end| {
+            if !end.needs_person() {
+                assert_eq!(seat.is_held.load(Ordering::Relaxed), end.state == RunState::Completed);
+            }
+        },
+    )
+}
+
+#[test]
+fn a_saga_that_never_completes_is_no_proof() {
+    for holds_seat in [false, true] {
+        let fault = tickets(holds_seat, Some("no such table: cards")).run().unwrap_err().fault;
+        assert!(fault.starts_with("this test proves nothing, because the saga fails even without faults"), "{fault}");
+        let step = format!("the step verify_card ({}): no such table: cards", u8::from(holds_seat));
+        assert!(fault.contains(&step) && fault.contains("the saga ticket: no ticket"), "{fault}");
+        assert!(fault.contains("`.expect_failure(") && !fault.contains("hold_seat"), "{fault}");
+    }
+}
+
+#[test]
+fn a_declined_card_can_be_tested_on_purpose() {
+    for (holds_seat, text) in [(false, "declined"), (true, "declined"), (true, "no ticket")] {
+        let summary = tickets(holds_seat, Some("the card was declined")).expect_failure(text).prove();
+        assert!(summary.played > 1, "{summary}");
+    }
+}
+
+#[test]
+fn only_the_expected_failure_is_accepted() {
+    let fault = tickets(true, Some("no such table: cards")).expect_failure("declined").run().unwrap_err().fault;
+    assert!(fault.contains("fails differently") && fault.contains("no such table: cards"), "{fault}");
+    let fault = tickets(true, None).expect_failure("declined").run().unwrap_err().fault;
+    assert!(fault.ends_with("the saga does not fail without faults"), "{fault}");
+    let fault = explore(|| browse(false)).expect_failure("declined").run().unwrap_err().fault;
+    assert!(fault.contains("needs `.real_environment(..)`"), "{fault}");
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn season_ticket(cx: &mut Saga, is_second_turn: bool) -> Result<(), PlainFailure> {
+    if !is_second_turn {
+        return continue_as_new(cx, season_ticket(true)).await;
+    }
+    child(cx, ticket(true, Some("no such table: cards".to_owned()))).await?;
+    Ok(())
+}
+
+#[test]
+fn a_failure_in_a_child_of_a_later_turn_names_its_step() {
+    let simulation =
+        explore(|| season_ticket(false)).real_environment(async |_| (Seat::default(), ()), async |_, _, _| {});
+    let fault = simulation.with_children().run().unwrap_err().fault;
+    assert!(fault.contains("the step verify_card (1): no such table: cards"), "{fault}");
 }

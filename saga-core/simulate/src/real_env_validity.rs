@@ -4,6 +4,7 @@ use super::choice::Schedule;
 use super::chooser::{Chooser, Strategy};
 use super::driver::{Execution, ScheduleEnd, Simulation};
 use super::invariants::base::End;
+use saga_model::journal::Cause;
 use std::sync::Arc;
 
 /// Appears in the output of `--nocapture`, in front of the panic that shows that the check works.
@@ -21,8 +22,10 @@ fn without_faults() -> Chooser {
 }
 
 impl Simulation {
-    /// Fails if the happy path has no effect, or goes differently a second time. Returns `None` without a real
-    /// environment, and if the happy path has a violation, which the search will report.
+    /// Fails if the happy path does not end as the test expects, has no effect, or goes differently a second time.
+    ///
+    /// Returns `None` if there is nothing to test the check with: without a real environment, after an expected failure
+    /// without effects, and if the happy path has a violation, which the search will report.
     pub(crate) fn repeat_happy_path(&self) -> Result<Option<HappyPath>, String> {
         let Some(test) = &self.setup.real_env else { return Ok(None) };
         let fixture = test.start(None)?;
@@ -30,7 +33,9 @@ impl Simulation {
         let effects = fixture.env.effects();
         drop(fixture);
         let ScheduleEnd::Idle(end, _) = &first.end else { return Ok(None) };
-        if effects == 0 {
+        let expected_failure = self.setup.expected_failure.as_deref();
+        check_failure(end, expected_failure)?;
+        if effects == 0 && expected_failure.is_none() {
             return Err(format!(
                 "this test proves nothing, because no real step has an effect even without faults (the run's state is \
                  `{}`): create the rows and the mock's records that the saga needs",
@@ -43,7 +48,7 @@ impl Simulation {
                  creates the environment must reset the tables and the mocks, and no other test may use them"
             ));
         }
-        Ok(Some(HappyPath { end: end.duplicate(), effects }))
+        Ok((effects > 0).then(|| HappyPath { end: end.duplicate(), effects }))
     }
 
     /// Fails if the test's check accepts the end of the happy path together with the books of every earlier moment.
@@ -66,6 +71,55 @@ impl Simulation {
             end.state
         ))
     }
+}
+
+/// Fails unless the happy path unwinds exactly if the test expects that, and for the expected reason.
+///
+/// If the test's database lacks a table, every schedule unwinds at the step that needs it, and the books are correct.
+fn check_failure(end: &End, expected: Option<&str>) -> Result<(), String> {
+    match (failure_messages(end), expected) {
+        (None, None) => Ok(()),
+        (None, Some(text)) => {
+            Err(format!("the test expects a failure with \"{text}\", but the saga does not fail without faults"))
+        }
+        (Some(messages), None) => Err(format!(
+            "this test proves nothing, because the saga fails even without faults:{}\nCreate the tables, the rows and \
+             the mock's records that the saga needs. To test this failure on purpose, add `.expect_failure(\"..\")` \
+             with a part of its message",
+            list(&messages)
+        )),
+        (Some(messages), Some(text)) if messages.iter().any(|(_, message)| message.contains(text)) => Ok(()),
+        (Some(messages), Some(text)) => Err(format!(
+            "the test expects a failure with \"{text}\", but without faults the saga fails differently:{}",
+            list(&messages)
+        )),
+    }
+}
+
+/// If the last turn of the run has unwound, returns each step that has failed and then the saga, with their messages.
+fn failure_messages(end: &End) -> Option<Vec<(String, String)>> {
+    let next_turn = |turn: &&End| end.children.iter().find(|other| Some(other.run.id) == turn.run.next_turn);
+    let last_turn = &std::iter::successors(Some(end), next_turn).last()?.run;
+    let reason = match last_turn.cause.as_deref()? {
+        Cause::Refused { message, .. } => message,
+        Cause::Cancelled { reason, .. } => reason,
+        Cause::DeadlineExceeded => "its deadline has passed",
+        Cause::Decided { .. } => "an operator has unwound it",
+    };
+    let mut messages = Vec::new();
+    for (call, step) in std::iter::once(end).chain(&end.children).flat_map(|end| end.run.steps()) {
+        if let (None, Some((report, _))) = (step.output(), step.forward.last.as_deref()) {
+            let code = report.code.as_ref().map(|code| format!(" ({code})")).unwrap_or_default();
+            messages.push((format!("the step {} ({call})", step.step), format!("{}{code}", report.message)));
+        }
+    }
+    messages.push((format!("the saga {}", last_turn.saga), reason.to_owned()));
+    Some(messages)
+}
+
+fn list(messages: &[(String, String)]) -> String {
+    let lines = Vec::from_iter(messages.iter().map(|(subject, message)| format!("\n  {subject}: {message}")));
+    lines.concat()
 }
 
 fn difference(first: &Execution, second: &Execution) -> Option<String> {

@@ -51,6 +51,8 @@ pub(crate) struct Setup {
     pub(crate) allows_violation_reviews: bool,
     pub(crate) other_store: Option<OtherStore>,
     pub(crate) real_env: Option<RealEnvTest>,
+    /// A part of the message with which the schedule without faults must fail, in a real environment.
+    pub(crate) expected_failure: Option<String>,
     pub(crate) executed: Arc<Executed>,
     /// The serialized definitions of old and new workers. Cached, because serializing is as slow as an execution.
     pub(crate) described: [OnceLock<Vec<(DefinitionRow, String)>>; 2],

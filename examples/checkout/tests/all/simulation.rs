@@ -36,7 +36,6 @@ async fn no_fault_breaks_the_books() {
         .prove_async()
         .await;
     assert!(summary.modelled.is_empty() && summary.untested.is_empty(), "{summary}");
-    assert!(summary.ends.keys().any(|end| end.starts_with("completed")), "{summary}");
     // ANCHOR_END: test
     eprintln!("{summary}");
 }

@@ -27,9 +27,12 @@ impl<S: SagaType> Explore<S> {
     /// step's `timeout` in real time, but at least 5 and at most 60 seconds. Each closure may take 60 seconds. A
     /// transactional step commits in your store, where each of its attempts leaves an ended run of the saga `unit_test`.
     ///
-    /// The simulation fails if its schedule without faults has no effect or cannot be repeated, or if `check` would
-    /// accept that run's end at every earlier moment too. [Events](Explore::everything), [restores](Explore::restores)
-    /// and `mock` are not available, because they change effects without running your code.
+    /// The simulation fails if its schedule without faults [unwinds](Explore::expect_failure), has no effect or cannot
+    /// be repeated, or if `check` would accept that run's end at every earlier moment too. That schedule sends the first
+    /// [signal](Explore::signal) that fits each wait.
+    ///
+    /// [Events](Explore::everything), [restores](Explore::restores) and `mock` are not available, because they change
+    /// effects without running your code.
     pub fn real_environment<P: Send + Sync + 'static, M: Send + Sync + 'static>(
         self,
         create: impl AsyncFn(Network) -> (P, M) + Send + Sync + 'static,
@@ -44,6 +47,19 @@ impl<S: SagaType> Explore<S> {
             explore.setup.faults = 1;
         }
         explore
+    }
+}
+
+impl<S: SagaType, P> Explore<S, P> {
+    /// Declares that the saga fails even without faults in its [real environment](Explore::real_environment), as it
+    /// does with a card that is declined: `.expect_failure("card_declined")`.
+    ///
+    /// Such a simulation fails otherwise, because a saga that lacks a table would keep correct books too. It still
+    /// fails if the saga completes, or if `text` is neither in the saga's error nor in the message or code of a step
+    /// that has failed. A replay does not check this.
+    pub fn expect_failure(mut self, text: impl Into<String>) -> Self {
+        self.setup.expected_failure = Some(text.into());
+        self
     }
 }
 
@@ -86,7 +102,10 @@ async fn on_another_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 
 
 /// Returns the reason why a simulation with a real environment cannot run, if there is one.
 pub(super) fn config_error(setup: &Setup) -> Option<&'static str> {
-    setup.real_env.as_ref()?;
+    if setup.real_env.is_none() {
+        let message = "`.expect_failure(..)` needs `.real_environment(..)`: elsewhere, assert the end in `.check(..)`";
+        return setup.expected_failure.is_some().then_some(message);
+    }
     if setup.events.is_some() || setup.has_restores || setup.other_store.is_some() {
         return Some(
             "`.real_environment(..)` cannot be combined with events, deploys or restores, which change effects without \
