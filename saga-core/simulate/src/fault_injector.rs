@@ -24,7 +24,7 @@ use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::step_table::{AnyStep, ApplyHooks, AttemptFuture, AttemptInput, AttemptResult};
 use saga_engine::authoring::{AttemptCx, CheckResult, DecodeError, FailureReport};
 use saga_model::contract::{Class, DEFAULT_MEMORY, Idempotency, StepContract};
-use saga_model::decide::{Outcome, RetryDefaults};
+use saga_model::decide::{Outcome, RetryDefaults, can_resume};
 use saga_model::journal::Phase;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId};
@@ -291,10 +291,14 @@ impl FaultInjector {
 
     /// Sends the request, and has the driver stop the worker. Never completes, so the engine interrupts the attempt.
     async fn stop(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
+        let (call, is_resumable) = ((cx.run, cx.call), can_resume(self.contract(), cx.reporter.has_checkpoints));
         if phase == Phase::Forward {
             self.keep_in_progress(cx, input).await;
         } else {
             self.deliver(phase, cx, input, false).await?;
+        }
+        if is_resumable {
+            long_steps::use_up_budget(&self.context, self.worker, call).await;
         }
         self.context.record().stopping = Some(self.generation);
         self.context.chooser.wake_driver.notify_one();

@@ -4,6 +4,7 @@ use super::context::Context;
 use super::events::handovers;
 use super::events::reports::LATENCY;
 use super::fault_injector::{FaultInjector, FirstSenders};
+use super::long_steps;
 use super::network::real_io::BlockingThreads;
 use super::real_step::Outside;
 use super::record::{Generation, Rollout};
@@ -67,6 +68,9 @@ impl<'a> Fleet<'a> {
                 worker.stop(Duration::ZERO).await;
                 context.chooser.retire(number);
             }
+        }
+        if stopping.is_some() {
+            long_steps::check_stop(&context).await?;
         }
         for &generation in generations {
             if self.workers_of(generation).last().is_none_or(|(number, _)| !context.chooser.is_healthy(number)) {

@@ -3,13 +3,15 @@
 use super::choice::Choice;
 use super::context::Context;
 use super::invariants::base::End;
+use super::record::Call;
 use saga_engine::authoring::AttemptCx;
 use saga_engine::authoring::reporter::Reporter;
 use saga_engine::authoring::step::AttemptEnd;
 use saga_model::decide::Outcome;
 use saga_model::exchange::HEARTBEAT_MISSED;
-use saga_model::journal::Phase;
+use saga_model::journal::{Entry, Phase};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Returns the faults that this attempt can have. The model of a step saves no checkpoints.
 pub(crate) fn faults(phase: Phase, cx: &AttemptCx, is_model: bool) -> impl Iterator<Item = Choice> {
@@ -43,6 +45,29 @@ pub(crate) async fn run(reporter: Arc<Reporter>, attempt: impl Future<Output = A
         if reporter.is_ended() {
             return Ok(Outcome::Interrupted.into());
         }
+    }
+}
+
+/// Makes the coming stop of the worker the end of a `run_due`, in which the call's attempt had the whole budget.
+pub(crate) async fn use_up_budget(context: &Context, worker: u32, call: Call) {
+    let Ok(length) = context.with_run(call.0, |run| run.length).await else { return };
+    if let Some(engine) = context.workers().get(worker as usize - 1) {
+        // A longer budget would only add a wait.
+        engine.set_budget(Duration::ZERO);
+        context.record().out_of_budget = Some((call, length));
+    }
+}
+
+/// Fails if an attempt that has used up a budget has neither saved a checkpoint nor counted as a failure.
+pub(crate) async fn check_stop(context: &Context) -> Result<(), String> {
+    let Some(((run, call), length)) = context.record().out_of_budget.take() else { return Ok(()) };
+    let entries = context.entries(run, length).await;
+    match entries.iter().find(|entry| entry.call() == Some(call)) {
+        Some(Entry::AttemptInterrupted { .. }) => Err(format!(
+            "an attempt of call {call} made no progress in a whole budget, but does not count as failed: `run_due` would \
+             repeat it for ever"
+        )),
+        _ => Ok(()),
     }
 }
 

@@ -73,6 +73,8 @@ pub(crate) struct Record {
     pub(crate) handed_over: BTreeSet<RunId>,
     /// The generation whose workers must stop cleanly.
     pub(crate) stopping: Option<Generation>,
+    /// The call whose attempt that stop cuts off at the end of a budget, and the length of its run's journal.
+    pub(crate) out_of_budget: Option<(Call, u64)>,
     pub(crate) restarts: u32,
     pub(crate) archived: Vec<RunSnapshot>,
     /// The invariants ignore delays until this time, because a lost worker, a pause or an outage explains them.

@@ -1,4 +1,4 @@
-//! The simulator lets a worker die after a checkpoint, and lets a step with a heartbeat stall.
+//! The simulator lets a worker die after a checkpoint or use up its budget, and lets a step with a heartbeat stall.
 
 use saga_core::decide::State;
 use saga_core::simulate::{End, Explore, World, explore};
@@ -82,6 +82,19 @@ fn the_engine_gives_a_stalled_step_up() {
     };
     let found = simulation(false).check("no heartbeat is missed", has_not_stalled).faults(1).run().unwrap_err();
     assert!(found.to_string().contains("=stall"), "{found}");
+}
+
+/// Returns whether the last failure of a step, in any run, has this code.
+fn has_failed_with(end: &End, code: &str) -> bool {
+    let steps = std::iter::once(end).chain(&end.children).flat_map(|end| end.run.steps());
+    let mut failures = steps.filter_map(|(_, step)| step.forward.last.as_deref());
+    failures.any(|(report, _)| report.code.as_deref() == Some(code))
+}
+
+#[test]
+fn a_stop_without_a_new_checkpoint_is_a_timeout() {
+    // Choice point 1 is the first attempt.
+    simulation(false).check("it times out", |end| has_failed_with(end, "timed_out")).replay("v3 1=stopped").unwrap();
 }
 
 #[step(read_only, idempotent, timeout = "10m", heartbeat = "30s")]

@@ -7,9 +7,8 @@ use crate::key_forms::WrittenRegister;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::LoadError;
 use crate::storage::progress::{StoredReport, read_reports};
-use saga_model::contract::{Class, StepContract};
-use saga_model::decide::{AttemptStart, Outcome};
-use saga_model::exchange::FailureReport;
+use saga_model::contract::StepContract;
+use saga_model::decide::{AttemptStart, Interruption, Outcome, outcome_at_stop};
 use saga_model::journal::{Broken, Phase};
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
@@ -71,19 +70,14 @@ impl RunDriver {
     }
 
     /// Returns the outcome of an attempt that is still running when its worker stops.
-    ///
-    /// An undo that takes ten minutes never ends in invocations of one minute. If its interruptions were free, they would
-    /// go on for ever, and nobody would be told.
     pub(super) fn outcome_at_stop(&self, shared: &Shared, attempt: &AttemptInfo) -> Outcome {
-        let elapsed = shared.clock.now().since(attempt.started_at);
-        let had_enough_time = shared.checkpoint_within.get().is_some_and(|limit| elapsed >= *limit);
-        let has_advanced = self.run.checkpoint_entry(attempt.call, attempt.reporter.0.checkpoint()).is_some();
-        if has_advanced || !had_enough_time {
-            return Outcome::Interrupted;
-        }
-        let message =
-            "the attempt neither ended nor saved a new checkpoint within the budget of `run_due`: raise the budget";
-        Outcome::Failed(FailureReport::internal(Class::Unknown, "timed_out", message), None)
+        let interruption = Interruption {
+            call: attempt.call,
+            elapsed: shared.clock.now().since(attempt.started_at),
+            checkpoint: attempt.reporter.0.checkpoint(),
+            budget: shared.budget.get().copied(),
+        };
+        outcome_at_stop(&self.run, interruption)
     }
 
     fn record_checkpoint(

@@ -393,7 +393,7 @@ impl EngineBuilder<()> {
             clock: StoreClock::new(now),
             leases: Arc::default(),
             stopping: SetOnce::new(),
-            checkpoint_within: Default::default(),
+            budget: Default::default(),
             due: Arc::default(),
             completions: Arc::default(),
             review_opened: Notify::new(),

@@ -154,6 +154,11 @@ impl<P> Engine<P> {
         self.abort_loops();
     }
 
+    /// Makes a stop of this worker count as the end of a `run_due` with this budget.
+    pub fn set_budget(&self, budget: Duration) {
+        self.worker.shared.budget.get_or_init(|| budget);
+    }
+
     /// Renews the leases now, even if the worker holds no run.
     pub fn renew_now(&self) {
         self.worker.shared.leases.taken.notify_one();

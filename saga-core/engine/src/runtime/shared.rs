@@ -53,8 +53,8 @@ pub(crate) struct Shared {
     pub(crate) leases: Arc<HeldLeases>,
     /// Holds the end of the grace period once a stop is requested. Until then, checking it takes no lock.
     pub(crate) stopping: SetOnce<Mutex<Instant>>,
-    /// Set by `run_due`. An attempt that the stop interrupts has timed out if it ran this long without a new checkpoint.
-    pub(crate) checkpoint_within: OnceLock<Duration>,
+    /// The length of the budget, if the worker belongs to an invocation of `run_due`.
+    pub(crate) budget: OnceLock<Duration>,
     /// Notified when a run may be due, because it was created or an inbox item arrived.
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,

@@ -448,3 +448,24 @@ fn a_request_stays_pending_until_it_has_a_result() {
         assert_eq!(run_of(&entries).is_still_pending(CallNumber(0)), is_pending, "{later:?}");
     }
 }
+
+#[test]
+fn an_interrupted_attempt_times_out_only_after_half_a_budget_without_a_new_checkpoint() {
+    let (call, minute) = (CallNumber(0), Some(Duration::from_secs(60)));
+    let rows = |rows: u32| Some(Payload::of(&rows).unwrap());
+    let fresh = run_of(&[STARTED, PAY_INTENDED]);
+    let mut resumed = fresh.clone();
+    resumed.apply(&fresh.checkpoint_entry(call, rows(1)).unwrap(), Timestamp(0)).unwrap();
+    for (run, budget, seconds, checkpoint, expected) in [
+        (&fresh, minute, 30, None, "timed_out"),
+        (&fresh, minute, 29, None, "interrupted"),
+        (&fresh, None, 3_600, None, "interrupted"),
+        (&fresh, minute, 60, rows(1), "interrupted"),
+        (&resumed, minute, 60, rows(1), "timed_out"),
+        (&resumed, minute, 60, rows(2), "interrupted"),
+    ] {
+        let interruption = Interruption { call, elapsed: Duration::from_secs(seconds), checkpoint, budget };
+        let case = format!("{interruption:?}");
+        assert_eq!(outcome_at_stop(run, interruption).error_type(), Some(expected), "{case}");
+    }
+}

@@ -70,7 +70,8 @@ pub enum Choice {
     Killed,
     /// A gateway gives up at once, but the request stays in progress, and takes effect just before its timeout.
     InProgress,
-    /// The worker stops gracefully during a request, which stays in progress.
+    /// The worker stops gracefully during a request, which stays in progress. For a step that resumes from checkpoints,
+    /// the stop is the end of a budget of `run_due` without a new checkpoint.
     Stopped,
     /// The request takes effect, and the step then returns a transient error of its own, such as a pool timeout.
     LocalError,

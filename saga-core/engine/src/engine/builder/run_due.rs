@@ -6,7 +6,8 @@ use crate::engine::build_error::BuildError;
 use crate::runtime::registry::{RegisteredSaga, Registry};
 use crate::sync::Mutex;
 use crate::worker::invocation::Invocation;
-use saga_model::contract::{OnUnknown, StepContract};
+use saga_model::contract::StepContract;
+use saga_model::decide;
 use saga_store::{Budget, DueReport, StoreError};
 use std::pin::Pin;
 use std::time::Duration;
@@ -55,7 +56,7 @@ impl EngineBuilder<()> {
         let too_slow = |_| StoreError::Unavailable("no response within the budget".to_owned());
         let (worker, client, notifier) =
             timeout_at(budget.last_start, self.check_and_build()).await.map_err(too_slow)??;
-        worker.shared.checkpoint_within.get_or_init(|| length / 2);
+        worker.shared.budget.get_or_init(|| length);
         let loops = Mutex::new(worker.spawn_execution_loops());
         let engine = Engine::<()> { worker: worker.clone(), client: client.clone(), loops, _environment: None };
         let invocation = Invocation::new(worker, client, notifier);
@@ -78,8 +79,7 @@ fn start_budget(registry: &Registry, budget: Duration) -> Result<Budget, BuildEr
     })
 }
 
-/// Returns whether an interrupted attempt of the step is repeated from its checkpoint, without a person.
 fn can_resume(saga: &RegisteredSaga, step: &StepContract) -> bool {
     let has_checkpoints = saga.steps.extras.get(step.name).is_some_and(|extras| extras.checkpoint.is_some());
-    has_checkpoints && step.may_be_sent_again() && step.unknown == OnUnknown::Resolve
+    decide::can_resume(step, has_checkpoints)
 }
