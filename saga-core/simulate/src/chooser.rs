@@ -165,6 +165,11 @@ impl Chooser {
         self.inner().visited.iter().any(|visited| fits(visited.taken))
     }
 
+    /// Returns the index of the first choice point at which this choice was taken.
+    pub(crate) fn position_of(&self, choice: Choice) -> Option<usize> {
+        self.inner().visited.iter().position(|visited| visited.taken == choice)
+    }
+
     pub(crate) fn last_choice(&self) -> Option<Choice> {
         self.inner().visited.last().map(|visited| visited.taken)
     }

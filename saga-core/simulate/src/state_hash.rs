@@ -82,9 +82,12 @@ impl Context {
                 &registers.registers_from(once::REGISTER_PREFIX, LONGEST_BATCH).await.unwrap_or_default(),
             );
         }
+        // An import that skips a row when it resumes ends with the same journal and effects as any other. Only the test's
+        // checks see the rows, so such an execution must not be pruned before its end.
+        let partial_attempt = self.chooser.position_of(Choice::DieAfterCheckpoint);
+        state.add(partial_attempt);
         // Until another worker has claimed the run, only its register shows how far a dead worker's attempt had come.
-        let has_partial_attempt = self.chooser.has_taken(|choice| choice == Choice::DieAfterCheckpoint);
-        if let Some(registers) = self.store.registers().filter(|_| has_partial_attempt) {
+        if let Some(registers) = self.store.registers().filter(|_| partial_attempt.is_some()) {
             let page = RegisterPage::read(registers, progress::REGISTER_PREFIX, None).await;
             page.iter().flat_map(|page| &page.entries).for_each(|(_, text)| state.text(text.as_bytes()));
         }
