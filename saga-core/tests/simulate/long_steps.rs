@@ -3,7 +3,7 @@
 use saga_core::decide::State;
 use saga_core::simulate::{End, Explore, World, explore};
 use saga_core::time::seconds;
-use saga_core::{PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{PlainFailure, RunsOn, Saga, Start, StepCx, UndoCx, child, continue_as_new, saga, step};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
@@ -95,6 +95,51 @@ fn has_failed_with(end: &End, code: &str) -> bool {
 fn a_stop_without_a_new_checkpoint_is_a_timeout() {
     // Choice point 1 is the first attempt.
     simulation(false).check("it times out", |end| has_failed_with(end, "timed_out")).replay("v3 1=stopped").unwrap();
+}
+
+#[saga(version = 1, owner = "data")]
+pub async fn load_in_child(cx: &mut Saga) -> Result<(), PlainFailure> {
+    child(cx, load()).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "data")]
+pub async fn load_in_second_turn(cx: &mut Saga, is_second: bool) -> Result<(), PlainFailure> {
+    if !is_second {
+        return continue_as_new(cx, load_in_second_turn(true)).await;
+    }
+    import(cx).await?;
+    Ok(())
+}
+
+/// Asserts that the faults of long steps hit an import in another run than the first.
+fn assert_faults_are_played<S: RunsOn<Warehouse>>(start: fn() -> Start<S>) {
+    let simulation = |skips_a_row| {
+        let warehouse = move |world: &World| Warehouse { world: world.clone(), table: world.state(), skips_a_row };
+        let simulation = explore(start).environment(warehouse).child::<load>().faults(1);
+        simulation.check("a completed import has all rows", |end| {
+            let is_completed = end.children.iter().any(|run| run.state == State::Completed);
+            !is_completed || end.world.state::<Table>().0.lock().unwrap().len() == ROWS as usize
+        })
+    };
+    let summary = simulation(false).prove();
+    assert!(summary.excused.is_empty(), "{summary}");
+    let found = simulation(true).run().unwrap_err();
+    assert!(found.schedule.ends_with("=die-after-checkpoint") && found.fault.contains("all rows"), "{found}");
+    for (code, fault) in [("heartbeat_missed", "=stall"), ("timed_out", "=stopped")] {
+        let found = simulation(false).check(code, move |end| !has_failed_with(end, code)).run().unwrap_err();
+        assert!(found.schedule.contains(fault) && found.fault.ends_with(code), "{found}");
+    }
+}
+
+#[test]
+fn the_faults_of_long_steps_are_played_in_a_child() {
+    assert_faults_are_played(load_in_child);
+}
+
+#[test]
+fn the_faults_of_long_steps_are_played_in_a_later_turn() {
+    assert_faults_are_played(|| load_in_second_turn(false));
 }
 
 #[step(read_only, idempotent, timeout = "10m", heartbeat = "30s")]
