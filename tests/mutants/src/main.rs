@@ -8,6 +8,7 @@ mod combined;
 mod declared;
 mod deployed;
 mod failing;
+mod long_steps;
 mod providers;
 mod restored;
 mod sagas;
@@ -19,6 +20,7 @@ use declared::wrapped::{undone_too_late, unpaid};
 use declared::{bill, bills, forgetful, mailed_bill, order, refunded, reminders, tracked, unshipped};
 use deployed::{has_right_amounts, new, old};
 use failing::{checkout, cluster, database, tenant, wire};
+use long_steps::{imports, leaves_no_rows_after_an_unwind};
 use providers::{booking, funded_payout, letter, payouts, rental, update};
 use restored::{parked, postponed, send_after, send_and_wait, sold_out};
 use saga_core::simulate::{Counterexample, End, Explore, Summary, World, explore};
@@ -120,7 +122,14 @@ const EXPLORATIONS: &[Exploration] = &[
         let setup = explore(|| new::repaid(new::Price::offer())).environment(World::clone);
         check_amounts(setup.deploy_from(|| old::repaid(old::Price::offer())))
     }),
+    ("imports", || explore_imports(None)),
+    ("invalid_row", || explore_imports(Some(1))),
 ];
+
+fn explore_imports(invalid_row: Option<u32>) -> ExploreResult {
+    let setup = explore(move || imports(invalid_row)).environment(World::clone);
+    setup.check("an unwind leaves no rows", leaves_no_rows_after_an_unwind).faults(1).run()
+}
 
 fn check_amounts<S: RunsOn<World>>(deploy: Explore<S, World>) -> ExploreResult {
     deploy.check("every amount is right", has_right_amounts).faults(0).run()

@@ -8,6 +8,7 @@ mod deploys;
 mod doubts;
 mod events;
 mod journal;
+mod long_steps;
 mod restores;
 mod unwinds;
 
@@ -38,6 +39,7 @@ pub(super) fn all() -> Vec<Mutant> {
         claims::MUTANTS,
         restores::MUTANTS,
         deploys::MUTANTS,
+        long_steps::MUTANTS,
     ]
     .concat()
 }
