@@ -2,8 +2,8 @@
 
 use saga_core::decide::State;
 use saga_core::journal::Decision;
-use saga_core::operator::{OperatorAction, OperatorClient, Role, RunDetails};
-use saga_core::store::{MemoryStore, RegisterStore, Store, StoreError, StoreFuture};
+use saga_core::operator::{BatchOperation, BatchSelection, OperatorAction, OperatorClient, Role, RunDetails};
+use saga_core::store::{MemoryStore, RegisterStore, RunFilter, Store, StoreError, StoreFuture};
 use saga_core::time::{hours, millis, minutes, seconds};
 use saga_core::{
     CheckResult, CodecError, Engine, EngineBuilder, PayloadCodec, PlainFailure, RunId, Saga, Settings, StepCx, UndoCx,
@@ -465,4 +465,18 @@ async fn a_damaged_report_of_a_lost_attempt_is_not_taken_for_an_empty_one() {
     assert!(cause.contains("checkpoint_saved"), "{cause}");
     assert_eq!(site.script.seen(), ["step at 0"]);
     assert!(site.details(run).await.progress.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_review_warns_of_the_work_before_a_checkpoint_and_a_batch_leaves_it_open() {
+    let site = Site::new(&[&[Save(5), Refuse]]);
+    let (engine, _) = site.worker().await;
+    let run = engine.start(server()).await.unwrap().id();
+    assert_eq!(site.state_after(hours(1), run).await, State::Review);
+    let operator = OperatorClient::new(Arc::new(site.store.clone())).operator(person("adam", Role::Admin));
+    let warning = operator.review_warning(&site.details(run).await.page.questions[0]).await.unwrap().unwrap();
+    assert!(warning.contains("leaves that part in place"), "{warning}");
+    let all = BatchSelection::Matching(Box::new(RunFilter::default().into()));
+    let preview = operator.preview_batch(all, BatchOperation::MarkNotApplied).await.unwrap();
+    assert!(format!("{preview:?}").contains("a part of its work exists"), "{preview:?}");
 }

@@ -162,7 +162,7 @@ fn not_found(
     } else if run.converted(call, Phase::Check).is_lossy {
         // A changed type gives the check a value that the step lacked, so it may have looked in the wrong place.
         (Look::CannotTell, None)
-    } else if step.output().is_none() && run.checkpoint(call).is_some() {
+    } else if run.is_partly_done(call) {
         // An import has written half of its rows, and the check looks for the finished import. Those rows still exist.
         (Look::CannotTell, None)
     } else {

@@ -18,6 +18,13 @@ impl Run {
         self.rare.as_ref()?.checkpoints.get(&call)
     }
 
+    /// Returns whether the step has saved a checkpoint, and has neither completed nor been undone since.
+    #[doc(hidden)]
+    pub fn is_partly_done(&self, call: CallNumber) -> bool {
+        let is_unfinished = self.step(call).is_some_and(|step| step.output().is_none() && step.undone.is_none());
+        is_unfinished && self.checkpoint(call).is_some()
+    }
+
     /// Returns the entry that must precede the end of an attempt with this checkpoint, unless the journal has it.
     #[doc(hidden)]
     pub fn checkpoint_entry(&self, call: CallNumber, checkpoint: Option<Payload>) -> Option<Entry> {

@@ -108,6 +108,9 @@ impl Operator {
         let Some(member) = if_readable(self.client.member(review.run).await)? else {
             return refuse("its journal cannot be read");
         };
+        if action == Action::MarkNotApplied && review.call.is_some_and(|call| member.run.is_partly_done(call)) {
+            return refuse("its step has saved a checkpoint, so a part of its work exists");
+        }
         let now = self.client.now().await?;
         Ok(review.call.and_then(|call| member.pending_request(call, now)))
     }

@@ -1,9 +1,10 @@
-//! The warning that it is too early to look for an effect.
+//! The warning that a step under review may have more of an effect than a person finds.
 
 use super::ReviewView;
 use crate::Operator;
 use crate::client::if_readable;
 use saga_engine::ClientError;
+use saga_model::journal::Run;
 use saga_model::run::CallNumber;
 
 const STALE: &str =
@@ -12,9 +13,12 @@ const STALE: &str =
 const PENDING: &str = "The service has answered that it is still working on the request, and has given no result. Look \
                        that up before you mark the step as not applied, undo it, or do its work by hand.";
 
+const PARTLY_DONE: &str = "The step has saved a checkpoint, so a part of its work exists. Marking the step as not applied \
+                           leaves that part in place: undo the step instead, or first remove the part by hand.";
+
 impl Operator {
-    /// Returns a warning if a request of the step under review, or of its undo, may still be in progress, or if
-    /// the store may have lost a decision.
+    /// Returns a warning if a request of the step under review, or of its undo, may still be in progress, if the
+    /// step has done a part of its work, or if the store may have lost a decision.
     ///
     /// # Errors
     /// Fails if the store is unavailable.
@@ -22,21 +26,19 @@ impl Operator {
         let is_open = view.is_blocking() && !view.offers.is_empty();
         let Some((call, step)) = view.call.zip(view.step.as_ref()).filter(|_| is_open) else { return Ok(None) };
         let is_stale = self.has_lost_commits(view.run, view.opened).await?;
-        let warnings = [is_stale.then(|| STALE.to_owned()), self.request_warning(view, call, step).await?];
-        Ok(warnings.into_iter().flatten().reduce(|first, second| format!("{first} {second}")))
+        let mut warnings = Vec::from_iter(is_stale.then(|| STALE.to_owned()));
+        if let Some(run) = if_readable(self.client.client.inspect(view.run).await)? {
+            warnings.extend(self.request_warning(&run, call, step).await?);
+            warnings.extend(run.is_partly_done(call).then(|| PARTLY_DONE.to_owned()));
+        }
+        Ok((!warnings.is_empty()).then(|| warnings.join(" ")))
     }
 
-    async fn request_warning(
-        &self,
-        view: &ReviewView,
-        call: CallNumber,
-        step: &str,
-    ) -> Result<Option<String>, ClientError> {
-        let Some(run) = if_readable(self.client.client.inspect(view.run).await)? else { return Ok(None) };
+    async fn request_warning(&self, run: &Run, call: CallNumber, step: &str) -> Result<Option<String>, ClientError> {
         if run.is_still_pending(call) {
             return Ok(Some(PENDING.to_owned()));
         }
-        let values = self.client.values(&self.client.definition_row(view.run).await?).await?.unwrap_or_default();
+        let values = self.client.values(&self.client.definition_row(run.id).await?).await?.unwrap_or_default();
         let until = values.quiet_periods.get(step).and_then(|period| run.in_progress_until(call, *period));
         let now = self.client.now().await?;
         Ok(until.filter(|until| *until > now).map(|until| {
