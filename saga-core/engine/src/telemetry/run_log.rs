@@ -15,6 +15,9 @@ use tracing::field::display;
 /// Replaces a message that may quote a redacted value.
 const REDACTED: &str = "[redacted]";
 
+/// The code of an attempt that its own worker has given up.
+const INTERRUPTED: &str = "interrupted";
+
 /// Logs the entries of one commit. `run` already includes them.
 pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry]) {
     for (index, entry) in entries.iter().enumerate() {
@@ -32,8 +35,7 @@ pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry
                 attempt(*call, *phase).log_failure(&report, None, true);
             }
             Entry::AttemptInterrupted { call, phase } => {
-                let report =
-                    FailureReport::internal(Class::Unknown, "interrupted", "the worker interrupted the attempt");
+                let report = FailureReport::internal(Class::Unknown, INTERRUPTED, "the worker interrupted the attempt");
                 attempt(*call, *phase).log_failure(&report, None, true);
             }
             Entry::Looked { call, found, again_in } => attempt(*call, Phase::Check).log_check(found, *again_in),
@@ -159,8 +161,9 @@ impl Attempt<'_> {
             Class::Refused => "refused",
             Class::Unknown => "unknown",
         };
-        // A refused step is a normal business outcome.
-        if (report.class, self.phase) == (Class::Refused, Phase::Forward) {
+        // A refused step is a normal business outcome, and `run_due` interrupts a healthy import in every invocation.
+        let resumes = is_internal && code.as_deref() == Some(INTERRUPTED) && self.run.checkpoint(self.call).is_some();
+        if self.phase == Phase::Forward && (report.class == Class::Refused || resumes) {
             info!(%run, saga, step, call, phase, attempt, class, code, reason, next, retry_in_ms, "attempt failed");
         } else {
             warn!(%run, saga, step, call, phase, attempt, class, code, reason, next, retry_in_ms, "attempt failed");

@@ -25,6 +25,9 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(30);
 /// need several requests for that.
 const QUEUE_WAIT: Duration = Duration::from_secs(1);
 
+/// The last part of the budget, which is kept for the reads of the report.
+const REPORT_TIME: Duration = Duration::from_millis(300);
+
 pub(crate) struct Invocation {
     worker: Worker,
     client: Client,
@@ -109,7 +112,8 @@ impl Invocation {
             self.notify().await;
             warn_if_failed("remove the blobs of purged runs", cleanup::clean_blobs(&shared).await);
         };
-        if timeout_at(budget.last_result, last_tasks).await.is_err() {
+        // An import that the budget interrupts leaves no time before `last_result`, in any invocation.
+        if timeout_at(budget.end - REPORT_TIME, last_tasks).await.is_err() {
             warn!("the budget ended during a notice or a cleanup; a later invocation tries again");
         }
         let next_due_in = timeout_at(budget.end, next_due::next_due_in(&shared, self.notifier.is_some())).await;

@@ -1,11 +1,15 @@
 //! A step that resumes from its checkpoint may take many invocations. An attempt that can never end reaches a person.
 
 use super::{BUDGET, client, follow_reports, invoke};
+use crate::logs::Log;
 use crate::outages::bank::*;
+use saga_core::blobs::{BlobStore, Blobs};
 use saga_core::decide::State;
 use saga_core::journal::Reason;
-use saga_core::time::{hours, seconds};
+use saga_core::store::StoreFuture;
+use saga_core::time::{hours, millis, seconds};
 use saga_core::{BuildError, Defaults, Engine, EngineBuilder, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_model::run::{RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
@@ -114,4 +118,39 @@ async fn newsletter(cx: &mut Saga) -> Result<(), PlainFailure> {
 async fn a_step_that_only_a_person_may_resume_needs_its_whole_timeout() {
     let error = builder(&Site::new()).saga::<newsletter>().run_due(BUDGET).await.unwrap_err();
     assert!(matches!(error, BuildError::BudgetTooShort { step: Some("mail_everyone"), .. }), "{error}");
+}
+
+/// An import that takes ten invocations.
+const LARGE: Job = Job { batches: 20, batch_seconds: 25, undo_seconds: None };
+
+/// A blob store without pieces. Like a real one, it takes a moment to list them.
+struct DistantBlobs;
+
+impl BlobStore for DistantBlobs {
+    fn put(&self, _: RunId, _: &str, _: Vec<u8>) -> StoreFuture<'_, ()> {
+        unreachable!("no payload is large")
+    }
+
+    fn get(&self, _: RunId, _: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
+        unreachable!("no payload is large")
+    }
+
+    fn owners(&self) -> StoreFuture<'_, Vec<RunId>> {
+        Box::pin(async {
+            sleep(millis(20)).await;
+            Ok(Vec::new())
+        })
+    }
+
+    fn remove(&self, _: RunId, _: Timestamp) -> StoreFuture<'_, ()> {
+        unreachable!("no run has pieces")
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_healthy_import_leaves_time_for_the_cleanup_and_logs_no_warning() {
+    let ((log, _guard), site) = (Log::record(), Site::new());
+    client(&site).start(migration(LARGE)).await.unwrap();
+    assert!(invoke(&site, builder(&site).blobs(Blobs::new(DistantBlobs))).await.has_due_work());
+    assert_eq!((log.count("interrupted the attempt"), log.count("WARN")), (1, 0));
 }
