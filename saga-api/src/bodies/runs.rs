@@ -177,7 +177,7 @@ pub(crate) struct Step {
     pub(crate) key: String,
     pub(crate) amount: Option<Money>,
     pub(crate) output: Option<Payload>,
-    /// The latest progress of the running attempt.
+    /// The latest progress of the running attempt, or of an unfinished step with a checkpoint.
     pub(crate) progress: Option<String>,
 }
 

@@ -2,14 +2,14 @@
 
 use super::attempts::AttemptInfo;
 use super::{RunDriver, Stop};
-use crate::authoring::reporter::{Destination, Reporter};
+use crate::authoring::reporter::{Destination, Report, Reporter};
 use crate::key_forms::WrittenRegister;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::LoadError;
 use crate::storage::progress::{StoredReport, read_reports};
 use saga_model::contract::StepContract;
 use saga_model::decide::{AttemptStart, Interruption, Outcome, outcome_at_stop};
-use saga_model::journal::{Broken, Phase};
+use saga_model::journal::{Broken, Entry, Phase};
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
 use std::sync::Arc;
@@ -19,6 +19,7 @@ use tokio::time::Instant;
 pub(super) struct LostReport {
     attempt: AttemptStart,
     checkpoint: Option<Payload>,
+    progress: Option<String>,
     register: WrittenRegister,
 }
 
@@ -46,13 +47,14 @@ impl RunDriver {
         let undecodable = |source| Broken::Undecodable { sequence, kind: "checkpoint_saved", source };
         for stored in read_reports(&*shared.write_ahead.store, &self.run).await? {
             // A damaged report may have had a checkpoint, without which a part of the effect could be left behind.
-            let mut checkpoint = stored.report().map_err(undecodable)?.checkpoint;
+            let Report { mut checkpoint, progress } = stored.report().map_err(undecodable)?;
             if let Some(checkpoint) = &mut checkpoint {
                 shared.encoding.decode(checkpoint).map_err(undecodable)?;
             }
             let StoredReport { attempt, text } = stored;
             let register = shared.write_ahead.progress_register(self.id(), attempt).with_text(text);
-            self.lost_reports.push(LostReport { attempt, checkpoint, register });
+            let progress = progress.map(|(text, _)| text);
+            self.lost_reports.push(LostReport { attempt, checkpoint, progress, register });
         }
         Ok(())
     }
@@ -62,14 +64,15 @@ impl RunDriver {
         let Some(step) = self.run.step(call) else { return Ok(()) };
         let attempt = AttemptStart { call, phase, attempt: step.attempts(phase).started };
         let Some(lost) = self.lost_reports.iter().find(|lost| lost.attempt == attempt) else { return Ok(()) };
-        let (checkpoint, register) = (lost.checkpoint.clone(), lost.register.clone());
-        self.record_checkpoint(shared, call, checkpoint, Some(register))
+        let entry = self.run.checkpoint_entry(call, lost.checkpoint.clone(), lost.progress.clone());
+        self.replace_register(shared, Some(lost.register.clone()), entry)
     }
 
     /// Call it before the outcome of the attempt is written.
     pub(super) fn record_report(&mut self, shared: &Shared, ended: &AttemptInfo) -> Result<(), Stop> {
         let (checkpoint, register) = ended.reporter.0.take_results();
-        self.record_checkpoint(shared, ended.call, checkpoint, register)
+        let entry = self.run.checkpoint_entry(ended.call, checkpoint, ended.reporter.0.progress());
+        self.replace_register(shared, register, entry)
     }
 
     /// Returns the outcome of an attempt that is still running when its worker stops.
@@ -83,14 +86,13 @@ impl RunDriver {
         outcome_at_stop(&self.run, interruption)
     }
 
-    fn record_checkpoint(
+    fn replace_register(
         &mut self,
         shared: &Shared,
-        call: CallNumber,
-        checkpoint: Option<Payload>,
         register: Option<WrittenRegister>,
+        entry: Option<Entry>,
     ) -> Result<(), Stop> {
-        if let Some(entry) = self.run.checkpoint_entry(call, checkpoint) {
+        if let Some(entry) = entry {
             self.write(shared, entry)?;
         }
         self.journal.superseded.extend(register);

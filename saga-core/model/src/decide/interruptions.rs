@@ -33,7 +33,7 @@ pub fn can_resume(step: &StepContract, has_checkpoints: bool) -> bool {
 pub fn outcome_at_stop(run: &Run, interruption: Interruption) -> Outcome {
     let Interruption { call, elapsed, checkpoint, budget } = interruption;
     let had_enough_time = budget.is_some_and(|budget| elapsed >= budget / 2);
-    let has_advanced = run.checkpoint_entry(call, checkpoint).is_some();
+    let has_advanced = run.checkpoint_entry(call, checkpoint, None).is_some();
     if has_advanced || !had_enough_time {
         return Outcome::Interrupted;
     }

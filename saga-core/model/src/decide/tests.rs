@@ -455,7 +455,7 @@ fn an_interrupted_attempt_times_out_only_after_half_a_budget_without_a_new_check
     let rows = |rows: u32| Some(Payload::of(&rows).unwrap());
     let fresh = run_of(&[STARTED, PAY_INTENDED]);
     let mut resumed = fresh.clone();
-    resumed.apply(&fresh.checkpoint_entry(call, rows(1)).unwrap(), Timestamp(0)).unwrap();
+    resumed.apply(&fresh.checkpoint_entry(call, rows(1), None).unwrap(), Timestamp(0)).unwrap();
     for (run, budget, seconds, checkpoint, expected) in [
         (&fresh, minute, 30, None, "timed_out"),
         (&fresh, minute, 29, None, "interrupted"),

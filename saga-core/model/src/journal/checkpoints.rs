@@ -27,9 +27,14 @@ impl Run {
 
     /// Returns the entry that must precede the end of an attempt with this checkpoint, unless the journal has it.
     #[doc(hidden)]
-    pub fn checkpoint_entry(&self, call: CallNumber, checkpoint: Option<Payload>) -> Option<Entry> {
+    pub fn checkpoint_entry(
+        &self,
+        call: CallNumber,
+        checkpoint: Option<Payload>,
+        progress: Option<String>,
+    ) -> Option<Entry> {
         let value = checkpoint.filter(|value| self.checkpoint(call) != Some(value))?;
-        Some(Entry::CheckpointSaved(SavedCheckpoint { call, value }))
+        Some(Entry::CheckpointSaved(SavedCheckpoint { call, value, progress }))
     }
 
     pub(super) fn save_checkpoint(&mut self, saved: &SavedCheckpoint, at: Timestamp) -> Result<(), &'static str> {

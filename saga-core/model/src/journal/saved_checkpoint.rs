@@ -12,4 +12,7 @@ pub struct SavedCheckpoint {
     pub call: CallNumber,
     /// The serialized checkpoint.
     pub value: Payload,
+    /// The last progress that the attempt has reported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub progress: Option<String>,
 }

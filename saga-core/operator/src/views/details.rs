@@ -12,7 +12,7 @@ use saga_engine::client::step_view::MASK;
 use saga_engine::storage::progress::read_reports;
 use saga_engine::{ClientError, storage::codec};
 use saga_model::definition::Values;
-use saga_model::journal::{Entry, Run};
+use saga_model::journal::{Entry, Run, SavedCheckpoint};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::StoredEntry;
 use serde::Serialize;
@@ -32,7 +32,7 @@ pub struct RunDetails {
     /// The amounts and links of the steps. Steps with neither are omitted.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub step_facts: BTreeMap<CallNumber, StepFacts>,
-    /// The latest progress of the steps, checks and undos that are running.
+    /// The latest progress of the steps, checks and undos that are running, and of unfinished steps with a checkpoint.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub progress: BTreeMap<CallNumber, StepProgress>,
     /// The run's context as a JSON object, or a placeholder if the reader may not see payloads. `redact` does not hide it.
@@ -62,7 +62,7 @@ impl RunDetails {
     }
 }
 
-/// The progress that a running attempt has reported.
+/// The progress that an attempt has reported.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct StepProgress {
@@ -128,20 +128,16 @@ impl Operator {
         folded.iter().for_each(|run| amounts.add(run));
         let step_facts = step_facts(&metadata, run, folded, &page.steps);
         let mut progress = BTreeMap::new();
-        if let Some(run) = folded {
-            // The store of an operator with limited access has no registers. That operator was allowed to read the run.
-            let store = &*self.client.unrestricted().store;
-            for stored in read_reports(store.shard_of_tenant(&run.tenant).unwrap_or(store), run).await? {
-                // The page of a run that is quarantined for a damaged report must still open.
-                if let Ok(Report { progress: Some((text, at)), .. }) = stored.report() {
-                    progress.insert(stored.attempt.call, StepProgress { text, at });
-                }
-            }
-        }
         // Decode each entry by itself, so that a damaged journal still shows its links.
         let (mut context, mut trace_id, mut related) = (None, None, Vec::new());
-        for entry in entries.iter().filter_map(|stored| codec::decode(stored, self.encoding()).ok()) {
+        for stored in entries {
+            let Ok(entry) = codec::decode(stored, self.encoding()) else { continue };
             match entry {
+                Entry::CheckpointSaved(SavedCheckpoint { call, progress: Some(text), .. })
+                    if folded.is_some_and(|run| run.is_partly_done(call)) =>
+                {
+                    progress.insert(call, StepProgress { text, at: stored.at });
+                }
                 Entry::Traced { context } if trace_id.is_none() => trace_id = Some(context.trace_id().to_owned()),
                 Entry::ContextSet(pairs) => {
                     let payloads = self.principal.payloads;
@@ -152,6 +148,16 @@ impl Operator {
                 Entry::BeganAgain { next, .. } => related.push((Relation::NextTurn, next)),
                 Entry::Detached { run, .. } => related.push((Relation::Detached, run)),
                 _ => {}
+            }
+        }
+        if let Some(run) = folded {
+            // The store of an operator with limited access has no registers. That operator was allowed to read the run.
+            let store = &*self.client.unrestricted().store;
+            for stored in read_reports(store.shard_of_tenant(&run.tenant).unwrap_or(store), run).await? {
+                // The page of a run that is quarantined for a damaged report must still open.
+                if let Ok(Report { progress: Some((text, at)), .. }) = stored.report() {
+                    progress.insert(stored.attempt.call, StepProgress { text, at });
+                }
             }
         }
         let shows_input = self.principal.payloads

@@ -251,7 +251,7 @@ impl<'a> Driver<'a> {
             match event {
                 Event::Message(command) => self.post(command),
                 Event::AttemptEnd { start, started, outcome, checkpoint } => {
-                    if let Some(entry) = turn.run.checkpoint_entry(start.call, checkpoint) {
+                    if let Some(entry) = turn.run.checkpoint_entry(start.call, checkpoint, None) {
                         self.write(turn, &entry)?;
                     }
                     self.end_attempt(turn, start, started, outcome)?;

@@ -32,6 +32,7 @@ async fn import(cx: &StepCx<Bank>, job: Job) -> Result<(), PlainFailure> {
     for batch in cx.checkpoint::<u32>()?.unwrap_or(0)..job.batches {
         sleep(seconds(job.batch_seconds)).await;
         cx.env().call("batch", &format!("{}:{batch}", cx.key())).await?;
+        cx.report_progress(format!("{} of {} batches", batch + 1, job.batches));
         cx.save_checkpoint(&(batch + 1)).await?;
     }
     Ok(())
@@ -153,4 +154,20 @@ async fn a_healthy_import_leaves_time_for_the_cleanup_and_logs_no_warning() {
     client(&site).start(migration(LARGE)).await.unwrap();
     assert!(invoke(&site, builder(&site).blobs(Blobs::new(DistantBlobs))).await.has_due_work());
     assert_eq!((log.count("interrupted the attempt"), log.count("WARN")), (1, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_progress_shows_between_invocations_until_the_step_ends() {
+    let site = Site::new();
+    let run = client(&site).start(migration(LARGE)).await.unwrap().id();
+    let progress = async || {
+        let details = site.operator().run_details(run, false).await.unwrap();
+        Vec::from_iter(details.progress.into_values().map(|progress| progress.text))
+    };
+    for expected in ["2 of 20 batches", "4 of 20 batches"] {
+        invoke(&site, builder(&site)).await;
+        assert_eq!(progress().await, [expected]);
+    }
+    follow_reports(&site, hours(1), || builder(&site)).await;
+    assert!(progress().await.is_empty());
 }
