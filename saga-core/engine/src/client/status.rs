@@ -1,6 +1,7 @@
 //! The reported status of a run.
 
 use super::error::ClientError;
+use crate::storage::invocations::{self, LastInvocations};
 use saga_model::decide::State;
 use saga_model::journal::FailingCall;
 use saga_model::run::{RunId, Timestamp};
@@ -71,6 +72,8 @@ pub struct StatusContext {
     workers: Vec<WorkerRow>,
     paused: Vec<PausedRow>,
     trouble: Option<String>,
+    /// Read only if no worker is running.
+    invocations: LastInvocations,
 }
 
 impl StatusContext {
@@ -82,11 +85,17 @@ impl StatusContext {
     /// Reads the store's clock, any problem that blocks writes, the live workers and the paused sagas.
     pub async fn of(store: &dyn Store) -> Result<StatusContext, StoreError> {
         let (now, trouble) = (store.now().await?, store.trouble().await?);
+        let mut invocations = LastInvocations::new();
         if trouble.is_some() {
             // The other queries may fail on an unhealthy store.
-            return Ok(StatusContext { now, workers: Vec::new(), paused: Vec::new(), trouble });
+            return Ok(StatusContext { now, workers: Vec::new(), paused: Vec::new(), trouble, invocations });
         }
-        Ok(StatusContext { now, workers: store.workers().await?, paused: store.paused().await?, trouble })
+        let (workers, paused) = (store.workers().await?, store.paused().await?);
+        if workers.is_empty() {
+            // A database role that cannot read registers still gets a status.
+            invocations = invocations::recent(store, now).await.unwrap_or_default();
+        }
+        Ok(StatusContext { now, workers, paused, trouble, invocations })
     }
 }
 
@@ -175,7 +184,7 @@ fn external_reason(row: &RunRow, context: Option<&StatusContext>) -> Option<Stri
     if let Some(cause) = &row.quarantined {
         return Some(format!("set aside: {cause}"));
     }
-    let StatusContext { now, workers, paused, trouble } = context?;
+    let StatusContext { now, workers, paused, trouble, invocations } = context?;
     if let Some(trouble) = trouble {
         return Some(trouble.clone());
     }
@@ -187,6 +196,9 @@ fn external_reason(row: &RunRow, context: Option<&StatusContext>) -> Option<Stri
         paused.iter().find(|paused| (&paused.saga, paused.version) == (&definition.saga, definition.version))
     {
         return Some(format!("{} v{} was paused by {by} at {at}: {why}", definition.saga, definition.version));
+    }
+    if let Some(last) = invocations.get(&definition.saga) {
+        return Some(format!("waits for the next call of `run_due`; the last one was at {last}"));
     }
     if workers.is_empty() {
         return Some("no worker is running".to_owned());

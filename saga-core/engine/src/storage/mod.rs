@@ -3,6 +3,7 @@
 
 pub mod codec;
 pub(crate) mod family;
+pub(crate) mod invocations;
 mod large_payloads;
 pub(crate) mod metadata;
 pub mod new_run;
