@@ -7,7 +7,7 @@ use saga_core::blobs::{BlobStore, Blobs};
 use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::store::StoreFuture;
-use saga_core::time::{hours, millis, seconds};
+use saga_core::time::{hours, millis, minutes, seconds};
 use saga_core::{BuildError, Defaults, Engine, EngineBuilder, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 use saga_model::run::{RunId, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -29,6 +29,10 @@ struct Job {
     checkpoint = u32
 )]
 async fn import(cx: &StepCx<Bank>, job: Job) -> Result<(), PlainFailure> {
+    copy_batches(cx, job).await
+}
+
+async fn copy_batches(cx: &StepCx<Bank>, job: Job) -> Result<(), PlainFailure> {
     for batch in cx.checkpoint::<u32>()?.unwrap_or(0)..job.batches {
         sleep(seconds(job.batch_seconds)).await;
         cx.env().call("batch", &format!("{}:{batch}", cx.key())).await?;
@@ -182,4 +186,29 @@ async fn the_status_expects_another_invocation_for_a_day() {
         let why = run.status().await.unwrap().why.unwrap();
         assert!(why.starts_with(expected), "{why}");
     }
+}
+
+#[step(compensable(undo = remove_rows), idempotent(key), timeout = "2m", checkpoint = u32)]
+async fn import_in_parts(cx: &StepCx<Bank>, job: Job) -> Result<(), PlainFailure> {
+    copy_batches(cx, job).await
+}
+
+#[saga(version = 1, owner = "shop")]
+async fn nightly_import(cx: &mut Saga, job: Job) -> Result<(), PlainFailure> {
+    import_in_parts(cx, job).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_timeout_just_above_the_budget_completes_an_import_and_undoes_another_soon() {
+    let site = Site::new();
+    let builder = || builder(&site).saga::<nightly_import>();
+    client(&site).start(nightly_import(LARGE)).await.unwrap();
+    let cancelled = client(&site).start(nightly_import(LARGE)).await.unwrap();
+    invoke(&site, builder()).await;
+    let _ = cancelled.cancel("anna", "wrong file").await.unwrap();
+    follow_reports(&site, minutes(4), builder).await;
+    assert_eq!((site.count(State::Cancelled).await, site.effects("remove")), (1, 1));
+    follow_reports(&site, hours(1), builder).await;
+    assert_eq!((site.count(State::Completed).await, site.reviews().await.len()), (1, 0));
 }
