@@ -10,6 +10,7 @@ use tokio::time::sleep;
 
 macro_rules! release {
     ($name:ident, { $($variants:tt)* }) => {
+        #[allow(dead_code, reason = "only the new release starts a run")]
         mod $name {
             use super::*;
 

@@ -209,7 +209,7 @@ async fn the_blobs_of_a_purged_run_are_removed() {
     assert_eq!(pieces.owners().await.unwrap(), [run.id()]);
 
     clock.advance(hours(2));
-    OperatorClient::new(store.clone()).operator(admin()).purge(Duration::ZERO, "retention").await.unwrap();
+    OperatorClient::new(store.clone()).operator(admin()).purge(Duration::ZERO, "retention").await.unwrap().unwrap();
     invocation().run_due(BUDGET).await.unwrap();
     assert!(pieces.owners().await.unwrap().is_empty());
 }
