@@ -31,16 +31,24 @@ const SETTINGS: &str = "
 
 /// Waits for any open transaction that has written the row. It always writes, so it never trusts an old snapshot: above
 /// `READ COMMITTED`, a concurrent commit makes it fail. For the same reason, it fails on a standby.
+///
+/// `writer` is the transaction that has the lock, until [`RECORD`] clears it. Any other commit, such as a step's own
+/// `COMMIT`, leaves it set, and the row is then in doubt.
 const LOCK: &str = "
-    INSERT INTO saga_barriers AS b (run, key, state, epoch) VALUES ($1::uuid, $2, 'absent', $3::bigint)
-    ON CONFLICT (run, key) DO UPDATE SET epoch = greatest(b.epoch, excluded.epoch), at = clock_timestamp()
-    RETURNING json_build_array(state, epoch, encode(output, 'base64'), is_encoded)::text AS value";
+    INSERT INTO saga_barriers AS b (run, key, state, epoch, writer) VALUES ($1::uuid, $2, 'absent', $3::bigint, txid_current())
+    ON CONFLICT (run, key) DO UPDATE
+    SET epoch = greatest(b.epoch, excluded.epoch), writer = coalesce(b.writer, excluded.writer), at = clock_timestamp()
+    RETURNING json_build_array(state, epoch, encode(output, 'base64'), is_encoded, writer <> txid_current())::text AS value";
 
-/// The row exists, unless the step has ended the transaction itself. Its writes are then recorded all the same.
+/// Finds the row only in the transaction that has locked it.
 const RECORD: &str = "
-    INSERT INTO saga_barriers (run, key, epoch, state, output, is_encoded)
-    VALUES ($1::uuid, $2, $3::bigint, $4, decode($5, 'base64'), $6::boolean)
-    ON CONFLICT (run, key) DO UPDATE SET state = excluded.state, output = excluded.output, is_encoded = excluded.is_encoded";
+    UPDATE saga_barriers SET state = $3, output = decode($4, 'base64'), is_encoded = $5::boolean, writer = NULL
+    WHERE run = $1::uuid AND key = $2 AND writer = txid_current() RETURNING state AS value";
+
+/// A transaction that an error has aborted answers no query, but it can return to a savepoint. That works only if it is
+/// still the transaction that has locked the row.
+const SAVEPOINT: &str = "SAVEPOINT saga_barrier";
+const ROLL_BACK_TO_SAVEPOINT: &str = "ROLLBACK TO SAVEPOINT saga_barrier";
 
 const OLD_RUNS: &str = "
     SELECT coalesce(json_agg(run ORDER BY run), '[]')::text AS value FROM (
@@ -71,7 +79,7 @@ async fn execute(transaction: &mut dyn Execute, statement: Statement) -> Result<
 }
 
 fn for_row(sql: &str, request: &BarrierRequest) -> Statement {
-    Statement::new(sql).bind(request.run.0).bind(escape(&request.effect_key)).bind(request.epoch)
+    Statement::new(sql).bind(request.run.0).bind(escape(&request.effect_key))
 }
 
 pub(crate) async fn lock(transaction: &mut dyn Execute, request: &BarrierRequest) -> Result<BarrierRow, Error> {
@@ -79,15 +87,28 @@ pub(crate) async fn lock(transaction: &mut dyn Execute, request: &BarrierRequest
     // Zero would turn the limits off.
     let milliseconds = i32::try_from(request.time_left.as_millis()).unwrap_or(i32::MAX).max(1);
     transaction.execute(Statement::new(SETTINGS).bind(milliseconds)).await?;
-    let row = execute(transaction, for_row(LOCK, request)).await?.unwrap_or_default();
-    let (state, epoch, output, is_encoded): (String, u64, Option<String>, bool) = text::json(&row, EXPECTED)?;
+    let row = execute(transaction, for_row(LOCK, request).bind(request.epoch)).await?.unwrap_or_default();
+    transaction.execute(Statement::new(SAVEPOINT)).await?;
+    let (state, epoch, output, is_encoded, is_in_doubt): (String, u64, Option<String>, bool, bool) =
+        text::json(&row, EXPECTED)?;
     let state = match (state.as_str(), output) {
         ("absent", _) => BarrierState::Absent,
         ("applied", Some(output)) => BarrierState::Applied(StoredOutput { bytes: text::bytes(&output)?, is_encoded }),
         ("undone", _) => BarrierState::Undone,
         _ => return Err(Error::Unexpected(EXPECTED)),
     };
-    Ok(BarrierRow { state, epoch })
+    Ok(BarrierRow { state, epoch, is_in_doubt })
+}
+
+/// Returns whether the transaction that has locked the row is known to have ended. If it is open, this discards the
+/// step's writes.
+pub(crate) async fn has_ended(transaction: &mut dyn Execute) -> bool {
+    const NO_TRANSACTION: &str = "25P01";
+    const NO_SUCH_SAVEPOINT: &str = "3B001";
+    match transaction.execute(Statement::new(ROLL_BACK_TO_SAVEPOINT)).await {
+        Ok(_) => false,
+        Err(error) => matches!(error.sqlstate(), Some(NO_TRANSACTION | NO_SUCH_SAVEPOINT)),
+    }
 }
 
 pub(crate) fn record(request: &BarrierRequest, state: BarrierState) -> Statement {

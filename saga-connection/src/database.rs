@@ -6,7 +6,9 @@ use crate::outbox::Publisher;
 use crate::shared_store::SharedStore;
 use crate::transaction::{Owned, Transaction};
 use crate::{barriers, caller_transaction};
-use saga_engine::authoring::barrier::{BarrierFuture, BarrierRequest, BarrierRow, BarrierState, OwnConnection};
+use saga_engine::authoring::barrier::{
+    BarrierFuture, BarrierRequest, BarrierRow, BarrierState, OwnConnection, Rollback,
+};
 use saga_engine::authoring::{PlainFailure, SagaType};
 use saga_engine::client::inside::request::{JoinsTransactions, Request};
 use saga_engine::{Client, ClientError, Handle, Uncommitted};
@@ -29,6 +31,7 @@ use uuid::Uuid;
 /// - A step that arrives after its undo does nothing.
 /// - An error of the step or the undo rolls back, so it has no effect. Unknown errors count as transient.
 /// - After a lost worker or a lost reply to `COMMIT`, the engine repeats the step or looks at the row.
+/// - A step or an undo that ends the transaction itself does not run again, and a review opens.
 ///
 /// The row holds the output as the journal does: encoded by the engine's codec if it has one, and otherwise as JSON,
 /// even if it is redacted. The undo erases the output, and [`Database::prune`] deletes the row.
@@ -158,6 +161,13 @@ fn driver_failure<D: Driver>(error: &dyn std::error::Error, cause: &D::Error) ->
     PlainFailure::converted(class_of(sqlstate.as_deref()), message)
 }
 
+/// Commits the lock on a row without a record, as a function's own `COMMIT` does.
+async fn put_in_doubt<D: Driver>(pool: Arc<D::Pool>, request: &BarrierRequest) -> Result<(), Error> {
+    let mut transaction = Owned::<D>::begin(pool).await?;
+    barriers::lock(&mut transaction, request).await?;
+    transaction.commit().await
+}
+
 fn report(error: Error) -> FailureReport {
     FailureReport::internal(error.class(), "database_failed", FailureReport::message_of(&error))
 }
@@ -169,7 +179,7 @@ impl<D: Driver> OwnConnection<Transaction<D>> for Database<D> {
             let row = barriers::lock(&mut owned, &request).await.map_err(report)?;
             let ids = MessageIds::of_request(request.run, request.key.clone());
             let publisher = Publisher { run: Some(request.run), ids };
-            Ok((Transaction { owned, request, store: self.store.clone(), publisher }, row))
+            Ok((Transaction { owned, request, pool: self.pool.clone(), store: self.store.clone(), publisher }, row))
         })
     }
 
@@ -178,7 +188,9 @@ impl<D: Driver> OwnConnection<Transaction<D>> for Database<D> {
         let recorded = transaction.owned.execute(barriers::record(&transaction.request, state));
         Box::pin(async move {
             match recorded.await {
-                Ok(_) => Ok(()),
+                Ok(Some(_)) => Ok(()),
+                // The function has ended the transaction, which the rollback then finds and reports.
+                Ok(None) => Err(report(Error::NoTransaction)),
                 Err(error) if error.sqlstate() == Some(IN_FAILED_TRANSACTION) => {
                     let message = "a statement failed, but the function returned `Ok`, so nothing was committed: \
                          return the error, or use a savepoint";
@@ -193,8 +205,20 @@ impl<D: Driver> OwnConnection<Transaction<D>> for Database<D> {
         Box::pin(async move { transaction.owned.commit().await.map_err(report) })
     }
 
-    fn roll_back(transaction: Transaction<D>) -> BarrierFuture<'static, ()> {
-        Box::pin(async move { transaction.owned.roll_back().await.map_err(report) })
+    fn roll_back(transaction: Transaction<D>) -> BarrierFuture<'static, Rollback> {
+        let Transaction { mut owned, request, pool, .. } = transaction;
+        Box::pin(async move {
+            let has_ended = barriers::has_ended(&mut owned).await;
+            let rolled_back = owned.roll_back().await;
+            if !has_ended {
+                return rolled_back.map(|()| Rollback::Complete).map_err(report);
+            }
+            // Without the mark, a retry would repeat the writes. The attempt's timeout ends this loop.
+            while put_in_doubt::<D>(pool.clone(), &request).await.is_err() {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+            }
+            Ok(Rollback::TooLate)
+        })
     }
 
     /// The whole transaction rolls back, so a cause is as good as the outermost error.

@@ -42,14 +42,18 @@ impl<D: Driver> Execute for Owned<D> {
 
 /// The transaction of a `transactional(own_connection)` step or of its undo. It dereferences to the driver's connection.
 ///
-/// It commits when the function returns `Ok`, and rolls back if the function fails, panics or times out. Do not end it
-/// yourself. A failed statement aborts the whole transaction: return an error, or use a savepoint.
+/// It commits when the function returns `Ok`, and rolls back if the function fails, panics or times out. A failed
+/// statement aborts the whole transaction: return an error, or use a savepoint.
+///
+/// Do not end it yourself. After a `COMMIT` or a `ROLLBACK`, the engine cannot know which writes remain, so it opens a
+/// review, whatever the function returns. It cannot see a `ROLLBACK` of a function that never returns.
 ///
 /// The transaction has your pool's default isolation level, which the step cannot change. Its `statement_timeout` and
 /// `idle_in_transaction_session_timeout` are at most the step's timeout, and its `synchronous_commit` is at least `on`.
 pub struct Transaction<D: Driver> {
     pub(crate) owned: Owned<D>,
     pub(crate) request: BarrierRequest,
+    pub(crate) pool: Arc<D::Pool>,
     pub(crate) store: Option<Arc<dyn SharedStore>>,
     pub(crate) publisher: Publisher,
 }

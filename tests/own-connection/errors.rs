@@ -61,3 +61,37 @@ async fn a_missing_table_names_its_remedy() {
     tokio::try_join!(app.database.install(), app.database.install(), app.database.install()).unwrap();
     call.step().await.output();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_function_that_ends_its_transaction_is_unknown_and_never_runs_again() {
+    const ENDED: &str = "has ended its own transaction";
+    let app = App::with(&[], 1).await;
+    let assert_stays_in_doubt = async |call: &Call, journaled: Option<&str>| {
+        let (call, ledger) = (call.then(Then::Return), app.ledger(call.run).await);
+        call.step().await.assert_failed(Class::Refused, ENDED);
+        call.check().await.assert_failed(Class::Refused, ENDED);
+        call.undo(journaled).await.assert_failed(Class::Refused, ENDED);
+        assert_eq!(app.ledger(call.run).await, ledger);
+    };
+    for end in ["COMMIT", "ROLLBACK"] {
+        for rest in ["", "SELECT 1 / 0", "BEGIN", "BEGIN; SELECT 1 / 0"] {
+            let sql = format!("{end}; {rest}");
+            let call = app.call(Then::Run(sql.clone()));
+            call.step().await.assert_failed(Class::Unknown, ENDED);
+            assert_stays_in_doubt(&call, None).await;
+
+            let call = app.call(Then::FailUndo(sql));
+            let id = call.step().await.output();
+            call.undo(Some(&id)).await.assert_failed(Class::Unknown, ENDED);
+            assert_stays_in_doubt(&call, Some(&id)).await;
+        }
+    }
+
+    // The attempt never gets to look at its transaction, as after a crash.
+    let lost = app.call(Then::Run("COMMIT; SELECT pg_terminate_backend(pg_backend_pid())".to_owned()));
+    Call { database: adapter::connect(&app.cluster.url(), 1), ..lost.clone() }.step().await;
+    assert_stays_in_doubt(&lost, None).await;
+
+    let savepoint = "SAVEPOINT mine; ROLLBACK TO mine; RELEASE mine";
+    app.call(Then::Run(savepoint.to_owned())).step().await.output();
+}

@@ -3,9 +3,11 @@
 use super::adapter::{self, Database, Transaction};
 use super::fixture::{AnyError, App, Then, order, reserve};
 use saga_cluster::{Cut, Proxy};
+use saga_core::journal::Decision;
 use saga_core::operator::{OperatorClient, Role};
-use saga_core::store::MemoryStore;
-use saga_core::{CodecError, Engine, PayloadCodec, PlainFailure, RunOutcome, Saga, StepCx, saga, step};
+use saga_core::store::{MemoryStore, Page};
+use saga_core::{CodecError, Defaults, Engine, OutcomeOrReview, PayloadCodec, PlainFailure, RunOutcome};
+use saga_core::{RunId, Saga, StepCx, UndoCx, saga, step};
 use saga_faults::person;
 use std::sync::Arc;
 use std::time::Duration;
@@ -76,4 +78,62 @@ async fn an_adopted_effect_is_undone_and_only_rows_without_a_run_are_pruned() {
     assert_eq!(app.database.prune(&engine, Duration::from_secs(3_600)).await.unwrap(), 0);
     assert_eq!(app.database.prune(&engine, Duration::ZERO).await.unwrap(), 600);
     assert_eq!(app.count(&format!("saga_barriers WHERE run = '{}'", run.id())).await, 1);
+}
+
+/// The compiler warns only about such a statement in the step's own function.
+async fn write_and_commit(tx: &mut Transaction, run: RunId) -> Result<(), AnyError> {
+    Ok(adapter::execute(tx, format!("INSERT INTO ledger VALUES ('{run}', 'written'); COMMIT")).await?)
+}
+
+#[step(transactional(own_connection), no_undo)]
+async fn stamp(cx: &StepCx<Database>, tx: &mut Transaction) -> Result<(), AnyError> {
+    write_and_commit(tx, cx.run()).await
+}
+
+/// The undo of a step in doubt waits for the step's timeout.
+#[step(transactional(own_connection), compensable(undo = unseal), timeout = "1s")]
+async fn seal(cx: &StepCx<Database>, tx: &mut Transaction) -> Result<(), AnyError> {
+    write_and_commit(tx, cx.run()).await?;
+    Err(PlainFailure::refused("sold out").into())
+}
+
+async fn unseal(_cx: &UndoCx<Database>, tx: &mut Transaction, _: &()) -> Result<(), AnyError> {
+    Ok(adapter::execute(tx, "DELETE FROM ledger".to_owned()).await?)
+}
+
+#[saga(version = 1, owner = "shop")]
+async fn sealing(cx: &mut Saga) -> Result<(), PlainFailure> {
+    seal(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+async fn stamping(cx: &mut Saga) -> Result<(), PlainFailure> {
+    stamp(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_person_settles_a_step_that_has_ended_its_transaction() {
+    let app = App::start().await;
+    let builder = Engine::builder(Arc::new(MemoryStore::new()), app.database.clone()).defaults(Defaults::V1);
+    let engine = builder.saga::<sealing>().saga::<stamping>().start().await.unwrap();
+    let settle = async |decision| {
+        let review = engine.reviews(Page::first(1)).await.unwrap().remove(0);
+        assert!(review.last.message.contains("mark the step as not applied or as undone"), "{review:?}");
+        assert_eq!(app.ledger(review.run).await.len(), 1);
+        app.sql("DELETE FROM ledger").await;
+        engine.decide(review.run, review.review, decision, "anna", "reverted by hand").await.unwrap();
+    };
+
+    let run = engine.start(sealing()).await.unwrap();
+    assert!(matches!(run.outcome_or_review().await.unwrap(), OutcomeOrReview::Review(_)));
+    settle(Decision::MarkUndone).await;
+    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
+
+    let run = engine.start(stamping()).await.unwrap();
+    assert!(matches!(run.outcome_or_review().await.unwrap(), OutcomeOrReview::Review(_)));
+    settle(Decision::MarkNotApplied).await;
+    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
+    assert_eq!(app.count("ledger").await, 0);
 }

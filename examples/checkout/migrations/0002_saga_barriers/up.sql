@@ -5,6 +5,7 @@ CREATE TABLE IF NOT EXISTS saga_barriers (
     epoch      bigint      NOT NULL,
     output     bytea,
     is_encoded boolean     NOT NULL DEFAULT false,
+    writer     bigint,
     at         timestamptz NOT NULL DEFAULT clock_timestamp(),
     PRIMARY KEY (run, key)
 );

@@ -8,6 +8,10 @@
 //! | absent | runs, unless a later lease has seen the row | not applied | records the undo |
 //! | applied | returns the stored output | applied | runs, and records the undo |
 //! | undone | is refused | not applied | succeeds |
+//! | in doubt | is refused | fails | is refused |
+//!
+//! A row is in doubt after a function has ended the transaction itself. The attempt that did so is unknown, and nothing
+//! in the last line resolves that, so a review opens.
 //!
 //! "Not applied" is proof. An earlier attempt that has the lock must end before the check gets it. One that does not
 //! have it yet was either dropped by this worker, or has an older lease, whose epoch the check has raised in the row.
@@ -42,14 +46,14 @@ pub trait OwnConnection<T>: Send + Sync {
     /// Begins a transaction, and locks the barrier row. Creates the row if it is missing, and raises its epoch.
     fn lock(&self, request: BarrierRequest) -> BarrierFuture<'_, (T, BarrierRow)>;
 
-    /// Writes the state of the locked row. Fails if an earlier statement has aborted the transaction.
+    /// Writes the state of the locked row. Fails if an earlier statement has aborted or ended the transaction.
     fn record(transaction: &mut T, state: BarrierState) -> BarrierFuture<'_, ()>;
 
     /// Commits. The error is unknown, unless the server has said that it rolled back.
     fn commit(transaction: T) -> BarrierFuture<'static, ()>;
 
-    /// Rolls back. Dropping the transaction must do so too.
-    fn roll_back(transaction: T) -> BarrierFuture<'static, ()>;
+    /// Rolls back. Dropping the transaction must do so too. If it has already been ended, puts the row in doubt.
+    fn roll_back(transaction: T) -> BarrierFuture<'static, Rollback>;
 
     /// Classifies an error that the driver's error has caused.
     fn classify_cause(error: &(dyn Error + 'static)) -> Option<PlainFailure>;
@@ -77,6 +81,17 @@ pub struct BarrierRow {
     pub state: BarrierState,
     /// The highest epoch of all attempts that have committed the row, and of this one.
     pub epoch: u64,
+    /// Whether a function has ended an earlier transaction itself, so that `state` proves nothing.
+    pub is_in_doubt: bool,
+}
+
+/// The result of a rollback.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Rollback {
+    /// The attempt has no effect.
+    Complete,
+    /// The function has ended the transaction itself. Its writes before a `COMMIT` and after a `ROLLBACK` remain.
+    TooLate,
 }
 
 /// The state of a step's effect.
@@ -111,8 +126,8 @@ impl StoredOutput {
     }
 
     /// The error is unknown, because the effect exists.
-    fn decode<S: Step>(self, encoding: &Encoding) -> Result<(Payload, S::Output), FailureReport> {
-        let plain = if self.is_encoded { encoding.decode_bytes(&self.bytes) } else { Ok(self.bytes) };
+    fn decode<S: Step>(&self, encoding: &Encoding) -> Result<(Payload, S::Output), FailureReport> {
+        let plain = if self.is_encoded { encoding.decode_bytes(&self.bytes) } else { Ok(self.bytes.clone()) };
         let decoded = plain.map(Payload::from_bytes).and_then(|payload| Ok((payload.clone(), payload.read()?)));
         decoded.map_err(|error| {
             let message = format!("the step has committed, but the output in its barrier row cannot be read: {error}");
@@ -128,7 +143,7 @@ pub struct Locked<S, T> {
     // These are the methods of `OwnConnection`. Only `lock` has that bound, so a wrong environment causes one error.
     record: fn(&mut T, BarrierState) -> BarrierFuture<'_, ()>,
     commit: fn(T) -> BarrierFuture<'static, ()>,
-    roll_back: fn(T) -> BarrierFuture<'static, ()>,
+    roll_back: fn(T) -> BarrierFuture<'static, Rollback>,
     downcast: Downcast,
     step: PhantomData<fn() -> S>,
 }
@@ -169,6 +184,9 @@ where
         let locked = cx.env().lock(request).await;
         // This attempt has done nothing yet. The engine keeps any doubt about an earlier one.
         let (transaction, row) = locked.map_err(|report| FailureReport { class: Class::Transient, ..report })?;
+        if row.is_in_doubt {
+            return Err(FailureReport::internal(Class::Refused, TRANSACTION_ENDED, ENDED_BY_FUNCTION));
+        }
         let locked = Locked {
             transaction,
             encoding: attempt.encoding.clone(),
@@ -201,6 +219,10 @@ impl<T> Made<'_, T> {
     }
 }
 
+const TRANSACTION_ENDED: &str = "transaction_ended";
+const ENDED_BY_FUNCTION: &str = "the step or its undo has ended its own transaction, so some of its writes may remain: \
+     remove the `COMMIT` or `ROLLBACK` from the code, revert the step's writes by hand, and mark the step as not \
+     applied or as undone";
 const ALREADY_UNDONE: &str = "the step was not run, because its undo has already committed";
 const LEASE_LOST: &str = "the step was not run, because another worker has taken over its run";
 const NO_ROW: &str = "the journal records the step, but the database has no barrier row for it, so the undo was not \
@@ -210,7 +232,7 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
     /// Returns the transaction if the step's function must run, and otherwise the result of the attempt.
     pub async fn for_step(self) -> Result<Locked<S, T>, AttemptResult> {
         let (locked, row) = self.locked.await.map_err(failure)?;
-        let outcome = match row.state {
+        let outcome = match &row.state {
             BarrierState::Absent if row.epoch == self.cx.fence().epoch => return Ok(locked),
             BarrierState::Absent => own_failure(Class::Transient, "lease_lost", LEASE_LOST),
             BarrierState::Applied(stored) => match stored.decode::<S>(&locked.encoding) {
@@ -219,7 +241,7 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
             },
             BarrierState::Undone => own_failure(Class::Refused, "already_undone", ALREADY_UNDONE),
         };
-        Err(locked.commit(outcome).await)
+        Err(locked.commit(row.state, outcome).await)
     }
 
     /// Performs the step's check.
@@ -228,14 +250,14 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
             Ok(locked) => locked,
             Err(report) => return failure(report),
         };
-        let outcome = match row.state {
+        let outcome = match &row.state {
             BarrierState::Absent | BarrierState::Undone => Outcome::Found(CheckResult::NotApplied),
             BarrierState::Applied(stored) => match stored.decode::<S>(&locked.encoding) {
                 Ok((payload, _)) => Outcome::Found(CheckResult::Applied(payload)),
                 Err(report) => Outcome::Failed(report, None),
             },
         };
-        locked.commit(outcome).await
+        locked.commit(row.state, outcome).await
     }
 
     /// Returns the transaction and the output if the undo's function must run, and otherwise the result of the attempt.
@@ -257,8 +279,9 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
             (BarrierState::Absent, Some(_)) => {
                 Err(locked.roll_back(own_failure(Class::Refused, "no_barrier_row", NO_ROW).into()).await)
             }
-            (BarrierState::Absent, None) => Err(locked.record(BarrierState::Undone, Outcome::Undone).await),
-            (BarrierState::Undone, _) => Err(locked.commit(Outcome::Undone).await),
+            (BarrierState::Absent, None) | (BarrierState::Undone, _) => {
+                Err(locked.commit(BarrierState::Undone, Outcome::Undone).await)
+            }
         }
     }
 }
@@ -277,7 +300,7 @@ impl<S: Step, T: Send + 'static> Locked<S, T> {
             }
         };
         match StoredOutput::encode::<S>(&output, &self.encoding) {
-            Ok((payload, stored)) => Box::pin(self.record(BarrierState::Applied(stored), Outcome::Done(payload))),
+            Ok((payload, stored)) => Box::pin(self.commit(BarrierState::Applied(stored), Outcome::Done(payload))),
             Err(error) => {
                 let message = format!("the step returned, but {error}");
                 self.fail(own_failure(Class::Refused, UNRECORDABLE, &message).into())
@@ -288,7 +311,7 @@ impl<S: Step, T: Send + 'static> Locked<S, T> {
     /// Ends the transaction of an undo whose function has returned.
     pub fn finish_undo<E: ReturnedError<Form>, Form>(self, returned: Result<(), E>) -> Finishing {
         match returned {
-            Ok(()) => Box::pin(self.record(BarrierState::Undone, Outcome::Undone)),
+            Ok(()) => Box::pin(self.commit(BarrierState::Undone, Outcome::Undone)),
             Err(error) => {
                 let error = error.stored(self.downcast);
                 self.fail(AttemptResult::from(failed(&error, None)).with_error(error))
@@ -307,17 +330,14 @@ impl<S: Step, T: Send + 'static> Locked<S, T> {
         Box::pin(self.roll_back(result))
     }
 
-    /// Writes the row's new state, and commits.
-    async fn record(mut self, state: BarrierState, outcome: Outcome) -> AttemptResult {
-        match (self.record)(&mut self.transaction, state).await {
-            Ok(()) => self.commit(outcome).await,
-            Err(report) => self.fail(failure(report)).await,
-        }
-    }
-
+    /// Writes the row's state, and commits.
+    ///
     /// An attempt that has only read the row commits too. That stores its epoch, and waits until the state that it has
     /// read is on the synchronous standbys.
-    async fn commit(self, outcome: Outcome) -> AttemptResult {
+    async fn commit(mut self, state: BarrierState, outcome: Outcome) -> AttemptResult {
+        if let Err(report) = (self.record)(&mut self.transaction, state).await {
+            return self.fail(failure(report)).await;
+        }
         match (self.commit)(self.transaction).await {
             Ok(()) => outcome.into(),
             Err(report) => failure(report),
@@ -325,11 +345,15 @@ impl<S: Step, T: Send + 'static> Locked<S, T> {
     }
 
     async fn roll_back(self, result: AttemptResult) -> AttemptResult {
-        // Nothing will send a `COMMIT`, so the transaction has no effect even if the rollback fails.
-        if let Err(report) = (self.roll_back)(self.transaction).await {
-            tracing::debug!(target: "saga_core::saga::transaction", error = report.message, "a rollback failed");
+        match (self.roll_back)(self.transaction).await {
+            Ok(Rollback::Complete) => result,
+            Ok(Rollback::TooLate) => own_failure(Class::Unknown, TRANSACTION_ENDED, ENDED_BY_FUNCTION).into(),
+            // Nothing will send a `COMMIT`, so the transaction has no effect even if the rollback fails.
+            Err(report) => {
+                tracing::debug!(target: "saga_core::saga::transaction", error = report.message, "a rollback failed");
+                result
+            }
         }
-        result
     }
 }
 
