@@ -35,7 +35,8 @@ const SETTINGS: &str = "
 /// `writer` is the transaction that has the lock, until [`RECORD`] clears it. Any other commit, such as a step's own
 /// `COMMIT`, leaves it set, and the row is then in doubt.
 const LOCK: &str = "
-    INSERT INTO saga_barriers AS b (run, key, state, epoch, writer) VALUES ($1::uuid, $2, 'absent', $3::bigint, txid_current())
+    INSERT INTO saga_barriers AS b (run, key, state, epoch, writer, store)
+    VALUES ($1::uuid, $2, 'absent', $3::bigint, txid_current(), $4::uuid)
     ON CONFLICT (run, key) DO UPDATE
     SET epoch = greatest(b.epoch, excluded.epoch), writer = coalesce(b.writer, excluded.writer), at = clock_timestamp()
     RETURNING json_build_array(state, epoch, encode(output, 'base64'), is_encoded, writer <> txid_current())::text AS value";
@@ -52,7 +53,8 @@ const ROLL_BACK_TO_SAVEPOINT: &str = "ROLLBACK TO SAVEPOINT saga_barrier";
 
 const OLD_RUNS: &str = "
     SELECT coalesce(json_agg(run ORDER BY run), '[]')::text AS value FROM (
-        SELECT DISTINCT run FROM saga_barriers WHERE run > $1::uuid AND at < now() - $2::interval ORDER BY run LIMIT 500) page";
+        SELECT DISTINCT run FROM saga_barriers
+        WHERE run > $1::uuid AND at < now() - $2::interval AND store = $3::uuid ORDER BY run LIMIT 500) page";
 
 const DELETE: &str = "
     WITH deleted AS (
@@ -87,7 +89,8 @@ pub(crate) async fn lock(transaction: &mut dyn Execute, request: &BarrierRequest
     // Zero would turn the limits off.
     let milliseconds = i32::try_from(request.time_left.as_millis()).unwrap_or(i32::MAX).max(1);
     transaction.execute(Statement::new(SETTINGS).bind(milliseconds)).await?;
-    let row = execute(transaction, for_row(LOCK, request).bind(request.epoch)).await?.unwrap_or_default();
+    let lock = for_row(LOCK, request).bind(request.epoch).bind_optional(request.store);
+    let row = execute(transaction, lock).await?.unwrap_or_default();
     transaction.execute(Statement::new(SAVEPOINT)).await?;
     let (state, epoch, output, is_encoded, is_in_doubt): (String, u64, Option<String>, bool, bool) =
         text::json(&row, EXPECTED)?;
@@ -122,9 +125,14 @@ pub(crate) fn record(request: &BarrierRequest, state: BarrierState) -> Statement
     for_row(RECORD, request).bind(name).bind_optional(output).bind(is_encoded)
 }
 
-/// Returns the next page of the runs that have a row of at least this age.
-pub(crate) async fn old_runs(transaction: &mut dyn Execute, after: Uuid, age: Duration) -> Result<Vec<RunId>, Error> {
-    let page = execute(transaction, Statement::new(OLD_RUNS).bind(after).bind(text::interval(age))).await?;
+/// Returns the next page of this store's runs that have a row of at least this age.
+pub(crate) async fn old_runs(
+    transaction: &mut dyn Execute,
+    store: Uuid,
+    after: Uuid,
+    age: Duration,
+) -> Result<Vec<RunId>, Error> {
+    let page = execute(transaction, Statement::new(OLD_RUNS).bind(after).bind(text::interval(age)).bind(store)).await?;
     let runs: Vec<Uuid> = text::json(&page.unwrap_or_default(), "run IDs")?;
     Ok(runs.into_iter().map(RunId).collect())
 }

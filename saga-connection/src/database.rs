@@ -14,8 +14,8 @@ use saga_engine::client::inside::request::{JoinsTransactions, Request};
 use saga_engine::{Client, ClientError, Handle, Uncommitted};
 use saga_model::contract::Class;
 use saga_model::exchange::FailureReport;
-use saga_store::Refused;
 use saga_store::outbox::MessageIds;
+use saga_store::{Refused, registers};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -83,17 +83,18 @@ impl<D: Driver> Database<D> {
     /// Deletes the barrier rows of purged runs, and returns their number. Rows that were used within `keep_for` stay.
     ///
     /// A restore of the store can bring a purged run back, so let `keep_for` cover the age of the oldest backup that
-    /// you would restore. Do not call this if engines with different stores share the table: each would delete the
-    /// other's rows.
+    /// you would restore. Each row has the ID of its store, and this deletes only those of the client's store.
     ///
     /// # Errors
-    /// Fails if the database or the store is unavailable. The rows that were deleted until then stay deleted.
+    /// Fails if the database or the store is unavailable. The rows that were deleted until then stay deleted. Also
+    /// fails for a custom store without registers, which has no ID.
     pub async fn prune(&self, client: &Client, keep_for: Duration) -> Result<u64, Error> {
+        let store = registers::store_id(client.store().registers().ok_or(Error::NoStoreId)?).await?;
         let (mut after, mut deleted) = (Uuid::nil(), 0);
         loop {
             // The store may share the pool, so hold no connection while it answers.
             let mut transaction = self.begin().await?;
-            let mut runs = barriers::old_runs(&mut transaction, after, keep_for).await?;
+            let mut runs = barriers::old_runs(&mut transaction, store, after, keep_for).await?;
             transaction.commit().await?;
             let Some(last) = runs.last() else { return Ok(deleted) };
             after = last.0;

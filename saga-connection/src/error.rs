@@ -29,6 +29,9 @@ pub enum Error {
     /// The operation needs the store's tables, but the `Database` has no store.
     #[error("the `Database` has no store: call `with_store`, with a `PgStore` that is in the same database")]
     NoStore,
+    /// The engine's store has no ID, so its barrier rows cannot be told from those of another store.
+    #[error("the store has no ID, so its barrier rows cannot be pruned: expected a store with registers")]
+    NoStoreId,
     /// The operation needs a transaction, but the connection has none.
     #[error("the connection has no open transaction: begin one, and pass that")]
     NoTransaction,
@@ -70,7 +73,7 @@ impl Error {
             Error::Driver { .. } | Error::Unexpected(_) | Error::Store(_) => class_of(self.sqlstate()),
             Error::Undeliverable(_) => Class::Refused,
             // Someone can fix these in a deploy.
-            Error::NoStore | Error::NoTransaction | Error::NotInstalled => Class::Transient,
+            Error::NoStore | Error::NoStoreId | Error::NoTransaction | Error::NotInstalled => Class::Transient,
         }
     }
 }

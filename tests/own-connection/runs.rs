@@ -72,9 +72,9 @@ async fn an_adopted_effect_is_undone_and_only_rows_without_a_run_are_pruned() {
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
     assert_eq!(app.ledger(run.id()).await, ["-old"]);
 
-    // More than one page of runs that the store does not have.
-    app.sql("INSERT INTO saga_barriers SELECT gen_random_uuid(), 'key', 'undone', 1 FROM generate_series(1, 600)")
-        .await;
+    // More than one page of runs that the store no longer has.
+    let purged = "SELECT gen_random_uuid(), key, state, epoch, store FROM saga_barriers, generate_series(1, 600)";
+    app.sql(&format!("INSERT INTO saga_barriers (run, key, state, epoch, store) {purged}")).await;
     assert_eq!(app.database.prune(&engine, Duration::from_secs(3_600)).await.unwrap(), 0);
     assert_eq!(app.database.prune(&engine, Duration::ZERO).await.unwrap(), 600);
     assert_eq!(app.count(&format!("saga_barriers WHERE run = '{}'", run.id())).await, 1);
@@ -136,4 +136,15 @@ async fn a_person_settles_a_step_that_has_ended_its_transaction() {
     settle(Decision::MarkNotApplied).await;
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
     assert_eq!(app.count("ledger").await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pruning_keeps_the_rows_of_another_store() {
+    let app = App::start().await;
+    let start = || Engine::builder(Arc::new(MemoryStore::new()), app.database.clone()).saga::<order>().start();
+    let (ours, theirs) = (start().await.unwrap(), start().await.unwrap());
+    let run = theirs.start(order(Then::Return, true)).await.unwrap();
+    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(_)));
+    assert_eq!(app.database.prune(&ours, Duration::ZERO).await.unwrap(), 0);
+    assert_eq!(app.count("saga_barriers").await, 1);
 }

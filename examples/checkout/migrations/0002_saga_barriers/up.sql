@@ -6,6 +6,7 @@ CREATE TABLE IF NOT EXISTS saga_barriers (
     output     bytea,
     is_encoded boolean     NOT NULL DEFAULT false,
     writer     bigint,
+    store      uuid,
     at         timestamptz NOT NULL DEFAULT clock_timestamp(),
     PRIMARY KEY (run, key)
 );

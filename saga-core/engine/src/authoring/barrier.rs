@@ -62,6 +62,8 @@ pub trait OwnConnection<T>: Send + Sync {
 /// The attempt that locks a barrier row.
 #[derive(Debug)]
 pub struct BarrierRequest {
+    /// The ID of the engine's store, if it has one.
+    pub store: Option<uuid::Uuid>,
     /// The run that makes the call.
     pub run: RunId,
     /// The key of the step's effect. With `run`, it identifies the row.
@@ -175,6 +177,7 @@ where
     let attempt = cx.attempt_cx();
     let locked = Box::pin(async move {
         let request = BarrierRequest {
+            store: attempt.store_id,
             run: attempt.run,
             effect_key: attempt.effect_key.clone(),
             key: attempt.key.clone(),

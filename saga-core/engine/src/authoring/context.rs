@@ -172,6 +172,8 @@ pub struct AttemptCx {
     pub(crate) span: tracing::Span,
     /// The engine's store. A transactional step compares it with the store in its environment.
     pub(crate) store: Arc<dyn Any + Send + Sync>,
+    /// The ID of that store, for a barrier row.
+    pub(crate) store_id: Option<uuid::Uuid>,
     /// The engine's codec, for an output that is also stored in a barrier row.
     pub(crate) encoding: Encoding,
     /// The run's access to the blob store, if the engine has one.

@@ -81,6 +81,7 @@ impl TestAttempt {
             cancelled: if phase == Phase::Undo { Arc::default() } else { self.cancellation.0.clone() },
             span: tracing::Span::current(),
             store,
+            store_id: None,
             encoding: Default::default(),
             blobs: Some(Arc::new(blobs)),
             reporter: self.reporter.clone(),

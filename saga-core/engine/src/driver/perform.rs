@@ -129,6 +129,7 @@ impl RunDriver {
             effect_key: sent,
             attempt,
             store: shared.store.clone(),
+            store_id: shared.store_id.get().copied(),
             encoding: shared.encoding.clone(),
             blobs: shared.encoding.blob_access(self.id(), contract.is_transactional()),
             fence: Fence { epoch: self.lease.fence, deadline: self.lease.until().into_std() },

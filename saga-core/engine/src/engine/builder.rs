@@ -415,7 +415,7 @@ impl EngineBuilder<()> {
             vitals: Default::default(),
             settings: self.settings,
         });
-        if shared.registry.find(RegisteredSaga::calls_new_uuid).is_some() {
+        if shared.registry.find(RegisteredSaga::needs_store_id).is_some() {
             shared.load_store_id().await?;
         }
         let client = Client {

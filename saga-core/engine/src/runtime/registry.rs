@@ -150,8 +150,11 @@ impl RegisteredSaga {
         self.steps.extras.iter().filter_map(|(step, extras)| Some((*step, extras.breaker?)))
     }
 
-    pub(crate) fn calls_new_uuid(&self) -> bool {
-        self.definition.nodes.iter().any(|node| node.kind == NodeKind::NEW_UUID)
+    pub(crate) fn needs_store_id(&self) -> bool {
+        let calls_new_uuid = self.definition.nodes.iter().any(|node| node.kind == NodeKind::NEW_UUID);
+        let writes_barrier_rows =
+            self.definition.steps().iter().any(|step| step.writes_in_a_transaction() && !step.is_transactional());
+        calls_new_uuid || writes_barrier_rows
     }
 
     pub(crate) fn needs_registers(&self) -> bool {
