@@ -114,3 +114,12 @@ async fn commits_are_durable_and_stricter_limits_stay() {
     app.call(Then::Run(record.to_owned())).step().await.output();
     assert_eq!(app.count("ledger WHERE entry = 'on 20s'").await, 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_adopted_effect_is_not_missing_before_its_undo() {
+    let app = App::start().await;
+    let adopted = Call { adopted_key: Some("order 7".to_owned()), ..app.call(Then::Return) };
+    assert_eq!(adopted.check().await, Ended::CannotTell);
+    assert_eq!(adopted.undo(Some("old")).await, Ended::Undone);
+    assert_eq!(adopted.check().await, Ended::NotApplied);
+}

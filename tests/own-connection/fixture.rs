@@ -118,6 +118,7 @@ impl App {
             database: self.database.clone(),
             run: RunId::fresh(),
             then,
+            adopted_key: None,
             epoch: 1,
             time_left: Duration::from_secs(60),
         }
@@ -129,6 +130,7 @@ impl App {
 pub(super) enum Ended {
     Applied(String),
     NotApplied,
+    CannotTell,
     Undone,
     Failed(Class, String),
 }
@@ -152,6 +154,7 @@ pub(super) struct Call {
     pub(super) database: Database,
     pub(super) run: RunId,
     pub(super) then: Then,
+    pub(super) adopted_key: Option<String>,
     pub(super) epoch: u64,
     pub(super) time_left: Duration,
 }
@@ -179,7 +182,7 @@ impl Call {
             tenant: Arc::default(),
             run_context: Default::default(),
             call: CallNumber(0),
-            effect_key: format!("{}:0:reserve", self.run),
+            effect_key: self.adopted_key.clone().unwrap_or_else(|| format!("{}:0:reserve", self.run)),
             undo_key: format!("{}:0:reserve:undo", self.run),
             attempt: 1,
             time_left: self.time_left,
@@ -198,6 +201,7 @@ impl Call {
                 Ended::Applied(output.read().unwrap())
             }
             Outcome::Found(CheckResult::NotApplied) => Ended::NotApplied,
+            Outcome::Found(CheckResult::CannotTell) => Ended::CannotTell,
             Outcome::Undone => Ended::Undone,
             Outcome::Failed(report, _) => Ended::Failed(report.class, report.message),
             other => panic!("{other:?}"),

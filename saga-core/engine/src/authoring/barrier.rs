@@ -254,6 +254,8 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
             Err(report) => return failure(report),
         };
         let outcome = match &row.state {
+            // After a restore, a run confirms its effects. The row says nothing about an adopted one until its undo.
+            BarrierState::Absent if is_adopted(self.cx) => Outcome::Found(CheckResult::CannotTell),
             BarrierState::Absent | BarrierState::Undone => Outcome::Found(CheckResult::NotApplied),
             BarrierState::Applied(stored) => match stored.decode::<S>(&locked.encoding) {
                 Ok((payload, _)) => Outcome::Found(CheckResult::Applied(payload)),
@@ -268,9 +270,6 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
         self,
         journaled: Option<&'a S::Output>,
     ) -> Result<(Locked<S, T>, Made<'a, S::Output>), AttemptResult> {
-        let attempt = self.cx.attempt_cx();
-        // Another system has made an adopted effect, so it has no row.
-        let is_adopted = !attempt.effect_target().is_own_key(&attempt.effect_key);
         let (locked, row) = self.locked.await.map_err(failure)?;
         match (row.state, journaled) {
             (BarrierState::Applied(_), Some(output)) => Ok((locked, Made::Journaled(output))),
@@ -278,7 +277,7 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
                 Ok((_, output)) => Ok((locked, Made::Stored(output))),
                 Err(report) => Err(locked.roll_back(failure(report)).await),
             },
-            (BarrierState::Absent, Some(output)) if is_adopted => Ok((locked, Made::Journaled(output))),
+            (BarrierState::Absent, Some(output)) if is_adopted(self.cx) => Ok((locked, Made::Journaled(output))),
             (BarrierState::Absent, Some(_)) => {
                 Err(locked.roll_back(own_failure(Class::Refused, "no_barrier_row", NO_ROW).into()).await)
             }
@@ -358,6 +357,12 @@ impl<S: Step, T: Send + 'static> Locked<S, T> {
             }
         }
     }
+}
+
+/// Returns whether another system has made the effect, which then has no row.
+fn is_adopted<E>(cx: &StepCx<E>) -> bool {
+    let attempt = cx.attempt_cx();
+    !attempt.effect_target().is_own_key(&attempt.effect_key)
 }
 
 fn failure(report: FailureReport) -> AttemptResult {
