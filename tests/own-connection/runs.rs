@@ -148,3 +148,17 @@ async fn pruning_keeps_the_rows_of_another_store() {
     assert_eq!(app.database.prune(&ours, Duration::ZERO).await.unwrap(), 0);
     assert_eq!(app.count("saga_barriers").await, 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_run_without_the_table_names_the_migration_and_needs_no_person() {
+    let app = App::start().await;
+    app.sql("DROP TABLE saga_barriers").await;
+    let builder = Engine::builder(Arc::new(MemoryStore::new()), app.database.clone());
+    let engine = builder.defaults(Defaults::V1).saga::<voucher>().start().await.unwrap();
+    let run = engine.start(voucher(1)).await.unwrap();
+    let OutcomeOrReview::Outcome(RunOutcome::Refused(error)) = run.outcome_or_review().await.unwrap() else {
+        panic!("the run was not refused")
+    };
+    assert!(error.to_string().contains("no table `saga_barriers`: add the adapter's `MIGRATION`"), "{error}");
+    assert!(app.ledger(run.id()).await.is_empty());
+}
