@@ -6,6 +6,7 @@ use crate::escape::escape;
 use crate::text;
 use saga_engine::authoring::barrier::{BarrierRequest, BarrierRow, BarrierState, StoredOutput};
 use saga_model::run::RunId;
+use std::sync::LazyLock;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -20,14 +21,22 @@ const IS_INSTALLED: &str = "SELECT to_regclass('saga_barriers')::text AS value";
 /// Two concurrent `CREATE TABLE IF NOT EXISTS` can violate a unique index of the catalog.
 const SERIALIZE_INSTALLS: &str = "SELECT pg_advisory_xact_lock(hashtext('saga_barriers'))::text AS value";
 
+/// An SQL expression for the `synchronous_commit` of a durable commit. It keeps `remote_apply`, which is stronger than
+/// `on`: an application that reads from standbys relies on it to see its own writes.
+pub const DURABLE_COMMIT: &str =
+    "CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END";
+
 /// A worker that hangs or loses its network must not keep its locks, so the attempt's time limits each statement and
 /// each pause. `$1` is that time in milliseconds, and a stricter limit of the application stays. The commit must be
 /// durable, because the journal will record it.
-const SETTINGS: &str = "
+static SETTINGS: LazyLock<String> = LazyLock::new(|| {
+    format!(
+        "
     SELECT count(set_config(name, least(nullif(extract(epoch FROM current_setting(name)::interval) * 1000, 0), $1::int)::int::text, true))
-        || set_config('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true)
-        AS value
-    FROM unnest(ARRAY['statement_timeout', 'idle_in_transaction_session_timeout']) name";
+        || set_config('synchronous_commit', {DURABLE_COMMIT}, true) AS value
+    FROM unnest(ARRAY['statement_timeout', 'idle_in_transaction_session_timeout']) name"
+    )
+});
 
 /// Waits for any open transaction that has written the row. It always writes, so it never trusts an old snapshot: above
 /// `READ COMMITTED`, a concurrent commit makes it fail. For the same reason, it fails on a standby.
@@ -88,7 +97,7 @@ pub(crate) async fn lock(transaction: &mut dyn Execute, request: &BarrierRequest
     const EXPECTED: &str = "a row of `saga_barriers`";
     // Zero would turn the limits off.
     let milliseconds = i32::try_from(request.time_left.as_millis()).unwrap_or(i32::MAX).max(1);
-    transaction.execute(Statement::new(SETTINGS).bind(milliseconds)).await?;
+    transaction.execute(Statement::new(SETTINGS.as_str()).bind(milliseconds)).await?;
     let lock = for_row(LOCK, request).bind(request.epoch).bind_optional(request.store);
     let row = execute(transaction, lock).await?.unwrap_or_default();
     transaction.execute(Statement::new(SAVEPOINT)).await?;

@@ -39,6 +39,7 @@ pub use transaction::Transaction;
 /// The parts that `saga-postgres` shares. They can change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::barriers::DURABLE_COMMIT;
     pub use crate::caller_transaction::perform;
     pub use crate::outbox::insert_message;
 

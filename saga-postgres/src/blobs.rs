@@ -4,14 +4,19 @@
 use crate::decode::all;
 use crate::store::PgStore;
 use crate::timestamptz::Timestamptz;
+use saga_connection::internal::DURABLE_COMMIT;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::StoreFuture;
 use saga_store::blobs::BlobStore;
+use std::sync::LazyLock;
 
 /// Turns `synchronous_commit` on, because sessions from the application's pool may commit asynchronously.
-const PUT: &str = "
-    WITH durable AS (SELECT CASE WHEN current_setting('synchronous_commit') <> 'remote_apply' THEN set_config('synchronous_commit', 'on', true) END)
-    INSERT INTO {schema}.saga_blobs SELECT $1, $2, coalesce($3, now()), $4 FROM durable ON CONFLICT DO NOTHING";
+static PUT: LazyLock<String> = LazyLock::new(|| {
+    format!(
+        "WITH durable AS (SELECT set_config('synchronous_commit', {DURABLE_COMMIT}, true))
+         INSERT INTO {{schema}}.saga_blobs SELECT $1, $2, coalesce($3, now()), $4 FROM durable ON CONFLICT DO NOTHING"
+    )
+});
 const GET: &str = "SELECT bytes FROM {schema}.saga_blobs WHERE run = $1 AND digest = $2";
 const OWNERS: &str = "SELECT DISTINCT run FROM {schema}.saga_blobs";
 const REMOVE: &str = "DELETE FROM {schema}.saga_blobs WHERE run = $1 AND written < $2";
@@ -19,7 +24,7 @@ const REMOVE: &str = "DELETE FROM {schema}.saga_blobs WHERE run = $1 AND written
 impl BlobStore for PgStore {
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()> {
         let (digest, now) = (digest.to_owned(), self.backend().reading().map(Timestamptz));
-        self.backend().execute(PUT, move |insert| insert.bind(run.0).bind(&digest).bind(now).bind(&bytes))
+        self.backend().execute(&PUT, move |insert| insert.bind(run.0).bind(&digest).bind(now).bind(&bytes))
     }
 
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {

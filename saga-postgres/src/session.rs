@@ -3,6 +3,7 @@
 //! They are applied after connecting, because a pooler rejects or silently drops startup parameters.
 
 use crate::fault::Fault;
+use saga_connection::internal::DURABLE_COMMIT;
 use sqlx::postgres::{PgConnectOptions, PgConnection};
 use sqlx::{AssertSqlSafe, ConnectOptions, Row};
 use std::io;
@@ -29,11 +30,6 @@ pub(crate) async fn with_timeout<T>(
 
 /// Disables `transaction_timeout` (PostgreSQL 17 and later), which must not abort a commit or a migration.
 const NO_TRANSACTION_TIMEOUT: &str = ", CASE WHEN current_setting('transaction_timeout', true) <> '0' THEN set_config('transaction_timeout', '0', false) END";
-
-/// An SQL expression for the `synchronous_commit` of a durable commit. It keeps `remote_apply`, which is stronger than
-/// `on`: an application that reads from standbys relies on it to see its own writes.
-pub(crate) const DURABLE_COMMIT: &str =
-    "CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END";
 
 #[derive(Clone)]
 pub(crate) struct Session {
