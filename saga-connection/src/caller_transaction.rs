@@ -7,6 +7,7 @@ use crate::escape::{escape, unescape};
 use crate::shared_store::SharedStore;
 use crate::text;
 use saga_engine::ClientError;
+use saga_engine::authoring::sqlstate::is_lost_conflict;
 use saga_engine::client::inside::request::{KnownRun, OpenTransaction, Request};
 use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
@@ -79,8 +80,7 @@ fn store_error(error: Error) -> StoreError {
         Some("3F000" | "42883" | "42P01") => {
             StoreError::NotAStore(format!("begin the transaction in the database of the store: {error}"))
         }
-        // A serialization failure or a deadlock.
-        Some("40001" | "40P01") => {
+        Some(code) if is_lost_conflict(code) => {
             StoreError::Unavailable(format!("the transaction has lost a conflict, so roll back and repeat it: {error}"))
         }
         _ => StoreError::Unavailable(error.to_string()),

@@ -2,6 +2,7 @@
 //!
 //! The store retries conflicts itself.
 
+use saga_engine::authoring::sqlstate::is_lost_conflict;
 use saga_store::{Refused, StoreError};
 use sqlx::error::DatabaseError;
 use sqlx::postgres::PgDatabaseError;
@@ -90,7 +91,7 @@ pub(crate) fn code(error: &sqlx::Error) -> Cow<'_, str> {
 
 /// Returns whether the server aborted the transaction in favour of another: a serialization failure or a deadlock.
 pub(crate) fn is_serialization_conflict(error: &sqlx::Error) -> bool {
-    matches!(&*code(error), "40001" | "40P01")
+    is_lost_conflict(&code(error))
 }
 
 /// Treats any unlisted code, including a trigger's custom one, as rejected data.

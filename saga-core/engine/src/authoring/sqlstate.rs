@@ -2,15 +2,18 @@
 
 use saga_model::contract::Class;
 
-/// The SQLSTATEs, or their two-character classes, of a statement that had no effect and may succeed later.
+/// Returns whether the server has aborted the transaction in favour of another: a serialization failure or a deadlock.
+pub fn is_lost_conflict(code: &str) -> bool {
+    matches!(code, "40001" | "40P01")
+}
+
+/// The other SQLSTATEs, or their two-character classes, of a statement that had no effect and may succeed later.
 const TRANSIENT: &[&str] = &[
     "08001", // sqlclient_unable_to_establish_sqlconnection
     "08004", // sqlserver_rejected_establishment_of_sqlconnection
     "25006", // read_only_sql_transaction, as on a standby during a failover
     "25P02", // in_failed_sql_transaction
     "25P03", // idle_in_transaction_session_timeout
-    "40001", // serialization_failure
-    "40P01", // deadlock_detected
     "53300", // too_many_connections
     "55006", // object_in_use
     "55P03", // lock_not_available
@@ -38,7 +41,7 @@ const REFUSED: &[&str] = &[
 /// Returns what an error with this code proves about the statement that failed.
 pub fn class_of_sqlstate(code: &str) -> Class {
     let is_in = |prefixes: &[&str]| prefixes.iter().any(|prefix| code.starts_with(prefix));
-    if is_in(TRANSIENT) {
+    if is_lost_conflict(code) || is_in(TRANSIENT) {
         Class::Transient
     } else if is_in(REFUSED) {
         Class::Refused
