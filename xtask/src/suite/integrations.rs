@@ -3,6 +3,7 @@
 use crate::command::run_command;
 use crate::runners::run_libtest;
 use crate::stage::{Count, Failed};
+use crate::tools::crates::CARGO_DENY;
 use crate::workspace::Workspace;
 
 pub(super) fn check(workspace: &Workspace) -> Result<Count, Failed> {
@@ -13,6 +14,11 @@ pub(super) fn check(workspace: &Workspace) -> Result<Count, Failed> {
         command
     };
     run_command(cargo(&["fmt", "--check"]))?;
+    // This workspace has several versions of a driver on purpose, so `bans` does not apply.
+    let mut deny = CARGO_DENY.command(workspace);
+    deny.args(["--manifest-path", "integrations/Cargo.toml", "--locked"]);
+    deny.args(["check", "--config", "deny.toml", "licenses", "sources"]);
+    run_command(deny)?;
     run_command(cargo(&["clippy", "--locked", "--all-features", "--all-targets", "--", "-D", "warnings"]))?;
     let mut rustdoc = cargo(&["doc", "--locked", "--all-features", "--no-deps"]);
     rustdoc.env("RUSTDOCFLAGS", "-D warnings");

@@ -145,7 +145,7 @@ const INTEGRATIONS: Stage = Stage {
     name: "integrations",
     description: "the adapters for other drivers, the recipes and the checkout example have no warning and pass their tests",
     remedy: "run `cargo test --all-features` in the folder `integrations`; Diesel links to libpq, which is Debian's `libpq-dev`",
-    needs: &[POSTGRES, PGBOUNCER, Tool::Venv(&packages::LOCALSTRIPE)],
+    needs: &[POSTGRES, PGBOUNCER, Tool::Venv(&packages::LOCALSTRIPE), Tool::Crate(&CARGO_DENY)],
     run: integrations::check,
 };
 
