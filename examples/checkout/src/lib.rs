@@ -6,4 +6,5 @@ pub mod orders;
 pub mod payments;
 pub mod saga;
 pub mod schema;
+pub mod telemetry;
 pub mod web;

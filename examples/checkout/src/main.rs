@@ -2,7 +2,7 @@
 
 use anyhow::Context;
 use checkout::saga::{Services, register};
-use checkout::{schema, web};
+use checkout::{schema, telemetry, web};
 use saga_diesel_async::Database;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +15,7 @@ fn setting(name: &str) -> anyhow::Result<String> {
 
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
-    tracing_subscriber::fmt().init();
+    let traces = telemetry::init()?;
     let pool = schema::pool(&setting("DATABASE_URL")?)?;
     // The SDK appends its paths to this URL, so it must end with a slash.
     let stripe_url = format!("{}/", setting("STRIPE_URL")?.trim_end_matches('/'));
@@ -34,6 +34,9 @@ async fn main() -> anyhow::Result<()> {
     axum::serve(listener, app).with_graceful_shutdown(shutdown).await?;
     engine.stop(Duration::from_secs(15)).await;
     // ANCHOR_END: engine
+    if let Some(Err(error)) = traces.map(|provider| provider.shutdown()) {
+        tracing::warn!(%error, "cannot export the last spans");
+    }
     Ok(())
 }
 

@@ -2,9 +2,10 @@
 
 use crate::saga::{CheckoutError, place_order};
 use crate::schema::{Pool, carts};
+use crate::telemetry::in_request_span;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::{Json, Router, routing::post};
+use axum::{Json, Router, middleware, routing::post};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 use serde::Deserialize;
@@ -61,7 +62,7 @@ async fn pay(app: State<App>, Path(cart): Path<i64>, headers: HeaderMap, Json(fo
 // ANCHOR_END: handler
 
 pub fn router(app: App) -> Router {
-    Router::new().route("/carts/{cart}/checkout", post(pay)).with_state(app)
+    Router::new().route("/carts/{cart}/checkout", post(pay)).layer(middleware::from_fn(in_request_span)).with_state(app)
 }
 
 /// Returns the user, if the cart is theirs. The header stands in for your sessions: anyone could set it.

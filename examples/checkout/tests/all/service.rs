@@ -1,10 +1,12 @@
 //! The example's program as a process, with a pager that records its notices.
 
+use crate::collector::{self, Collector};
 use crate::http::{send, wait_until};
 use crate::localstripe::SECRET_KEY;
 use crate::shop::{Cart, Shop};
-use axum::http::Request;
+use axum::http::{Request, request::Builder};
 use serde_json::json;
+use std::fmt::Display;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -22,6 +24,15 @@ pub(crate) struct Service {
 
 impl Service {
     pub(crate) async fn start(shop: &Shop) -> Service {
+        Service::start_with(shop, None).await
+    }
+
+    /// Starts a service that exports its spans.
+    pub(crate) async fn start_traced(shop: &Shop, collector: &Collector) -> Service {
+        Service::start_with(shop, Some(collector)).await
+    }
+
+    async fn start_with(shop: &Shop, collector: Option<&Collector>) -> Service {
         let (log, notices) = (Lines::default(), Lines::default());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (pager_url, received) = (format!("http://{}/", listener.local_addr().unwrap()), notices.clone());
@@ -32,6 +43,7 @@ impl Service {
             .envs([("DATABASE_URL", shop.cluster.url().as_str()), ("LISTEN_ADDRESS", "127.0.0.1:0")])
             .envs([("STRIPE_URL", shop.stripe.url.as_str()), ("STRIPE_SECRET_KEY", SECRET_KEY)])
             .envs([("PAGER_URL", pager_url.as_str()), ("PAGER_SECRET", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")])
+            .envs(collector::settings(collector))
             .env("NO_COLOR", "1")
             .stdout(Stdio::piped())
             .spawn()
@@ -55,10 +67,14 @@ impl Service {
         find(&self.notices, text).await
     }
 
+    /// Returns a request to check out the cart with this ID, without headers.
+    pub(crate) fn request(&self, cart: impl Display) -> Builder {
+        Request::post(format!("http://{}/carts/{cart}/checkout", self.address))
+    }
+
     /// Sends one request to check the cart out.
     pub(crate) fn click(&self, user: &str, cart: &Cart, attempt: u64) -> impl Future<Output = (u16, String)> + use<> {
-        let request = Request::post(format!("http://{}/carts/{}/checkout", self.address, cart.id));
-        let request = request.header("x-user", user).header("x-request-id", next_request_id());
+        let request = self.request(cart.id).header("x-user", user).header("x-request-id", next_request_id());
         send(request, json!({ "card": cart.card, "attempt": attempt }))
     }
 

@@ -1,4 +1,4 @@
-# An OpenTelemetry Collector that writes the spans of this example to a file.
+# An OpenTelemetry Collector that writes the spans of the checkout to a file.
 receivers:
   otlp:
     protocols:
