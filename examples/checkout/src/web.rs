@@ -32,15 +32,25 @@ type Answer = Result<(StatusCode, String), StatusCode>;
 
 async fn pay(app: State<App>, Path(cart): Path<i64>, headers: HeaderMap, Json(form): Json<Form>) -> Answer {
     let user = authorize(&app.pool, &headers, cart).await?;
+    let request = header(&headers, "x-request-id").unwrap_or_default();
+    for (name, text) in [("user", user), ("request ID", request), ("card", &form.card)] {
+        if text.len() > 255 || text.contains(char::is_control) {
+            let message = format!("invalid {name}: expected at most 255 bytes without control characters");
+            return Ok((StatusCode::BAD_REQUEST, message));
+        }
+    }
     let start = app
         .sagas
         .start(place_order(cart, form.card))
         .key(format!("cart-{cart}-{}", form.attempt))
         .context("user", user)
-        .context("request", header(&headers, "x-request-id").unwrap_or_default());
+        .context("request", request);
     let run = match start.await {
         Err(ClientError::Refused(Refused::KeyTaken { .. })) => {
             return Ok((StatusCode::CONFLICT, "this attempt has another card".to_owned()));
+        }
+        Err(ClientError::Refused(Refused::KeyPurged { .. })) => {
+            return Ok((StatusCode::CONFLICT, "this attempt has expired".to_owned()));
         }
         other => other.map_err(internal)?,
     };

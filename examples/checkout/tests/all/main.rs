@@ -1,6 +1,7 @@
 //! The checkout's tests, on PostgreSQL and localstripe.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "test code")]
 
+mod bad_requests;
 mod collector;
 mod end_to_end;
 mod errors;
