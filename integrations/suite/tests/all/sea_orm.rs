@@ -1,6 +1,9 @@
-// The part of the suite's adapter that SeaORM 1 and 2 share. The module that includes it imports its version as
-// `sea_orm`. An included file cannot have a `//!` line.
+//! The suite on the version of SeaORM that the parent module imports.
 
+#[path = "../../../../tests/own-connection/mod.rs"]
+mod suite;
+
+use super::{Database, Transaction, sea_orm};
 use sea_orm::sqlx::postgres::PgPoolOptions;
 use sea_orm::{ConnectionTrait, DatabaseTransaction, DbErr, SqlxPostgresConnector, TransactionTrait};
 use suite::awaited as answer;
