@@ -2,9 +2,10 @@
 
 use crate::saga::{CheckoutError, place_order};
 use crate::schema::{Pool, carts};
+use crate::telemetry::in_request_span;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::{Json, Router, routing::post};
+use axum::{Json, Router, middleware, routing::post};
 use diesel::{ExpressionMethods, QueryDsl};
 use diesel_async::RunQueryDsl;
 use serde::Deserialize;
@@ -31,15 +32,25 @@ type Answer = Result<(StatusCode, String), StatusCode>;
 
 async fn pay(app: State<App>, Path(cart): Path<i64>, headers: HeaderMap, Json(form): Json<Form>) -> Answer {
     let user = authorize(&app.pool, &headers, cart).await?;
+    let request = header(&headers, "x-request-id").unwrap_or_default();
+    for (name, text) in [("user", user), ("request ID", request), ("card", &form.card)] {
+        if text.len() > 255 || text.contains(char::is_control) {
+            let message = format!("invalid {name}: expected at most 255 bytes without control characters");
+            return Ok((StatusCode::BAD_REQUEST, message));
+        }
+    }
     let start = app
         .sagas
         .start(place_order(cart, form.card))
         .key(format!("cart-{cart}-{}", form.attempt))
         .context("user", user)
-        .context("request", header(&headers, "x-request-id").unwrap_or_default());
+        .context("request", request);
     let run = match start.await {
         Err(ClientError::Refused(Refused::KeyTaken { .. })) => {
             return Ok((StatusCode::CONFLICT, "this attempt has another card".to_owned()));
+        }
+        Err(ClientError::Refused(Refused::KeyPurged { .. })) => {
+            return Ok((StatusCode::CONFLICT, "this attempt has expired".to_owned()));
         }
         other => other.map_err(internal)?,
     };
@@ -61,7 +72,7 @@ async fn pay(app: State<App>, Path(cart): Path<i64>, headers: HeaderMap, Json(fo
 // ANCHOR_END: handler
 
 pub fn router(app: App) -> Router {
-    Router::new().route("/carts/{cart}/checkout", post(pay)).with_state(app)
+    Router::new().route("/carts/{cart}/checkout", post(pay)).layer(middleware::from_fn(in_request_span)).with_state(app)
 }
 
 /// Returns the user, if the cart is theirs. The header stands in for your sessions: anyone could set it.
