@@ -64,8 +64,8 @@ pub(crate) async fn check_stop(context: &Context) -> Result<(), String> {
     let entries = context.entries(run, length).await;
     match entries.iter().find(|entry| entry.call() == Some(call)) {
         Some(Entry::AttemptInterrupted { .. }) => Err(format!(
-            "an attempt of call {call} made no progress in a whole budget, but does not count as failed: `run_due` would \
-             repeat it for ever"
+            "an attempt of call {call} made no progress in a whole budget, but does not count as failed: `run_due` \
+             would repeat it for ever"
         )),
         _ => Ok(()),
     }

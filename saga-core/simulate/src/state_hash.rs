@@ -82,8 +82,8 @@ impl Context {
                 &registers.registers_from(once::REGISTER_PREFIX, LONGEST_BATCH).await.unwrap_or_default(),
             );
         }
-        // An import that skips a row when it resumes ends with the same journal and effects as any other. Only the test's
-        // checks see the rows, so such an execution must not be pruned before its end.
+        // An import that skips a row when it resumes ends with the same journal and effects as any other. Only the
+        // test's checks see the rows, so such an execution must not be pruned before its end.
         let partial_attempt = self.chooser.position_of(Choice::DieAfterCheckpoint);
         state.add(partial_attempt);
         // Until another worker has claimed the run, only its register shows how far a dead worker's attempt had come.

@@ -17,7 +17,12 @@ fn with_rows<T>(world: &World, change: impl FnOnce(&mut BTreeSet<(String, u32)>)
     change(&mut world.state::<Table>().0.lock().unwrap_or_else(PoisonError::into_inner))
 }
 
-#[step(compensable(undo = remove_rows, retry(max_attempts = 2)), idempotent(key), retry(max_attempts = 2), checkpoint = u32)]
+#[step(
+    compensable(undo = remove_rows, retry(max_attempts = 2)),
+    idempotent(key),
+    retry(max_attempts = 2),
+    checkpoint = u32
+)]
 pub async fn import(cx: &StepCx<World>, invalid_row: Option<u32>) -> Result<(), PlainFailure> {
     for row in cx.checkpoint::<u32>()?.unwrap_or(0)..ROWS {
         if invalid_row == Some(row) {

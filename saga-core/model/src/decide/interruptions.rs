@@ -26,7 +26,7 @@ pub fn can_resume(step: &StepContract, has_checkpoints: bool) -> bool {
     has_checkpoints && step.may_be_sent_again() && step.unknown == OnUnknown::Resolve
 }
 
-/// Returns the outcome of an interrupted attempt. It has timed out if it had half of a budget and saved no new checkpoint.
+/// Returns the outcome of an interrupted attempt: a timeout if it had half of a budget and saved no new checkpoint.
 ///
 /// An undo that takes ten minutes never ends in invocations of one minute. If its interruptions were free, they would
 /// go on for ever, and nobody would be told.

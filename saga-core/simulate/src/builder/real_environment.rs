@@ -28,8 +28,8 @@ impl<S: SagaType> Explore<S> {
     /// transactional step commits in your store, where each of its attempts leaves an ended run of the saga `unit_test`.
     ///
     /// The simulation fails if its schedule without faults [unwinds](Explore::expect_failure), has no effect or cannot
-    /// be repeated, or if `check` would accept that run's end at every earlier moment too. That schedule sends the first
-    /// [signal](Explore::signal) that fits each wait.
+    /// be repeated, or if `check` would accept that run's end at every earlier moment too. That schedule sends the
+    /// first [signal](Explore::signal) that fits each wait.
     ///
     /// [Events](Explore::everything), [restores](Explore::restores) and `mock` are not available, because they change
     /// effects without running your code.
