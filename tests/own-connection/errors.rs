@@ -68,7 +68,7 @@ async fn a_function_that_ends_its_transaction_is_unknown_and_never_runs_again() 
     let app = App::with(&[], 1).await;
     let assert_stays_in_doubt = async |call: &Call, journaled: Option<&str>| {
         let (call, ledger) = (call.then(Then::Return), app.ledger(call.run).await);
-        call.step().await.assert_failed(Class::Refused, ENDED);
+        call.step().await.assert_failed(Class::Unknown, ENDED);
         call.check().await.assert_failed(Class::Refused, ENDED);
         call.undo(journaled).await.assert_failed(Class::Refused, ENDED);
         assert_eq!(app.ledger(call.run).await, ledger);

@@ -85,13 +85,17 @@ async fn write_and_commit(tx: &mut Transaction, run: RunId) -> Result<(), AnyErr
     Ok(adapter::execute(tx, format!("INSERT INTO ledger VALUES ('{run}', 'written'); COMMIT")).await?)
 }
 
-#[step(transactional(own_connection), no_undo)]
-async fn stamp(cx: &StepCx<Database>, tx: &mut Transaction) -> Result<(), AnyError> {
-    write_and_commit(tx, cx.run()).await
+#[step(transactional(own_connection), no_undo, retry(max_attempts = 2))]
+async fn stamp(cx: &StepCx<Database>, tx: &mut Transaction, loses_connection: bool) -> Result<(), AnyError> {
+    write_and_commit(tx, cx.run()).await?;
+    if loses_connection {
+        adapter::execute(tx, "SELECT pg_terminate_backend(pg_backend_pid())".to_owned()).await?;
+    }
+    Ok(())
 }
 
 /// The undo of a step in doubt waits for the step's timeout.
-#[step(transactional(own_connection), compensable(undo = unseal), timeout = "1s")]
+#[step(transactional(own_connection), compensable(undo = unseal), timeout = "1s", retry(max_attempts = 2))]
 async fn seal(cx: &StepCx<Database>, tx: &mut Transaction) -> Result<(), AnyError> {
     write_and_commit(tx, cx.run()).await?;
     Err(PlainFailure::refused("sold out").into())
@@ -108,8 +112,8 @@ async fn sealing(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[saga(version = 1, owner = "shop")]
-async fn stamping(cx: &mut Saga) -> Result<(), PlainFailure> {
-    stamp(cx).await?;
+async fn stamping(cx: &mut Saga, loses_connection: bool) -> Result<(), PlainFailure> {
+    stamp(cx, loses_connection).await?;
     Ok(())
 }
 
@@ -131,10 +135,12 @@ async fn a_person_settles_a_step_that_has_ended_its_transaction() {
     settle(Decision::MarkUndone).await;
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
 
-    let run = engine.start(stamping()).await.unwrap();
-    assert!(matches!(run.outcome_or_review().await.unwrap(), OutcomeOrReview::Review(_)));
-    settle(Decision::MarkNotApplied).await;
-    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
+    for loses_connection in [false, true] {
+        let run = engine.start(stamping(loses_connection)).await.unwrap();
+        assert!(matches!(run.outcome_or_review().await.unwrap(), OutcomeOrReview::Review(_)));
+        settle(Decision::MarkNotApplied).await;
+        assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
+    }
     assert_eq!(app.count("ledger").await, 0);
 }
 

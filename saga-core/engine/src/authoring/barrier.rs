@@ -8,10 +8,10 @@
 //! | absent | runs, unless a later lease has seen the row | not applied | records the undo |
 //! | applied | returns the stored output | applied | runs, and records the undo |
 //! | undone | is refused | not applied | succeeds |
-//! | in doubt | is refused | fails | is refused |
+//! | in doubt | is unknown | fails | is refused |
 //!
-//! A row is in doubt after a function has ended the transaction itself. The attempt that did so is unknown, and nothing
-//! in the last line resolves that, so a review opens.
+//! A row is in doubt after a function has ended the transaction itself. Nothing in the last line resolves the
+//! unknown outcome, so a review opens.
 //!
 //! "Not applied" is proof. An earlier attempt that has the lock must end before the check gets it. One that does not
 //! have it yet was either dropped by this worker, or has an older lease, whose epoch the check has raised in the row.
@@ -223,9 +223,9 @@ impl<T> Made<'_, T> {
 }
 
 const TRANSACTION_ENDED: &str = "transaction_ended";
-const ENDED_BY_FUNCTION: &str = "the step or its undo has ended its own transaction, so some of its writes may remain: \
-     remove the `COMMIT` or `ROLLBACK` from the code, revert the step's writes by hand, and mark the step as not \
-     applied or as undone";
+const ENDED_BY_FUNCTION: &str = "the step or its undo has ended its own transaction, so some of its writes may remain, \
+     and it cannot be retried: find out which of the step's writes still exist, revert those by hand, and mark the step \
+     as not applied or as undone. Then remove the `COMMIT` or `ROLLBACK` from the code";
 const ALREADY_UNDONE: &str = "the step was not run, because its undo has already committed";
 const LEASE_LOST: &str = "the step was not run, because another worker has taken over its run";
 const NO_ROW: &str = "the journal records the step, but the database has no barrier row for it, so the undo was not \
@@ -234,7 +234,14 @@ const NO_ROW: &str = "the journal records the step, but the database has no barr
 impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
     /// Returns the transaction if the step's function must run, and otherwise the result of the attempt.
     pub async fn for_step(self) -> Result<Locked<S, T>, AttemptResult> {
-        let (locked, row) = self.locked.await.map_err(failure)?;
+        let (locked, row) = match self.locked.await {
+            Ok(locked) => locked,
+            // An attempt that sent `COMMIT` and then lost its connection has left the engine without a doubt.
+            Err(report) if report.code.as_deref() == Some(TRANSACTION_ENDED) => {
+                return Err(failure(FailureReport { class: Class::Unknown, ..report }));
+            }
+            Err(report) => return Err(failure(report)),
+        };
         let outcome = match &row.state {
             BarrierState::Absent if row.epoch == self.cx.fence().epoch => return Ok(locked),
             BarrierState::Absent => own_failure(Class::Transient, "lease_lost", LEASE_LOST),
