@@ -198,7 +198,7 @@ fn external_reason(row: &RunRow, context: Option<&StatusContext>) -> Option<Stri
         return Some(format!("{} v{} was paused by {by} at {at}: {why}", definition.saga, definition.version));
     }
     if let Some(last) = invocations.get(&definition.saga) {
-        return Some(format!("waits for the next call of `run_due`; the last one was at {last}"));
+        return Some(format!("waits for a worker; the last call of `run_due` was at {last}"));
     }
     if workers.is_empty() {
         return Some("no worker is running".to_owned());

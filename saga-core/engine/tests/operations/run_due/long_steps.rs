@@ -181,7 +181,9 @@ async fn the_status_expects_another_invocation_for_a_day() {
     let site = Site::new();
     let run = client(&site).start(migration(LARGE)).await.unwrap();
     invoke(&site, builder(&site)).await;
-    for (pause, expected) in [(hours(1), "waits for the next call of `run_due`"), (hours(25), "no worker is running")] {
+    for (pause, expected) in
+        [(hours(1), "waits for a worker; the last call of `run_due`"), (hours(25), "no worker is running")]
+    {
         sleep(pause).await;
         let why = run.status().await.unwrap().why.unwrap();
         assert!(why.starts_with(expected), "{why}");
