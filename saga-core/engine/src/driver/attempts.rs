@@ -237,6 +237,7 @@ impl StoreFailures {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::telemetry::spans::Fields;
     use saga_model::decide::Outcome;
     use std::sync::atomic::{AtomicUsize, Ordering};
     use tokio::sync::oneshot;
@@ -251,7 +252,7 @@ mod tests {
             polls.fetch_add(1, Ordering::Relaxed);
             std::pin::Pin::new(&mut ended).poll(context).map(|_| Ok(Outcome::Interrupted.into()))
         }));
-        let spans = AttemptSpans::new("pay", AttemptStart { call, phase, attempt: 1 }, "key");
+        let spans = AttemptSpans::new("pay", AttemptStart { call, phase, attempt: 1 }, "key", true, Fields::All);
         let (started_at, failures) = (Timestamp(0), StoreFailures::default());
         let (forms, reporter) = Default::default();
         let info = AttemptInfo { call, phase, contract: &CONTRACT, started_at, failures, spans, forms, reporter };
