@@ -61,7 +61,8 @@ pub struct CheckpointType {
     pub(super) id: fn() -> TypeId,
     pub(super) name: fn() -> &'static str,
     pub(super) reader: FullReader,
-    pub(crate) shape: ShapeOf,
+    /// Describes the type for a lock file.
+    pub shape: ShapeOf,
 }
 
 impl CheckpointType {
