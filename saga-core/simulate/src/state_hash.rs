@@ -155,8 +155,8 @@ impl StateHasher<'_> {
     fn claim_registers(&mut self, registers: &[(String, String)]) {
         let records = registers.iter().filter_map(|(_, text)| serde_json::from_str::<ClaimRecord>(text).ok());
         let mut claims = Vec::from_iter(records.map(|record| {
-            let heirs = Vec::from_iter(record.heirs.iter().map(|heir| self.holder(*heir)));
-            (self.holder(record.holder), heirs, record.until <= self.now)
+            let next_holders = Vec::from_iter(record.next_holders.iter().map(|next| self.holder(*next)));
+            (self.holder(record.holder), next_holders, record.until <= self.now)
         }));
         claims.sort_unstable();
         self.add(claims);

@@ -1,99 +1,84 @@
 //! Finds the effects that the lost execution may have had, and that this one may not repeat.
 //!
-//! A journal has names, not nodes, so a call stands for every node with its name. That can only add effects.
+//! The saga's definition is a graph with a node for each place in the body that makes a call. The functions here start
+//! at the run's calls, follow that graph, and return the nodes with an effect. An empty set means that nothing is at risk.
 
 use crate::contract::{Idempotency, Reversibility};
 use crate::decide::Situation;
 use crate::definition::{Definition, Follow, NodeKind, NodeSet, On};
-use crate::journal::{By, CallState, CatchUp, Look, StepState, StepStatus, ValueKind, WaitKind, WaitName};
+use crate::journal::{By, CallState, CatchUp, Look, StepState, StepStatus, ValueKind, WaitKind, WaitName, WaitState};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 
-fn nodes_of(at: &Situation<'_>, call: CallNumber) -> NodeSet {
-    let is_named = |kind: &NodeKind, name: &str| kind.contract().is_some_and(|contract| contract.name == name);
-    let matches = |kind: &NodeKind| match &at.run.calls[call.0 as usize] {
-        CallState::Step(step) => is_named(kind, &step.step),
-        CallState::Wait(wait) => match (&wait.kind, kind) {
-            (WaitKind::Signal { name: wait, .. }, NodeKind::Signal { name, .. }) => WaitName(wait).is_for(name),
-            (wait, kind) => matches!((wait, kind), (WaitKind::Sleep { .. }, NodeKind::Sleep)),
-        },
-        CallState::Value(value) => match value.kind() {
-            ValueKind::DetachedStart(saga) => is_named(kind, saga),
-            value => value == ValueKind::Now && *kind == NodeKind::NOW,
-        },
-    };
-    at.definition.nodes.iter().enumerate().filter(|(_, node)| matches(&node.kind)).map(|(index, _)| index).collect()
-}
-
-fn effects_after(at: &Situation<'_>, nodes: NodeSet, outcome: Follow) -> NodeSet {
-    at.definition.after(nodes, outcome).and(at.definition.effects())
-}
-
-/// Returns whether the body may have got another value from this call in the lost execution.
-pub(super) fn may_differ(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> bool {
-    let has_content = |value: &Payload| value.bytes() != b"null";
-    match &at.run.calls[call.0 as usize] {
-        CallState::Step(step) => {
-            let (StepStatus::Done { output, by }, Some(contract)) = (&step.status, at.definition.step(&step.step))
-            else {
-                return true;
-            };
-            let is_repeated =
-                !contract.is_read_only() && (contract.idempotency == Idempotency::ByKey || *by != By::Reply);
-            // Without an edge for its error, the step's `Result` is a value like any other.
-            let is_value = |node| at.definition.next(node).iter().any(|edge| edge.on == On::Any);
-            has_content(output) && !is_repeated || may_have_failed(at, step) && nodes_of(at, call).iter().any(is_value)
+/// Returns the effects of the other paths to which the results since the body's last call could have led.
+pub(super) fn on_other_paths(at: &Situation<'_>, state: &CatchUp) -> NodeSet {
+    let definition = at.definition;
+    // Take an `if` without an `else`. The run either enters it and repeats its effects, or `skipped` finds them later.
+    // So a choice matters here only if two of its alternatives have effects. Concurrent branches have no such order.
+    let min_alternatives = if definition.has_branches() { 1 } else { 2 };
+    let mut effects = NodeSet::NONE;
+    for &call in at.run.unused_results() {
+        effects = effects.or(after_other_outcome(at, call));
+        if may_differ(at, state, call) {
+            let nodes = nodes_of(at, call);
+            let from_here_on = nodes.or(definition.after(nodes, Follow::Possible));
+            effects = effects.or(definition.effects_of_choices(from_here_on, min_alternatives));
         }
-        CallState::Wait(wait) => match &wait.ended {
-            Some(Some(signal)) => {
-                has_content(signal)
-                    || at.run.lost_timeout(call, wait).is_some_and(|timeout| timeout <= state.lost.until)
-            }
-            // During a recovery, a wait for a signal elapses only after a person has ruled out a lost signal.
-            _ => matches!(wait.kind, WaitKind::Signal { .. }) && wait.settled <= Some(state.unguarded_entries),
-        },
-        CallState::Value(value) => value.kind() == ValueKind::Now,
     }
+    effects
 }
 
-fn may_have_failed(at: &Situation<'_>, step: &StepState) -> bool {
-    let was_found = step.pivot && matches!(step.status, StepStatus::Done { by: By::Check | By::Person, .. });
-    !was_found && at.definition.step(&step.step).is_none_or(|contract| !contract.retriable)
-}
-
-/// Returns whether any of the body's values may differ from those of the lost execution.
-pub(super) fn has_other_values(at: &Situation<'_>, state: &CatchUp) -> bool {
-    at.run.untrusted_results().iter().any(|call| may_differ(at, state, *call))
-}
-
-/// Returns whether a run of this saga could have had other effects with other inputs.
-pub(super) fn inputs_matter(saga: &Definition, inputs: &Payload) -> bool {
-    inputs.bytes() != b"{}" && saga.depends_on_inputs()
+/// Returns the effects that follow if a step that has failed here succeeded in the lost execution, or the reverse.
+fn after_other_outcome(at: &Situation<'_>, call: CallNumber) -> NodeSet {
+    let Some(step) = at.run.step(call) else { return NodeSet::NONE };
+    if step.output().is_none() {
+        return after_success(at, call, step);
+    }
+    if !may_have_failed(at, step) {
+        return NodeSet::NONE;
+    }
+    let mut error_handlers = NodeSet::NONE;
+    for node in nodes_of(at, call).iter() {
+        for edge in at.definition.next(node).iter().filter(|edge| edge.on == On::Refused) {
+            error_handlers = error_handlers.or(NodeSet::one(usize::from(edge.to)));
+        }
+    }
+    at.definition.effects_from(error_handlers)
 }
 
 /// Returns the effects that can remain if a step that has not completed here did so in the lost execution.
 pub(super) fn after_success(at: &Situation<'_>, call: CallNumber, step: &StepState) -> NodeSet {
-    if at.definition.has_branches() {
-        return at.definition.effects();
+    let definition = at.definition;
+    if definition.has_branches() {
+        return definition.effects();
     }
     let nodes = nodes_of(at, call);
-    let effects = effects_after(at, nodes, Follow::Done);
-    let contract = at.definition.step(&step.step).filter(|contract| !contract.is_read_only());
-    match contract.filter(|_| step.check.look == Some(Look::NotApplied)) {
-        Some(absent) if !absent.is_compensable() => NodeSet::NONE,
-        // If the effect ever existed, an unwind has removed it, and those of the later steps before it.
-        Some(_) if !at.definition.undoes_in_body() => {
-            let may_outlast_an_unwind = |node: &usize| match at.definition.nodes[*node].kind {
-                NodeKind::Step(contract) => contract.reversibility == Reversibility::Kept,
-                kind => kind.contract().is_some(),
-            };
-            effects.iter().filter(may_outlast_an_unwind).collect()
+    let later_effects = effects_after(at, nodes, Follow::Done);
+    if let Some(contract) = definition.step(&step.step)
+        && !contract.is_read_only()
+        && step.check.look == Some(Look::NotApplied)
+    {
+        // A check has found no effect, and no undo can have removed one. So the step never succeeded.
+        if !contract.is_compensable() {
+            return NodeSet::NONE;
         }
-        // Nothing has looked for the step's own effect, or for its outbox messages.
-        _ if step.transactional || step.forward.started == 0 && step.child.is_none() => {
-            effects.or(nodes.and(at.definition.effects()))
+        // If the effect ever existed, an unwind has removed it, and before that the effects of the later steps.
+        if !definition.undoes_in_body() {
+            return later_effects.iter().filter(|node| may_outlast_an_unwind(definition.nodes[*node].kind)).collect();
         }
-        _ => effects,
+    }
+    // Nothing has looked for the step's own effect. A transactional one is gone, but its outbox messages may be out.
+    let was_never_sent = step.forward.started == 0 && step.child.is_none();
+    if step.transactional || was_never_sent {
+        return later_effects.or(nodes.and(definition.effects()));
+    }
+    later_effects
+}
+
+fn may_outlast_an_unwind(kind: NodeKind) -> bool {
+    match kind {
+        NodeKind::Step(contract) => contract.reversibility == Reversibility::Kept,
+        other_run => other_run.contract().is_some(),
     }
 }
 
@@ -102,62 +87,18 @@ pub(super) fn after_failure(at: &Situation<'_>, call: CallNumber) -> NodeSet {
     effects_after(at, nodes_of(at, call), Follow::Refused)
 }
 
-/// Returns whether the run is a child that other results may have led to its end, and so its parent to later effects.
-pub(super) fn may_have_completed(at: &Situation<'_>, state: &CatchUp) -> bool {
-    let completes = |node| at.definition.completes_at(node);
-    let completes_after_failure = |call| {
-        at.run.step(call).is_some_and(|step| may_have_failed(at, step))
-            && at.definition.after(nodes_of(at, call), Follow::Refused).iter().any(completes)
-    };
-    let children = at.run.open_steps().map(|(call, _)| call).filter(|call| state.children.get(call) == Some(&false));
-    at.run.parent.is_some()
-        && (has_other_values(at, state)
-            || at.run.untrusted_results().iter().copied().chain(children).any(completes_after_failure))
-}
-
-/// Returns the effects of the other paths to which the latest results could have led.
-pub(super) fn on_other_paths(at: &Situation<'_>, state: &CatchUp) -> NodeSet {
-    let definition = at.definition;
-    // If only one alternative has effects, the run either repeats them or meets `skipped`.
-    let min = if definition.has_branches() { 1 } else { 2 };
-    let alternatives = |&call: &CallNumber| {
-        let nodes = nodes_of(at, call);
-        let other_outcome = match at.run.step(call) {
-            Some(step) if step.output().is_none() => after_success(at, call, step),
-            Some(step) if may_have_failed(at, step) => {
-                let edges = nodes.iter().flat_map(|node| definition.next(node)).filter(|edge| edge.on == On::Refused);
-                definition.effects_from(edges.map(|edge| usize::from(edge.to)).collect())
-            }
-            _ => NodeSet::NONE,
-        };
-        if !may_differ(at, state, call) {
-            return other_outcome;
-        }
-        other_outcome.or(definition.effects_of_choices(nodes.or(definition.after(nodes, Follow::Possible)), min))
-    };
-    at.run.unused_results().iter().map(alternatives).fold(NodeSet::NONE, NodeSet::or)
-}
-
-/// Returns the latest call that has an effect or that both executions share, with its nodes. Otherwise returns the start.
-fn last_common_call(at: &Situation<'_>, state: &CatchUp) -> (Option<CallNumber>, NodeSet) {
-    let calls = (0..u32::try_from(at.run.calls.len()).unwrap_or(u32::MAX)).rev().map(CallNumber);
-    let mut calls = calls.filter(|call| !at.run.is_rewound(*call)).map(|call| (call, nodes_of(at, call)));
-    let found = calls.find(|(call, nodes)| {
-        nodes.iter().any(|node| (call.0 as usize) < state.shared_calls || at.definition.effect_at(node).is_some())
-    });
-    found.map_or((None, NodeSet::one(0)), |(call, nodes)| (Some(call), nodes))
-}
-
-/// Returns the effects that the body has chosen to skip since its last one, perhaps because of other values.
+/// Returns the effects that the body has passed by since its last one, perhaps only because it has other values.
 pub(super) fn skipped(at: &Situation<'_>, state: &CatchUp) -> NodeSet {
     if !has_other_values(at, state) {
         return NodeSet::NONE;
     }
-    let (definition, (call, last)) = (at.definition, last_common_call(at, state));
-    let has_failed = call.and_then(|call| at.run.step(call)).is_some_and(|step| step.output().is_none());
-    let next = definition.successors_of(last, if has_failed { Follow::Refused } else { Follow::Done });
+    let definition = at.definition;
+    let last = last_common_call(at, state);
+    let outcome = if last.unsuccessful_step.is_some() { Follow::Refused } else { Follow::Done };
+    let next = definition.successors_of(last.nodes, outcome);
+    // The body may have come through any node that it can reach without another effect.
     let passed = definition.reach(next, definition.effects(), Follow::Possible).without(definition.effects());
-    definition.effects_of_choices(passed.or(last), 1)
+    definition.effects_of_choices(passed.or(last.nodes), 1)
 }
 
 /// Returns the effects that the run would not repeat if it stopped now.
@@ -165,16 +106,149 @@ pub(super) fn ahead(at: &Situation<'_>, state: &CatchUp) -> NodeSet {
     if at.definition.has_branches() {
         return at.definition.effects();
     }
-    let (call, nodes) = last_common_call(at, state);
-    match call.and_then(|call| Some((call, at.run.step(call)?))) {
-        Some((call, step)) if step.output().is_none() => {
-            after_success(at, call, step).or(effects_after(at, nodes, Follow::Refused))
-        }
-        _ => effects_after(at, nodes, Follow::Done),
+    let last = last_common_call(at, state);
+    match last.unsuccessful_step {
+        Some((call, step)) => after_success(at, call, step).or(effects_after(at, last.nodes, Follow::Refused)),
+        None => effects_after(at, last.nodes, Follow::Done),
     }
+}
+
+/// The last place in the body at which the two executions are known to agree.
+struct CommonCall<'a> {
+    nodes: NodeSet,
+    /// The call, if it is a step that has failed or is still open.
+    unsuccessful_step: Option<(CallNumber, &'a StepState)>,
+}
+
+/// Returns the latest call that has an effect or precedes the lost period, or else the start of the body.
+fn last_common_call<'a>(at: &Situation<'a>, state: &CatchUp) -> CommonCall<'a> {
+    let count = u32::try_from(at.run.calls.len()).unwrap_or(u32::MAX);
+    for call in (0..count).rev().map(CallNumber) {
+        let nodes = nodes_of(at, call);
+        if at.run.is_rewound(call) || nodes.is_empty() {
+            continue;
+        }
+        let precedes_the_loss = (call.0 as usize) < state.shared_calls;
+        if precedes_the_loss || nodes.iter().any(|node| at.definition.effect_at(node).is_some()) {
+            let unsuccessful_step = match at.run.step(call) {
+                Some(step) if step.output().is_none() => Some((call, step)),
+                _ => None,
+            };
+            return CommonCall { nodes, unsuccessful_step };
+        }
+    }
+    CommonCall { nodes: NodeSet::one(0), unsuccessful_step: None }
+}
+
+/// Returns whether this is a child that other results may have led to its end, and so its parent to later effects.
+pub(super) fn may_have_completed(at: &Situation<'_>, state: &CatchUp) -> bool {
+    if at.run.parent.is_none() {
+        return false;
+    }
+    if has_other_values(at, state) {
+        return true;
+    }
+    let is_child_that_may_have_failed = |call| state.children.get(&call) == Some(&false);
+    at.run.untrusted_results().iter().any(|call| can_complete_after_failure(at, *call))
+        || at
+            .run
+            .open_steps()
+            .any(|(call, _)| is_child_that_may_have_failed(call) && can_complete_after_failure(at, call))
+}
+
+fn can_complete_after_failure(at: &Situation<'_>, call: CallNumber) -> bool {
+    if !at.run.step(call).is_some_and(|step| may_have_failed(at, step)) {
+        return false;
+    }
+    at.definition.after(nodes_of(at, call), Follow::Refused).iter().any(|node| at.definition.completes_at(node))
 }
 
 /// Returns whether an effect can follow any of the open waits.
 pub(super) fn waits_before_an_effect(at: &Situation<'_>) -> bool {
     at.run.open_waits().any(|(call, _)| !at.definition.effects_from(nodes_of(at, call)).is_empty())
+}
+
+/// Returns whether a run of this saga could have had other effects with other inputs.
+pub(super) fn inputs_matter(saga: &Definition, inputs: &Payload) -> bool {
+    inputs.bytes() != b"{}" && saga.depends_on_inputs()
+}
+
+/// Returns whether any of the body's values may differ from those of the lost execution.
+pub(super) fn has_other_values(at: &Situation<'_>, state: &CatchUp) -> bool {
+    at.run.untrusted_results().iter().any(|call| may_differ(at, state, *call))
+}
+
+/// Returns whether the body may have got another value from this call in the lost execution.
+pub(super) fn may_differ(at: &Situation<'_>, state: &CatchUp, call: CallNumber) -> bool {
+    match &at.run.calls[call.0 as usize] {
+        CallState::Step(step) => step_may_differ(at, call, step),
+        CallState::Wait(wait) => wait_may_differ(at, state, call, wait),
+        // The other values, such as new IDs, are derived from the run and the call.
+        CallState::Value(value) => value.kind() == ValueKind::Now,
+    }
+}
+
+fn step_may_differ(at: &Situation<'_>, call: CallNumber, step: &StepState) -> bool {
+    let StepStatus::Done { output, by } = &step.status else { return true };
+    let Some(contract) = at.definition.step(&step.step) else { return true };
+    // The service has replayed its answer for the key, or a check or a person has found the lost effect itself.
+    let is_same_effect = !contract.is_read_only() && (contract.idempotency == Idempotency::ByKey || *by != By::Reply);
+    if has_content(output) && !is_same_effect {
+        return true;
+    }
+    // The body may keep the step's `Result` in a variable, and look at it later. The graph then has one edge for both
+    // outcomes, so the outcome is a value like any other.
+    let keeps_result = |node| at.definition.next(node).iter().any(|edge| edge.on == On::Any);
+    may_have_failed(at, step) && nodes_of(at, call).iter().any(keeps_result)
+}
+
+fn wait_may_differ(at: &Situation<'_>, state: &CatchUp, call: CallNumber, wait: &WaitState) -> bool {
+    if let Some(Some(signal)) = &wait.ended {
+        let may_have_timed_out = at.run.lost_timeout(call, wait).is_some_and(|timeout| timeout <= state.lost.until);
+        return has_content(signal) || may_have_timed_out;
+    }
+    // The wait has timed out here, but the lost execution may have got its signal. During a recovery, a wait times out
+    // only after a person has ruled that out, so this concerns the timeouts from before the run knew of the loss.
+    let was_unguarded = wait.settled <= Some(state.unguarded_entries);
+    matches!(wait.kind, WaitKind::Signal { .. }) && was_unguarded
+}
+
+fn has_content(value: &Payload) -> bool {
+    value.bytes() != b"null"
+}
+
+/// Returns whether the body may have got an error from this step in the lost execution.
+fn may_have_failed(at: &Situation<'_>, step: &StepState) -> bool {
+    let is_found_pivot = step.pivot && matches!(step.status, StepStatus::Done { by: By::Check | By::Person, .. });
+    let never_fails = at.definition.step(&step.step).is_some_and(|contract| contract.retriable);
+    !is_found_pivot && !never_fails
+}
+
+fn effects_after(at: &Situation<'_>, nodes: NodeSet, outcome: Follow) -> NodeSet {
+    at.definition.after(nodes, outcome).and(at.definition.effects())
+}
+
+/// Returns the nodes that may have made this call. A journal has names, not nodes. If the body calls `charge` in two
+/// places, the call therefore stands for both, which can only add effects.
+fn nodes_of(at: &Situation<'_>, call: CallNumber) -> NodeSet {
+    let state = &at.run.calls[call.0 as usize];
+    let nodes = at.definition.nodes;
+    (0..nodes.len()).filter(|node| can_make(&nodes[*node].kind, state)).collect()
+}
+
+fn can_make(node: &NodeKind, call: &CallState) -> bool {
+    let is_named = |name: &str| node.contract().is_some_and(|contract| contract.name == name);
+    match call {
+        CallState::Step(step) => is_named(&step.step),
+        CallState::Wait(wait) => match (&wait.kind, node) {
+            (WaitKind::Signal { name: awaited, .. }, NodeKind::Signal { name, .. }) => WaitName(awaited).is_for(name),
+            (WaitKind::Sleep { .. }, NodeKind::Sleep) => true,
+            _ => false,
+        },
+        CallState::Value(value) => match value.kind() {
+            ValueKind::DetachedStart(saga) => is_named(saga),
+            ValueKind::Now => *node == NodeKind::NOW,
+            _ => false,
+        },
+    }
 }

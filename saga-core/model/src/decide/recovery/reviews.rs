@@ -1,5 +1,6 @@
 //! The reviews of a recovering run.
 
+use super::Precondition;
 use crate::decide::{Next, Situation};
 use crate::definition::NodeSet;
 use crate::journal::{CatchUp, Reason, RunPhase};
@@ -9,28 +10,34 @@ use crate::run::CallNumber;
 /// The most steps that one message names.
 const MAX_NAMES: usize = 8;
 
-/// Asks about these steps, unless there are none or a person has dismissed the concern.
+/// Asks a person about these steps or sagas. Passes if there are none, or if a person has dismissed the concern.
 pub(super) fn about<'a>(
     at: &Situation<'_>,
     state: &CatchUp,
     concern: Concern,
     steps: impl IntoIterator<Item = &'a str>,
-) -> Option<Next> {
-    let mut names = Vec::new();
-    for name in steps.into_iter().take_while(|_| !state.has_dismissed(concern)) {
-        names.extend((!names.contains(&name)).then_some(name));
+) -> Precondition {
+    if state.has_dismissed(concern) {
+        return Ok(());
     }
-    (!names.is_empty()).then(|| open(at, state.lost, concern, None, &names))
+    let mut names = Vec::new();
+    for name in steps {
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    if names.is_empty() { Ok(()) } else { Err(open(at, state.lost, concern, None, &names)) }
 }
 
-pub(super) fn about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Concern, nodes: NodeSet) -> Option<Next> {
+/// Like [`about`], for the effects at these nodes of the definition.
+pub(super) fn about_nodes(at: &Situation<'_>, state: &CatchUp, concern: Concern, nodes: NodeSet) -> Precondition {
     about(at, state, concern, nodes.iter().filter_map(|node| at.definition.effect_at(node)))
 }
 
 /// Opens a review of the whole run or of one undo, once no attempt is in flight.
 pub(super) fn open(
     at: &Situation<'_>,
-    lost: LostPeriod,
+    mut lost: LostPeriod,
     concern: Concern,
     undo: Option<CallNumber>,
     steps: &[&str],
@@ -38,12 +45,26 @@ pub(super) fn open(
     if at.run.is_attempting() {
         return Next::Suspend { until: None };
     }
+    // A run's own lost period begins no earlier than the run. But the first of two payments may be another run's, so
+    // the person has to search the store's whole period.
+    if concern == Concern::Twice
+        && let Some(recovery) = at.recovery
+    {
+        lost.since = lost.since.min(recovery.lost.since);
+    }
+    let is_about_undos = undo.is_some() || at.run.phase != RunPhase::Forward;
+    let reason = if is_about_undos { Reason::UndoFailed } else { Reason::UnknownOutcome };
+    at.review(undo, reason, concern.report(lost, &message(at, concern, steps)))
+}
+
+/// Tells the person what may have happened, and how to decide.
+fn message(at: &Situation<'_>, concern: Concern, steps: &[&str]) -> String {
     let more = if steps.len() > MAX_NAMES { " or others" } else { "" };
     let steps = format!("`{}`{more}", steps[..steps.len().min(MAX_NAMES)].join("` or `"));
     // A run cannot be undone once it may have sent an irreversible step.
     let otherwise = if at.run.past_pivot() { "settle it by hand and abandon it" } else { "compensate" };
     let is_unwinding = at.run.phase != RunPhase::Forward;
-    let message = match concern {
+    match concern {
         Concern::Stop if at.run.cancel.is_some() => format!(
             "the run is cancelled, but {steps} may have happened since. If not, retry to undo the run. Otherwise settle \
              it by hand and abandon it"
@@ -85,10 +106,5 @@ pub(super) fn open(
             "another run may have sent {steps} with the same `once` key since. Retry if the service has no such effect. \
              Otherwise {otherwise}"
         ),
-    };
-    let reason = if undo.is_none() && !is_unwinding { Reason::UnknownOutcome } else { Reason::UndoFailed };
-    // Another run may have sent the first request, before this one started.
-    let whole = at.recovery.filter(|_| concern == Concern::Twice).map_or(lost, |recovery| recovery.lost);
-    let lost = LostPeriod { since: lost.since.min(whole.since), ..lost };
-    at.review(undo, reason, concern.report(lost, &message))
+    }
 }

@@ -1,8 +1,10 @@
 //! Rules out the undos that the lost execution may have sent.
 //!
-//! Repeating a step proves nothing about them: a service answers with its stored response even after an undo.
+//! For example, the journal has a reserved seat, but the lost execution was cancelled and has released it. Repeating
+//! the step would prove nothing, because a service answers with its stored response even after an undo. The run
+//! therefore calls the step's check, or else asks a person.
 
-use super::reviews;
+use super::{Precondition, reviews};
 use crate::contract::{KeyMemory, QuietPeriod, StepContract};
 use crate::decide::key_expiry::is_forgotten;
 use crate::decide::retries::allows_retry;
@@ -11,80 +13,127 @@ use crate::journal::{CatchUp, Phase, RetryCause, StepState};
 use crate::recovery::Concern;
 use crate::run::CallNumber;
 
-/// Returns the effects that the run relies on, and that may be gone.
-fn unconfirmed<'a>(
-    at: &Situation<'a>,
-    state: &CatchUp,
-) -> impl Iterator<Item = (CallNumber, &'a StepState, &'static StepContract)> {
-    let may_be_undone = !state.has_pivot || at.definition.undoes_in_body() && has_new_pivot(at);
-    at.run.unsettled_steps().take_while(move |_| may_be_undone).filter_map(|(call, step)| {
-        // A child that has recovered has confirmed its own effects.
-        let has_recovered = call.0 as usize >= state.unguarded_calls || state.children.contains_key(&call);
-        let is_safe = step.child.is_some() && has_recovered;
-        let is_open = !is_safe && !state.confirmed.contains(&call) && at.run.stands(call);
-        Some((
-            call,
-            step,
-            at.definition.step(&step.step).filter(|contract| is_open && at.definition.has_remote_undo(contract))?,
-        ))
-    })
+/// An effect that the run relies on, and that the lost execution may have undone.
+struct Unconfirmed<'a> {
+    call: CallNumber,
+    step: &'a StepState,
+    contract: &'static StepContract,
 }
 
-/// Returns whether the run has passed its pivot only after the loss.
-fn has_new_pivot(at: &Situation<'_>) -> bool {
-    at.run.results_since_loss().iter().any(|call| at.run.step(*call).is_some_and(|step| step.pivot))
+/// Passes if all effects that the run relies on are known to exist.
+pub(in crate::decide) fn require_standing_effects(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+    require_finished_checks(at, state)?;
+
+    let missing = unconfirmed(at, state).filter(|effect| effect.step.is_missing());
+    reviews::about(at, state, Concern::Missing, missing.map(|effect| &*effect.step.step))?;
+
+    let mut in_question: Vec<&str> = unconfirmed(at, state).map(|effect| &*effect.step.step).collect();
+    // An unwind starts the `after_undo` saga, such as an apology by email, even if it has nothing to undo.
+    if let Some(after_undo) = at.definition.after_undo()
+        && !is_unwind_ruled_out(at, state)
+    {
+        in_question.push(after_undo);
+    }
+    reviews::about(at, state, Concern::Undo, in_question)
 }
 
-/// Returns the next check of an effect that may be gone.
-pub(super) fn next_check(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
-    unconfirmed(at, state).filter(|(.., contract)| contract.detects_undo()).find_map(|(call, step, contract)| {
-        let check = &step.check;
-        if check.running {
-            return Some(Next::Suspend { until: None });
+/// Passes once no check is left that could confirm an effect.
+pub(in crate::decide) fn require_finished_checks(at: &Situation<'_>, state: &CatchUp) -> Precondition {
+    for effect in unconfirmed(at, state) {
+        if effect.contract.detects_undo()
+            && let Some(next) = next_check(at, state, &effect)
+        {
+            return Err(next);
         }
-        let may_retry = || allows_retry(at.run, at.retries.policy(contract, Phase::Check), call, Phase::Check);
-        let is_due = match check.urge {
-            RetryCause::Repeat => check.lost < CRASH_LIMIT,
-            _ => check.look.is_none() && check.last.is_none() || check.again.is_some() && may_retry(),
-        };
-        // A lost undo may still be in progress, and a lookup may not show a new effect yet.
-        let period = QuietPeriod::of(contract);
-        let visible = at.run.last_retry(call).map(|sent| sent.plus(period.settle));
-        let earliest = check.again.max(visible).max(Some(state.lost.until.plus(period.length())));
-        // After the breaker's `max_wait`, a person confirms the effect in place of the check.
-        let is_replaced = state.has_dismissed(Concern::Undo) && at.permits.open_breaker(&step.step).is_some();
-        let next = (is_due && !is_replaced).then(|| at.not_before(earliest, || start(at, call, Phase::Check, step)));
-        next.filter(|next| !next.opens_review())
-    })
+    }
+    Ok(())
 }
 
-/// Returns a check or a review, unless all effects that the run relies on are known to exist.
-pub(super) fn confirm(at: &Situation<'_>, state: &CatchUp) -> Option<Next> {
-    let steps = || unconfirmed(at, state).map(|(_, step, _)| step);
-    // An unwind starts the `after_undo` saga even if it has nothing to undo. Only an effect from before the loss
-    // rules that out.
-    let shared = &at.run.settled_calls()[..state.shared_results];
-    let has_witness = || state.has_pivot || shared.iter().any(|call| state.confirmed.contains(call));
-    let after_undo = at.definition.after_undo().filter(|_| !has_witness());
-    next_check(at, state)
-        .or_else(|| {
-            reviews::about(
-                at,
-                state,
-                Concern::Missing,
-                steps().filter(|step| step.is_missing()).map(|step| &*step.step),
-            )
-        })
-        .or_else(|| reviews::about(at, state, Concern::Undo, steps().map(|step| &*step.step).chain(after_undo)))
-}
-
-/// Returns a review if the service may have forgotten the key of a lost undo, or may take a needed undo for that one.
-pub(super) fn check_key(at: &Situation<'_>, state: &CatchUp, call: CallNumber, step: &StepState) -> Option<Next> {
-    let contract = at.definition.step(&step.step)?;
+/// Passes if it is safe to send this undo although the lost execution may have sent it too.
+pub(in crate::decide) fn require_safe_undo_key(
+    at: &Situation<'_>,
+    state: &CatchUp,
+    call: CallNumber,
+    step: &StepState,
+) -> Precondition {
+    let Some(contract) = at.definition.step(&step.step) else { return Ok(()) };
     let is_unsafe = match KeyMemory::of(contract) {
+        // The service may have forgotten the key of a lost refund, and would refund again.
         Some(memory) => is_forgotten(at.run, memory, state.lost.since, at.now),
-        None => !contract.may_be_sent_again() && state.doubted.contains_key(&call) && !at.run.is_only_doubted(call),
+        // The lost execution has undone its effect, and this one has created another. The service could take the undo
+        // of that for a repetition of the first, and ignore it.
+        None => {
+            let was_sent_after_the_loss = state.doubted.contains_key(&call) && !at.run.is_only_doubted(call);
+            !contract.may_be_sent_again() && was_sent_after_the_loss
+        }
     };
-    (is_unsafe && !state.dismissed.contains(&(Concern::UndoKey, Some(call))))
-        .then(|| reviews::open(at, state.lost, Concern::UndoKey, Some(call), &[&step.step]))
+    let is_dismissed = state.dismissed.contains(&(Concern::UndoKey, Some(call)));
+    if is_unsafe && !is_dismissed {
+        return Err(reviews::open(at, state.lost, Concern::UndoKey, Some(call), &[&step.step]));
+    }
+    Ok(())
+}
+
+fn unconfirmed<'a>(at: &Situation<'a>, state: &CatchUp) -> impl Iterator<Item = Unconfirmed<'a>> {
+    let mut effects = Vec::new();
+    if !may_have_undone_anything(at, state) {
+        return effects.into_iter();
+    }
+    for (call, step) in at.run.unsettled_steps() {
+        let Some(contract) = at.definition.step(&step.step) else { continue };
+        // A child that was started during this recovery, or has caught up, has confirmed its own effects.
+        let is_recovered_child =
+            step.child.is_some() && (call.0 as usize >= state.unguarded_calls || state.children.contains_key(&call));
+        let is_confirmed = is_recovered_child || state.confirmed.contains(&call);
+        // An undo in the store's own database was lost together with the journal.
+        if !is_confirmed && at.run.stands(call) && at.definition.has_remote_undo(contract) {
+            effects.push(Unconfirmed { call, step, contract });
+        }
+    }
+    effects.into_iter()
+}
+
+/// No run unwinds after its pivot. But the body may have called `undo` on its way to a pivot in the lost period.
+fn may_have_undone_anything(at: &Situation<'_>, state: &CatchUp) -> bool {
+    if !state.has_pivot {
+        return true;
+    }
+    let is_pivot = |call: &CallNumber| at.run.step(*call).is_some_and(|step| step.pivot);
+    at.definition.undoes_in_body() && at.run.results_since_loss().iter().any(is_pivot)
+}
+
+/// An unwind would have removed every effect from before the loss, so one that still exists rules it out.
+fn is_unwind_ruled_out(at: &Situation<'_>, state: &CatchUp) -> bool {
+    let before_the_loss = &at.run.settled_calls()[..state.shared_results];
+    state.has_pivot || before_the_loss.iter().any(|call| state.confirmed.contains(call))
+}
+
+/// Returns the next action for the check of this effect, or `None` if that check has nothing more to offer.
+fn next_check(at: &Situation<'_>, state: &CatchUp, effect: &Unconfirmed<'_>) -> Option<Next> {
+    let Unconfirmed { call, step, contract } = *effect;
+    if step.check.running {
+        return Some(Next::Suspend { until: None });
+    }
+    // The service is down, and a person has confirmed the effects after the breaker's `max_wait`.
+    let is_replaced_by_a_person = state.has_dismissed(Concern::Undo) && at.permits.open_breaker(&step.step).is_some();
+    if !has_attempt_left(at, effect) || is_replaced_by_a_person {
+        return None;
+    }
+    let period = QuietPeriod::of(contract);
+    let lost_undo_is_over = state.lost.until.plus(period.length());
+    let latest_retry_is_visible = at.run.last_retry(call).map(|sent| sent.plus(period.settle));
+    let earliest = step.check.again.max(latest_retry_is_visible).max(Some(lost_undo_is_over));
+    let next = at.not_before(earliest, || start(at, call, Phase::Check, step));
+    // The check has waited too long at its breaker. One review of all unconfirmed effects follows instead.
+    if next.opens_review() { None } else { Some(next) }
+}
+
+fn has_attempt_left(at: &Situation<'_>, effect: &Unconfirmed<'_>) -> bool {
+    let check = &effect.step.check;
+    if check.urge == RetryCause::Repeat {
+        return check.lost < CRASH_LIMIT;
+    }
+    let is_first = check.look.is_none() && check.last.is_none();
+    let policy = at.retries.policy(effect.contract, Phase::Check);
+    is_first || (check.again.is_some() && allows_retry(at.run, policy, effect.call, Phase::Check))
 }

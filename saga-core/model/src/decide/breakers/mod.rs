@@ -1,0 +1,20 @@
+//! Circuit breakers as inputs of a decision.
+//!
+//! A breaker only delays attempts that the other rules allow, and keeps failures from using up a retry policy. Those
+//! rules are applied again after the wait, so a breaker never makes an unsafe attempt possible.
+
+mod failures;
+mod passes;
+mod wait;
+
+pub use super::permits::OpenBreaker;
+pub use failures::{ServiceFailure, verdict};
+pub use passes::demands;
+pub(super) use passes::take_passes;
+pub(super) use wait::hold_back;
+
+/// The code of the review of a call that has waited for its breaker's `max_wait`.
+pub const BREAKER_OPEN: &str = "breaker_open";
+
+/// The code of a call that waits only because an operator has opened its breaker.
+pub const MAINTENANCE: &str = "maintenance";

@@ -1,0 +1,199 @@
+//! The register of one `once` key, and what a call does after it has read that register.
+
+use crate::definition::Definition;
+use crate::journal::{ClaimStatus, Entry, Holder, Run, StepStatus};
+use crate::run::{CallNumber, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// The start of the names of all claim registers. The digest of the `once` key follows.
+pub const REGISTER_PREFIX: &str = "once ";
+
+/// The longest wait for a holder that is in progress. It also ends any cycle of waits.
+const MAX_WAIT: Duration = Duration::from_secs(3_600);
+
+/// The bounds of the time between two looks at such a holder.
+const MIN_RECHECK: Duration = Duration::from_millis(250);
+const MAX_RECHECK: Duration = Duration::from_secs(300);
+
+/// Returns the name of the register that holds the claim on this `once` key.
+pub fn register_name(once_key: &str) -> String {
+    format!("{REGISTER_PREFIX}{once_key}")
+}
+
+/// The value of a claim's register. Its JSON is a stored format.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClaimRecord {
+    /// The call that holds the claim.
+    pub holder: Holder,
+    /// The claim ends when this time has passed and the holder's run is purged.
+    pub until: Timestamp,
+    /// Other calls with an effect for the same `once` key, in the order in which they get the claim.
+    ///
+    /// Two runs have paid one invoice before the step declared `once`, for example. If the holder's payment is refunded,
+    /// the claim passes to the other one, so that no third run pays the invoice.
+    #[serde(rename = "heirs", default, skip_serializing_if = "Vec::is_empty")]
+    pub next_holders: Vec<Holder>,
+}
+
+impl ClaimRecord {
+    /// Returns the record with which a call takes its claim.
+    pub fn of(run: &Run, call: CallNumber, now: Timestamp) -> Option<ClaimRecord> {
+        Some(ClaimRecord {
+            holder: Holder { run: run.id, call },
+            until: now.plus(run.claim(call)?.remembered),
+            next_holders: Vec::new(),
+        })
+    }
+
+    /// Returns the record that remains when the holder gives up the claim.
+    pub fn released(&self) -> Option<ClaimRecord> {
+        let (holder, others) = self.next_holders.split_first()?;
+        Some(ClaimRecord { holder: *holder, until: self.until, next_holders: others.to_vec() })
+    }
+
+    /// Returns the record after the claim was denied to `other`, a call of `run`.
+    fn denied_to(&self, run: &Run, other: &ClaimRecord) -> ClaimRecord {
+        let mut record = self.clone();
+        let was_already_sent = run.missing_claim(other.holder.call).is_none();
+        if was_already_sent && !self.next_holders.contains(&other.holder) {
+            record.next_holders.push(other.holder);
+            record.until = self.until.max(other.until);
+        }
+        record
+    }
+
+    /// Returns the value of the register.
+    pub fn to_json(&self) -> String {
+        serde_json::json!(self).to_string()
+    }
+}
+
+/// The run that a [`ClaimRecord`] names.
+#[derive(Debug, Clone, Copy)]
+pub enum HolderRun<'a> {
+    /// Its durable state.
+    Loaded(&'a Run),
+    /// Its journal cannot be read.
+    Unreadable {
+        /// Whether the store lists the run as ended.
+        has_ended: bool,
+    },
+    /// It is no longer in the store.
+    Purged,
+}
+
+/// The next action of a call that has read its register.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Update {
+    /// Give the register this value. If that succeeds, write the entry. Otherwise, or without one, read it again.
+    Swap(Option<ClaimRecord>, Option<Box<Entry>>),
+    /// Read it again at this time.
+    Wait(Timestamp),
+}
+
+/// Returns the entry for a call whose register is up to date: it names the call, unless the call is void.
+pub fn confirm(run: &Run, call: CallNumber) -> Entry {
+    if run.is_void(call) { Entry::ClaimReleased { call } } else { Entry::ClaimTaken { call } }
+}
+
+/// Decides for the call that `own` names. Returns the `stored` record as an error if the call has to [`contend`] for it.
+pub fn uncontended<'a>(
+    run: &Run,
+    own: &ClaimRecord,
+    stored: Option<&'a ClaimRecord>,
+) -> Result<Update, &'a ClaimRecord> {
+    let call = own.holder.call;
+    let record = if run.is_void(call) {
+        // The call has no effect, so it gives up the claim if it has it.
+        match stored {
+            Some(stored) if stored.holder == own.holder => stored.released(),
+            unchanged => unchanged.cloned(),
+        }
+    } else {
+        match stored {
+            None => Some(own.clone()),
+            Some(stored) if stored.holder == own.holder => Some(stored.clone()),
+            Some(stored) => return Err(stored),
+        }
+    };
+    Ok(Update::Swap(record, Some(Box::new(confirm(run, call)))))
+}
+
+/// Decides for a call whose register holds the `record` of another call. Read the holder's run after the register.
+pub fn contend(
+    run: &Run,
+    definition: &Definition,
+    own: &ClaimRecord,
+    record: &ClaimRecord,
+    other: HolderRun<'_>,
+    now: Timestamp,
+) -> Update {
+    let call = own.holder.call;
+    let holder = record.holder;
+    let is_stale = match other {
+        HolderRun::Loaded(other) => other.is_void(holder.call),
+        HolderRun::Purged => record.until <= now,
+        HolderRun::Unreadable { .. } => false,
+    };
+    if is_stale {
+        return take_over(run, own, record);
+    }
+
+    let in_progress = match other {
+        HolderRun::Loaded(other) => is_in_progress(other, holder.call),
+        HolderRun::Unreadable { has_ended } => !has_ended,
+        HolderRun::Purged => false,
+    };
+    // The call has not been sent. If it was, before its step declared `once`, it is too late to wait.
+    if let Some(claim) = run.missing_claim(call) {
+        // The holder's payment may still be declined, for example. A holder in review may take days, however.
+        let is_advancing = matches!(other, HolderRun::Loaded(other) if other.open_review().is_none());
+        let may_be_released_soon = (in_progress && is_advancing) || races_against(run, definition, holder);
+        let waited = run.step(call).map_or(MAX_WAIT, |step| now.since(step.intended));
+        if may_be_released_soon && waited < MAX_WAIT {
+            return Update::Wait(now.plus(waited.clamp(MIN_RECHECK, MAX_RECHECK)));
+        }
+        let is_released_by_a_person = claim.status == ClaimStatus::Requested { released: Some(holder) };
+        if is_released_by_a_person && !in_progress {
+            return take_over(run, own, record);
+        }
+    }
+
+    let can_unwind = matches!(other, HolderRun::Loaded(other) if other.ended().is_none() && !other.past_pivot());
+    let denied = Entry::ClaimDenied { call, holder, in_progress, can_unwind };
+    Update::Swap(Some(record.denied_to(run, own)), Some(Box::new(denied)))
+}
+
+/// Removes the holder from the register. If another call is next, this one reads the register again and contends anew.
+fn take_over(run: &Run, own: &ClaimRecord, record: &ClaimRecord) -> Update {
+    match record.released() {
+        Some(next_record) => Update::Swap(Some(next_record), None),
+        None => Update::Swap(Some(own.clone()), Some(Box::new(confirm(run, own.holder.call)))),
+    }
+}
+
+/// Returns whether the holder is in another branch of the same run, which may still lose a race or win it.
+fn races_against(run: &Run, definition: &Definition, holder: Holder) -> bool {
+    if holder.run != run.id || !definition.has_races() {
+        return false;
+    }
+    // If all open calls wait for claims, no branch can advance and decide the race.
+    run.open_waits().next().is_some() || run.open_steps().any(|(open, _)| run.missing_claim(open).is_none())
+}
+
+/// Returns whether the call's step or undo is unfinished.
+fn is_in_progress(run: &Run, call: CallNumber) -> bool {
+    let Some(step) = run.step(call) else { return false };
+    if run.ended().is_some() {
+        return false;
+    }
+    match step.status {
+        StepStatus::Open => true,
+        StepStatus::Done { .. } => {
+            let effect_stays = step.kept || (run.goes_forward(call) && run.stands(call));
+            !effect_stays
+        }
+        StepStatus::Failed { .. } => false,
+    }
+}
