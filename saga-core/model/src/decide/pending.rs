@@ -1,4 +1,15 @@
 //! The requests of a body that have no answer yet.
+//!
+//! Most decisions ask one question of them: which request got its result first in the journal? The body receives that
+//! answer next. [`PendingRequests::first_recorded`] finds it.
+//!
+//! With a few requests, it scans them all. But a fan-out of 10,000 steps would then scan 10,000 requests for each of
+//! its 10,000 answers, so a body with many requests also has a [`ResultIndex`]. That index is a cache, and may lag:
+//!
+//! - A decision cannot change it. The driver updates it between decisions, with [`PendingRequests::catch_up`].
+//! - It remembers how far it has read the journal's results and the body's requests. A lookup scans whatever was added
+//!   to either since, so an index that lags is slower, but never wrong.
+//! - An answered or withdrawn request is not removed from it at once. A lookup skips it, and a later update drops it.
 
 use crate::exchange::{FanOuts, Request, RequestKind};
 use crate::journal::{CallState, Run};
@@ -17,22 +28,131 @@ pub struct PendingRequests {
     signals: usize,
     /// The number of requests that withdraw other calls.
     withdrawals: usize,
-    recorded: Option<Box<Recorded>>,
+    /// `None` while there are only a few requests.
+    index: Option<Box<ResultIndex>>,
     fan_outs: FanOuts,
 }
 
-/// An index of the requests whose results are in the journal. See [`PendingRequests::catch_up`].
+/// The requests whose results were in the journal at the last update.
+///
+/// A request and its result can come in either order. Normally the request waits for its result, but in a replay the
+/// result is there first. The index therefore follows both lists.
 #[derive(Debug, Clone, Default)]
-struct Recorded {
-    /// The indexed calls, each after the sequence number of its result. Some may have been answered since.
-    calls: BTreeSet<(u64, CallNumber)>,
-    /// The number of [`Run::settled_calls`] that were looked at.
-    results_seen: usize,
-    /// The first call whose request was not looked at.
-    next_request: u32,
+struct ResultIndex {
+    /// The results, oldest first. Some of their requests may have been answered or withdrawn since.
+    results: BTreeSet<RecordedResult>,
+    /// The number of [`Run::settled_calls`] that the index has read.
+    results_read: usize,
+    /// The first call whose request the index has not read.
+    first_unread_request: u32,
+}
+
+/// The result of a call in the journal. Results sort in the order in which the body must receive them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct RecordedResult {
+    /// The sequence number of the entry that gave the call its result.
+    sequence: u64,
+    call: CallNumber,
 }
 
 impl PendingRequests {
+    /// Returns the request that got its result first, and its call in the journal.
+    pub(super) fn first_recorded<'a>(&self, run: &'a Run) -> Option<(&Request, &'a CallState)> {
+        let first = match &self.index {
+            None => earliest(self.iter().filter_map(|request| result_of(run, request)))?,
+            Some(index) => {
+                let first_indexed = index.results.iter().copied().find(|result| self.wants_answer(result.call));
+                earliest(self.unindexed_results(run, index).chain(first_indexed))?
+            }
+        };
+        let request = self.get(first.call)?;
+        let known = run.calls.get(first.call.0 as usize)?;
+        Some((request, known))
+    }
+
+    /// Indexes the requests and results that were added since the last call, so that the next decision need not look at
+    /// every request. No decision depends on whether it is called. `run` must always be the same run, and only grow.
+    pub fn catch_up(&mut self, run: &Run) {
+        if self.requests.len() <= FEW {
+            self.index = None;
+            return;
+        }
+        let result_count = run.settled_calls().len();
+        let mut index = match self.index.take() {
+            Some(index) => index,
+            // A new index reads every request, which finds all their results. It can skip the list of results.
+            None => Box::new(ResultIndex { results_read: result_count, ..ResultIndex::default() }),
+        };
+
+        let new_results: Vec<_> = self.unindexed_results(run, &index).collect();
+        index.results.extend(new_results);
+        index.results_read = result_count;
+        if let Some(last) = self.requests.values_from(CallNumber(index.first_unread_request)).last() {
+            index.first_unread_request = last.call.0 + 1;
+        }
+        // Requests are answered oldest result first, so the obsolete results collect at the front.
+        while index.results.first().is_some_and(|result| !self.wants_answer(result.call)) {
+            index.results.pop_first();
+        }
+        self.index = Some(index);
+    }
+
+    /// Returns the results that the index lacks, because the result or its request is newer than the last update.
+    fn unindexed_results(&self, run: &Run, index: &ResultIndex) -> impl Iterator<Item = RecordedResult> {
+        let newly_settled = run.settled_calls().get(index.results_read..).unwrap_or_default();
+        let with_new_result = newly_settled.iter().filter_map(|call| self.get(*call));
+        let new_requests = self.requests.values_from(CallNumber(index.first_unread_request));
+        with_new_result.chain(new_requests).filter_map(|request| result_of(run, request))
+    }
+
+    /// Returns whether the body has requested this call, and has neither received its answer nor withdrawn it.
+    fn wants_answer(&self, call: CallNumber) -> bool {
+        self.get(call).is_some_and(|request| !matches!(request.kind, RequestKind::Withdrawn))
+    }
+
+    /// Adds the body's next request. If it withdraws earlier requests, placeholders replace those.
+    pub fn push(&mut self, request: Request) {
+        // A branch can lose before its call is journaled. The placeholder keeps its number, so that there is no gap.
+        for &call in withdrawn_by(&request) {
+            if let Some(lost) = self.requests.get_mut(call) {
+                let kind = std::mem::replace(&mut lost.kind, RequestKind::Withdrawn);
+                self.uncount(&kind);
+            }
+        }
+        self.count(&request.kind);
+        self.requests.insert(request.call, request);
+    }
+
+    /// Removes a request that was answered, and the placeholders of the requests that it withdrew.
+    pub fn remove(&mut self, call: CallNumber) {
+        let Some(answered) = self.take(call) else { return };
+        for &lost in withdrawn_by(&answered) {
+            self.take(lost);
+        }
+    }
+
+    fn take(&mut self, call: CallNumber) -> Option<Request> {
+        let request = self.requests.remove(call)?;
+        self.uncount(&request.kind);
+        Some(request)
+    }
+
+    fn count(&mut self, kind: &RequestKind) {
+        match kind {
+            RequestKind::Signal { .. } => self.signals += 1,
+            RequestKind::Withdraw { .. } => self.withdrawals += 1,
+            _ => {}
+        }
+    }
+
+    fn uncount(&mut self, kind: &RequestKind) {
+        match kind {
+            RequestKind::Signal { .. } => self.signals -= 1,
+            RequestKind::Withdraw { .. } => self.withdrawals -= 1,
+            _ => {}
+        }
+    }
+
     /// Returns whether the body waits for nothing.
     pub fn is_empty(&self) -> bool {
         self.requests.is_empty()
@@ -58,84 +178,6 @@ impl PendingRequests {
         &self.fan_outs
     }
 
-    /// Adds the body's next request. If it withdraws earlier requests, placeholders replace those.
-    pub fn push(&mut self, request: Request) {
-        for &call in withdrawn_by(&request) {
-            if let Some(lost) = self.requests.get_mut(call) {
-                let kind = std::mem::replace(&mut lost.kind, RequestKind::Withdrawn);
-                self.uncount(&kind);
-            }
-        }
-        self.signals += usize::from(matches!(request.kind, RequestKind::Signal { .. }));
-        self.withdrawals += usize::from(matches!(request.kind, RequestKind::Withdraw { .. }));
-        self.requests.insert(request.call, request);
-    }
-
-    /// Removes a request that was answered, and the placeholders of the requests that it withdrew.
-    pub fn remove(&mut self, call: CallNumber) {
-        if let Some(answered) = self.take(call) {
-            withdrawn_by(&answered).iter().for_each(|lost| drop(self.take(*lost)));
-        }
-    }
-
-    fn take(&mut self, call: CallNumber) -> Option<Request> {
-        let request = self.requests.remove(call)?;
-        self.uncount(&request.kind);
-        Some(request)
-    }
-
-    fn uncount(&mut self, kind: &RequestKind) {
-        self.signals -= usize::from(matches!(kind, RequestKind::Signal { .. }));
-        self.withdrawals -= usize::from(matches!(kind, RequestKind::Withdraw { .. }));
-    }
-
-    /// Indexes the requests and results that were added since the last call, so that the next decision need not look at
-    /// every request. No decision depends on whether it is called. `run` must always be the same run, and only grow.
-    pub fn catch_up(&mut self, run: &Run) {
-        if self.requests.len() <= FEW {
-            self.recorded = None;
-            return;
-        }
-        let results = run.settled_calls();
-        let mut recorded = self
-            .recorded
-            .take()
-            .unwrap_or_else(|| Box::new(Recorded { results_seen: results.len(), ..Recorded::default() }));
-        let new: Vec<_> = self.unindexed(run, &recorded).collect();
-        recorded.calls.extend(new);
-        while recorded.calls.first().is_some_and(|(_, call)| self.wanted(*call).is_none()) {
-            recorded.calls.pop_first();
-        }
-        recorded.results_seen = results.len();
-        if let Some(last) = self.requests.values_from(CallNumber(recorded.next_request)).last() {
-            recorded.next_request = last.call.0 + 1;
-        }
-        self.recorded = Some(recorded);
-    }
-
-    /// Returns the request that got its result first, and its call in the journal.
-    pub(super) fn first_recorded<'a>(&self, run: &'a Run) -> Option<(&Request, &'a CallState)> {
-        let (_, call) = match &self.recorded {
-            Some(recorded) => {
-                let indexed = recorded.calls.iter().find(|(_, call)| self.wanted(*call).is_some());
-                earliest(self.unindexed(run, recorded).chain(indexed.copied()))
-            }
-            None => earliest(self.iter().filter_map(|request| result_of(run, request))),
-        }?;
-        Some((self.get(call)?, run.calls.get(call.0 as usize)?))
-    }
-
-    fn unindexed(&self, run: &Run, recorded: &Recorded) -> impl Iterator<Item = (u64, CallNumber)> {
-        let new_results = run.settled_calls().get(recorded.results_seen..).unwrap_or_default();
-        let new_requests = self.requests.values_from(CallNumber(recorded.next_request));
-        let requests = new_results.iter().filter_map(|call| self.get(*call)).chain(new_requests);
-        requests.filter_map(|request| result_of(run, request))
-    }
-
-    fn wanted(&self, call: CallNumber) -> Option<&Request> {
-        self.get(call).filter(|request| !matches!(request.kind, RequestKind::Withdrawn))
-    }
-
     /// Returns the request of a call, unless it has been answered.
     pub fn get(&self, call: CallNumber) -> Option<&Request> {
         self.requests.get(call)
@@ -155,19 +197,24 @@ impl PendingRequests {
 impl FromIterator<Request> for PendingRequests {
     fn from_iter<I: IntoIterator<Item = Request>>(requests: I) -> Self {
         let mut pending = PendingRequests::default();
-        requests.into_iter().for_each(|request| pending.push(request));
+        for request in requests {
+            pending.push(request);
+        }
         pending
     }
 }
 
-/// Returns the sequence number of the request's result and its call, if it has a result that the body wants.
-fn result_of(run: &Run, request: &Request) -> Option<(u64, CallNumber)> {
-    let settled = run.calls.get(request.call.0 as usize)?.settled()?;
-    (!matches!(request.kind, RequestKind::Withdrawn)).then_some((settled, request.call))
+/// Returns the result of a request, if the journal has one and the body has not withdrawn the request.
+fn result_of(run: &Run, request: &Request) -> Option<RecordedResult> {
+    if matches!(request.kind, RequestKind::Withdrawn) {
+        return None;
+    }
+    let sequence = run.calls.get(request.call.0 as usize)?.settled()?;
+    Some(RecordedResult { sequence, call: request.call })
 }
 
-fn earliest(results: impl Iterator<Item = (u64, CallNumber)>) -> Option<(u64, CallNumber)> {
-    results.min_by_key(|(settled, call)| (*settled, *call))
+fn earliest(results: impl Iterator<Item = RecordedResult>) -> Option<RecordedResult> {
+    results.min_by_key(|result| (result.sequence, result.call))
 }
 
 /// Returns the calls that a request ends and undoes, such as those of the branches that lost a race.
@@ -213,7 +260,8 @@ mod tests {
     proptest! {
         #[test]
         fn the_index_finds_the_same_answer_as_a_scan(events in proptest::collection::vec((0..9, 0..30_u32), 0..200)) {
-            let (mut run, mut next) = (new_run(), 12);
+            let mut run = new_run();
+            let mut next = 12;
             let mut pending: PendingRequests = (0..next).map(request).collect();
             for (event, call) in events {
                 match event {
@@ -247,9 +295,9 @@ mod tests {
         let mut pending: PendingRequests = (0..100).map(request).collect();
         for call in (20..100).rev().map(CallNumber) {
             pending.catch_up(&run);
-            let recorded = pending.recorded.as_ref().unwrap();
-            assert_eq!(pending.unindexed(&run, recorded).count(), 0);
-            assert_eq!(recorded.calls.first().map(|(_, first)| *first), Some(call));
+            let index = pending.index.as_ref().unwrap();
+            assert_eq!(pending.unindexed_results(&run, index).count(), 0);
+            assert_eq!(index.results.first().map(|first| first.call), Some(call));
             pending.remove(call);
         }
     }

@@ -1,4 +1,7 @@
-//! The unconsumed reports of a run's children. They are kept apart from other inbox items, because there can be many.
+//! The unconsumed reports of a run's children.
+//!
+//! A parent of 10,000 children can have as many reports in its inbox. They are kept apart from the other items and
+//! sorted by call, so that a decision need not scan them.
 
 use super::command::{Command, Item};
 use crate::journal::ChildReport;
@@ -8,7 +11,14 @@ use std::collections::BTreeMap;
 
 /// The unconsumed reports of a run's children, by call and inbox number, with their arrival times.
 #[derive(Debug, Clone, Default)]
-pub struct ChildReports(BTreeMap<(CallNumber, u64), (ChildReport, Option<Timestamp>)>);
+pub struct ChildReports(BTreeMap<(CallNumber, u64), Received>);
+
+#[derive(Debug, Clone)]
+struct Received {
+    report: ChildReport,
+    /// `None` for a report that [`ChildReports::among`] has copied.
+    arrived: Option<Timestamp>,
+}
 
 impl ChildReports {
     /// Copies the reports among `items`, without arrival times.
@@ -16,7 +26,7 @@ impl ChildReports {
         let mut reports = ChildReports::default();
         for item in items {
             if let Command::ChildReported { call, report } = &item.command {
-                reports.0.insert((*call, item.number), (report.clone(), None));
+                reports.0.insert((*call, item.number), Received { report: report.clone(), arrived: None });
             }
         }
         reports
@@ -29,7 +39,7 @@ impl ChildReports {
 
     /// Adds the report that arrived as inbox item `number`.
     pub fn insert(&mut self, call: CallNumber, number: u64, report: ChildReport, at: Timestamp) {
-        self.0.insert((call, number), (report, Some(at)));
+        self.0.insert((call, number), Received { report, arrived: Some(at) });
     }
 
     /// Removes a report that was consumed.
@@ -49,12 +59,13 @@ impl ChildReports {
 
     /// Returns the reports that arrived strictly within this period, each with its call.
     pub(super) fn within(&self, lost: LostPeriod) -> impl Iterator<Item = (CallNumber, &ChildReport)> {
-        let reports = self.0.iter().filter(move |(_, (_, at))| at.is_some_and(|at| lost.surrounds(at)));
-        reports.map(|((call, _), (report, _))| (*call, report))
+        let is_within = move |received: &Received| received.arrived.is_some_and(|arrived| lost.surrounds(arrived));
+        let reports = self.0.iter().filter(move |(_, received)| is_within(received));
+        reports.map(|((call, _), received)| (*call, &received.report))
     }
 
     /// Returns the reports of one child with their inbox numbers, oldest first.
     pub(super) fn of(&self, call: CallNumber) -> impl Iterator<Item = (u64, &ChildReport)> {
-        self.0.range((call, 0)..=(call, u64::MAX)).map(|((_, number), (report, _))| (*number, report))
+        self.0.range((call, 0)..=(call, u64::MAX)).map(|((_, number), received)| (*number, &received.report))
     }
 }
