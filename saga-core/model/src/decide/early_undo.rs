@@ -1,7 +1,8 @@
-//! An undo that release 0.1.3 has sent before the step's quiet time, and meant to repeat under a second key.
+//! An undo that release 0.1.3 has sent too early. Only runs that were open during the upgrade can have one.
 //!
-//! An undo has only one key, under which the service may replay its "not found" even if the effect has appeared since.
-//! A repetition would therefore prove nothing.
+//! A booking times out, and that release sends its undo before the quiet time. The undo finds nothing, so the release
+//! plans to repeat it under a second key. Today an undo has only one key, under which the service may replay its "not
+//! found" even if the booking has appeared since. A repetition would prove nothing, so a review opens instead.
 
 use crate::contract::Class;
 use crate::exchange::FailureReport;
@@ -16,8 +17,9 @@ pub(super) const MESSAGE: &str = "the undo found nothing, but the step's request
 /// Returns the report for a review if the step's latest undo was such an undo, and no operator has decided since.
 pub(super) fn report(step: &StepState) -> Option<FailureReport> {
     let (last, _) = step.undo.last.as_deref()?;
-    let is_early = last.code.as_deref() == Some(NOT_SETTLED) && last.message == MESSAGE;
-    if !is_early || step.undo.urge != RetryCause::None {
+    let was_too_early = last.code.as_deref() == Some(NOT_SETTLED) && last.message == MESSAGE;
+    let has_operator_decided = step.undo.urge != RetryCause::None;
+    if !was_too_early || has_operator_decided {
         return None;
     }
     let message = "an earlier release sent the undo while the step's request could still be in progress, and it found \

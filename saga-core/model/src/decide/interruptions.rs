@@ -1,4 +1,8 @@
-//! Decides which steps the budget of `run_due` may interrupt, and whether an interrupted attempt counts as a timeout.
+//! Attempts that are still running when their worker stops, for example because the budget of `run_due` has run out.
+//!
+//! - That budget must be long enough for the timeout of every step, except those that can resume from a checkpoint.
+//! - An interruption normally costs no retry. It counts as a timeout if the attempt had half of a budget, and saved no
+//!   new checkpoint.
 
 use super::outcome::Outcome;
 use crate::contract::{Class, OnUnknown, StepContract};

@@ -1,4 +1,8 @@
-//! Turns the result of an attempt into entries. Computes the backoff, and decides whether "not found" is conclusive.
+//! Turns the result of an attempt into the entry that records it. That entry fixes two things for later decisions:
+//!
+//! - The backoff before the next attempt, if there can be one. Whether it is safe is decided later.
+//! - Whether a check that finds nothing has ruled the effect out. It has only if no request can still take effect, and
+//!   the check cannot have missed the effect.
 
 use super::blob_store;
 use crate::contract::{Class, QuietPeriod, Retry, StepContract};
@@ -13,6 +17,8 @@ use std::time::Duration;
 const MAX_REQUESTED_DELAY: Duration = Duration::from_secs(24 * 3_600);
 
 /// Takes over from a step's exhausted policy while the service reports that its request is in progress.
+///
+/// A database takes five minutes to create, and the step's five attempts all get "in progress" within the first.
 const WHILE_IN_PROGRESS: Retry = Retry::PATIENT;
 
 /// The result of an attempt.
@@ -31,6 +37,153 @@ pub enum Outcome {
     Deferred(FailureReport, Option<Payload>, Duration),
     /// The worker dropped the attempt because it is shutting down.
     Interrupted,
+}
+
+/// Returns the entries that record an outcome. `started` is the start of the attempt by the store's clock, and `jitter`
+/// is a random number between 0 and 1. `contract` must hold the effective retry policies.
+pub fn outcome(
+    run: &Run,
+    contract: &StepContract,
+    call: CallNumber,
+    phase: Phase,
+    outcome: Outcome,
+    started: Timestamp,
+    jitter: f64,
+) -> Vec<Entry> {
+    let Some(step) = run.step(call) else { return Vec::new() };
+    let attempt = Attempt { run, contract, call, step, phase, started, jitter };
+    let entry = match outcome {
+        Outcome::Done(output) => Entry::StepDone { call, output, by: By::Reply },
+        Outcome::Found(result) => attempt.checked(result),
+        Outcome::Undone => Entry::Undone { call, by: By::Reply },
+        Outcome::Failed(report, error) => attempt.failed(report, error),
+        Outcome::Deferred(report, error, requested_delay) => attempt.deferred(report, error, requested_delay),
+        Outcome::Interrupted => Entry::AttemptInterrupted { call, phase },
+    };
+    vec![entry]
+}
+
+/// An attempt that has ended. `run` and `step` do not have its outcome yet.
+struct Attempt<'a> {
+    run: &'a Run,
+    contract: &'a StepContract,
+    call: CallNumber,
+    step: &'a StepState,
+    phase: Phase,
+    started: Timestamp,
+    jitter: f64,
+}
+
+impl Attempt<'_> {
+    /// Records the answer of a check.
+    fn checked(&self, result: CheckResult<Payload>) -> Entry {
+        let call = self.call;
+        match result {
+            // After a restore, a completed step is checked again to confirm that its effect still exists.
+            CheckResult::Applied(_) if self.step.output().is_some() => Entry::Recovery(RecoveryEvent::Confirmed(call)),
+            CheckResult::Applied(output) => Entry::StepDone { call, output, by: By::Check },
+            CheckResult::NotApplied => self.found_nothing(),
+            CheckResult::Pending => Entry::Looked { call, found: Look::Pending, again_in: self.next_check_delay() },
+            CheckResult::CannotTell => Entry::Looked { call, found: Look::CannotTell, again_in: None },
+        }
+    }
+
+    /// Records a check that has found nothing. That rules the effect out only if none of these cases applies.
+    fn found_nothing(&self) -> Entry {
+        let Attempt { run, contract, call, started, .. } = *self;
+        let cannot_tell = Entry::Looked { call, found: Look::CannotTell, again_in: None };
+
+        // The service has answered a retry with "in progress", so the request outlasts its timeout. Only the answer to
+        // another retry can show that it has ended.
+        if run.is_reported_in_progress(call) {
+            return cannot_tell;
+        }
+        // A charge times out, and is looked up a second later. The request may still arrive, or the lookup may lag, so
+        // the check is repeated, at the latest at the quiet time.
+        if let Some(quiet_time) = run.quiet_time(call, Phase::Forward, QuietPeriod::of(contract))
+            && started < quiet_time
+        {
+            let remaining = quiet_time.since(started);
+            let again_in = self.next_check_delay().map_or(remaining, |delay| delay.min(remaining));
+            return Entry::Looked { call, found: Look::NotYet, again_in: Some(again_in) };
+        }
+        // A deploy adds a `region` with a default, which the step was sent without. The check may have looked in the
+        // wrong place.
+        if run.converted(call, Phase::Check).is_lossy {
+            return cannot_tell;
+        }
+        // An import has written half of its rows, and the check looks for the finished import. Those rows still exist.
+        if run.is_partly_done(call) {
+            return cannot_tell;
+        }
+        Entry::Looked { call, found: Look::NotApplied, again_in: None }
+    }
+
+    /// Returns the delay before the next check, or `None` if this was the last that the check's policy allows.
+    fn next_check_delay(&self) -> Option<Duration> {
+        let policy = self.contract.verification?.retry;
+        let checks = self.step.check.failed + 1;
+        if policy.allows_another(checks) { Some(policy.delay(checks, self.jitter)) } else { None }
+    }
+
+    /// Records a failure. It counts against the retry policy, unless it is an early failure of the blob store.
+    fn failed(&self, report: FailureReport, error: Option<Payload>) -> Entry {
+        let Attempt { call, phase, .. } = *self;
+        let report = self.classify(report);
+        if phase == Phase::Forward
+            && let Some(again_in) = blob_store::uncounted_delay(self.step, &report, self.jitter)
+        {
+            return Entry::AttemptDeferred { call, phase, report, error, again_in };
+        }
+        let again_in = self.backoff(report.class);
+        Entry::AttemptFailed { call, phase, report, error, again_in }
+    }
+
+    /// Returns the delay before the attempt that follows a failure of this class, or `None` if none is planned.
+    fn backoff(&self, class: Class) -> Option<Duration> {
+        if class == Class::Refused {
+            return None;
+        }
+        let policy = policy(self.contract, self.phase);
+        let failures = self.step.attempts(self.phase).failed + 1;
+        if policy.allows_another(failures) {
+            return Some(policy.delay(failures, self.jitter));
+        }
+        let is_in_progress = self.phase == Phase::Forward && self.run.is_in_progress_after(self.call, class);
+        if is_in_progress && WHILE_IN_PROGRESS.allows_another(failures) {
+            let own_delay = policy.delay(failures, self.jitter);
+            return Some(own_delay.max(WHILE_IN_PROGRESS.delay(failures, self.jitter)));
+        }
+        None
+    }
+
+    /// Records a failure after which the service has asked for a delay, as with `Retry-After`. It does not count
+    /// against the retry policy. The delay is capped at a day, but is never shorter than the normal backoff.
+    fn deferred(&self, report: FailureReport, error: Option<Payload>, requested_delay: Duration) -> Entry {
+        let Attempt { call, phase, .. } = *self;
+        let normal_backoff = policy(self.contract, phase).delay(self.step.attempts(phase).started, self.jitter);
+        let again_in = requested_delay.min(MAX_REQUESTED_DELAY).max(normal_backoff);
+        Entry::AttemptDeferred { call, phase, report: self.classify(report), error, again_in }
+    }
+
+    /// Corrects the class of a failure where the engine knows better than the step.
+    fn classify(&self, report: FailureReport) -> FailureReport {
+        let class = match blob_store::class(&report, self.contract, self.phase) {
+            // A transactional step times out. It has not committed, so it has no effect.
+            Class::Unknown if self.step.transactional => Class::Transient,
+            class => class,
+        };
+        FailureReport { class, ..report }
+    }
+}
+
+/// Returns the retry policy of a phase, from a contract that holds the effective policies.
+pub(super) fn policy(contract: &StepContract, phase: Phase) -> Retry {
+    match phase {
+        Phase::Forward => contract.retry,
+        Phase::Undo => contract.undo_retry,
+        Phase::Check => contract.verification.map_or(contract.retry, |verification| verification.retry),
+    }
 }
 
 impl Outcome {
@@ -52,12 +205,16 @@ impl Outcome {
     #[doc(hidden)]
     pub fn needed_later(&self, contract: &StepContract, used: UsedForms) -> UsedForms {
         match self {
+            // The undo must name the effect as the step did.
             Outcome::Done(_) if contract.is_compensable() => used.answered(),
-            Outcome::Failed(report, _) | Outcome::Deferred(report, ..) if report.class == Class::Unknown => used,
-            // Such an undo may have done a part of its work.
-            _ if self.error_type() == Some(KEY_REUSED) => used,
+            Outcome::Done(_) | Outcome::Found(_) | Outcome::Undone => UsedForms::default(),
+            Outcome::Failed(report, _) | Outcome::Deferred(report, ..) => {
+                // An undo sends two different writes under one key, and the second is withheld. The first was sent,
+                // whatever the class of the failure.
+                let is_partly_sent = report.code.as_deref() == Some(KEY_REUSED);
+                if report.class == Class::Unknown || is_partly_sent { used } else { UsedForms::default() }
+            }
             Outcome::Interrupted => used,
-            _ => UsedForms::default(),
         }
     }
 
@@ -70,109 +227,4 @@ impl Outcome {
             Outcome::Interrupted => Some(self.label()),
         }
     }
-}
-
-/// Returns the entries that record an outcome. `started` is the start of the attempt by the store's clock, and `jitter`
-/// is a random number between 0 and 1. `contract` must hold the effective retry policies.
-pub fn outcome(
-    run: &Run,
-    contract: &StepContract,
-    call: CallNumber,
-    phase: Phase,
-    outcome: Outcome,
-    started: Timestamp,
-    jitter: f64,
-) -> Vec<Entry> {
-    let Some(step) = run.step(call) else { return Vec::new() };
-    let classify = |report: FailureReport| match blob_store::class(&report, contract, phase) {
-        // A transactional step that did not commit has no effect, whatever its error claims.
-        Class::Unknown if step.transactional => FailureReport { class: Class::Transient, ..report },
-        class => FailureReport { class, ..report },
-    };
-    vec![match outcome {
-        Outcome::Done(output) => Entry::StepDone { call, output, by: By::Reply },
-        Outcome::Found(CheckResult::Applied(_)) if step.output().is_some() => {
-            Entry::Recovery(RecoveryEvent::Confirmed(call))
-        }
-        Outcome::Found(CheckResult::Applied(output)) => Entry::StepDone { call, output, by: By::Check },
-        Outcome::Found(CheckResult::NotApplied) => not_found(run, step, contract, call, started, jitter),
-        Outcome::Found(CheckResult::Pending) => {
-            let again_in = next_check_delay(step, contract, jitter);
-            Entry::Looked { call, found: Look::Pending, again_in }
-        }
-        Outcome::Found(CheckResult::CannotTell) => Entry::Looked { call, found: Look::CannotTell, again_in: None },
-        Outcome::Undone => Entry::Undone { call, by: By::Reply },
-        Outcome::Interrupted => Entry::AttemptInterrupted { call, phase },
-        Outcome::Deferred(report, error, wait) => {
-            // Keep the normal backoff as a minimum, and retry at least once a day.
-            let delay = policy(contract, phase).delay(step.attempts(phase).started, jitter);
-            let again_in = wait.min(MAX_REQUESTED_DELAY).max(delay);
-            Entry::AttemptDeferred { call, phase, report: classify(report), error, again_in }
-        }
-        Outcome::Failed(report, error)
-            if phase == Phase::Forward
-                && let Some(again_in) = blob_store::uncounted_delay(step, &report, jitter) =>
-        {
-            Entry::AttemptDeferred { call, phase, report: classify(report), error, again_in }
-        }
-        Outcome::Failed(report, error) => {
-            let report = classify(report);
-            let failures = step.attempts(phase).failed + 1;
-            let policy = policy(contract, phase);
-            let is_in_progress = phase == Phase::Forward && run.is_in_progress_after(call, report.class);
-            let again_in = if report.class == Class::Refused {
-                None
-            } else if policy.allows_another(failures) {
-                Some(policy.delay(failures, jitter))
-            } else if is_in_progress && WHILE_IN_PROGRESS.allows_another(failures) {
-                Some(policy.delay(failures, jitter).max(WHILE_IN_PROGRESS.delay(failures, jitter)))
-            } else {
-                None
-            };
-            Entry::AttemptFailed { call, phase, report, error, again_in }
-        }
-    }]
-}
-
-pub(super) fn policy(contract: &StepContract, phase: Phase) -> Retry {
-    match phase {
-        Phase::Forward => contract.retry,
-        Phase::Undo => contract.undo_retry,
-        Phase::Check => contract.verification.map_or(contract.retry, |verification| verification.retry),
-    }
-}
-
-/// "Not found" right after a lost reply proves nothing: the request may still arrive, or the lookup may lag.
-fn not_found(
-    run: &Run,
-    step: &StepState,
-    contract: &StepContract,
-    call: CallNumber,
-    started: Timestamp,
-    jitter: f64,
-) -> Entry {
-    let quiet_time = run.quiet_time(call, Phase::Forward, QuietPeriod::of(contract)).unwrap_or(started);
-    let (found, again_in) = if run.is_reported_in_progress(call) {
-        // Only the answer to a retry can show that such a request has ended.
-        (Look::CannotTell, None)
-    } else if started < quiet_time {
-        let remaining = quiet_time.since(started);
-        let next_delay = next_check_delay(step, contract, jitter);
-        (Look::NotYet, Some(next_delay.map_or(remaining, |delay| delay.min(remaining))))
-    } else if run.converted(call, Phase::Check).is_lossy {
-        // A changed type gives the check a value that the step lacked, so it may have looked in the wrong place.
-        (Look::CannotTell, None)
-    } else if run.is_partly_done(call) {
-        // An import has written half of its rows, and the check looks for the finished import. Those rows still exist.
-        (Look::CannotTell, None)
-    } else {
-        (Look::NotApplied, None)
-    };
-    Entry::Looked { call, found, again_in }
-}
-
-fn next_check_delay(step: &StepState, contract: &StepContract, jitter: f64) -> Option<Duration> {
-    let policy = contract.verification?.retry;
-    let failures = step.check.failed + 1;
-    policy.allows_another(failures).then(|| policy.delay(failures, jitter))
 }

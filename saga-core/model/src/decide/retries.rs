@@ -1,4 +1,12 @@
-//! The effective retry policies of a step: its own, or else the engine's defaults.
+//! The effective retry policies of a step, its undo and its check.
+//!
+//! A policy that the step declares always applies. Otherwise the version of the engine's defaults decides:
+//!
+//! | | `V0` | `V1` |
+//! | --- | --- | --- |
+//! | a step | `default_retry`, or [`Retry::DEFAULT`] | `default_retry`, or almost a day |
+//! | a step that can simply fail | the same | `default_retry`, or [`Retry::PATIENT`] |
+//! | an undo or a check | the policy of steps cut to a day, or its built-in policy if that is longer | almost a day |
 
 use crate::contract::duration::days;
 use crate::contract::{Breaker, DEFAULT_CHECKS, DEFAULT_MEMORY, Defaults, Retry, StepContract, Verification};
@@ -11,12 +19,13 @@ const MAX_UNDECLARED_ATTEMPTS: u32 = 1_000;
 
 /// Returns whether a failed undo or check gets another attempt.
 ///
-/// An attempt that the remote service postpones does not count against `policy`. Those attempts have their own limits,
-/// because only a review tells a person about the effect.
+/// A service answers every refund with "retry after an hour". Such postponed attempts do not count against `policy`,
+/// but they have limits of their own, because only a review tells a person that the effect is still there.
 pub(super) fn allows_retry(run: &Run, policy: Retry, call: CallNumber, phase: Phase) -> bool {
-    let (postponed, waited) = run.postponements(call, phase);
-    let failed = run.step(call).map_or(0, |step| step.attempts(phase).failed);
-    policy.allows_another(failed) && postponed < MAX_UNDECLARED_ATTEMPTS && waited < DEFAULT_MEMORY
+    let failures = run.step(call).map_or(0, |step| step.attempts(phase).failed);
+    let (postponements, postponed_for) = run.postponements(call, phase);
+    let is_postponed_too_long = postponements >= MAX_UNDECLARED_ATTEMPTS || postponed_for >= DEFAULT_MEMORY;
+    policy.allows_another(failures) && !is_postponed_too_long
 }
 
 /// The policy of [`Defaults::V1`] for everything that is safe to repeat. Its delays add up to almost a day.
@@ -60,7 +69,8 @@ impl RetryDefaults {
         } else {
             let step = configured.unwrap_or(Retry::DEFAULT);
             let inherited = within_a_day(step);
-            let (undo, check) = (longer_of(inherited, Retry::DEFAULT_UNDO), longer_of(inherited, DEFAULT_CHECKS));
+            let undo = longer_of(inherited, Retry::DEFAULT_UNDO);
+            let check = longer_of(inherited, DEFAULT_CHECKS);
             RetryDefaults { version, configured, step, undo, check }
         }
     }
@@ -101,7 +111,8 @@ impl RetryDefaults {
 
     /// Returns the policy of a step that has had no effect, and may return its error to the body.
     ///
-    /// Failing is then a safe way out that needs no person, so `V1` takes it much sooner than it would open a review.
+    /// A booking cannot connect, because its service is down. Failing is a safe way out that needs no person, so `V1`
+    /// takes it after an hour or two, and not after the day for which it puts off a review.
     pub(super) fn policy_before_failing(&self, contract: &StepContract) -> Retry {
         let is_chosen_by_user = self.configured.is_some() || declared_policy(contract, Phase::Forward).is_some();
         if self.version >= Defaults::V1 && !is_chosen_by_user {
@@ -132,10 +143,12 @@ impl RetryDefaults {
 ///
 /// They give up within a day, because only then does a review tell a person about the effect.
 fn within_a_day(step: Retry) -> Option<Retry> {
-    let mut shortened = (1..=step.times.min(MAX_UNDECLARED_ATTEMPTS)).rev().map(|times| Retry { times, ..step });
-    shortened.find(|policy| *policy.total_delay().end() <= DEFAULT_MEMORY)
+    let most_attempts = step.times.min(MAX_UNDECLARED_ATTEMPTS);
+    let mut longest_first = (1..=most_attempts).rev().map(|times| Retry { times, ..step });
+    longest_first.find(|policy| *policy.total_delay().end() <= DEFAULT_MEMORY)
 }
 
+/// Returns the policy whose delays add up to more.
 fn longer_of(inherited: Option<Retry>, built_in: Retry) -> Retry {
     match inherited {
         Some(inherited) if inherited.total_delay().end() > built_in.total_delay().end() => inherited,
@@ -151,7 +164,8 @@ fn declared_policy(contract: &StepContract, phase: Phase) -> Option<Retry> {
         Phase::Undo => (contract.undo_retry, flags.undo),
         Phase::Check => (contract.verification?.retry, flags.check),
     };
-    // A contract that is written as a struct literal has no flags.
+    // A contract that is written as a struct literal has no flags. Its policy counts as declared if it differs from the
+    // built-in one.
     let is_declared = has_flag || policy != RetryDefaults::BUILT_IN.of(phase);
     if is_declared { Some(policy) } else { None }
 }
