@@ -1,4 +1,11 @@
-//! Enforces the declarations from the journal. The compiler checks them too, but it sees no values.
+//! Enforces a saga's declarations against its journal. The compiler checks them too, but it sees no values.
+//!
+//! A review opens in place of:
+//!
+//! - a step whose `requires(..)` is not met;
+//! - an `undo` of a step that has none, or after the pivot;
+//! - the success of the body, or its next turn, while a *leftover* exists: an effect that may remain only if
+//!   `keeps(..)` allows it, and that is neither consumed nor undone.
 
 use super::{Next, Situation};
 use crate::contract::Keep;
@@ -12,60 +19,71 @@ pub(super) fn check_request(at: &Situation<'_>, request: &RequestKind) -> Option
     match request {
         RequestKind::Step { name, .. } => check_requirements(at, name),
         RequestKind::Undo { undone } => check_undo(at, *undone),
-        // The next turn cannot undo the effects of this one. Past the pivot, this turn would not undo them either.
-        RequestKind::Again { .. } => check_leftovers(at, "starts its next turn", |kind| {
-            kind.is_provisional(at.keeps) || kind.has_an_undo() && !at.run.past_pivot()
-        }),
+        RequestKind::Again { .. } => check_next_turn(at),
         _ => None,
     }
 }
 
-/// Returns a review if the body may not succeed yet.
+/// Returns a review if the body may not succeed yet, because a provisional effect such as a reservation is left.
 pub(super) fn check_success(at: &Situation<'_>) -> Option<Next> {
     check_leftovers(at, "returns `Ok`", |kind| kind.is_provisional(at.keeps))
 }
 
+/// Each item of `requires(..)` lists alternatives, and the effect of one of them must stand.
 fn check_requirements(at: &Situation<'_>, step: &str) -> Option<Next> {
-    let mut requirements = at.definition.step(step)?.requirements();
-    let unmet = requirements.find(|steps| !steps.iter().any(|required| at.run.has_standing(required.name)))?;
-    let required = Vec::from_iter(unmet.iter().map(|required| required.name)).join("` or `");
-    let message = format!("`{step}` was not sent: it requires `{required}`, which has not completed or was undone");
-    Some(at.review(None, Reason::ForwardExhausted, Violation::Unmet.report(message)))
+    for alternatives in at.definition.step(step)?.requirements() {
+        let is_met = alternatives.iter().any(|required| at.run.has_standing(required.name));
+        if !is_met {
+            let required = Vec::from_iter(alternatives.iter().map(|required| required.name)).join("` or `");
+            let message =
+                format!("`{step}` was not sent: it requires `{required}`, which has not completed or was undone");
+            return Some(at.review(None, Reason::ForwardExhausted, Violation::Unmet.report(message)));
+        }
+    }
+    None
 }
 
+/// The body may undo a read-only step at any time, and a compensable step before the pivot.
 fn check_undo(at: &Situation<'_>, call: CallNumber) -> Option<Next> {
-    let contract = at.definition.step(&at.run.step(call)?.step).filter(|contract| !contract.is_read_only())?;
-    let (violation, problem) = if !contract.is_compensable() {
-        (Violation::NoUndo, ", which has no undo")
-    } else if at.run.past_pivot() {
-        (Violation::UndoAfterPivot, " after an irreversible step")
-    } else {
-        return None;
+    let contract = at.definition.step(&at.run.step(call)?.step)?;
+    let review = |violation: Violation, problem: &str| {
+        let message = format!("the body calls `undo` for `{}` ({call}){problem}: its effect remains", contract.name);
+        at.review(None, Reason::ForwardExhausted, violation.report(message))
     };
-    let message = format!("the body calls `undo` for `{}` ({call}){problem}: its effect remains", contract.name);
-    Some(at.review(None, Reason::ForwardExhausted, violation.report(message)))
+    if contract.is_read_only() {
+        return None;
+    }
+    if !contract.is_compensable() {
+        return Some(review(Violation::NoUndo, ", which has no undo"));
+    }
+    if at.run.past_pivot() {
+        return Some(review(Violation::UndoAfterPivot, " after an irreversible step"));
+    }
+    None
 }
 
-/// Returns a review of the latest effect that `needs_keeps` selects, and that is neither consumed, undone nor kept.
+/// A turn of a subscription charges a card, and the next turn fails. That turn cannot refund the charge, so every
+/// effect that this turn could still undo needs `keeps(..)`, as the provisional ones do.
+fn check_next_turn(at: &Situation<'_>) -> Option<Next> {
+    check_leftovers(at, "starts its next turn", |kind| {
+        let could_still_be_undone = kind.has_an_undo() && !at.run.past_pivot();
+        kind.is_provisional(at.keeps) || could_still_be_undone
+    })
+}
+
+/// Returns a review of the latest leftover. `needs_keeps` selects the steps whose effects need `keeps(..)` to remain,
+/// and `ending` says what the body is about to do.
 fn check_leftovers(at: &Situation<'_>, ending: &str, needs_keeps: impl Fn(&NodeKind) -> bool) -> Option<Next> {
-    let keeps_of = |step| at.keeps.iter().filter(move |keep| keep.step == step);
-    let applies = |keep: &Keep| keep.condition.is_none_or(|condition| at.run.has_standing(condition));
-    let selected = at.definition.nodes.iter().map(|node| &node.kind).filter(|kind| needs_keeps(kind));
-    let names = selected.filter_map(|kind| Some(kind.contract()?.name));
-    let forbidden: Vec<&str> = names.filter(|step| !keeps_of(*step).any(applies)).collect();
-
-    // A consumer that can be undone does not meet a condition: undoing it would also undo what it has consumed.
-    let unmet: Vec<&str> = forbidden.iter().copied().filter(|step| keeps_of(*step).next().is_some()).collect();
-
-    let undecided = at.run.unsettled_steps().rev().filter(|(call, _)| !at.run.is_kept_by_operator(*call));
-    let mut leftovers = undecided.filter(|(_, step)| step.output().is_some()).filter_map(|(call, step)| {
-        let own = forbidden.iter().copied().find(|name| *name == step.step);
-        Some((call, own.or_else(|| consumed_among(at, step, &unmet))?))
-    });
+    let forbidden = Forbidden::find(at, needs_keeps);
+    let latest_first = at.run.unsettled_steps().rev();
+    let mut leftovers = latest_first.filter_map(|(call, step)| Some((call, forbidden.effect_of(at, call, step)?)));
     let (call, step) = leftovers.next()?;
-    let rule = match Vec::from_iter(keeps_of(step).filter_map(|keep| keep.condition)).join("` or `") {
-        conditions if conditions.is_empty() => "is neither consumed, undone nor named in `keeps(..)`".to_owned(),
-        conditions => format!("may remain only together with `{conditions}`"),
+
+    let conditions = Vec::from_iter(keeps_of(at, step).filter_map(|keep| keep.condition)).join("` or `");
+    let rule = if conditions.is_empty() {
+        "is neither consumed, undone nor named in `keeps(..)`".to_owned()
+    } else {
+        format!("may remain only together with `{conditions}`")
     };
     let others = match leftovers.count() {
         0 => String::new(),
@@ -75,14 +93,67 @@ fn check_leftovers(at: &Situation<'_>, ending: &str, needs_keeps: impl Fn(&NodeK
     Some(at.review(Some(call), Reason::ForwardExhausted, Violation::Leftover.report(message)))
 }
 
-/// Returns one of `names` that an undo of this step would undo with it.
-fn consumed_among<'a>(at: &Situation<'_>, step: &StepState, names: &[&'a str]) -> Option<&'a str> {
+/// The names of the steps whose effects may not remain.
+struct Forbidden {
+    /// The steps that need `keeps(..)`, and have no item in it that applies.
+    steps: Vec<&'static str>,
+    /// Those of them that are named in `keeps(a if b)`, while no effect of `b` stands.
+    with_unmet_condition: Vec<&'static str>,
+}
+
+impl Forbidden {
+    fn find(at: &Situation<'_>, needs_keeps: impl Fn(&NodeKind) -> bool) -> Forbidden {
+        let applies = |keep: &Keep| keep.condition.is_none_or(|condition| at.run.has_standing(condition));
+        let mut forbidden = Forbidden { steps: Vec::new(), with_unmet_condition: Vec::new() };
+        for node in at.definition.nodes {
+            if needs_keeps(&node.kind)
+                && let Some(contract) = node.kind.contract()
+                && !keeps_of(at, contract.name).any(applies)
+            {
+                forbidden.steps.push(contract.name);
+                let is_named_in_keeps = keeps_of(at, contract.name).next().is_some();
+                if is_named_in_keeps {
+                    forbidden.with_unmet_condition.push(contract.name);
+                }
+            }
+        }
+        forbidden
+    }
+
+    /// Returns the name of the forbidden effect that this unsettled call would leave, if any.
+    fn effect_of(&self, at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<&'static str> {
+        if at.run.is_kept_by_operator(call) || step.output().is_none() {
+            return None;
+        }
+        if let Some(name) = self.steps.iter().find(|name| **name == step.step) {
+            return Some(name);
+        }
+        // The saga declares `keeps(seat if ticket)`, and an upgrade has consumed the seat, but no ticket was issued.
+        // The upgrade can be undone, and the seat with it, so consuming the seat does not replace the condition.
+        consumed_among(at, step, &self.with_unmet_condition)
+    }
+}
+
+/// Returns the items of `keeps(..)` that name this step.
+fn keeps_of<'a>(at: &Situation<'a>, step: &str) -> impl Iterator<Item = &'a Keep> {
+    at.keeps.iter().filter(move |keep| keep.step == step)
+}
+
+/// Returns one of `names` that an undo of this step would undo with it, because the step has consumed it, directly or
+/// through other compensable steps.
+fn consumed_among(at: &Situation<'_>, step: &StepState, names: &[&'static str]) -> Option<&'static str> {
     if names.is_empty() || !at.definition.step(&step.step)?.is_compensable() {
         return None;
     }
-    step.consumes.iter().filter_map(|call| at.run.step(*call)).find_map(|consumed| {
-        names.iter().copied().find(|name| *name == consumed.step).or_else(|| consumed_among(at, consumed, names))
-    })
+    for consumed in step.consumes.iter().filter_map(|call| at.run.step(*call)) {
+        if let Some(name) = names.iter().find(|name| **name == consumed.step) {
+            return Some(name);
+        }
+        if let Some(name) = consumed_among(at, consumed, names) {
+            return Some(name);
+        }
+    }
+    None
 }
 
 /// The compiler refuses these bodies, so the tests write their journals and requests by hand.
@@ -114,7 +185,8 @@ mod tests {
         let mut run =
             Run::begin(RunId(uuid::Uuid::nil()), &serde_json::from_str(started).unwrap(), Timestamp(0)).unwrap();
         let completed = steps.iter().enumerate().flat_map(|(call, step)| {
-            let (pivot, consumes) = (*step == "ride", if *step == "perk" { "0" } else { "" });
+            let pivot = *step == "ride";
+            let consumes = if *step == "perk" { "0" } else { "" };
             let fields = format!(r#""step":"{step}","inputs":"{{}}","pivot":{pivot},"consumes":[{consumes}]"#);
             [
                 format!(r#"{{"step_intended":{{"call":{call},{fields}}}}}"#),
