@@ -1,30 +1,60 @@
-//! Shortens the deadline of an open run if the current code declares an earlier one.
+//! The deadline of an open run. A run keeps the one that it started with, unless the current code declares an earlier
+//! one, and one of these is true:
 //!
-//! This applies in two cases: a later version has taken the run over with `continues`, or a step has an undo window
-//! (`expires_after`). In the second case, the deadline must start the unwind before the window closes. The new deadline
-//! counts from now, so that a deploy does not cancel all old runs at once. It is capped at the last moment at which the
-//! existing effects can be undone.
+//! - a later version has taken the run over with `continues`;
+//! - a step has an undo window (`expires_after`), so the deadline must start the unwind before that closes.
+//!
+//! The new deadline counts from now, so that a deploy does not cancel all old runs at once. It is capped at the last
+//! moment at which the existing effects can be undone.
 
 use super::{Next, Situation};
-use crate::journal::{Entry, RunPhase};
+use crate::definition::Definition;
+use crate::journal::{Entry, Run, RunPhase, StepState};
 use crate::run::Timestamp;
 
+/// Returns the entry that shortens the run's deadline, if the rules above call for one.
 pub(super) fn shorten(at: &Situation<'_>) -> Option<Next> {
-    let (run, declared) = (at.run, at.definition.deadline?);
+    let run = at.run;
+    let declared = at.definition.deadline?;
     let began = run.delayed_until.unwrap_or(run.started);
-    if run.deadline.is_some_and(|deadline| deadline <= began.plus(declared)) {
+    let is_early_enough = run.deadline.is_some_and(|current| current <= began.plus(declared));
+    if is_early_enough || !follows_current_code(at) || !may_get_new_deadline(run) {
         return None;
     }
-    let applies = run.version != at.definition.version || at.definition.undone_within().is_some();
-    if !applies || run.phase != RunPhase::Forward || run.past_pivot() || run.held.is_some() || run.catch_up().is_some()
-    {
+
+    let mut until = at.now.max(began).plus(declared);
+    for (_, step) in run.unsettled_steps() {
+        if let Some(last_moment) = last_moment_to_undo(at.definition, step) {
+            until = until.min(last_moment);
+        }
+    }
+    // An earlier decision has already shortened the deadline, and counting from now would extend it again.
+    if run.deadline.is_some_and(|current| current <= until) {
         return None;
     }
-    let last_undos = run.unsettled_steps().filter_map(|(_, step)| {
-        let mut nodes = at.definition.nodes.iter().map(|node| node.kind);
-        let call = nodes.find(|kind| kind.contract().is_some_and(|contract| contract.name == step.step))?;
-        Some(step.intended.plus(call.undone_within()?))
-    });
-    let until = last_undos.fold(at.now.max(began).plus(declared), Timestamp::min);
-    run.deadline.is_none_or(|deadline| until < deadline).then(|| Next::Write(vec![Entry::DeadlineSet { until }]))
+    Some(Next::Write(vec![Entry::DeadlineSet { until }]))
+}
+
+/// Returns whether the deadline of the current code applies to a run that started with another.
+fn follows_current_code(at: &Situation<'_>) -> bool {
+    let is_continued = at.run.version != at.definition.version;
+    is_continued || at.definition.undone_within().is_some()
+}
+
+/// Returns whether a deadline could still stop the run's forward work. A run that catches up after a restore keeps its
+/// deadline until it has caught up.
+fn may_get_new_deadline(run: &Run) -> bool {
+    run.phase == RunPhase::Forward && !run.past_pivot() && run.held.is_none() && run.catch_up().is_none()
+}
+
+/// Returns the last time at which the undo of a step or a child can start, if it has an undo window.
+fn last_moment_to_undo(definition: &Definition, step: &StepState) -> Option<Timestamp> {
+    let mut kinds = definition.nodes.iter().map(|node| node.kind);
+    let kind = kinds.find(|kind| kind.contract().is_some_and(|contract| contract.name == step.step))?;
+    Some(step.intended.plus(kind.undone_within()?))
+}
+
+/// Returns the deadline at which a waiting run must wake. Past the pivot there is none, because the run cannot unwind.
+pub(super) fn in_force(run: &Run) -> Option<Timestamp> {
+    if run.past_pivot() { None } else { run.deadline }
 }

@@ -1,15 +1,38 @@
 //! Failure reports for reviews, and the error that a body receives for a failed step.
 
-use super::Situation;
+use super::{Next, Situation};
 use crate::contract::Class;
 use crate::exchange::{FailureReport, KEY_FORGOTTEN, StepErrorRecord};
-use crate::journal::{Phase, StepState};
-use crate::run::Timestamp;
+use crate::journal::{Entry, Phase, StepState};
+use crate::run::{CallNumber, Timestamp};
 
-pub(super) fn last_failure(step: &StepState) -> FailureReport {
-    step.forward.last.as_deref().map_or_else(crate::journal::lost, |(report, _)| report.clone())
+/// Writes that the step has failed. The body receives the step's own error, if its last attempt returned one.
+pub(super) fn record_failure(call: CallNumber, step: &StepState) -> Next {
+    let error = match step.forward.last.as_deref() {
+        Some((_, Some(error))) => StepErrorRecord::Failed(error.clone()),
+        Some((report, None)) => StepErrorRecord::Unanswered(report.message.clone()),
+        None => StepErrorRecord::Unanswered("the step was not sent".to_owned()),
+    };
+    Next::Write(vec![Entry::StepFailed { call, error }])
 }
 
+/// Returns the last failure of the step itself. If none is recorded, returns the report of a lost worker.
+pub(super) fn last_failure(step: &StepState) -> FailureReport {
+    match step.forward.last.as_deref() {
+        Some((report, _)) => report.clone(),
+        None => crate::journal::lost(),
+    }
+}
+
+/// Returns the last failure of the step's check or undo, or else that of the step itself.
+pub(super) fn last_failure_in(step: &StepState, phase: Phase) -> FailureReport {
+    match step.attempts(phase).last.as_deref() {
+        Some((report, _)) => report.clone(),
+        None => last_failure(step),
+    }
+}
+
+/// Returns the report for a step in doubt whose key has expired. `last` is its last failure.
 pub(super) fn key_expired(last: &FailureReport) -> FailureReport {
     let message = format!(
         "the remote service may have forgotten the key of the request and would apply it again: check with that \
@@ -25,8 +48,10 @@ pub(super) fn undo_key_expired(risk: &str, last: &FailureReport) -> FailureRepor
     FailureReport::internal(Class::Unknown, KEY_FORGOTTEN, message)
 }
 
+/// Returns the report for a step, a check or an undo that has lost its worker too often in a row.
 pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> FailureReport {
-    let (lost, last) = (step.attempts(phase).lost, at.run.updated);
+    let lost = step.attempts(phase).lost;
+    let last = at.run.updated;
     let subject = match phase {
         Phase::Forward => "it",
         Phase::Check => "its check",
@@ -38,15 +63,6 @@ pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> 
         step.intended, step.step
     );
     FailureReport::internal(Class::Unknown, "worker_lost", message)
-}
-
-/// Returns the error that the body receives for a step that was not applied.
-pub(super) fn step_error(step: &StepState) -> StepErrorRecord {
-    match step.forward.last.as_deref() {
-        Some((_, Some(error))) => StepErrorRecord::Failed(error.clone()),
-        Some((report, None)) => StepErrorRecord::Unanswered(report.message.clone()),
-        None => StepErrorRecord::Unanswered("the step was not sent".to_owned()),
-    }
 }
 
 /// Returns the report for an effect whose undo window has closed. A late undo could find nothing and report success.

@@ -1,199 +1,132 @@
-//! Serves the body's requests: replays an answer from the journal, or starts a new call.
+//! Replay: answers the body's requests from the journal. `new_calls` starts the requests that the journal lacks.
+//!
+//! - Answers follow the order in which the calls got their results, so that a replay issues its requests in the
+//!   original order.
+//! - A request must match the journal's call with the same number: in kind, in name and, for a step, in its inputs.
+//!   Otherwise the run has diverged, because its code has changed or is not deterministic.
 
-use super::journal_limit::check_call;
-use super::{Next, PendingRequests, Situation, declarations, identities, lost_inputs};
-use crate::contract::Class;
-use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind, WrittenInputs};
-use crate::journal::{By, CallState, Entry, Reason, Run, StepState, StepStatus, ValueKind, WaitKind, WaitName};
+use super::{Next, PendingRequests};
+use crate::exchange::{Answer, Request, RequestKind, WrittenInputs};
+use crate::journal::{By, CallState, Run, StepState, StepStatus, ValueKind, ValueState, WaitKind, WaitName, WaitState};
 use crate::payload::Payload;
-use crate::run::CallNumber;
 
 /// Returns the next answer from the journal. Answers follow the order in which the calls got their results, so that a
 /// replay issues its requests in the original order.
 pub fn recorded_answer(run: &Run, requests: &PendingRequests) -> Option<Next> {
-    requests.first_recorded(run).map(|(request, known)| answer(run, request, known))
+    let (request, known) = requests.first_recorded(run)?;
+    match answer(run, request, known) {
+        Ok(answer) => Some(Next::Answer(request.call, answer)),
+        Err(mismatch) => Some(Next::Diverged(mismatch.describe(request))),
+    }
 }
 
 /// Checks that a request matches `known`, the journal's call with the same number, which has no result yet.
 pub fn check_open_call(run: &Run, request: &Request, known: &CallState) -> Result<(), String> {
-    let mut known = known.clone();
-    match &mut known {
+    // The body has withdrawn the call, and only a placeholder is left of its request.
+    if request.kind == RequestKind::Withdrawn {
+        return Ok(());
+    }
+    // `answer` compares only calls that have a result, so a copy of the call gets an arbitrary one.
+    let mut ended = known.clone();
+    match &mut ended {
         CallState::Step(step) => {
             step.status = StepStatus::Done { output: Payload::from_bytes(*b"null"), by: By::Reply }
         }
         CallState::Wait(wait) => wait.ended = Some(None),
         CallState::Value(_) => {}
     }
-    match answer(run, request, &known) {
-        Next::Diverged(reason) if request.kind != RequestKind::Withdrawn => Err(reason),
-        _ => Ok(()),
+    match answer(run, request, &ended) {
+        Ok(_) => Ok(()),
+        Err(mismatch) => Err(mismatch.describe(request)),
     }
 }
 
-/// Starts the first request that is not in the journal, unless all new requests are waiting for permits. Call numbers
-/// must not have gaps. If the first request lacks a permit but a later one can start, the first is journaled as queued.
-pub(super) fn start_new(at: &Situation<'_>, requests: &PendingRequests) -> Option<Next> {
-    let mut new = requests.not_journaled(at.run);
-    let first = new.next()?;
-    // The undo of a leftover holds up no call of the body, but must end within its turn.
-    if matches!(first.kind, RequestKind::Again { .. }) && at.run.open_undos().next().is_some() {
-        return None;
-    }
-    let can_start = |request| at.permits.missing_for(request).is_none();
-    (can_start(first) || new.any(can_start)).then(|| start_call(at, first))
-}
-
-fn start_call(at: &Situation<'_>, request: &Request) -> Next {
-    if request.call.0 as usize != at.run.calls.len() {
-        return Next::Diverged(format!("the body skipped to call {}", request.call));
-    }
-    let only_ends =
-        matches!(request.kind, RequestKind::Again { .. } | RequestKind::Withdraw { .. } | RequestKind::Withdrawn);
-    if let Some(report) = check_call(at, request.call).filter(|_| !only_ends) {
-        return at.review(None, Reason::ForwardExhausted, report);
-    }
-    if let Some(review) = declarations::check_request(at, &request.kind) {
-        return review;
-    }
-    let call = request.call;
-    match &request.kind {
-        RequestKind::Step { name, inputs } => {
-            let Some(contract) = at.definition.step(name) else {
-                return Next::Diverged(format!("the body calls `{name}`, which its definition does not have"));
-            };
-            if let Some(step) = at.run.undone_evidence(inputs.needs.iter().chain(&inputs.consumes)) {
-                let message = format!(
-                    "`{name}` was passed the result of `{}`, but that effect has been undone, is being undone, or \
-                         was consumed by another step",
-                    step.step
-                );
-                let report = FailureReport::internal(Class::Unknown, "body_stuck", message);
-                return at.review(None, Reason::ForwardExhausted, report);
-            }
-            if contract.is_irreversible() && at.run.parent.is_some_and(|parent| parent.holds) && !at.run.released {
-                return Next::Diverged(format!(
-                    "`{name}` is irreversible, but the parent was compiled against a version of this saga with no \
-                     irreversible step, and expects to be able to undo this child"
-                ));
-            }
-            let child = at.definition.child(name).map(|_| identities::started_run(at, request, name));
-            let is_queued = at.permits.missing_for(request).is_some()
-                || at.permits.once.contains(name)
-                || lost_inputs::starts_in_doubt(at, name)
-                || at.permits.open_breaker(name).is_some();
-            let mut entries = vec![Entry::StepIntended {
-                call,
-                step: (*name).to_owned(),
-                inputs: inputs.payload.clone(),
-                needs: inputs.needs.clone(),
-                consumes: inputs.consumes.clone(),
-                pivot: contract.is_irreversible(),
-                transactional: contract.is_transactional(),
-                child,
-                key: if child.is_none() { identities::step_key(at.run, request, name) } else { None },
-                // A child call records no worker, because it has no attempts: writing this entry starts the child run.
-                worker: if child.is_none() && !is_queued { at.worker_if_changed() } else { None },
-            }];
-            entries.extend(is_queued.then_some(Entry::StepQueued { call }));
-            Next::Write(entries)
-        }
-        RequestKind::Signal { name, matching, limit, .. } => {
-            let name = WaitName::encode(name, matching.as_deref()).into_owned();
-            Next::Write(vec![match *limit {
-                Some(Limit::At(until)) => Entry::WaitStartedUntil { call, signal: Some(name), until },
-                Some(Limit::After(duration)) => {
-                    Entry::WaitStarted { call, wait: WaitKind::Signal { name, within: Some(duration) } }
-                }
-                None => Entry::WaitStarted { call, wait: WaitKind::Signal { name, within: None } },
-            }])
-        }
-        RequestKind::Sleep { limit } => Next::Write(vec![match *limit {
-            Limit::At(until) => Entry::WaitStartedUntil { call, signal: None, until },
-            Limit::After(length) => Entry::WaitStarted { call, wait: WaitKind::Sleep { length } },
-        }]),
-        RequestKind::Detach { saga, inputs } => {
-            let (saga, run, inputs) = ((*saga).to_owned(), identities::started_run(at, request, saga), inputs.clone());
-            Next::Write(vec![Entry::Detached { call: Some(call), saga, run, inputs }])
-        }
-        RequestKind::Withdraw { calls } => Next::Write(vec![Entry::BranchesLost { call, lost: calls.clone() }]),
-        RequestKind::Show { state } => Next::Write(vec![Entry::StateShown { call, state: state.clone() }]),
-        RequestKind::Reply { to, answer } => {
-            Next::Write(vec![Entry::RequestAnswered { call, request: *to, answer: answer.clone() }])
-        }
-        RequestKind::Withdrawn => record_value(call, ValueKind::NeverBegan, &()),
-        RequestKind::Undo { undone } => record_value(call, ValueKind::Undo(*undone), &()),
-        RequestKind::Again { inputs } => {
-            Next::Write(vec![Entry::BeganAgain { next: identities::next_turn(at), inputs: inputs.clone() }])
-        }
-        RequestKind::Now => record_value(call, ValueKind::Now, &at.now),
-        RequestKind::Uuid => record_value(call, ValueKind::Uuid, &identities::new_uuid(at, request)),
+/// Returns the recorded result of `known`, if that is the call which the body requests.
+fn answer(run: &Run, request: &Request, known: &CallState) -> Result<Answer, Mismatch> {
+    match known {
+        CallState::Step(step) => answer_of_step(run, &request.kind, step),
+        CallState::Wait(wait) => answer_of_wait(&request.kind, wait),
+        CallState::Value(value) => answer_of_value(&request.kind, value),
     }
 }
 
-fn record_value<T: crate::journaled::Journaled>(call: CallNumber, kind: ValueKind<'_>, value: &T) -> Next {
-    match Payload::of(value) {
-        Ok(value) => Next::Write(vec![Entry::ValueDrawn { call, kind: kind.to_string(), value }]),
-        Err(error) => Next::Diverged(error.to_string()),
+fn answer_of_step(run: &Run, requested: &RequestKind, step: &StepState) -> Result<Answer, Mismatch> {
+    let inputs = match requested {
+        RequestKind::Step { name, inputs } if step.step == **name => inputs,
+        _ => return Err(Mismatch(format!("`{}`", step.step))),
+    };
+    if let Some(difference) = input_difference(run, step, inputs) {
+        return Err(Mismatch(format!("`{}` with other inputs ({difference})", step.step)));
+    }
+    match &step.status {
+        StepStatus::Done { output, .. } => Ok(Answer::Done(output.clone())),
+        StepStatus::Failed { error } => Ok(Answer::Failed(error.clone())),
+        StepStatus::Open => Err(Mismatch(format!("`{}` not yet settled", step.step))),
     }
 }
 
-/// Describes how the inputs of a request differ from the recorded ones, as the current types read both.
+/// Describes how the inputs of a request differ from the recorded ones, or returns `None` if they are the same.
 fn input_difference(run: &Run, step: &StepState, inputs: &WrittenInputs) -> Option<String> {
     if step.consumes == inputs.consumes && step.inputs.same_value(&inputs.payload) {
         return None;
     }
-    if (&step.needs, &step.consumes) != (&inputs.needs, &inputs.consumes) {
+    if step.needs != inputs.needs || step.consumes != inputs.consumes {
         return Some("the evidence is from another call, or only one of them consumes it".to_owned());
     }
+    // A deploy adds a field with a default, so the same inputs now have other JSON. They are compared as the current
+    // types read them.
     let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
-    match [&step.inputs, &inputs.payload].map(|payload| inputs.callee?.inputs.0(payload, &evidence)) {
-        [Some(recorded), Some(new)] => {
-            new.current.difference(&recorded.current).map(|field| format!("`{field}` differs"))
+    let read = |payload| inputs.callee?.inputs.0(payload, &evidence);
+    match (read(&step.inputs), read(&inputs.payload)) {
+        (Some(recorded), Some(requested)) => {
+            let field = requested.current.difference(&recorded.current)?;
+            Some(format!("`{field}` differs"))
         }
         _ => Some("this code cannot deserialize them".to_owned()),
     }
 }
 
-fn answer(run: &Run, request: &Request, known: &CallState) -> Next {
-    let diverged = |has: String| {
-        let (call, requested) = (request.call, describe_request(request));
-        Next::Diverged(format!("at call {call} the journal has {has}, but the body asks for {requested}"))
-    };
-    match (&request.kind, known) {
-        (RequestKind::Step { name, inputs }, CallState::Step(step)) if step.step == **name => {
-            if let Some(difference) = input_difference(run, step, inputs) {
-                return diverged(format!("`{}` with other inputs ({difference})", step.step));
-            }
-            match &step.status {
-                StepStatus::Done { output, .. } => Next::Answer(request.call, Answer::Done(output.clone())),
-                StepStatus::Failed { error } => Next::Answer(request.call, Answer::Failed(error.clone())),
-                StepStatus::Open => diverged(format!("`{}` not yet settled", step.step)),
-            }
-        }
-        (_, CallState::Step(step)) => diverged(format!("`{}`", step.step)),
-        (requested, CallState::Wait(wait)) => match (requested, &wait.kind, &wait.ended) {
-            (RequestKind::Signal { name, matching, .. }, WaitKind::Signal { name: has, .. }, Some(ended))
-                if *has == WaitName::encode(name, matching.as_deref()) =>
+fn answer_of_wait(requested: &RequestKind, wait: &WaitState) -> Result<Answer, Mismatch> {
+    match &wait.kind {
+        WaitKind::Signal { name: awaited, .. } => {
+            if let RequestKind::Signal { name, matching, .. } = requested
+                && let Some(signal) = &wait.ended
+                && *awaited == WaitName::encode(name, matching.as_deref())
             {
-                Next::Answer(request.call, Answer::Signal(ended.clone()))
+                return Ok(Answer::Signal(signal.clone()));
             }
-            (RequestKind::Sleep { .. }, WaitKind::Sleep { .. }, Some(_)) => Next::Answer(request.call, Answer::Slept),
-            (_, WaitKind::Signal { name, .. }, _) => diverged(format!("a wait for `{name}`")),
-            (_, WaitKind::Sleep { .. }, _) => diverged("a sleep".to_owned()),
-        },
-        (requested, CallState::Value(recorded)) => {
-            let (value, nothing) = (|| Answer::Value(recorded.value.clone()), Answer::Nothing);
-            let answer = match (requested, recorded.kind()) {
-                (RequestKind::Now, ValueKind::Now) | (RequestKind::Uuid, ValueKind::Uuid) => value(),
-                (RequestKind::Detach { saga, .. }, ValueKind::DetachedStart(started)) if *saga == started => value(),
-                (RequestKind::Undo { undone }, ValueKind::Undo(step)) if *undone == step => nothing,
-                (RequestKind::Reply { to, .. }, ValueKind::Answer(wait)) if *to == wait => nothing,
-                (RequestKind::Withdraw { .. }, ValueKind::Withdrawal) => nothing,
-                (RequestKind::Show { .. }, ValueKind::ShowState) => nothing,
-                (_, kind) => return diverged(format!("`{kind}`")),
-            };
-            Next::Answer(request.call, answer)
+            Err(Mismatch(format!("a wait for `{awaited}`")))
         }
+        WaitKind::Sleep { .. } => {
+            if matches!(requested, RequestKind::Sleep { .. }) && wait.ended.is_some() {
+                return Ok(Answer::Slept);
+            }
+            Err(Mismatch("a sleep".to_owned()))
+        }
+    }
+}
+
+fn answer_of_value(requested: &RequestKind, recorded: &ValueState) -> Result<Answer, Mismatch> {
+    let value = || Answer::Value(recorded.value.clone());
+    match (requested, recorded.kind()) {
+        (RequestKind::Now, ValueKind::Now) | (RequestKind::Uuid, ValueKind::Uuid) => Ok(value()),
+        (RequestKind::Detach { saga, .. }, ValueKind::DetachedStart(started)) if *saga == started => Ok(value()),
+        (RequestKind::Undo { undone }, ValueKind::Undo(step)) if *undone == step => Ok(Answer::Nothing),
+        (RequestKind::Reply { to, .. }, ValueKind::Answer(wait)) if *to == wait => Ok(Answer::Nothing),
+        (RequestKind::Withdraw { .. }, ValueKind::Withdrawal) => Ok(Answer::Nothing),
+        (RequestKind::Show { .. }, ValueKind::ShowState) => Ok(Answer::Nothing),
+        (_, kind) => Err(Mismatch(format!("`{kind}`"))),
+    }
+}
+
+/// Describes the call that the journal has in place of the requested one.
+struct Mismatch(String);
+
+impl Mismatch {
+    /// Returns the message of the divergence.
+    fn describe(&self, request: &Request) -> String {
+        let requested = describe_request(request);
+        format!("at call {} the journal has {}, but the body asks for {requested}", request.call, self.0)
     }
 }
 

@@ -1,63 +1,104 @@
-//! The undo of one effect.
+//! The undo of one effect, once an unwind, the body, an operator or `unknown_outcome` has called for it.
+//!
+//! - An undo is never skipped: it succeeds, or a review opens.
+//! - It is not sent if it could miss the effect or apply twice, because its window has closed, a key has expired, or a
+//!   deploy has changed its inputs. A review opens instead, and its operator can still ask for the undo.
+//! - It waits until no unanswered request of the step can still take effect.
+//! - A failed undo is retried under its own policy. A refused one is not.
 
-use super::failures::{crash_loop, last_failure, undo_expired, undo_key_expired};
-use super::key_expiry::risk_of_undo;
+use super::failures::{crash_loop, last_failure_in, undo_expired, undo_key_expired};
 use super::late_requests::arrival;
 use super::retries::allows_retry;
 use super::takeover::after_lost_request;
-use super::{CRASH_LIMIT, Next, Situation, changed_types, early_undo, start};
+use super::{CRASH_LIMIT, Next, Situation, changed_types, early_undo, key_expiry, start};
 use crate::contract::{Class, StepContract};
+use crate::exchange::FailureReport;
 use crate::journal::{Phase, Reason, RetryCause, StepState};
 use crate::run::{CallNumber, Timestamp};
 
+/// Decides the next action for a step that is to be undone.
 pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
-    let last_report = step.undo.last.as_deref().map(|(report, _)| report.clone());
+    // A refund needs the ID of the charge, for example, but the charge is in doubt and has returned none.
     if !can_undo(step, contract) {
-        let report = last_report.unwrap_or_else(|| last_failure(step));
-        return at.review(Some(call), Reason::UnknownOutcome, report);
+        return at.review(Some(call), Reason::UnknownOutcome, last_failure_in(step, Phase::Undo));
     }
-    // An operator may ask for a late undo, but one that was asked for in time can become late at its breaker.
-    if let Some(expiry) = undo_expiry(step, contract).filter(|expiry| *expiry <= at.now)
-        && (step.undo.urge != RetryCause::Asked || at.run.delayed_since(call).is_some_and(|since| since < expiry))
+    if let Some(expiry) = undo_expiry(step, contract)
+        && is_too_late(at, call, step, expiry)
     {
         return at.review(Some(call), Reason::UndoFailed, undo_expired(step, expiry));
     }
     if let Some(report) = early_undo::report(step) {
         return at.review(Some(call), Reason::UndoFailed, report);
     }
-    let start_undo = || match risk_of_undo(at, call, step, contract) {
-        Some(risk) => {
-            let last = step.undo.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone());
-            at.review(Some(call), Reason::UndoFailed, undo_key_expired(risk, &last))
-        }
-        None if let Some(risk) = changed_types::risk_of_undo(at, call, step, contract) => {
-            after_lost_request(at, call, || at.review(Some(call), Reason::UndoFailed, risk))
-        }
-        None => after_lost_request(at, call, || {
-            let quiet_time = arrival(at.run, call, Phase::Forward, contract);
-            at.not_before(quiet_time, || start(at, call, Phase::Undo, step))
-        }),
+    let Some((failure, _)) = step.undo.last.as_deref() else {
+        // This is the first attempt, or the first since an operator chose `compensate`.
+        return send_when_safe(at, call, step, contract);
     };
-    let may_retry = allows_retry(at.run, at.retries.policy(contract, Phase::Undo), call, Phase::Undo);
-    match (step.undo.urge, last_report) {
-        (RetryCause::Repeat, Some(_)) if step.undo.lost >= CRASH_LIMIT => {
+    match step.undo.urge {
+        RetryCause::Repeat if step.undo.lost >= CRASH_LIMIT => {
             at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Undo))
         }
-        (RetryCause::Asked | RetryCause::Repeat | RetryCause::Resend, _) | (RetryCause::None, None) => start_undo(),
-        (RetryCause::None, Some(report)) if report.class == Class::Refused => {
-            at.review(Some(call), Reason::UndoRefused, report)
-        }
-        (RetryCause::None, Some(_)) if may_retry => at.not_before(step.undo.again, start_undo),
-        (RetryCause::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),
+        // An operator has asked for another attempt, or the last one was lost or interrupted.
+        RetryCause::Asked | RetryCause::Repeat | RetryCause::Resend => send_when_safe(at, call, step, contract),
+        RetryCause::None => after_failed_undo(at, call, step, contract, failure),
     }
 }
 
 /// Returns whether the step has an undo that can be called. An undo that needs the output requires a known output.
 pub(super) fn can_undo(step: &StepState, contract: &StepContract) -> bool {
-    contract.undo_is_safe_when_absent() || contract.is_compensable() && step.output().is_some()
+    let has_undo_and_output = contract.is_compensable() && step.output().is_some();
+    contract.undo_is_safe_when_absent() || has_undo_and_output
 }
 
 /// Returns when the step's undo window closes, if it has one. It counts from the intent, which precedes the effect.
 pub(super) fn undo_expiry(step: &StepState, contract: &StepContract) -> Option<Timestamp> {
     contract.undone_within().map(|within| step.intended.plus(within))
+}
+
+/// Returns whether the undo window has closed, and no operator has asked for the undo in spite of that.
+fn is_too_late(at: &Situation<'_>, call: CallNumber, step: &StepState, expiry: Timestamp) -> bool {
+    if at.now < expiry {
+        return false;
+    }
+    if step.undo.urge != RetryCause::Asked {
+        return true;
+    }
+    // An operator asks for the undo in time, and the window closes while it waits at an open breaker. The operator has
+    // not agreed to a late undo.
+    at.run.delayed_since(call).is_some_and(|since| since < expiry)
+}
+
+/// Retries a failed undo after its backoff, or opens a review if it was refused or has used up its attempts.
+fn after_failed_undo(
+    at: &Situation<'_>,
+    call: CallNumber,
+    step: &StepState,
+    contract: &StepContract,
+    failure: &FailureReport,
+) -> Next {
+    if failure.class == Class::Refused {
+        return at.review(Some(call), Reason::UndoRefused, failure.clone());
+    }
+    let policy = at.retries.policy(contract, Phase::Undo);
+    if allows_retry(at.run, policy, call, Phase::Undo) {
+        return at.not_before(step.undo.again, || send_when_safe(at, call, step, contract));
+    }
+    at.review(Some(call), Reason::UndoFailed, failure.clone())
+}
+
+/// Starts an attempt of the undo as soon as it cannot overtake the step, or opens a review if it could do harm.
+fn send_when_safe(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
+    if let Some(risk) = key_expiry::risk_of_undo(at, call, step, contract) {
+        let report = undo_key_expired(risk, &last_failure_in(step, Phase::Undo));
+        return at.review(Some(call), Reason::UndoFailed, report);
+    }
+    if let Some(report) = changed_types::risk_of_undo(at, call, step, contract) {
+        return after_lost_request(at, call, || at.review(Some(call), Reason::UndoFailed, report));
+    }
+    // A booking times out, and its request is still on its way. An undo that arrived first would find nothing, and the
+    // booking would stay. The undo therefore waits for the lease of a lost worker, and for the step's quiet time.
+    after_lost_request(at, call, || {
+        let quiet_time = arrival(at.run, call, Phase::Forward, contract);
+        at.not_before(quiet_time, || start(at, call, Phase::Undo, step))
+    })
 }

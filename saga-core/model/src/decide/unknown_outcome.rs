@@ -1,7 +1,18 @@
-//! Resolves unknown outcomes: by a check, by a precautionary undo, or by a review.
+//! A step in doubt that is not repeated: because that is unsafe, its retries are used up, or its run is unwinding.
+//!
+//! Nothing happens while the request of a lost worker may still arrive. Then the first rule that applies decides:
+//!
+//! 1. If the service has reported the request as in progress, retries go on asking for its result.
+//! 2. If the step declares [`OnUnknown::Review`], a review opens.
+//! 3. If the step has a check, that runs until it finds the effect, rules it out, or gives up.
+//! 4. If the doubt remains, the step is undone as a precaution where that is safe, and otherwise a review opens. A
+//!    `no_undo` step without a check fails instead. [`give_up`] has the exact conditions.
+//!
+//! A check that finds the effect completes the step, and one that rules it out ends the doubt: see `outcome`.
+//! [`exhausted`] and [`fail`] end a step that is not in doubt, or no longer.
 
 use super::changed_types::risk_of_step;
-use super::failures::{crash_loop, key_expired, last_failure, step_error};
+use super::failures::{crash_loop, key_expired, last_failure, last_failure_in, record_failure};
 use super::key_expiry::has_key_expired;
 use super::resend::{may_resend, retry_after_backoff};
 use super::retries::allows_retry;
@@ -9,117 +20,162 @@ use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::{CRASH_LIMIT, Next, Situation, start};
 use crate::contract::{Class, OnUnknown, StepContract};
-use crate::journal::{Entry, Look, Phase, Reason, RetryCause, RunPhase, StepState};
+use crate::exchange::FailureReport;
+use crate::journal::{Look, Phase, Reason, RetryCause, RunPhase, StepState};
 use crate::run::CallNumber;
 
-/// Decides the next action for a step in doubt. Runs the step's check, if it has one. Otherwise runs its undo, if that
-/// is safe when the effect does not exist. Otherwise opens a review.
+/// Decides the next action for a step in doubt.
 pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
-    after_lost_request(at, call, || resolve(at, call, step, contract))
-}
-
-fn resolve(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
-    if asks_again(at, call, step, contract) {
-        return retry_after_backoff(at, call, step, contract);
-    }
-    let check_requested = step.check.urge == RetryCause::Asked || step.check.started > 0 && step.check.failed > 0;
-    if contract.unknown == OnUnknown::Review && !check_requested {
-        return at.review(Some(call), Reason::UnknownOutcome, last_failure(step));
-    }
-    if contract.verification.is_none() {
-        return give_up(at, call, step, contract);
-    }
-    let check = &step.check;
-    let start_check = || start(at, call, Phase::Check, step);
-    match check.urge {
-        RetryCause::Repeat if check.lost >= CRASH_LIMIT => {
-            return at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Check));
+    after_lost_request(at, call, || {
+        if keeps_asking_for_result(at, call, step, contract) {
+            return retry_after_backoff(at, call, step, contract);
         }
-        RetryCause::Asked | RetryCause::Repeat | RetryCause::Resend => return start_check(),
-        RetryCause::None => {}
-    }
-    match (&check.look, check.last.as_deref()) {
-        (_, Some((report, _))) => {
-            if report.class != Class::Refused
-                && allows_retry(at.run, at.retries.policy(contract, Phase::Check), call, Phase::Check)
-            {
-                at.not_before(check.again, start_check)
-            } else {
-                give_up(at, call, step, contract)
-            }
+        if contract.unknown == OnUnknown::Review && !is_verifying_for_operator(step) {
+            return at.review(Some(call), Reason::UnknownOutcome, last_failure(step));
         }
-        (None, None) => start_check(),
-        (Some(Look::NotYet | Look::Pending), None) if check.again.is_some() => at.not_before(check.again, start_check),
-        (Some(_), None) => give_up(at, call, step, contract),
-    }
+        if contract.verification.is_some() {
+            return next_check(at, call, step, contract);
+        }
+        give_up(at, call, step, contract)
+    })
 }
 
 /// Returns whether a retry asks for the result of a request that the service has reported as in progress.
 ///
-/// For example, a database takes five minutes to create, and its run is cancelled after one. Nothing but the service's
-/// answer tells when the undo can start, so the retries go on, whatever the step's budget.
-fn asks_again(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> bool {
+/// A database takes five minutes to create, and its run is cancelled after one. Nothing but the service's answer tells
+/// when the undo can start, so the retries go on, whatever the step's budget.
+fn keeps_asking_for_result(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> bool {
     let forward = &step.forward;
-    let is_interrupted = forward.urge == RetryCause::Repeat && forward.lost < CRASH_LIMIT;
-    let is_planned = forward.again.is_some() || is_interrupted;
-    let is_check_requested = step.check.urge == RetryCause::Asked;
-    at.run.is_reported_in_progress(call) && is_planned && !is_check_requested && may_resend(at, call, step, contract)
+    let repeats_lost_attempt = forward.urge == RetryCause::Repeat && forward.lost < CRASH_LIMIT;
+    let is_retry_planned = forward.again.is_some() || repeats_lost_attempt;
+    let operator_wants_check = step.check.urge == RetryCause::Asked;
+    at.run.is_reported_in_progress(call)
+        && is_retry_planned
+        && !operator_wants_check
+        && may_resend(at, call, step, contract)
 }
 
+/// Returns whether an operator has asked for a check of a step that is otherwise always reviewed.
+///
+/// The operator chooses `verify`, and the check answers "pending". Further checks then follow without a new review.
+/// Such a step is never checked unasked, so any check that has ended shows that an operator asked.
+fn is_verifying_for_operator(step: &StepState) -> bool {
+    let has_ended_a_check = step.check.started > 0 && step.check.failed > 0;
+    step.check.urge == RetryCause::Asked || has_ended_a_check
+}
+
+/// Starts the step's check when it is due, or gives up if no further check can resolve the doubt.
+fn next_check(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
+    let check = &step.check;
+    let start_check = || start(at, call, Phase::Check, step);
+
+    if check.urge == RetryCause::Repeat && check.lost >= CRASH_LIMIT {
+        return at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Check));
+    }
+    // An operator has asked for the check, or the last one was lost or interrupted.
+    if check.urge != RetryCause::None {
+        return start_check();
+    }
+    // The last check has failed, for example because the service is down.
+    if let Some((failure, _)) = check.last.as_deref() {
+        let policy = at.retries.policy(contract, Phase::Check);
+        if failure.class != Class::Refused && allows_retry(at.run, policy, call, Phase::Check) {
+            return at.not_before(check.again, start_check);
+        }
+        return give_up(at, call, step, contract);
+    }
+    match check.look {
+        // No check has run since the step's last attempt.
+        None => start_check(),
+        // The request may still take effect, and `outcome` has planned another check.
+        Some(Look::NotYet | Look::Pending) if check.again.is_some() => at.not_before(check.again, start_check),
+        // The check cannot tell, or has used up its attempts.
+        Some(_) => give_up(at, call, step, contract),
+    }
+}
+
+/// Decides the next action for a step whose doubt neither a retry nor a check can resolve.
 fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
-    let mut failures = [&step.check, &step.forward].into_iter().filter_map(|attempts| attempts.last.as_deref());
-    if at.run.goes_forward(call)
-        && let Some((report, _)) = failures.find(|(report, _)| report.is_from_the_blob_store())
-    {
-        let report = if has_key_expired(at, step, contract) { key_expired(report) } else { report.clone() };
-        return at.review(Some(call), Reason::UnknownOutcome, report);
+    let review = |report| at.review(Some(call), Reason::UnknownOutcome, report);
+    // This is false during an unwind, and for a call that a race or a rewind has withdrawn.
+    let body_needs_result = at.run.goes_forward(call);
+
+    if body_needs_result && let Some(report) = cause_outside_the_step(at, call, step, contract) {
+        return review(report);
     }
-    // A restore alone must not fail a step that may never have been sent.
-    if at.run.goes_forward(call) && at.run.is_only_doubted(call) {
-        return at.review(Some(call), Reason::UnknownOutcome, last_failure(step));
+    // The body gets `Err` both if the step fails and if it is undone. A `retriable` step has promised never to do that.
+    let may_fail = !(body_needs_result && contract.retriable);
+
+    // A `no_undo` email times out, and has no check. Its effect may stay, so the step fails and remains unknown.
+    if may_fail && contract.may_be_left_unknown() {
+        return record_failure(call, step);
     }
-    // A deploy alone must not fail a step that a retry or a check might have completed.
-    if at.run.goes_forward(call)
-        && !has_key_expired(at, step, contract)
-        && let Some(risk) = risk_of_step(at, call, step, contract)
-    {
-        return at.review(Some(call), Reason::UnknownOutcome, risk);
-    }
-    // An undo would make the step return `Err`, which a retriable step must never do.
-    let must_succeed = at.run.goes_forward(call) && contract.retriable;
-    if contract.may_be_left_unknown() && !must_succeed {
-        return Next::Write(vec![Entry::StepFailed { call, error: step_error(step) }]);
-    }
+    // The service may have forgotten the key, so an undo could find nothing although the effect exists.
     if has_key_expired(at, step, contract) {
-        return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
+        return review(key_expired(&last_failure(step)));
     }
-    // While the service is working on the request, an undo could find nothing, and the effect appear after it.
-    if contract.undo_is_safe_when_absent() && !must_succeed && !at.run.is_still_pending(call) {
-        undo(at, call, step, contract)
-    } else {
-        let report = step.check.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone());
-        at.review(Some(call), Reason::UnknownOutcome, report)
+    // While the service is still working on the request, an undo could find nothing, and the effect appear after it.
+    let is_undo_safe = contract.undo_is_safe_when_absent() && !at.run.is_still_pending(call);
+    if may_fail && is_undo_safe {
+        return undo(at, call, step, contract);
     }
+    review(last_failure_in(step, Phase::Check))
 }
 
-/// Decides the next action for a step that is known not to be applied and will not be retried.
+/// Returns the report for a review if the doubt remains only because of the blob store, a restore or a deploy. None of
+/// these may fail or undo a step that could otherwise succeed.
+fn cause_outside_the_step(
+    at: &Situation<'_>,
+    call: CallNumber,
+    step: &StepState,
+    contract: &StepContract,
+) -> Option<FailureReport> {
+    // A charge succeeds, but its large output cannot be written to the blob store.
+    if let Some(failure) = blob_store_failure(step) {
+        return Some(if has_key_expired(at, step, contract) { key_expired(failure) } else { failure.clone() });
+    }
+    // The store was restored, and the step is in doubt although it may never have been sent.
+    if at.run.is_only_doubted(call) {
+        return Some(last_failure(step));
+    }
+    // A deploy has changed the step's input type, which prevents a retry or a reliable check. If the key has expired
+    // too, the deploy is not the only cause.
+    if has_key_expired(at, step, contract) {
+        return None;
+    }
+    risk_of_step(at, call, step, contract)
+}
+
+/// Returns the last failure of the check, or else of the step, if the blob store has caused it.
+fn blob_store_failure(step: &StepState) -> Option<&FailureReport> {
+    for attempts in [&step.check, &step.forward] {
+        if let Some((failure, _)) = attempts.last.as_deref()
+            && failure.is_from_the_blob_store()
+        {
+            return Some(failure);
+        }
+    }
+    None
+}
+
+/// Decides the next action for a step that is known not to be applied and will not be retried. It fails, unless it is
+/// `retriable` and so must not.
 pub(super) fn exhausted(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     if contract.retriable && at.run.phase == RunPhase::Forward {
-        at.review(Some(call), Reason::ForwardExhausted, last_failure(step))
-    } else {
-        fail(at, call, step, contract)
+        return at.review(Some(call), Reason::ForwardExhausted, last_failure(step));
     }
+    fail(at, call, step, contract)
 }
 
-/// Fails a step that is no longer in doubt.
+/// Fails a step that is not in doubt. If only an unproven lookup has ended the doubt, undoes the step first.
 ///
-/// Without `settle`, nobody has promised that an empty lookup is final. The step then first gets the undo that it would
-/// have got without a check, so that the service rejects a request that is later still.
+/// A booking times out, and its check finds nothing. Without `settle`, nobody has promised that this is final. The step
+/// then gets the undo that it would have got without a check, so that the service rejects a request that is later
+/// still.
 pub(super) fn fail(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
-    let is_unproven = step.check.look == Some(Look::NotApplied) && contract.declared_settle().is_none();
-    if is_unproven && contract.undo_is_safe_when_absent() && step.undone.is_none() {
-        undo(at, call, step, contract)
-    } else {
-        Next::Write(vec![Entry::StepFailed { call, error: step_error(step) }])
+    let is_absence_unproven = step.check.look == Some(Look::NotApplied) && contract.declared_settle().is_none();
+    if is_absence_unproven && contract.undo_is_safe_when_absent() && step.undone.is_none() {
+        return undo(at, call, step, contract);
     }
+    record_failure(call, step)
 }

@@ -1,13 +1,17 @@
-//! The unwind, which undoes effects one at a time, in reverse order of completion.
+//! The unwind, which undoes a run's effects after an error, a cancel or its deadline.
+//!
+//! It handles one step at a time: first the open steps, and then the completed ones in reverse order of completion.
+//! A step in doubt is resolved before any earlier step is undone. The run ends when no step is left.
 
 use super::undo::undo;
 use super::unknown_outcome::{fail, resolve_doubt};
-use super::{Next, Situation};
+use super::{Next, Situation, children};
 use crate::contract::{Class, Reversibility, StepContract};
 use crate::exchange::FailureReport;
 use crate::journal::{Cause, End, Entry, Reason, StepState, StepStatus};
 use crate::run::CallNumber;
 
+/// Decides the next action of a run that is unwinding, and has no attempt in flight.
 pub(super) fn next(at: &Situation<'_>, cause: &Cause) -> Next {
     for (call, step) in at.run.unsettled_steps().rev() {
         let contract = match at.contract(step) {
@@ -20,7 +24,7 @@ pub(super) fn next(at: &Situation<'_>, cause: &Cause) -> Next {
     }
     let end = match cause {
         Cause::Refused { error, .. } => End::Refused { error: error.clone() },
-        _ => End::Cancelled,
+        Cause::Cancelled { .. } | Cause::DeadlineExceeded | Cause::Decided { .. } => End::Cancelled,
     };
     Next::Write(vec![Entry::Ended { end }])
 }
@@ -33,26 +37,46 @@ pub(super) fn next_for_step(
     contract: &StepContract,
 ) -> Option<Next> {
     if let Some(child) = step.child {
-        return super::children::unwind(at, call, step, child);
+        return children::unwind(at, call, step, child);
     }
-    match &step.status {
-        StepStatus::Failed { .. } => None,
-        StepStatus::Open if step.undone.is_some() || step.doubt.is_none() || contract.is_read_only() => {
-            Some(fail(at, call, step, contract))
+    match step.status {
+        StepStatus::Open => Some(end_open_step(at, call, step, contract)),
+        StepStatus::Done { .. } if step.is_unsettled() => undo_completed_step(at, call, step, contract),
+        // The effect was undone, consumed or kept, or it never existed.
+        StepStatus::Done { .. } | StepStatus::Failed { .. } => None,
+    }
+}
+
+/// Decides the next action for a step that has no result yet, and whose result is no longer needed.
+fn end_open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
+    // For example, the run is cancelled while the step waits for a retry after a transient failure.
+    let has_no_effect = step.undone.is_some() || step.doubt.is_none() || contract.is_read_only();
+    if has_no_effect {
+        return fail(at, call, step, contract);
+    }
+    // The undo of the step in doubt has begun, or an operator has chosen it.
+    if step.neutralise {
+        return undo(at, call, step, contract);
+    }
+    resolve_doubt(at, call, step, contract)
+}
+
+/// Decides the next action for a confirmed effect. Returns `None` for a read-only step, which has no effect.
+fn undo_completed_step(
+    at: &Situation<'_>,
+    call: CallNumber,
+    step: &StepState,
+    contract: &StepContract,
+) -> Option<Next> {
+    match contract.reversibility {
+        Reversibility::Compensable { .. } => Some(undo(at, call, step, contract)),
+        Reversibility::Kept => Some(Next::Write(vec![Entry::Kept { call }])),
+        Reversibility::ReadOnly => None,
+        // The compiler and `past_pivot` should make this unreachable. If they do not, a person decides.
+        Reversibility::Irreversible => {
+            let message = format!("`{}` cannot be undone", step.step);
+            let report = FailureReport::internal(Class::Refused, "irreversible", message);
+            Some(at.review(Some(call), Reason::UndoFailed, report))
         }
-        StepStatus::Open if step.neutralise => Some(undo(at, call, step, contract)),
-        StepStatus::Open => Some(resolve_doubt(at, call, step, contract)),
-        StepStatus::Done { .. } if !step.is_unsettled() => None,
-        StepStatus::Done { .. } => match contract.reversibility {
-            Reversibility::Compensable { .. } => Some(undo(at, call, step, contract)),
-            Reversibility::Kept => Some(Next::Write(vec![Entry::Kept { call }])),
-            Reversibility::ReadOnly => None,
-            // The compiler and `past_pivot` should make this unreachable. If they do not, a person decides.
-            Reversibility::Irreversible => Some(at.review(
-                Some(call),
-                Reason::UndoFailed,
-                FailureReport::internal(Class::Refused, "irreversible", format!("`{}` cannot be undone", step.step)),
-            )),
-        },
     }
 }
