@@ -4,9 +4,9 @@
 //! uses the whole store, because it must see the run's whole family to be safe.
 
 use super::action::OperatorAction;
-use super::attempt::{Step, Stop, refuse};
 use super::batch_items::item_action;
 use super::batch_operation::BatchOperation;
+use super::execution::{ActionResult, Stop, refuse};
 use crate::{AnyRole, Operator, Refusal, Right, require_whole_store};
 use saga_engine::ClientError;
 use saga_model::journal::Reason;
@@ -26,7 +26,7 @@ impl Operator {
     }
 
     /// Checks a signal that would answer a review, now or when the run reaches its wait.
-    async fn check_answer_by_signal(&self, run: RunId, signal: &str) -> Step<()> {
+    async fn check_answer_by_signal(&self, run: RunId, signal: &str) -> ActionResult<()> {
         let asking = ReviewFilter { run: Some(run), reason: Some(Reason::AnswerWanted), ..Default::default() };
         let mut asking = self.client.review_rows(asking).await?;
         asking.retain(|review| review.step.as_deref() == Some(signal));
@@ -81,7 +81,7 @@ impl Operator {
     }
 
     /// The match has no wildcard, so that a new action does not compile until its access is defined.
-    pub(super) async fn check_access(&self, action: &OperatorAction) -> Step<()> {
+    pub(super) async fn check_access(&self, action: &OperatorAction) -> ActionResult<()> {
         use OperatorAction as A;
         if !self.access().is_limited() && self.role() != AnyRole::Client {
             return Ok(());
@@ -166,7 +166,7 @@ impl Operator {
 
     /// Checks that the principal has created a batch, or may act on all of its remaining items. Otherwise it could stop
     /// another team's batch, or use it up: an item that is refused counts as handled.
-    pub(super) async fn check_batch_access(&self, batch: &BatchRow) -> Step<()> {
+    pub(super) async fn check_batch_access(&self, batch: &BatchRow) -> ActionResult<()> {
         let Some(action) =
             BatchOperation::of(batch).filter(|_| self.access().owners().is_some() && batch.by != self.id())
         else {
@@ -180,12 +180,15 @@ impl Operator {
         Ok(())
     }
 
-    fn check_boxed<'a>(&'a self, action: &'a OperatorAction) -> Pin<Box<dyn Future<Output = Step<()>> + Send + 'a>> {
+    fn check_boxed<'a>(
+        &'a self,
+        action: &'a OperatorAction,
+    ) -> Pin<Box<dyn Future<Output = ActionResult<()>> + Send + 'a>> {
         Box::pin(self.check_access(action))
     }
 
     /// Removes the details of a run that the principal cannot see from the refusal of a start.
-    pub(super) async fn hide_key_holder(&self, mut started: Step) -> Step {
+    pub(super) async fn hide_key_holder(&self, mut started: ActionResult) -> ActionResult {
         if let Err(Stop::Refused(refusal) | Stop::Final(refusal)) = &mut started
             && let Refusal::KeyTaken { run: Some(run), .. } = *refusal
             && self.access().is_limited()
@@ -216,11 +219,11 @@ impl Operator {
         Ok(record)
     }
 
-    async fn require_visible(&self, run: RunId) -> Step<RunRow> {
+    async fn require_visible(&self, run: RunId) -> ActionResult<RunRow> {
         self.client.store.run(run).await?.map_or_else(|| refuse(Refused::NoSuchRun(run)), Ok)
     }
 
-    async fn require_own_run(&self, run: RunId) -> Step<()> {
+    async fn require_own_run(&self, run: RunId) -> ActionResult<()> {
         Ok(self.require_owner("act on a run", &self.require_visible(run).await?.owner)?)
     }
 }

@@ -1,7 +1,7 @@
 //! `plan` and `apply`: the one path that every action takes.
 
 use super::action::OperatorAction;
-use super::attempt::{Attempt, Mode, Stop};
+use super::execution::{Execution, Mode, Stop};
 use super::interventions::AuditPosition;
 use super::plan::{ActionOutcome, ActionPlan};
 use super::receipts::IdempotencyKey;
@@ -43,7 +43,7 @@ impl Operator {
     #[doc(hidden)]
     pub async fn admit(&self, action: &OperatorAction, reason: &str) -> Result<Result<(), Refusal>, ClientError> {
         let Err(refusal) = self.authorize(action) else { return Ok(Ok(())) };
-        self.record_refusal(self.attempt(Mode::Perform, action, reason).record, refusal).await.map(Err)
+        self.record_refusal(self.execution(Mode::Perform, action, reason).record, refusal).await.map(Err)
     }
 
     /// Checks an action against the principal's role and the current state. Writes nothing, not even an audit record.
@@ -54,13 +54,13 @@ impl Operator {
     /// # Errors
     /// Fails if the store is unavailable, or a journal that the checks need cannot be read.
     pub async fn plan(&self, action: OperatorAction) -> Result<ActionPlan, ClientError> {
-        let mut attempt = self.attempt(Mode::Plan, &action, "");
-        let refusal = match self.dispatch(&action, &mut attempt).await {
+        let mut execution = self.execution(Mode::Plan, &action, "");
+        let refusal = match self.dispatch(&action, &mut execution).await {
             Ok(_) | Err(Stop::Planned) => None,
             Err(Stop::Refused(refusal) | Stop::Final(refusal)) => Some(refusal),
             Err(Stop::Failed(error)) => return Err(error),
         };
-        Ok(ActionPlan { action, refusal, token: attempt.token(), details: attempt.details, used: Arc::default() })
+        Ok(ActionPlan { action, refusal, token: execution.token(), details: execution.details, used: Arc::default() })
     }
 
     /// Carries out a plan, and audits the action or its refusal. If the action marks an effect as applied, not applied
@@ -75,11 +75,11 @@ impl Operator {
     /// # Errors
     /// Fails like [`Operator::plan`]. An action with several writes, such as pausing a family, may then be partly done.
     pub async fn apply(&self, plan: &ActionPlan, reason: &str) -> Result<Result<ActionOutcome, Refusal>, ClientError> {
-        let mut attempt = self.attempt(Mode::Apply(plan), &plan.action, reason);
+        let mut execution = self.execution(Mode::Apply(plan), &plan.action, reason);
         // A cancel also undoes the effects that the run makes after it was planned.
-        attempt.shown_token =
+        execution.shown_token =
             Some(plan.token.as_str()).filter(|_| !matches!(plan.action, OperatorAction::Cancel { .. }));
-        self.execute(&plan.action, attempt).await
+        self.execute(&plan.action, execution).await
     }
 
     /// Plans and applies an action in one pass, for callers that show no plan.
@@ -91,7 +91,7 @@ impl Operator {
         action: &OperatorAction,
         reason: &str,
     ) -> Result<Result<ActionOutcome, Refusal>, ClientError> {
-        self.execute(action, self.attempt(Mode::Perform, action, reason)).await
+        self.execute(action, self.execution(Mode::Perform, action, reason)).await
     }
 
     /// Like [`Operator::perform`], for a caller in another process than the one that showed the plan, such as a web
@@ -117,10 +117,10 @@ impl Operator {
         conditions: &Conditions,
     ) -> Result<Result<(ActionOutcome, bool), Refusal>, ClientError> {
         let scoped = conditions.key.as_ref().map(|key| self.scoped(key));
-        let mut attempt = self.attempt(Mode::Perform, action, reason);
-        (attempt.shown_token, attempt.key) = (conditions.plan.as_deref(), scoped.as_ref());
+        let mut execution = self.execution(Mode::Perform, action, reason);
+        (execution.shown_token, execution.key) = (conditions.plan.as_deref(), scoped.as_ref());
         let Some(key) = &conditions.key else {
-            return Ok(self.execute(action, attempt).await?.map(|outcome| (outcome, false)));
+            return Ok(self.execute(action, execution).await?.map(|outcome| (outcome, false)));
         };
         if !action.takes_key() {
             return Ok(Err(Refusal::InvalidInput("this action cannot have an idempotency key".to_owned())));
@@ -129,7 +129,7 @@ impl Operator {
             return Ok(first.map(|first| (first.outcome, true)));
         }
         self.expire_receipts(key).await;
-        Ok(match self.execute(action, attempt).await? {
+        Ok(match self.execute(action, execution).await? {
             // A concurrent request with the same key may have caused the refusal.
             Err(refusal) => self.replay(key).await?.unwrap_or(Err(refusal)).map(|first| (first.outcome, true)),
             Ok(outcome) => Ok((outcome, false)),
@@ -165,28 +165,28 @@ impl Operator {
         reason: &str,
         batch: Option<Uuid>,
     ) -> Checked<ActionOutcome> {
-        let mut attempt = self.attempt(Mode::Perform, action, reason);
-        attempt.record.batch = batch;
+        let mut execution = self.execution(Mode::Perform, action, reason);
+        execution.record.batch = batch;
         match refusal {
-            Some(refusal) => self.record_refusal(attempt.record, Refusal::InvalidState(refusal)).await.map(Err),
-            None => self.execute(action, attempt).await,
+            Some(refusal) => self.record_refusal(execution.record, Refusal::InvalidState(refusal)).await.map(Err),
+            None => self.execute(action, execution).await,
         }
     }
 
-    fn attempt<'a>(&self, mode: Mode<'a>, action: &OperatorAction, reason: &str) -> Attempt<'a> {
+    fn execution<'a>(&self, mode: Mode<'a>, action: &OperatorAction, reason: &str) -> Execution<'a> {
         let record = action.describe(self.audit_record("", None, reason));
-        Attempt::new(mode, record)
+        Execution::new(mode, record)
     }
 
-    async fn execute(&self, action: &OperatorAction, mut attempt: Attempt<'_>) -> Checked<ActionOutcome> {
-        match self.dispatch(action, &mut attempt).await {
+    async fn execute(&self, action: &OperatorAction, mut execution: Execution<'_>) -> Checked<ActionOutcome> {
+        match self.dispatch(action, &mut execution).await {
             Ok(outcome) => Ok(Ok(outcome)),
             Err(Stop::Refused(refusal)) => {
                 // Truncate an oversized reason. Otherwise the store would also reject the audit record of the refusal.
-                if attempt.reason().len() > limits::LONGEST_NOTE {
-                    attempt.record.why = cut(attempt.reason());
+                if execution.reason().len() > limits::LONGEST_NOTE {
+                    execution.record.why = cut(execution.reason());
                 }
-                self.record_refusal(attempt.record, refusal).await.map(Err)
+                self.record_refusal(execution.record, refusal).await.map(Err)
             }
             Err(Stop::Final(refusal)) => Ok(Err(refusal)),
             Err(Stop::Failed(error)) => Err(error),

@@ -4,9 +4,9 @@
 //! record.
 
 use super::action::OperatorAction;
-use super::attempt::{Attempt, Step, Stop, refuse};
 use super::batch_items::item_action;
 use super::batch_operation::{BatchAction, BatchOperation};
+use super::execution::{ActionResult, Execution, Stop, refuse};
 use super::interventions::AuditPosition;
 use super::plan::ActionOutcome;
 use crate::rules::validation::check_owner;
@@ -147,12 +147,12 @@ impl Operator {
 
     pub(super) async fn store_batch(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         action: &BatchOperation,
         items: &[(RunId, Option<u32>)],
         needs_reviews: bool,
         seen_note: Option<AuditPosition>,
-    ) -> Step {
+    ) -> ActionResult {
         action.decision().iter().try_for_each(check_owner)?;
         let distinct: BTreeSet<RunId> = items.iter().map(|(run, _)| *run).collect();
         if distinct.len() != items.len() || items.len() > MAX_RUNS {
@@ -167,7 +167,7 @@ impl Operator {
             return refuse(Refusal::InvalidInput(message));
         }
         let (batch, what) = (Uuid::now_v7(), serde_json::to_string(action).unwrap_or_default());
-        let record = AuditRecord { batch: Some(batch), ..attempt.proceed()? };
+        let record = AuditRecord { batch: Some(batch), ..execution.proceed()? };
         let at = self.commit(Change::Freeze(NewBatch { batch, what, items: items.to_vec() }), record.clone()).await?;
         if let Some(seen) = seen_note {
             Box::pin(self.refuse_new_notes(action, items, seen, &record)).await?;
@@ -175,11 +175,11 @@ impl Operator {
         Ok(ActionOutcome::BatchCreated { batch, at })
     }
 
-    pub(super) async fn mark_batch_stopped(&self, attempt: &Attempt<'_>, batch: Uuid) -> Step {
+    pub(super) async fn mark_batch_stopped(&self, execution: &Execution<'_>, batch: Uuid) -> ActionResult {
         if self.batch(batch).await?.is_none() {
             return refuse(saga_store::rules::no_such_batch(batch));
         }
-        self.finish(attempt, Change::Stop(batch)).await
+        self.finish(execution, Change::Stop(batch)).await
     }
 
     /// Returns the action of a batch if [`Operator::run_batch`] would accept it.

@@ -1,6 +1,6 @@
 //! Opening a circuit breaker for a maintenance window, and ending that window.
 
-use super::attempt::{Attempt, Step, refuse};
+use super::execution::{ActionResult, Execution, refuse};
 use crate::views::BreakerState;
 use crate::{Operator, Refusal};
 use saga_model::contract::duration::days;
@@ -14,14 +14,14 @@ const MAX_WINDOW: Duration = days(7);
 impl Operator {
     pub(super) async fn set_maintenance(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         breaker: &str,
         duration: Option<Duration>,
-    ) -> Step {
+    ) -> ActionResult {
         let Some(current) = self.breakers().await?.into_iter().find(|view| view.name == breaker) else {
             return refuse(Refusal::NotFound(format!("no worker has a circuit breaker named `{breaker}`")));
         };
-        attempt.cover(&current.maintenance_until);
+        execution.add_to_token(&current.maintenance_until);
         match duration {
             Some(duration) if duration.is_zero() || duration > MAX_WINDOW => refuse(Refusal::InvalidInput(
                 "a maintenance window must be longer than zero and at most 7 days".to_owned(),
@@ -31,8 +31,8 @@ impl Operator {
             }
             _ => {
                 let until = self.client.now().await?.plus(duration.unwrap_or_default());
-                let window = Maintenance { until, by: self.id(), reason: Some(cut(attempt.reason())) };
-                self.write_setting(attempt, breaker, Some(window)).await
+                let window = Maintenance { until, by: self.id(), reason: Some(cut(execution.reason())) };
+                self.write_setting(execution, breaker, Some(window)).await
             }
         }
     }

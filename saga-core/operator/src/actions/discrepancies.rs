@@ -3,7 +3,7 @@
 //! A discrepancy gets one review, however often it is found. After that review is settled, only the report of a new
 //! event opens another. An example is a debit that bounces, is collected again, and bounces a second time.
 
-use super::attempt::{Attempt, Step, Stop};
+use super::execution::{ActionResult, Execution, Stop};
 use super::orphans::with_orphans;
 use super::plan::ActionOutcome;
 use crate::{Effect, Operator, Refusal, Reported};
@@ -41,15 +41,15 @@ impl Finding {
 impl Operator {
     pub(super) async fn open_dispute(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         effect: &Effect,
         kind: Discrepancy,
         message: &str,
-    ) -> Step {
+    ) -> ActionResult {
         let run = self.engine().inspect(effect.run).await?;
         let message = FailureReport::internal(Class::Unknown, kind.name(), message);
         let finding = Finding { call: effect.call, kind, message, pauses: false };
-        let (_, opened) = self.review_finding(&run, &finding, |_| false, attempt.proceed()?).await?;
+        let (_, opened) = self.review_finding(&run, &finding, |_| false, execution.proceed()?).await?;
         Ok(ActionOutcome::Done { at: opened.map_err(Stop::Final)? })
     }
 
@@ -171,7 +171,7 @@ impl Operator {
         let message = with_orphans(message, &orphans);
         let change = reviews::discrepancy(run, *call, number, owner, message.clone());
         let record = AuditRecord { review: Some(number), ..record };
-        let opened = super::attempt::completed_at(self.client.store.change_review(run.id, change, record).await?);
+        let opened = super::execution::completed_at(self.client.store.change_review(run.id, change, record).await?);
         if opened.is_ok() {
             count_reviews(Reason::Discrepancy, 1);
         }

@@ -1,6 +1,6 @@
 //! Reading and changing the key policy of a store.
 
-use super::attempt::{Attempt, Mode, Step, refuse};
+use super::execution::{ActionResult, Execution, Mode, refuse};
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
 use saga_model::contract::duration::LONGEST;
@@ -23,7 +23,7 @@ impl Operator {
         Ok(policies.pop().filter(|_| policies.is_empty()))
     }
 
-    pub(super) async fn set_key_policy(&self, attempt: &mut Attempt<'_>, policy: KeyPolicy) -> Step {
+    pub(super) async fn set_key_policy(&self, execution: &mut Execution<'_>, policy: KeyPolicy) -> ActionResult {
         if policy.remember_for > LONGEST {
             return refuse(Refusal::InvalidInput("keys can be remembered for at most 36500d".to_owned()));
         }
@@ -36,14 +36,14 @@ impl Operator {
                 )));
             }
         }
-        attempt.cover(&self.key_policy().await?);
+        execution.add_to_token(&self.key_policy().await?);
         // A seed has no effect without the policy, so it can stay if the action is refused.
         for shard in shards {
-            if let Some(registers) = shard.registers().filter(|_| !matches!(attempt.mode, Mode::Plan)) {
+            if let Some(registers) = shard.registers().filter(|_| !matches!(execution.mode, Mode::Plan)) {
                 create_seed(registers).await?;
             }
         }
         let stored = StoredKeyPolicy { policy, at: Some(self.client.now().await?) };
-        self.write_setting(attempt, StoredKeyPolicy::ID, Some(stored)).await
+        self.write_setting(execution, StoredKeyPolicy::ID, Some(stored)).await
     }
 }

@@ -1,6 +1,6 @@
 //! Changing the size of a limit, or of one of its keys, while the workers run.
 
-use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
+use super::execution::{ActionResult, Execution, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
 use crate::{Operator, Refusal};
 use saga_model::contract::LimitSize;
@@ -10,17 +10,17 @@ impl Operator {
     /// Stores a setting, or removes it if `size` is `None`. Each shard has its own limits, and gets its own copy.
     pub(super) async fn set_limit(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         limit: &str,
         key: Option<&str>,
         size: Option<LimitSize>,
-    ) -> Step {
+    ) -> ActionResult {
         let views = self.limits().await?;
         let current = views.iter().find(|view| view.name == limit && view.key.as_deref() == key);
         let is_set = current.is_some_and(|view| view.changed_by.is_some());
-        attempt.cover(&current.map(|view| view.size));
+        execution.add_to_token(&current.map(|view| view.size));
         let Some(size) = size else {
-            return self.write_setting::<LimitSetting>(attempt, &LimitSetting::id(limit, key), None).await;
+            return self.write_setting::<LimitSetting>(execution, &LimitSetting::id(limit, key), None).await;
         };
         let Some(whole) = views.iter().find(|view| view.name == limit && view.key.is_none() && view.declared.is_some())
         else {
@@ -41,16 +41,16 @@ impl Operator {
         }
         let (by, at) = (self.id(), self.client.now().await?);
         let setting = LimitSetting { limit: limit.to_owned(), key: key.map(str::to_owned), size, by, at };
-        self.write_setting(attempt, &LimitSetting::id(limit, key), Some(setting)).await
+        self.write_setting(execution, &LimitSetting::id(limit, key), Some(setting)).await
     }
 
     /// Stores or removes a setting that workers read.
     pub(super) async fn write_setting<T: OperatorState>(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         id: &str,
         setting: Option<T>,
-    ) -> Step {
+    ) -> ActionResult {
         let unsupported = || StoreError::NotAStore("it cannot store the settings of limits and breakers".to_owned());
         let states = self.client.store.operator_state().ok_or_else(unsupported)?;
         let change = match (states.get::<T>(id).await?, &setting) {
@@ -59,7 +59,7 @@ impl Operator {
             (Some(stored), None) => Ok(StateChange::delete(&stored)),
             (None, None) => return refuse(Refusal::InvalidState("there is no such setting to reset".to_owned())),
         };
-        let written = states.act_with_state(Change::Record, change.or_else(refuse)?, attempt.proceed()?).await?;
+        let written = states.act_with_state(Change::Record, change.or_else(refuse)?, execution.proceed()?).await?;
         Ok(ActionOutcome::Done { at: completed_at(written).map_err(Stop::by_store)? })
     }
 }

@@ -1,14 +1,13 @@
 //! Everything that operators change.
 //!
 //! To add an action, add a variant to `OperatorAction`, and define its permission (`Right`), its access and its audit
-//! record. Then call a new function from `dispatch`. That function runs its checks, calls `Attempt::proceed`, and then
+//! record. Then call a new function from `dispatch`. That function runs its checks, calls `Execution::proceed`, and then
 //! writes.
 
 mod access;
 mod action;
 mod adoption;
 mod apply;
-mod attempt;
 mod batch_follow_up;
 mod batch_items;
 mod batch_notes;
@@ -20,6 +19,7 @@ mod batches;
 mod breakers;
 mod discrepancies;
 mod events;
+mod execution;
 mod interventions;
 mod key_policy;
 mod legacy;
@@ -61,7 +61,7 @@ pub use start::Restart;
 pub use start_warnings::StartWarning;
 
 use crate::Operator;
-use attempt::{Attempt, Mode, Step};
+use execution::{ActionResult, Execution, Mode};
 use plan::check_reason;
 use saga_store::MessageAction;
 use std::pin::Pin;
@@ -73,77 +73,79 @@ impl Operator {
     fn dispatch<'a>(
         &'a self,
         action: &'a OperatorAction,
-        attempt: &'a mut Attempt<'_>,
-    ) -> Pin<Box<dyn Future<Output = Step> + Send + 'a>> {
+        execution: &'a mut Execution<'_>,
+    ) -> Pin<Box<dyn Future<Output = ActionResult> + Send + 'a>> {
         use OperatorAction as A;
         Box::pin(async move {
             self.authorize(action)?;
-            if !matches!(attempt.mode, Mode::Plan) {
-                check_reason(action, attempt.reason())?;
+            if !matches!(execution.mode, Mode::Plan) {
+                check_reason(action, execution.reason())?;
             }
             self.check_access(action).await?;
             let whole = self.unrestricted();
             match action {
-                A::Cancel { run } => whole.cancel_run(attempt, *run).await,
-                A::PauseRun { run } => whole.pause_family(attempt, *run).await,
-                A::ResumeRun { run } => whole.resume_family(attempt, *run).await,
-                A::RetryNow { run } => whole.retry_now(attempt, *run).await,
-                A::TakeOver { run } => whole.request_review(attempt, *run).await,
-                A::Rewind { run, to, seen } => whole.rewind_run(attempt, *run, *to, *seen).await,
+                A::Cancel { run } => whole.cancel_run(execution, *run).await,
+                A::PauseRun { run } => whole.pause_family(execution, *run).await,
+                A::ResumeRun { run } => whole.resume_family(execution, *run).await,
+                A::RetryNow { run } => whole.retry_now(execution, *run).await,
+                A::TakeOver { run } => whole.request_review(execution, *run).await,
+                A::Rewind { run, to, seen } => whole.rewind_run(execution, *run, *to, *seen).await,
                 A::WithdrawRewind { run, to, seen_proposal } => {
-                    whole.withdraw_rewind_proposal(attempt, *run, *to, *seen_proposal).await
+                    whole.withdraw_rewind_proposal(execution, *run, *to, *seen_proposal).await
                 }
-                A::Signal { run, signal, value } => whole.send_signal(attempt, *run, signal, value).await,
-                A::Ask { run, request, value } => whole.send_request(attempt, *run, request, value).await,
-                A::Note { run, .. } => whole.add_note(attempt, *run).await,
-                A::Start(start) => self.hide_key_holder(whole.start_run(attempt, start).await).await,
+                A::Signal { run, signal, value } => whole.send_signal(execution, *run, signal, value).await,
+                A::Ask { run, request, value } => whole.send_request(execution, *run, request, value).await,
+                A::Note { run, .. } => whole.add_note(execution, *run).await,
+                A::Start(start) => self.hide_key_holder(whole.start_run(execution, start).await).await,
                 A::Restart { run, input, key, seen_restarts } => {
                     self.hide_key_holder(
-                        whole.restart_run(attempt, *run, Some(input), key.as_deref(), *seen_restarts).await,
+                        whole.restart_run(execution, *run, Some(input), key.as_deref(), *seen_restarts).await,
                     )
                     .await
                 }
                 A::RestartWithStoredInput { run, key } => {
-                    self.hide_key_holder(whole.restart_run(attempt, *run, None, key.as_deref(), Some(0)).await).await
+                    self.hide_key_holder(whole.restart_run(execution, *run, None, key.as_deref(), Some(0)).await).await
                 }
                 A::Decide { run, review, decision, .. } => {
-                    whole.decide_review(attempt, *run, *review, decision.clone()).await
+                    whole.decide_review(execution, *run, *review, decision.clone()).await
                 }
-                A::Answer { run, review, value } => whole.answer_review(attempt, *run, *review, value).await,
+                A::Answer { run, review, value } => whole.answer_review(execution, *run, *review, value).await,
                 A::Approve { run, review, proposed_at, output, .. } => {
-                    whole.approve_proposal(attempt, *run, *review, *proposed_at, output.as_deref()).await
+                    whole.approve_proposal(execution, *run, *review, *proposed_at, output.as_deref()).await
                 }
                 A::Withdraw { run, review, seen_proposal } => {
-                    whole.withdraw_proposal(attempt, *run, *review, *seen_proposal).await
+                    whole.withdraw_proposal(execution, *run, *review, *seen_proposal).await
                 }
                 A::Assign { run, review, to, seen_assignee } => {
-                    whole.assign_review(attempt, *run, *review, to.clone(), seen_assignee.as_ref()).await
+                    whole.assign_review(execution, *run, *review, to.clone(), seen_assignee.as_ref()).await
                 }
-                A::Dispute { effect, kind, message } => whole.open_dispute(attempt, effect, *kind, message).await,
-                A::PauseSaga { saga, version } => whole.pause_saga(attempt, saga, *version).await,
-                A::ResumeSaga { saga, version } => whole.resume_saga(attempt, saga, *version).await,
-                A::SetLimit { limit, key, size } => whole.set_limit(attempt, limit, key.as_deref(), *size).await,
-                A::SetMaintenance { breaker, duration } => whole.set_maintenance(attempt, breaker, *duration).await,
-                A::StartRecovery { since } => whole.record_loss(attempt, *since).await,
-                A::TrustClaims { saga } => whole.trust_claims(attempt, saga).await,
-                A::FinishRecovery { force, compared } => whole.mark_recovery_finished(attempt, *force, *compared).await,
-                A::DismissServerChange => whole.accept_server(attempt).await,
+                A::Dispute { effect, kind, message } => whole.open_dispute(execution, effect, *kind, message).await,
+                A::PauseSaga { saga, version } => whole.pause_saga(execution, saga, *version).await,
+                A::ResumeSaga { saga, version } => whole.resume_saga(execution, saga, *version).await,
+                A::SetLimit { limit, key, size } => whole.set_limit(execution, limit, key.as_deref(), *size).await,
+                A::SetMaintenance { breaker, duration } => whole.set_maintenance(execution, breaker, *duration).await,
+                A::StartRecovery { since } => whole.record_loss(execution, *since).await,
+                A::TrustClaims { saga } => whole.trust_claims(execution, saga).await,
+                A::FinishRecovery { force, compared } => {
+                    whole.mark_recovery_finished(execution, *force, *compared).await
+                }
+                A::DismissServerChange => whole.accept_server(execution).await,
                 #[cfg(feature = "schedules")]
-                A::ChangeSchedule { name, change } => whole.update_schedule(attempt, name, *change).await,
-                A::RetryMessage { message } => whole.settle_message(attempt, *message, MessageAction::Retry).await,
-                A::SkipMessage { message } => whole.settle_message(attempt, *message, MessageAction::Skip).await,
+                A::ChangeSchedule { name, change } => whole.update_schedule(execution, name, *change).await,
+                A::RetryMessage { message } => whole.settle_message(execution, *message, MessageAction::Retry).await,
+                A::SkipMessage { message } => whole.settle_message(execution, *message, MessageAction::Skip).await,
                 A::CreateBatch { action, items } => {
-                    whole.store_batch(attempt, &action.into(), items, action.offered().is_some(), None).await
+                    whole.store_batch(execution, &action.into(), items, action.offered().is_some(), None).await
                 }
                 A::StartBatch { operation, items, seen_note } => {
                     let needs_reviews = operation.decides_reviews() && *operation != BatchOperation::Retry;
-                    whole.store_batch(attempt, operation, items, needs_reviews, *seen_note).await
+                    whole.store_batch(execution, operation, items, needs_reviews, *seen_note).await
                 }
-                A::StopBatch { batch } => whole.mark_batch_stopped(attempt, *batch).await,
-                A::Purge { ended_for } => whole.purge_runs(attempt, *ended_for).await,
-                A::SetKeyPolicy(policy) => whole.set_key_policy(attempt, *policy).await,
-                A::Archive { runs, .. } => whole.remove_runs(attempt, runs).await,
-                A::Export { .. } => whole.audit_export(attempt).await,
+                A::StopBatch { batch } => whole.mark_batch_stopped(execution, *batch).await,
+                A::Purge { ended_for } => whole.purge_runs(execution, *ended_for).await,
+                A::SetKeyPolicy(policy) => whole.set_key_policy(execution, *policy).await,
+                A::Archive { runs, .. } => whole.remove_runs(execution, runs).await,
+                A::Export { .. } => whole.audit_export(execution).await,
             }
         })
     }

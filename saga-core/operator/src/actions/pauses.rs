@@ -3,7 +3,7 @@
 //! Workers propagate a pause from run to run (see `decide::pauses`), but only between attempts. This module therefore
 //! also posts the pause to each open descendant, so that no affected run starts an attempt once the pause is accepted.
 
-use super::attempt::{Attempt, Step, Stop, Written, refuse};
+use super::execution::{ActionResult, Execution, Stop, Written, refuse};
 use super::orphans::FamilyWalk;
 use super::plan::ActionOutcome;
 use crate::client::if_readable;
@@ -31,12 +31,12 @@ fn unfinished_children(run: &Run) -> Vec<RunId> {
 }
 
 impl Operator {
-    pub(super) async fn pause_family(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
+    pub(super) async fn pause_family(&self, execution: &Execution<'_>, run: RunId) -> ActionResult {
         self.require_open(run).await?;
         if self.own_pause(run).await?.is_some() {
             return refuse(Refusal::InvalidState("the run is paused already".to_owned()));
         }
-        let (record, reason) = (attempt.proceed()?, attempt.reason());
+        let (record, reason) = (execution.proceed()?, execution.reason());
         let pause = Directive::Pause { by: self.id(), why: reason.to_owned() };
         let at = self.post_directive(run, &pause, record).await?.map_err(Stop::by_store)?;
         if let Some(cause) = self.own_pause(run).await? {
@@ -49,7 +49,7 @@ impl Operator {
         Ok(self.engine().pauses(run).await?.into_iter().find(|cause| cause.is_request_for(run)))
     }
 
-    pub(super) async fn resume_family(&self, attempt: &mut Attempt<'_>, run: RunId) -> Step {
+    pub(super) async fn resume_family(&self, execution: &mut Execution<'_>, run: RunId) -> ActionResult {
         self.require_open(run).await?;
         let causes = self.client.resumable(run).await?;
         if let Some(message) = self.resume_refusal(run).await? {
@@ -58,14 +58,14 @@ impl Operator {
         if causes.is_empty() {
             return refuse(Refusal::InvalidState("the run is not paused".to_owned()));
         }
-        attempt.cover(&causes);
+        execution.add_to_token(&causes);
         let mut family_causes = causes.clone();
         family_causes.retain(|cause| matches!(cause, PauseCause::MissingEffect { .. }));
         let directive = match causes.iter().all(|cause| cause.is_request_for(run)) {
             true => Directive::Resume { by: self.id() },
             false => Directive::EndPauses { causes, by: self.id(), from: None },
         };
-        let at = self.post_directive(run, &directive, attempt.proceed()?).await?.map_err(Stop::by_store)?;
+        let at = self.post_directive(run, &directive, execution.proceed()?).await?.map_err(Stop::by_store)?;
         if !family_causes.is_empty() {
             self.resume_beyond_abandoned(run, family_causes).await?;
         }

@@ -1,6 +1,6 @@
 //! Starting and finishing the recovery of a store that has lost commits, and dismissing a change of its server.
 
-use super::attempt::{Attempt, Mode, Step, Stop, completed_at, refuse};
+use super::execution::{ActionResult, Execution, Mode, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
 use crate::{Operator, Refusal};
 use saga_model::recovery::{PROPAGATION, Recovery};
@@ -8,56 +8,56 @@ use saga_model::run::Timestamp;
 use saga_store::known_server::{self, KnownServer};
 use saga_store::{Change, OperatorStateStore, Page, Refused, RunFilter, RunRow, StateChange, StoredState, recovery};
 
-fn invalid_state<T>(message: &str) -> Step<T> {
+fn invalid_state<T>(message: &str) -> ActionResult<T> {
     refuse(Refusal::InvalidState(message.to_owned()))
 }
 
 impl Operator {
     /// Shards lose their commits separately, and a recovery of the others would only open needless reviews.
-    fn states_of_one_shard(&self) -> Step<&dyn OperatorStateStore> {
+    fn states_of_one_shard(&self) -> ActionResult<&dyn OperatorStateStore> {
         if !self.client.store.shards().is_empty() {
             return invalid_state("each shard has its own recovery: choose one, as with `saga --shard NAME`");
         }
         self.client.store.operator_state().map_or_else(|| invalid_state("this store cannot record a recovery"), Ok)
     }
 
-    async fn write_state(&self, attempt: &Attempt<'_>, change: Result<StateChange, Refused>) -> Step {
+    async fn write_state(&self, execution: &Execution<'_>, change: Result<StateChange, Refused>) -> ActionResult {
         let (states, change) = (self.states_of_one_shard()?, change.or_else(refuse)?);
-        let written = states.act_with_state(Change::Record, change, attempt.proceed()?).await?;
+        let written = states.act_with_state(Change::Record, change, execution.proceed()?).await?;
         Ok(ActionOutcome::Done { at: completed_at(written).map_err(Stop::by_store)? })
     }
 
-    pub(super) async fn record_loss(&self, attempt: &mut Attempt<'_>, since: Timestamp) -> Step {
+    pub(super) async fn record_loss(&self, execution: &mut Execution<'_>, since: Timestamp) -> ActionResult {
         let stored = self.states_of_one_shard()?.get::<Recovery>(recovery::ID).await?;
         let (earlier, now) = (stored.as_ref().map(|stored| &stored.value), self.client.now().await?);
-        attempt.cover(&earlier);
+        execution.add_to_token(&earlier);
         if since > now {
             return refuse(Refusal::InvalidInput(format!(
                 "{since} is in the future: expected a time before the first lost commit. The store's time is {now}"
             )));
         }
-        let started = Recovery::new(earlier, since, now, &self.id(), attempt.reason());
+        let started = Recovery::new(earlier, since, now, &self.id(), execution.reason());
         let change = match &stored {
             Some(stored) => StateChange::replace(stored, &started),
             None => StateChange::create(recovery::ID, &started),
         };
-        let outcome = self.write_state(attempt, change).await?;
+        let outcome = self.write_state(execution, change).await?;
         // The recovery has started in any case. After a failure here, the change of server is reported as well.
         drop(known_server::accept(&*self.client.store).await);
         Ok(outcome)
     }
 
-    async fn open_recovery(&self, attempt: &mut Attempt<'_>) -> Step<StoredState<Recovery>> {
+    async fn open_recovery(&self, execution: &mut Execution<'_>) -> ActionResult<StoredState<Recovery>> {
         let stored = self.states_of_one_shard()?.get::<Recovery>(recovery::ID).await?;
         let Some(stored) = stored.filter(|stored| stored.value.finished.is_none()) else {
             return invalid_state("no recovery is open");
         };
-        attempt.cover(&stored.value.lost);
+        execution.add_to_token(&stored.value.lost);
         Ok(stored)
     }
 
-    pub(super) async fn trust_claims(&self, attempt: &mut Attempt<'_>, saga: &str) -> Step {
-        let stored = self.open_recovery(attempt).await?;
+    pub(super) async fn trust_claims(&self, execution: &mut Execution<'_>, saga: &str) -> ActionResult {
+        let stored = self.open_recovery(execution).await?;
         let runs = RunFilter { saga: Some(saga.to_owned()), ..RunFilter::default() };
         if self.client.store.list(runs, Page::first(1)).await?.is_empty() {
             return refuse(Refusal::InvalidInput(format!(
@@ -66,18 +66,23 @@ impl Operator {
         }
         let mut recovery = stored.value.clone();
         recovery.trusted_sagas.insert(saga.to_owned());
-        self.write_state(attempt, StateChange::replace(&stored, &recovery)).await
+        self.write_state(execution, StateChange::replace(&stored, &recovery)).await
     }
 
-    pub(super) async fn mark_recovery_finished(&self, attempt: &mut Attempt<'_>, force: bool, compared: u64) -> Step {
-        let stored = self.open_recovery(attempt).await?;
+    pub(super) async fn mark_recovery_finished(
+        &self,
+        execution: &mut Execution<'_>,
+        force: bool,
+        compared: u64,
+    ) -> ActionResult {
+        let stored = self.open_recovery(execution).await?;
         let mut recovery = stored.value.clone();
-        attempt.record.detail = format!("from {} to {}", recovery.lost.since, recovery.lost.until);
+        execution.record.detail = format!("from {} to {}", recovery.lost.since, recovery.lost.until);
         // Until then, a worker that has not read the recovery can still continue a restored run.
         let remaining = recovery.lost.until.plus(PROPAGATION).since(self.client.now().await?);
         tokio::time::sleep(remaining.min(PROPAGATION)).await;
         if force {
-            attempt.record.detail += ", forced";
+            execution.record.detail += ", forced";
         } else if let behind @ [_, ..] = &self.client.work_behind(&recovery).await?[..] {
             return invalid_state(&format!(
                 "some work has not caught up with the lost period. The oldest is {}. A signal or a `once` step that it \
@@ -101,24 +106,24 @@ impl Operator {
             ));
         }
         if compared > 0 {
-            attempt.record.detail += &format!(", unguarded runs compared: {compared}");
+            execution.record.detail += &format!(", unguarded runs compared: {compared}");
         }
         // Workers wake the changed runs only until the finish. Waking them is harmless if the finish then fails.
-        if force && !matches!(attempt.mode, Mode::Plan) {
+        if force && !matches!(execution.mode, Mode::Plan) {
             self.engine().wake_changed_runs(recovery.lost).await?;
         }
         recovery.finished = Some(self.client.now().await?);
-        self.write_state(attempt, StateChange::replace(&stored, &recovery)).await
+        self.write_state(execution, StateChange::replace(&stored, &recovery)).await
     }
 
-    pub(super) async fn accept_server(&self, attempt: &mut Attempt<'_>) -> Step {
+    pub(super) async fn accept_server(&self, execution: &mut Execution<'_>) -> ActionResult {
         if let Some(stored) = self.states_of_one_shard()?.get::<KnownServer>(known_server::ID).await?
             && let mut server = stored.value.clone().refreshed(&*self.client.store).await?
             && let Some(change) = server.change.take()
         {
-            attempt.cover(&server.identity);
-            attempt.record.detail = format!("from {} to {}", change.from, server.identity);
-            return self.write_state(attempt, StateChange::replace(&stored, &server)).await;
+            execution.add_to_token(&server.identity);
+            execution.record.detail = format!("from {} to {}", change.from, server.identity);
+            return self.write_state(execution, StateChange::replace(&stored, &server)).await;
         }
         invalid_state("the store's server has not changed")
     }

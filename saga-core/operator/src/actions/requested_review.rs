@@ -1,6 +1,6 @@
 //! Taking over a retrying run, which asks its worker to open a review. `decide` checks the calls again.
 
-use super::attempt::{Attempt, Step, refuse};
+use super::execution::{ActionResult, Execution, refuse};
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
 use saga_model::decide::directive::Directive;
@@ -37,7 +37,7 @@ pub enum Stopped {
 }
 
 impl Operator {
-    pub(super) async fn request_review(&self, attempt: &Attempt<'_>, id: RunId) -> Step {
+    pub(super) async fn request_review(&self, execution: &Execution<'_>, id: RunId) -> ActionResult {
         if self.require_open(id).await?.quarantined.is_some() {
             return refuse(Refusal::InvalidState("the run is quarantined, and has a review already".to_owned()));
         }
@@ -54,7 +54,7 @@ impl Operator {
         }
         calls.truncate(MAX_CALLS);
         let request = Directive::OpenReview { by: self.id(), calls };
-        self.finish(attempt, Change::Post(self.directive_post(id, &request, &attempt.record)?)).await
+        self.finish(execution, Change::Post(self.directive_post(id, &request, &execution.record)?)).await
     }
 
     async fn retrying_descendant(&self, run: &Run) -> Result<Option<RunId>, ClientError> {

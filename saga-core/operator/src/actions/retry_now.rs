@@ -1,6 +1,6 @@
 //! "Retry now", which ends the backoffs of a run and of its descendants. `decide` checks each backoff again.
 
-use super::attempt::{Attempt, Step, refuse};
+use super::execution::{ActionResult, Execution, refuse};
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
 use saga_model::decide::directive::Directive;
@@ -17,7 +17,7 @@ pub(super) const QUARANTINED: &str = "the run is quarantined, so no worker can r
 const MAX_BACKOFFS: usize = 2_000;
 
 impl Operator {
-    pub(super) async fn retry_now(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
+    pub(super) async fn retry_now(&self, execution: &Execution<'_>, run: RunId) -> ActionResult {
         if self.require_open(run).await?.quarantined.is_some() {
             return refuse(Refusal::InvalidState(QUARANTINED.to_owned()));
         }
@@ -29,10 +29,10 @@ impl Operator {
         }
         let mut requests = requests.into_iter().peekable();
         let change = match requests.next_if(|(member, _)| *member == run) {
-            Some((_, own)) => Change::Post(self.directive_post(run, &own, &attempt.record)?),
+            Some((_, own)) => Change::Post(self.directive_post(run, &own, &execution.record)?),
             None => Change::Record,
         };
-        let outcome = self.finish(attempt, change).await?;
+        let outcome = self.finish(execution, change).await?;
         for (member, request) in requests {
             // A refusal means that the run has ended meanwhile.
             self.propagate(member, &request).await?;

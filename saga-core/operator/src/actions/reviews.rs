@@ -1,7 +1,7 @@
 //! Deciding and assigning reviews, and the proposals of decisions that need two people.
 
 use super::action::{decision_detail, decision_name};
-use super::attempt::{Attempt, Mode, Step, Stop, refuse};
+use super::execution::{ActionResult, Execution, Mode, Stop, refuse};
 use super::plan::ActionOutcome;
 use super::receipts::Accepted;
 use crate::client::if_readable;
@@ -24,11 +24,11 @@ const MAX_TRIES: u32 = 5;
 impl Operator {
     pub(super) async fn decide_review(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         run: RunId,
         review: u32,
         decision: Decision,
-    ) -> Step {
+    ) -> ActionResult {
         let Some(row) = self.client.review(run, review).await? else {
             return refuse(Refused::ReviewNotOpen { run, review });
         };
@@ -37,8 +37,8 @@ impl Operator {
         if !row.review.actions.contains(&action) {
             return refuse(Refused::NotOffered { run, review, action });
         }
-        self.cover_review(attempt, &row, action).await?;
-        attempt.details.proposes = self.client.needs_two(&row, action).await?;
+        self.cover_review(execution, &row, action).await?;
+        execution.details.proposes = self.client.needs_two(&row, action).await?;
         check_owner(&decision)?;
         if action == Action::Retry {
             self.client.check_retry(run, row.review.call, row.review.reason).await??;
@@ -48,39 +48,44 @@ impl Operator {
         }
         let decision = self.client.check_output(&row, &decision).await??;
         if action == Action::Abandon {
-            attempt.record.detail.push_str(&self.describe_effects_left(run).await?);
+            execution.record.detail.push_str(&self.describe_effects_left(run).await?);
         }
         if action == Action::MarkUndone && Violation::of(&row.review.last) == Some(Violation::Duplicate) {
-            attempt.record.detail += &format!("; releases the holder's claim ({})", row.review.last.message);
+            execution.record.detail += &format!("; releases the holder's claim ({})", row.review.last.message);
         }
-        if attempt.details.proposes {
-            return self.propose_decision(attempt, &row, decision).await;
+        if execution.details.proposes {
+            return self.propose_decision(execution, &row, decision).await;
         }
         if let Some(Proposal { by, action, .. }) = &row.proposal {
             // Keep the words "what … proposed": `AuditRecord::gave_up_proposal_of` searches for them.
-            attempt.record.detail += &format!("; what {by} proposed ({action}) is given up");
+            execution.record.detail += &format!("; what {by} proposed ({action}) is given up");
         }
-        let outcome = self.submit_decision(attempt, &row, &decision, &self.id(), attempt.reason()).await?;
+        let outcome = self.submit_decision(execution, &row, &decision, &self.id(), execution.reason()).await?;
         if let (Decision::Escalate { owner }, Some(_)) = (decision, &row.assignee) {
             // Clear the assignee, who belongs to the previous owner's team. Ignore a refusal, which only means that the
             // review has ended.
             let (action, detail) = ("assign".to_owned(), format!("to nobody: it went to {owner}"));
-            let record = AuditRecord { action, detail, seen: None, batch: None, ..attempt.record.clone() };
+            let record = AuditRecord { action, detail, seen: None, batch: None, ..execution.record.clone() };
             drop(self.write(Change::Assign { run, review, to: None }, record).await?);
         }
         Ok(outcome)
     }
 
     /// Adds the state that a decision about this review depends on to the plan.
-    async fn cover_review(&self, attempt: &mut Attempt<'_>, row: &ListedReview, action: Action) -> Step<()> {
+    async fn cover_review(
+        &self,
+        execution: &mut Execution<'_>,
+        row: &ListedReview,
+        action: Action,
+    ) -> ActionResult<()> {
         let (run, is_blocking) = (row.review.run, !ReviewKind::of(row.review.review).is_non_blocking());
-        attempt.details.journal_length = is_blocking.then_some(row.length);
-        attempt.details.proposal = row.proposal.as_ref().map(|proposal| proposal.at);
+        execution.details.journal_length = is_blocking.then_some(row.length);
+        execution.details.proposal = row.proposal.as_ref().map(|proposal| proposal.at);
         // After a rewind, another review can have the same number.
-        attempt.cover(&row.review.opened.0);
-        if attempt.needs_token() && is_blocking && is_sensitive(action) {
-            attempt.cover(&self.client.store.run(run).await?.map(|row| row.cancel_requested));
-            self.cover_effects(attempt, run).await?;
+        execution.add_to_token(&row.review.opened.0);
+        if execution.needs_token() && is_blocking && is_sensitive(action) {
+            execution.add_to_token(&self.client.store.run(run).await?.map(|row| row.cancel_requested));
+            self.cover_effects(execution, run).await?;
         }
         Ok(())
     }
@@ -88,11 +93,11 @@ impl Operator {
     /// Checks that the approver has seen the proposed output, or has entered the same one.
     async fn confirm_output(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         row: &ListedReview,
         proposed: &Payload,
         entered: Option<&str>,
-    ) -> Step<()> {
+    ) -> ActionResult<()> {
         if !self.principal.payloads {
             return refuse(Refusal::PayloadAccessRequired);
         }
@@ -110,13 +115,18 @@ impl Operator {
         let entered = Decision::MarkApplied { output: Payload::from_bytes(entered.trim().as_bytes()) };
         match self.client.check_output(row, &entered).await?? {
             // A plan is not audited, so it must not tell whether a guess is right.
-            _ if matches!(attempt.mode, Mode::Plan) => Ok(()),
+            _ if matches!(execution.mode, Mode::Plan) => Ok(()),
             Decision::MarkApplied { output } if output.same_value(&proposed) => Ok(()),
             _ => refuse(Refusal::InvalidInput("the result that you entered differs from the proposed one".to_owned())),
         }
     }
 
-    async fn propose_decision(&self, attempt: &Attempt<'_>, row: &ListedReview, decision: Decision) -> Step {
+    async fn propose_decision(
+        &self,
+        execution: &Execution<'_>,
+        row: &ListedReview,
+        decision: Decision,
+    ) -> ActionResult {
         let (run, review, action) = (row.review.run, row.review.review, decision.action());
         if let Some(own) = row.proposal.as_ref().filter(|proposal| self.is_self(&proposal.by)) {
             let message =
@@ -127,32 +137,39 @@ impl Operator {
             let decision = decision_name(review, action).replace('_', " ");
             return refuse(Refusal::AlreadyProposed { by, at, decision });
         }
-        let record = AuditRecord { action: "propose".to_owned(), ..attempt.proceed()? };
+        let record = AuditRecord { action: "propose".to_owned(), ..execution.proceed()? };
         let mut command = Command::Decide { review, decision, by: self.id(), note: record.why.clone() };
         let body = codec::encode_command(&mut command, self.encoding()).map_err(ClientError::from)?;
         // The store sets the time.
         let proposal = Proposal { by: self.id(), at: Timestamp(0), action, note: record.why.clone(), body };
-        let written =
-            self.write_decisive(attempt, Change::Propose { run, review, proposal }, record, Accepted::Proposed).await?;
+        let written = self
+            .write_decisive(execution, Change::Propose { run, review, proposal }, record, Accepted::Proposed)
+            .await?;
         Ok(ActionOutcome::Proposed { at: written.map_err(Stop::by_store)? })
     }
 
-    pub(super) async fn answer_review(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32, value: &str) -> Step {
+    pub(super) async fn answer_review(
+        &self,
+        execution: &mut Execution<'_>,
+        run: RunId,
+        review: u32,
+        value: &str,
+    ) -> ActionResult {
         if ReviewKind::of(review).wait().is_none() {
             return refuse(Refusal::InvalidInput("the review asks for a decision, not for a signal".to_owned()));
         }
         let output = Payload::from_bytes(value.trim().as_bytes());
-        self.decide_review(attempt, run, review, Decision::MarkApplied { output }).await
+        self.decide_review(execution, run, review, Decision::MarkApplied { output }).await
     }
 
     pub(super) async fn approve_proposal(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         run: RunId,
         review: u32,
         proposed_at: Timestamp,
         entered: Option<&str>,
-    ) -> Step {
+    ) -> ActionResult {
         let row = self.client.review(run, review).await?;
         row.iter().try_for_each(check_undecided)?;
         let Some(row @ ListedReview { proposal: Some(Proposal { by, at, body, note, .. }), .. }) = &row else {
@@ -171,9 +188,9 @@ impl Operator {
                 "the proposal cannot be read: withdraw it and propose it again".to_owned(),
             ));
         };
-        self.cover_review(attempt, row, decision.action()).await?;
+        self.cover_review(execution, row, decision.action()).await?;
         if let Decision::MarkApplied { output } = &decision {
-            self.confirm_output(attempt, row, output, entered).await?;
+            self.confirm_output(execution, row, output, entered).await?;
         }
         // An earlier version of this library may have stored the proposal without this check.
         if let Err(invalid) = self.client.for_stored_values().check_output(row, &decision).await? {
@@ -181,27 +198,27 @@ impl Operator {
                 "{invalid}: withdraw what {by} proposed, and propose it again"
             )));
         }
-        attempt.record.detail = format!("{}, proposed by {by} at {at}: {note}", decision_detail(review, &decision));
-        self.submit_decision(attempt, row, &decision, &joint_name(by, &self.id()), note).await
+        execution.record.detail = format!("{}, proposed by {by} at {at}: {note}", decision_detail(review, &decision));
+        self.submit_decision(execution, row, &decision, &joint_name(by, &self.id()), note).await
     }
 
     pub(super) async fn withdraw_proposal(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         run: RunId,
         review: u32,
         seen: Option<Timestamp>,
-    ) -> Step {
+    ) -> ActionResult {
         let row = self.client.review(run, review).await?;
         check_seen_proposal(seen, row.as_ref().and_then(open_proposal).map(|proposal| proposal.at))?;
         let Some(Proposal { by, at, action, .. }) = row.and_then(|row| row.proposal) else {
             return refuse(Refused::NothingProposed { run, review });
         };
         // Keep the words "what … proposed": `AuditRecord::in_words` searches for them.
-        attempt.record.detail = format!("what {by} proposed: {}", decision_name(review, action).replace('_', " "));
-        attempt.details.proposal = Some(at);
+        execution.record.detail = format!("what {by} proposed: {}", decision_name(review, action).replace('_', " "));
+        execution.details.proposal = Some(at);
         self.authorize_withdrawal(&by)?;
-        self.finish(attempt, Change::Withdraw { run, review }).await
+        self.finish(execution, Change::Withdraw { run, review }).await
     }
 
     pub(super) fn authorize_withdrawal(&self, proposer: &str) -> Result<(), Refusal> {
@@ -210,12 +227,12 @@ impl Operator {
 
     pub(super) async fn assign_review(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         run: RunId,
         review: u32,
         to: Option<String>,
         seen: Option<&Option<String>>,
-    ) -> Step {
+    ) -> ActionResult {
         let row = self.client.review(run, review).await?;
         let assignee = row.as_ref().and_then(|row| row.assignee.as_deref());
         if seen.is_some_and(|seen| seen.as_deref() != assignee) {
@@ -226,18 +243,18 @@ impl Operator {
         if row.is_none_or(|row| row.review.settled.is_some()) {
             return refuse(Refused::ReviewNotOpen { run, review });
         }
-        self.finish(attempt, Change::Assign { run, review, to }).await
+        self.finish(execution, Change::Assign { run, review, to }).await
     }
 
     /// Posts a decision to the run's inbox. For a discrepancy or a quarantine, the store applies the decision directly.
     async fn submit_decision(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         row: &ListedReview,
         decision: &Decision,
         by: &str,
         note: &str,
-    ) -> Step {
+    ) -> ActionResult {
         let (run, review) = (row.review.run, row.review.review);
         if ReviewKind::of(review).is_discrepancy() {
             let change = match decision {
@@ -251,15 +268,15 @@ impl Operator {
                     by: by.to_owned(),
                 },
             };
-            let written = self.write_review(attempt, run, change, attempt.proceed()?).await?;
+            let written = self.write_review(execution, run, change, execution.proceed()?).await?;
             return self.explain(written, run, review).await;
         }
         // Progress in other branches does not affect a non-blocking review, so it ignores `seen`.
         let is_blocking = !ReviewKind::of(review).is_non_blocking();
-        if is_blocking && attempt.record.seen.is_some_and(|seen| seen != row.length) {
+        if is_blocking && execution.record.seen.is_some_and(|seen| seen != row.length) {
             return refuse(self.moved_on(run).await?);
         }
-        let mut record = attempt.proceed()?;
+        let mut record = execution.proceed()?;
         record.seen = record.seen.filter(|_| is_blocking);
         let mut tries = 1;
         loop {
@@ -274,9 +291,9 @@ impl Operator {
             };
             let command =
                 Command::Decide { review, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
-            let post = Change::Post(self.inbox_post(attempt, run, kind, command, note)?);
+            let post = Change::Post(self.inbox_post(execution, run, kind, command, note)?);
             match self
-                .write_decisive(attempt, post, record.clone(), Accepted::Decided { run, review, seen: row.length })
+                .write_decisive(execution, post, record.clone(), Accepted::Decided { run, review, seen: row.length })
                 .await?
             {
                 // The quarantined run received an inbox item while the decision was being prepared. Prepare it again.
@@ -292,7 +309,7 @@ impl Operator {
     }
 
     /// Interprets the store's reply. If another person decided the review first, the refusal names that person.
-    async fn explain(&self, written: Result<Timestamp, Refused>, run: RunId, review: u32) -> Step {
+    async fn explain(&self, written: Result<Timestamp, Refused>, run: RunId, review: u32) -> ActionResult {
         let refused = match written {
             Ok(at) => return Ok(ActionOutcome::Done { at }),
             Err(refused) => refused,
@@ -331,7 +348,7 @@ impl Operator {
 }
 
 /// Refuses a withdrawal if the proposal that the person saw is no longer open. A proposal is identified by its time.
-pub(super) fn check_seen_proposal(seen: Option<Timestamp>, open: Option<Timestamp>) -> Step<()> {
+pub(super) fn check_seen_proposal(seen: Option<Timestamp>, open: Option<Timestamp>) -> ActionResult<()> {
     if seen.is_some() && seen != open { Err(Stop::outdated("that proposal is no longer open")) } else { Ok(()) }
 }
 

@@ -1,7 +1,7 @@
 //! Rewinding a run to a step. The run's worker carries out the rewind between two attempts.
 
 use super::action::SeenRewind;
-use super::attempt::{Attempt, Step, refuse};
+use super::execution::{ActionResult, Execution, refuse};
 use super::legacy::{self, PROPOSE_REWIND, WITHDRAW_REWIND};
 use super::plan::ActionOutcome;
 use super::reviews::check_seen_proposal;
@@ -16,12 +16,12 @@ use saga_store::audit::AuditRecord;
 impl Operator {
     pub(super) async fn rewind_run(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         run: RunId,
         to: CallNumber,
         seen: SeenRewind,
-    ) -> Step {
-        let (preview, state) = self.inspect_rewind(attempt, run, to).await?;
+    ) -> ActionResult {
+        let (preview, state) = self.inspect_rewind(execution, run, to).await?;
         if let Some(message) = &preview.refused {
             return refuse(Refusal::InvalidState(message.clone()));
         }
@@ -30,14 +30,14 @@ impl Operator {
                 "the run has moved on since the preview: preview it again, or pause it first".to_owned(),
             ));
         }
-        if seen.proposal.is_some_and(|at| at != attempt.details.proposal) {
+        if seen.proposal.is_some_and(|at| at != execution.details.proposal) {
             return refuse(Refusal::Stale("the proposal has changed since the preview: check it again".to_owned()));
         }
-        attempt.cover(&(&preview.plan, &preview.amounts, preview.two_people));
-        attempt.details.proposes = preview.two_people && preview.proposed.is_none();
+        execution.add_to_token(&(&preview.plan, &preview.amounts, preview.two_people));
+        execution.details.proposes = preview.two_people && preview.proposed.is_none();
         let (by, why) = match &preview.proposed {
-            None if preview.two_people => return self.propose_rewind(attempt, &preview, &state).await,
-            None => (self.id(), attempt.reason().to_owned()),
+            None if preview.two_people => return self.propose_rewind(execution, &preview, &state).await,
+            None => (self.id(), execution.reason().to_owned()),
             Some(proposal) if self.is_self(&proposal.by) => return refuse(Refusal::OwnProposal),
             Some(RewindProposal { by, why, .. }) => {
                 self.require(Right::Approve)?;
@@ -45,14 +45,19 @@ impl Operator {
             }
         };
         let directive = Directive::Rewind { to, calls: preview.calls, by, why };
-        let record = attempt.proceed()?;
+        let record = execution.proceed()?;
         let post = Change::Post(self.directive_post(run, &directive, &record)?);
         let state = state.set(&preview.target(), None).or_else(refuse)?;
         Ok(ActionOutcome::Done { at: self.commit_with_state(post, state, record).await? })
     }
 
-    async fn propose_rewind(&self, attempt: &Attempt<'_>, preview: &RewindPreview, state: &ProposalState) -> Step {
-        let record = AuditRecord { action: PROPOSE_REWIND.to_owned(), ..attempt.proceed()? };
+    async fn propose_rewind(
+        &self,
+        execution: &Execution<'_>,
+        preview: &RewindPreview,
+        state: &ProposalState,
+    ) -> ActionResult {
+        let record = AuditRecord { action: PROPOSE_REWIND.to_owned(), ..execution.proceed()? };
         let now = self.client.now().await?;
         let proposal = RewindProposal { by: self.id(), at: now, why: record.why.clone() };
         let state = state.set(&preview.target(), Some(proposal)).or_else(refuse)?;
@@ -64,15 +69,15 @@ impl Operator {
 
     pub(super) async fn withdraw_rewind_proposal(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         run: RunId,
         to: CallNumber,
         seen: Option<Timestamp>,
-    ) -> Step {
-        let (preview, state) = self.inspect_rewind(attempt, run, to).await?;
-        check_seen_proposal(seen, attempt.details.proposal)?;
+    ) -> ActionResult {
+        let (preview, state) = self.inspect_rewind(execution, run, to).await?;
+        check_seen_proposal(seen, execution.details.proposal)?;
         self.check_rewind_withdrawal(&preview)?;
-        let record = AuditRecord { action: WITHDRAW_REWIND.to_owned(), ..attempt.proceed()? };
+        let record = AuditRecord { action: WITHDRAW_REWIND.to_owned(), ..execution.proceed()? };
         let state = state.set(&preview.target(), None).or_else(refuse)?;
         Ok(ActionOutcome::Done { at: self.commit_with_state(Change::Record, state, record).await? })
     }
@@ -85,15 +90,15 @@ impl Operator {
 
     async fn inspect_rewind(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         run: RunId,
         to: CallNumber,
-    ) -> Step<(RewindPreview, ProposalState)> {
+    ) -> ActionResult<(RewindPreview, ProposalState)> {
         let mut preview = self.describe_rewind(run, to).await?;
         let state = self.load_rewind_proposal(&mut preview).await?;
-        attempt.record.detail = legacy::encode_rewind(&preview.target());
-        attempt.details.calls = Some(preview.calls);
-        attempt.details.proposal = preview.proposed.as_ref().map(|proposal| proposal.at);
+        execution.record.detail = legacy::encode_rewind(&preview.target());
+        execution.details.calls = Some(preview.calls);
+        execution.details.proposal = preview.proposed.as_ref().map(|proposal| proposal.at);
         Ok((preview, state))
     }
 }

@@ -1,6 +1,6 @@
 //! Cancelling a run, sending it a signal or a request, and adding a note.
 
-use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
+use super::execution::{ActionResult, Execution, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
 use super::receipts::Accepted;
 use crate::client::if_readable;
@@ -21,7 +21,7 @@ const MAX_CANCEL_ATTEMPTS: u32 = 5;
 
 impl Operator {
     /// Returns the run, or a refusal if it is missing or has ended. The refusal names an endless saga's current turn.
-    pub(super) async fn require_open(&self, run: RunId) -> Step<RunRow> {
+    pub(super) async fn require_open(&self, run: RunId) -> ActionResult<RunRow> {
         let Some(row) = self.client.store.run(run).await? else { return refuse(Refused::NoSuchRun(run)) };
         if !row.state.is_terminal() {
             return Ok(row);
@@ -34,9 +34,9 @@ impl Operator {
     }
 
     /// Adds the effects of a run and of its descendants to the plan's token.
-    pub(super) async fn cover_effects(&self, attempt: &mut Attempt<'_>, run: RunId) -> Step<()> {
-        if attempt.needs_token() {
-            attempt.cover(&if_readable(self.effect_tree(run).await)?);
+    pub(super) async fn cover_effects(&self, execution: &mut Execution<'_>, run: RunId) -> ActionResult<()> {
+        if execution.needs_token() {
+            execution.add_to_token(&if_readable(self.effect_tree(run).await)?);
         }
         Ok(())
     }
@@ -65,7 +65,7 @@ impl Operator {
     }
 
     /// Refuses a client's cancel of a paused run. Returns the last audit record that the check covers, if one was needed.
-    async fn check_pauses(&self, run: RunId) -> Step<Option<u64>> {
+    async fn check_pauses(&self, run: RunId) -> ActionResult<Option<u64>> {
         let Err(forbidden) = self.may_end_pauses() else { return Ok(None) };
         let checked = match self.receipts() {
             Ok(store) => store.last_audit_number(run).await?,
@@ -77,9 +77,9 @@ impl Operator {
 
     /// Posts a cancel on the condition that no run was paused after the audit record `checked`. Any run counts, because
     /// this one may have started children since the check.
-    async fn cancel_unless_paused(&self, attempt: &Attempt<'_>, post: InboxPost, mut checked: u64) -> Step {
-        let record = attempt.proceed()?;
-        let receipt = match attempt.key {
+    async fn cancel_unless_paused(&self, execution: &Execution<'_>, post: InboxPost, mut checked: u64) -> ActionResult {
+        let record = execution.proceed()?;
+        let receipt = match execution.key {
             Some(key) => Some(self.receipt(key, Accepted::Done).await?),
             None => None,
         };
@@ -89,7 +89,7 @@ impl Operator {
             if !matches!(written, Err(Refused::StateChanged)) {
                 return Ok(ActionOutcome::Done { at: completed_at(written).map_err(Stop::by_store)? });
             }
-            if let Some(key) = attempt.key
+            if let Some(key) = execution.key
                 && self.replay(key).await?.is_some()
             {
                 break;
@@ -99,14 +99,14 @@ impl Operator {
         Err(Stop::by_store(Refused::StateChanged))
     }
 
-    pub(super) async fn cancel_run(&self, attempt: &mut Attempt<'_>, run: RunId) -> Step {
+    pub(super) async fn cancel_run(&self, execution: &mut Execution<'_>, run: RunId) -> ActionResult {
         let row = self.require_open(run).await?;
-        self.cover_effects(attempt, run).await?;
-        let reason = attempt.reason();
+        self.cover_effects(execution, run).await?;
+        let reason = execution.reason();
         let end_of_pause = self.engine().cancel_for_paused_unwind(&row, &self.id(), reason).await?;
         if let Some(post) = end_of_pause {
             self.may_end_pauses()?;
-            return self.finish(attempt, Change::Post(post)).await;
+            return self.finish(execution, Change::Post(post)).await;
         }
         let checked = self.check_pauses(run).await?;
         if row.cancel_requested {
@@ -121,10 +121,10 @@ impl Operator {
             return refuse(Refused::PastPivot(run));
         }
         let command = Command::Cancel { by: self.id(), reason: reason.to_owned() };
-        let post = self.inbox_post(attempt, run, InboxKind::Cancel, command, reason)?;
+        let post = self.inbox_post(execution, run, InboxKind::Cancel, command, reason)?;
         match checked {
-            Some(checked) => Box::pin(self.cancel_unless_paused(attempt, post, checked)).await,
-            None => self.finish(attempt, Change::Post(post)).await,
+            Some(checked) => Box::pin(self.cancel_unless_paused(execution, post, checked)).await,
+            None => self.finish(execution, Change::Post(post)).await,
         }
     }
 
@@ -154,12 +154,24 @@ impl Operator {
         })
     }
 
-    pub(super) async fn send_signal(&self, attempt: &Attempt<'_>, run: RunId, signal: &str, value: &str) -> Step {
+    pub(super) async fn send_signal(
+        &self,
+        execution: &Execution<'_>,
+        run: RunId,
+        signal: &str,
+        value: &str,
+    ) -> ActionResult {
         let value = self.check_signal(run, signal, value).await??;
-        self.finish(attempt, Change::Post(self.signal_post(attempt, run, signal, &value)?)).await
+        self.finish(execution, Change::Post(self.signal_post(execution, run, signal, &value)?)).await
     }
 
-    pub(super) async fn send_request(&self, attempt: &Attempt<'_>, run: RunId, name: &str, value: &str) -> Step {
+    pub(super) async fn send_request(
+        &self,
+        execution: &Execution<'_>,
+        run: RunId,
+        name: &str,
+        value: &str,
+    ) -> ActionResult {
         let value = self.check_signal(run, name, value).await??;
         if !self.client.values_of(run).await?.signal_notes.get(name).is_some_and(|notes| notes.is_request) {
             return refuse(Refusal::NotFound(format!(
@@ -170,15 +182,15 @@ impl Operator {
             return refuse(Refusal::InvalidState("this store cannot look up a request by its ID".to_owned()));
         }
         let request = Uuid::now_v7();
-        let post = InboxPost { once: Some(request_id(request)), ..self.signal_post(attempt, run, name, &value)? };
+        let post = InboxPost { once: Some(request_id(request)), ..self.signal_post(execution, run, name, &value)? };
         let written =
-            self.write_decisive(attempt, Change::Post(post), attempt.proceed()?, Accepted::Asked(request)).await?;
+            self.write_decisive(execution, Change::Post(post), execution.proceed()?, Accepted::Asked(request)).await?;
         Ok(ActionOutcome::Asked { request, at: written.map_err(Stop::by_store)? })
     }
 
     fn signal_post(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         run: RunId,
         signal: &str,
         value: &str,
@@ -187,14 +199,14 @@ impl Operator {
             Command::Signal { name: signal.to_owned(), payload: Payload::from_bytes(value.trim().as_bytes()) };
         // A worker discards an unreadable signal only if it has a note. A program's signal must stay in the inbox,
         // because nobody would see the discard, and newer code may be able to read it.
-        let note = if self.principal.actor.kind == ActorKind::Person { attempt.reason() } else { "" };
-        self.inbox_post(attempt, run, InboxKind::Signal { name: signal.to_owned() }, command, note)
+        let note = if self.principal.actor.kind == ActorKind::Person { execution.reason() } else { "" };
+        self.inbox_post(execution, run, InboxKind::Signal { name: signal.to_owned() }, command, note)
     }
 
-    pub(super) async fn add_note(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
+    pub(super) async fn add_note(&self, execution: &Execution<'_>, run: RunId) -> ActionResult {
         if self.client.store.run(run).await?.is_none() {
             return refuse(Refused::NoSuchRun(run));
         }
-        self.finish(attempt, Change::Record).await
+        self.finish(execution, Change::Record).await
     }
 }

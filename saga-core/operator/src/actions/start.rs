@@ -1,7 +1,7 @@
 //! Starting a run from an input that an operator enters, and restarting a run with its own or another input.
 
 use super::action::NewStart;
-use super::attempt::{Attempt, Mode, Step, Stop, refuse};
+use super::execution::{ActionResult, Execution, Mode, Stop, refuse};
 use super::legacy::{RESTART, RestartLink};
 use super::plan::ActionOutcome;
 use super::receipts::Accepted;
@@ -183,35 +183,35 @@ impl Operator {
         Ok(checked.and_then(|input| invalid.map_or(Ok((definition, input)), |refused| Err(refused.into()))))
     }
 
-    pub(super) async fn start_run(&self, attempt: &mut Attempt<'_>, start: &NewStart) -> Step {
+    pub(super) async fn start_run(&self, execution: &mut Execution<'_>, start: &NewStart) -> ActionResult {
         let ((definition, input), key) = (self.check_start(start).await??, start.key.as_deref());
-        attempt.details.version = Some(definition.version);
-        attempt.record.detail = format!("v{}", definition.version);
+        execution.details.version = Some(definition.version);
+        execution.record.detail = format!("v{}", definition.version);
         let seed = self.check_key(&start.tenant, key).await??;
-        if matches!(attempt.mode, Mode::Plan) {
+        if matches!(execution.mode, Mode::Plan) {
             // Predicts the failure of an input that is too large.
             self.encoding()
                 .encode("the input", &mut Payload::from_bytes(input.as_bytes()))
                 .map_err(ClientError::from)?;
         }
         let run = start_keys::run_id(seed, &start.tenant, &definition.saga, key);
-        let record = AuditRecord { run: Some(run), ..attempt.proceed()? };
+        let record = AuditRecord { run: Some(run), ..execution.proceed()? };
         let (owner, deadline) = self.owner_and_deadline(&definition).await?;
         let priority = start.priority.or(self.declared_priority(&definition).await?);
         let (context, tenant) = (start.context.clone(), start.tenant.clone());
         let spec = RunSpec { run, definition, owner, deadline, priority, context, tenant, key, input: &input };
-        self.create_run(attempt, spec, record).await
+        self.create_run(execution, spec, record).await
     }
 
     /// Without an `input`, uses the stored one, and only if that cannot repeat an effect.
     pub(super) async fn restart_run(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         old: RunId,
         input: Option<&str>,
         key: Option<&str>,
         seen: Option<usize>,
-    ) -> Step {
+    ) -> ActionResult {
         let Some(row) = self.client.store.run(old).await? else { return refuse(Refused::NoSuchRun(old)) };
         // Check the key before counting the restarts. Otherwise a restart in between would look like a key conflict.
         let key_check = self.check_key(&row.tenant, key).await?;
@@ -220,7 +220,7 @@ impl Operator {
             None => RunId::fresh(),
         };
         let definition = self.client.restart_definition(&row.definition).await?;
-        attempt.details.version = Some(definition.version);
+        execution.details.version = Some(definition.version);
         let is_unchanged = definition == row.definition;
         let Some(Entry::Started { deadline, parent, inputs, .. }) = self.first_entry(old).await? else {
             return refuse(Refusal::InvalidState("the first entry of its journal cannot be read".to_owned()));
@@ -245,12 +245,12 @@ impl Operator {
         }
         let context = self.stored_context(old).await?;
         key_check?;
-        let record = AuditRecord { detail: RestartLink::To(run).encode(), ..attempt.proceed()? };
+        let record = AuditRecord { detail: RestartLink::To(run).encode(), ..execution.proceed()? };
         let (owner, deadline) =
             if is_unchanged { (row.owner, deadline) } else { self.owner_and_deadline(&definition).await? };
         let priority = self.priority_of(old).await?.or(self.declared_priority(&definition).await?);
         let spec = RunSpec { run, definition, owner, deadline, priority, context, tenant: row.tenant, key, input };
-        let created = self.create_run(attempt, spec, record.clone()).await;
+        let created = self.create_run(execution, spec, record.clone()).await;
         if created.is_ok() {
             let backlink =
                 AuditRecord { run: Some(run), detail: RestartLink::From(old).encode(), batch: None, ..record };
@@ -263,7 +263,7 @@ impl Operator {
     }
 
     /// Returns the input of a run byte for byte, if the run may be restarted with it.
-    async fn stored_input(&self, old: &RunRow, input: &Payload, definition: &DefinitionRow) -> Step<String> {
+    async fn stored_input(&self, old: &RunRow, input: &Payload, definition: &DefinitionRow) -> ActionResult<String> {
         if let Some(reason) = self.client.restart_refusal(old).await? {
             return refuse(Refusal::InvalidState(reason));
         }
@@ -322,10 +322,10 @@ impl Operator {
         })
     }
 
-    async fn create_run(&self, attempt: &Attempt<'_>, spec: RunSpec<'_>, record: AuditRecord) -> Step {
+    async fn create_run(&self, execution: &Execution<'_>, spec: RunSpec<'_>, record: AuditRecord) -> ActionResult {
         let run = spec.run;
         let begin = Change::Begin(Box::new(spec.into_new_run(self.encoding())?));
-        match self.write_decisive(attempt, begin, record, Accepted::Started(run)).await? {
+        match self.write_decisive(execution, begin, record, Accepted::Started(run)).await? {
             Ok(at) => Ok(ActionOutcome::Started { run, at }),
             Err(Refused::KeyTaken { key, run, .. }) => Err(Stop::Final(self.key_taken(&key, run).await?)),
             Err(refused) => Err(Stop::by_store(refused)),
@@ -366,7 +366,7 @@ impl Operator {
     }
 
     /// Returns the context that a restart of this run inherits.
-    async fn stored_context(&self, run: RunId) -> Step<RunContext> {
+    async fn stored_context(&self, run: RunId) -> ActionResult<RunContext> {
         let entries = self.client.store.journal(run, 0, METADATA_WITHIN).await.map_err(ClientError::from)?;
         let Some(stored) = entries.iter().find(|entry| entry.kind == "context_set") else {
             return Ok(RunContext::default());

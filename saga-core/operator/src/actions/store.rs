@@ -1,6 +1,6 @@
 //! Operations that are not about one run: sagas, schedules, outbox messages, retention, and reading the audit log.
 
-use super::attempt::{Attempt, Mode, Step, Stop, completed_at, refuse};
+use super::execution::{ActionResult, Execution, Mode, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
 use crate::{Answer, Operator, Refusal, Right};
 use saga_engine::ClientError;
@@ -25,7 +25,7 @@ impl Operator {
         Ok(Ok(self.client.store.audit(filter, after, limit).await?))
     }
 
-    pub(super) async fn pause_saga(&self, attempt: &Attempt<'_>, saga: &str, version: u32) -> Step {
+    pub(super) async fn pause_saga(&self, execution: &Execution<'_>, saga: &str, version: u32) -> ActionResult {
         let paused = self.client.store.paused().await?;
         if let Some(pause) = paused.into_iter().find(|pause| pause.saga == saga && pause.version == version) {
             return refuse(Refusal::AlreadyDone { by: pause.by, at: pause.at, what: "pause".to_owned() });
@@ -34,82 +34,87 @@ impl Operator {
         if !known.iter().any(|known| known.definition.saga == saga && known.definition.version == version) {
             return refuse(Refusal::NotFound(format!("no worker ever had {saga} v{version} registered")));
         }
-        self.finish(attempt, Change::Pause { saga: saga.to_owned(), version }).await
+        self.finish(execution, Change::Pause { saga: saga.to_owned(), version }).await
     }
 
-    pub(super) async fn resume_saga(&self, attempt: &mut Attempt<'_>, saga: &str, version: u32) -> Step {
+    pub(super) async fn resume_saga(&self, execution: &mut Execution<'_>, saga: &str, version: u32) -> ActionResult {
         let paused = self.client.store.paused().await?;
         let Some(pause) = paused.iter().find(|pause| pause.saga == saga && pause.version == version) else {
             return refuse(Refusal::InvalidState(format!("{saga} v{version} is not paused")));
         };
-        attempt.cover(&pause.at.0);
-        self.finish(attempt, Change::Resume { saga: saga.to_owned(), version }).await
+        execution.add_to_token(&pause.at.0);
+        self.finish(execution, Change::Resume { saga: saga.to_owned(), version }).await
     }
 
     #[cfg(feature = "schedules")]
     pub(super) async fn update_schedule(
         &self,
-        attempt: &mut Attempt<'_>,
+        execution: &mut Execution<'_>,
         name: &str,
         change: saga_model::schedule::ScheduleAction,
-    ) -> Step {
-        limits::deed(&attempt.record).or_else(refuse)?;
+    ) -> ActionResult {
+        limits::deed(&execution.record).or_else(refuse)?;
         let row = self.find_schedule(name).await?;
-        let (by, reason, now) = (self.id(), attempt.reason().to_owned(), self.client.now().await?);
+        let (by, reason, now) = (self.id(), execution.reason().to_owned(), self.client.now().await?);
         let after =
             self.engine().preview_schedule_action(&row, change, (&by, &reason), now).await.map_err(schedule_refusal)?;
         // The declaration and the pause. The rest of the stored plan changes whenever a run starts.
         let plan = serde_json::from_str::<saga_model::schedule::plan::Plan>(&row.plan).ok();
-        attempt.cover(&plan.map(|plan| (plan.declared, plan.paused)));
-        attempt.details.schedule_times = after.map_or(0, |after| after.plan.added);
-        let changed = self.engine().change_schedule(name, change, (&by, &reason), Some(attempt.proceed()?)).await;
+        execution.add_to_token(&plan.map(|plan| (plan.declared, plan.paused)));
+        execution.details.schedule_times = after.map_or(0, |after| after.plan.added);
+        let changed = self.engine().change_schedule(name, change, (&by, &reason), Some(execution.proceed()?)).await;
         Ok(ActionOutcome::Done { at: changed.map_err(schedule_refusal)? })
     }
 
     #[cfg(feature = "schedules")]
-    pub(super) async fn find_schedule(&self, name: &str) -> Step<saga_store::ScheduleRow> {
+    pub(super) async fn find_schedule(&self, name: &str) -> ActionResult<saga_store::ScheduleRow> {
         saga_engine::client::schedules::stored::existing(&*self.client.store, name).await.map_err(schedule_refusal)
     }
 
-    pub(super) async fn settle_message(&self, attempt: &mut Attempt<'_>, message: Uuid, action: MessageAction) -> Step {
-        attempt.record.run =
+    pub(super) async fn settle_message(
+        &self,
+        execution: &mut Execution<'_>,
+        message: Uuid,
+        action: MessageAction,
+    ) -> ActionResult {
+        execution.record.run =
             self.client.store.message_contents(vec![message], 0).await?.pop().and_then(|found| found.run);
         // Only a plan needs this lookup, to predict the refusal. The store makes the same check when it writes.
-        if attempt.needs_token() {
+        if execution.needs_token() {
             let Some(row) = self.client.store.undelivered_message(message).await? else {
                 return refuse(saga_store::rules::no_such_message(message));
             };
-            attempt.cover(&row.dead_since.map(|at| at.0));
+            execution.add_to_token(&row.dead_since.map(|at| at.0));
         }
-        let changed = self.client.store.settle_message(message, action, attempt.proceed()?).await?;
+        let changed = self.client.store.settle_message(message, action, execution.proceed()?).await?;
         Ok(ActionOutcome::Done { at: completed_at(changed).map_err(Stop::by_store)? })
     }
 
-    pub(super) async fn purge_runs(&self, attempt: &mut Attempt<'_>, ended_for: Duration) -> Step {
-        attempt.details.cutoff = match attempt.mode {
+    pub(super) async fn purge_runs(&self, execution: &mut Execution<'_>, ended_for: Duration) -> ActionResult {
+        execution.details.cutoff = match execution.mode {
             Mode::Plan => Some(self.client.now().await?.minus(ended_for)),
             Mode::Apply(plan) => plan.details.cutoff,
             Mode::Perform => None,
         };
-        let record = attempt.proceed()?;
+        let record = execution.proceed()?;
         self.expire_run_states().await;
         // The store takes an age, not a time. Convert the cutoff just before the write, to minimize its drift.
         let now = self.client.now().await?;
-        let ended_for = attempt.details.cutoff.map_or(ended_for, |cutoff| now.since(cutoff).max(ended_for));
+        let ended_for = execution.details.cutoff.map_or(ended_for, |cutoff| now.since(cutoff).max(ended_for));
         removed(self.client.store.act(Change::Purge { ended_for, limit: limits::LONGEST_BATCH }, record).await?, now)
     }
 
-    pub(super) async fn remove_runs(&self, attempt: &Attempt<'_>, runs: &[RunId]) -> Step {
-        let (record, now) = (attempt.proceed()?, self.client.now().await?);
+    pub(super) async fn remove_runs(&self, execution: &Execution<'_>, runs: &[RunId]) -> ActionResult {
+        let (record, now) = (execution.proceed()?, self.client.now().await?);
         self.expire_run_states().await;
         removed(self.client.store.remove(runs.to_vec(), record).await?, now)
     }
 
-    pub(super) async fn audit_export(&self, attempt: &Attempt<'_>) -> Step {
+    pub(super) async fn audit_export(&self, execution: &Execution<'_>) -> ActionResult {
         if !self.principal.payloads {
             return refuse(Refusal::PayloadAccessRequired);
         }
-        self.finish(attempt, Change::Record).await
+        self.finish(execution, Change::Record).await
     }
 }
 
@@ -121,7 +126,7 @@ fn schedule_refusal(error: ClientError) -> Stop {
     }
 }
 
-fn removed(changed: Result<Changed, Refused>, now: Timestamp) -> Step {
+fn removed(changed: Result<Changed, Refused>, now: Timestamp) -> ActionResult {
     Ok(match changed.map_err(Stop::by_store)? {
         Changed::Purged(runs) => ActionOutcome::Removed { runs, at: now },
         Changed::Done { at } => ActionOutcome::Done { at },

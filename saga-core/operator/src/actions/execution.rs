@@ -1,6 +1,6 @@
-//! The execution of one action, and helpers for its writes. An [`Attempt`] is unrelated to the attempts of a step.
+//! The execution of one action, and helpers for its writes.
 //!
-//! Each action is one function: it runs its checks, calls [`Attempt::proceed`], and then writes. Planning runs the same
+//! Each action is one function: it runs its checks, calls [`Execution::proceed`], and then writes. Planning runs the same
 //! function and stops at `proceed`, so a plan cannot drift from the action.
 
 use super::plan::{ActionOutcome, ActionPlan, PlanDetails};
@@ -25,7 +25,8 @@ pub(super) enum Mode<'a> {
     Perform,
 }
 
-pub(super) struct Attempt<'a> {
+/// One pass through an action's function, to plan the action or to carry it out.
+pub(super) struct Execution<'a> {
     pub(super) mode: Mode<'a>,
     /// The audit record so far, which is also used for a refusal.
     pub(super) record: AuditRecord,
@@ -48,16 +49,16 @@ pub(super) enum Stop {
     Failed(ClientError),
 }
 
-/// The result of an action's function. It is unrelated to the steps of a saga.
-pub(super) type Step<T = ActionOutcome> = Result<T, Stop>;
+/// The result of an action's function, or of a part of it.
+pub(super) type ActionResult<T = ActionOutcome> = Result<T, Stop>;
 
 /// The result of a write. The store has already audited the write, even if it was refused.
 pub(super) type Written = Result<Result<Timestamp, Refused>, ClientError>;
 
-impl<'a> Attempt<'a> {
-    pub(super) fn new(mode: Mode<'a>, record: AuditRecord) -> Attempt<'a> {
+impl<'a> Execution<'a> {
+    pub(super) fn new(mode: Mode<'a>, record: AuditRecord) -> Execution<'a> {
         let subject = (record.action.clone(), record.run, record.review, record.saga.clone());
-        let mut attempt = Attempt {
+        let mut execution = Execution {
             mode,
             record,
             details: PlanDetails::default(),
@@ -65,8 +66,8 @@ impl<'a> Attempt<'a> {
             shown_token: None,
             key: None,
         };
-        attempt.cover(&subject);
-        attempt
+        execution.add_to_token(&subject);
+        execution
     }
 
     /// Returns whether anybody will look at the plan's token. If not, state that only the token covers need not be
@@ -77,7 +78,7 @@ impl<'a> Attempt<'a> {
 
     /// Adds state to the plan's token. Call it before checking the values that the operator entered, because a form
     /// gets its token from a plan without values.
-    pub(super) fn cover(&mut self, state: &impl Serialize) {
+    pub(super) fn add_to_token(&mut self, state: &impl Serialize) {
         self.shown.update(serde_json::to_vec(state).unwrap_or_default());
     }
 
@@ -89,7 +90,7 @@ impl<'a> Attempt<'a> {
 
     /// Marks the end of the checks. Returns the audit record for the write, or stops if nothing may be written.
     /// An action calls this only once, because the call uses up the plan.
-    pub(super) fn proceed(&self) -> Step<AuditRecord> {
+    pub(super) fn proceed(&self) -> ActionResult<AuditRecord> {
         let stale =
             || Refusal::Stale("the state has changed since this was planned: check it and try again".to_owned());
         // The store compares `seen` with the journal's length, within the transaction of the write.
@@ -111,7 +112,7 @@ impl<'a> Attempt<'a> {
     }
 }
 
-pub(super) fn refuse<T>(refusal: impl Into<Refusal>) -> Step<T> {
+pub(super) fn refuse<T>(refusal: impl Into<Refusal>) -> ActionResult<T> {
     Err(Stop::Refused(refusal.into()))
 }
 
@@ -161,24 +162,24 @@ impl Operator {
     /// Makes the decisive write of an action, together with the receipt of its idempotency key, if it has one.
     pub(super) async fn write_decisive(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         change: Change,
         record: AuditRecord,
         outcome: Accepted,
     ) -> Written {
-        let Some(key) = attempt.key else { return self.write(change, record).await };
+        let Some(key) = execution.key else { return self.write(change, record).await };
         Ok(completed_at(self.receipts()?.act_with_state(change, self.receipt(key, outcome).await?, record).await?))
     }
 
     /// Like [`Operator::write_decisive`], for a change that the store makes to a review directly.
     pub(super) async fn write_review(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         run: RunId,
         change: ReviewChange,
         record: AuditRecord,
     ) -> Written {
-        Ok(completed_at(match attempt.key {
+        Ok(completed_at(match execution.key {
             Some(key) => {
                 let receipt = self.receipt(key, Accepted::Done).await?;
                 self.receipts()?.change_review_with_state(run, change, receipt, record).await?
@@ -187,7 +188,7 @@ impl Operator {
         }))
     }
 
-    pub(super) async fn commit(&self, change: Change, record: AuditRecord) -> Step<Timestamp> {
+    pub(super) async fn commit(&self, change: Change, record: AuditRecord) -> ActionResult<Timestamp> {
         self.write(change, record).await?.map_err(Stop::by_store)
     }
 
@@ -198,7 +199,7 @@ impl Operator {
         change: Change,
         state: Option<StateChange>,
         record: AuditRecord,
-    ) -> Step<Timestamp> {
+    ) -> ActionResult<Timestamp> {
         let Some((store, state)) = self.client.store.operator_state().zip(state) else {
             return self.commit(change, record).await;
         };
@@ -206,9 +207,9 @@ impl Operator {
         completed_at(store.act_with_state(change, state, record).await?).map_err(Stop::by_store)
     }
 
-    /// Calls [`Attempt::proceed`], and then commits `change`.
-    pub(super) async fn finish(&self, attempt: &Attempt<'_>, change: Change) -> Step {
-        let written = self.write_decisive(attempt, change, attempt.proceed()?, Accepted::Done).await?;
+    /// Calls [`Execution::proceed`], and then commits `change`.
+    pub(super) async fn finish(&self, execution: &Execution<'_>, change: Change) -> ActionResult {
+        let written = self.write_decisive(execution, change, execution.proceed()?, Accepted::Done).await?;
         Ok(ActionOutcome::Done { at: written.map_err(Stop::by_store)? })
     }
 
@@ -221,7 +222,7 @@ impl Operator {
 
     pub(super) fn inbox_post(
         &self,
-        attempt: &Attempt<'_>,
+        execution: &Execution<'_>,
         run: RunId,
         kind: InboxKind,
         command: Command,
@@ -229,7 +230,7 @@ impl Operator {
     ) -> Result<InboxPost, ClientError> {
         let post = codec::inbox_post(run, kind, command, &self.id(), self.encoding())?;
         // The deduplication ID ensures that a batch item is posted only once, even if the batch runs twice.
-        let once = attempt.record.batch.map(|batch| format!("batch {batch}"));
+        let once = execution.record.batch.map(|batch| format!("batch {batch}"));
         Ok(InboxPost { note: note.to_owned(), once, ..post })
     }
 }
