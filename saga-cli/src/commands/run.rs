@@ -2,7 +2,7 @@
 
 use super::decision::{decide, describe_plan, preview, status_of};
 use super::request::{Confirm, Request};
-use super::{Intent, dry_run, export, recovery, run_control, run_input, run_list};
+use super::{Intent, dry_run, export, run_control, run_input, run_list, run_retry};
 use crate::arguments::{Arguments, Journal, ReviewSelector, RunAction, RunCommand, RunSelector};
 use crate::connection::{find_review_offering, find_run, operator, reader};
 use crate::escape::{escape_controls, quoted};
@@ -96,10 +96,10 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             })
         }
         RunCommand::Cancel(RunAction { run, reason }) => cancel(&writer().await?, run, &reason.text, screen).await,
-        RunCommand::Retry(args) => recovery::retry(&writer().await?, args, screen).await,
-        RunCommand::TakeOver(args) => recovery::take_over(&writer().await?, args, screen).await,
+        RunCommand::Retry(args) => run_retry::retry(&writer().await?, args, screen).await,
+        RunCommand::TakeOver(args) => run_retry::take_over(&writer().await?, args, screen).await,
         RunCommand::Restart { action, new_key } => {
-            recovery::restart(&writer().await?, action, new_key.clone(), screen).await
+            run_retry::restart(&writer().await?, action, new_key.clone(), screen).await
         }
         RunCommand::Verify(args) => decide_open_review(&writer().await?, args, Decision::Verify, screen).await,
         RunCommand::Compensate(args) => decide_open_review(&writer().await?, args, Decision::Compensate, screen).await,
