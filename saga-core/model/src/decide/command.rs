@@ -1,4 +1,6 @@
 //! The messages in a run's inbox, and those that a run sends to its parent and children.
+//!
+//! This file has only the types. `inbox` has the rules for commands, and `children` those for the messages.
 
 use crate::journal::{ChildReport, Decision, Parent};
 use crate::payload::Payload;
@@ -18,7 +20,7 @@ pub struct Item {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Command {
-    /// A signal for the body.
+    /// A signal for the body or, under a reserved name, a directive.
     Signal {
         /// The name of the signal.
         name: String,
@@ -61,7 +63,7 @@ pub enum ChildEffect {
     Begin {
         /// The ID of the new run.
         child: RunId,
-        /// Its idempotency key, derived from the call that starts it.
+        /// Its start key, derived from the call that starts it.
         key: String,
         /// The name of its saga.
         saga: String,

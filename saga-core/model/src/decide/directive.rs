@@ -1,4 +1,7 @@
 //! Directives: inbox items that pause, resume, rewind, retry, stop or wake a run, or that report an effect to it.
+//!
+//! A directive is stored as a signal with a reserved name. A worker dismisses one that it cannot decode. This file has
+//! only the types: `inbox` says what each directive does.
 
 use crate::journal::{Backoff, PauseCause};
 use crate::outage::Demand;

@@ -43,6 +43,7 @@ mod requests;
 mod resend;
 mod retries;
 mod retry_now;
+mod review_decisions;
 pub mod rewind;
 mod step_types;
 mod summary;

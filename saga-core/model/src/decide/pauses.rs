@@ -1,115 +1,199 @@
-//! Pauses: what a paused run does, what ends a pause, and how a pause spreads through a family.
+//! Pauses: what a paused run does, what starts and ends a pause, and how a pause spreads through a family.
 //!
-//! An operator's pause applies to the run and its descendants. If a remote service reports that a confirmed effect is
-//! missing, the pause applies to the whole family. Each run forwards the start and the end of a pause to its parent or
-//! children, in the commit that records that event. Detached runs are not part of the family.
+//! - A paused run starts no attempt, whether it goes forward or is unwinding. It still consumes commands.
+//! - An operator's pause applies to the run and its descendants. If a remote service reports that a confirmed effect is
+//!   missing, the pause applies to the runs of the whole family that go forward. Detached runs are not part of it.
+//! - A resume ends a pause. So do a cancel and the deadline, so that a forgotten run does not leave its effects in
+//!   place. Past its pivot, a run has nothing to undo, and neither of them ends its pause.
+//! - Each run forwards the start and the end of a pause to its parent or children, in the commit that records it.
 
 use super::directive::Directive;
 use super::{ChildEffect, Next, Situation};
 use crate::journal::{End, Entry, PauseCause, Run, RunPhase};
-use crate::run::{RunId, Timestamp};
+use crate::run::{CallNumber, RunId, Timestamp};
 
 const DEADLINE: &str = "the deadline";
 
-/// Decides the next action for a paused run. Returns `None` if the run may continue.
-///
-/// A cancel or the deadline ends a pause, so that effects are not left in place if the run is forgotten.
+/// Decides the next action for a paused run. Returns `None` if the run is not paused, or may continue anyway.
 pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
-    let run = at.run;
-    run.paused()?;
-    let deadline = deadline_of(run);
-    if run.phase == RunPhase::Forward {
-        let only_ends = run.held.is_some() && run.released;
-        return (!only_ends && at.stop_cause().is_none()).then_some(Next::Suspend { until: deadline });
+    at.run.paused()?;
+    if at.run.phase == RunPhase::Forward { hold_forward_work(at) } else { Some(hold_unwind(at)) }
+}
+
+fn hold_forward_work(at: &Situation<'_>) -> Option<Next> {
+    // A child has completed, and its parent has released it. It sends nothing more, and only has to end.
+    let only_has_to_end = at.run.held.is_some() && at.run.released;
+    // After a cancel or the deadline, the run goes on to start its unwind, which ends all of its pauses.
+    if only_has_to_end || at.stop_cause().is_some() {
+        return None;
     }
-    // The deadline ends only the pauses that began before it, so an operator can pause an unwind after the deadline.
-    let limited = run.active_pauses().filter(|pause| deadline.is_some_and(|deadline| pause.since < deadline));
-    let ends: Vec<Entry> = limited.map(|pause| ended(None, pause.cause, DEADLINE)).collect();
-    Some(match deadline.filter(|_| !ends.is_empty()) {
-        Some(deadline) if deadline <= at.now => Next::Write(ends),
-        until => Next::Suspend { until },
-    })
+    Some(Next::Suspend { until: deadline_of(at.run) })
 }
 
+/// The deadline ends only the pauses that began before it. A run misses its deadline and starts to unwind, and an
+/// operator pauses it because the refunds are wrong: that pause lasts.
+fn hold_unwind(at: &Situation<'_>) -> Next {
+    let Some(deadline) = deadline_of(at.run) else { return Next::Suspend { until: None } };
+    let earlier_pauses = at.run.active_pauses().filter(|pause| pause.since < deadline);
+    let ends: Vec<Entry> = earlier_pauses.map(|pause| ended(pause.cause, DEADLINE)).collect();
+    if ends.is_empty() {
+        Next::Suspend { until: None }
+    } else if deadline <= at.now {
+        Next::Write(ends)
+    } else {
+        Next::Suspend { until: Some(deadline) }
+    }
+}
+
+/// Returns the run's deadline, unless that no longer applies: past the pivot, or in a child that has completed.
 fn deadline_of(run: &Run) -> Option<Timestamp> {
-    run.deadline.filter(|_| !run.past_pivot() && run.held.is_none())
+    if run.past_pivot() || run.held.is_some() { None } else { run.deadline }
 }
 
-/// Returns the entries that start a pause. During an unwind, the pause ends at once if the deadline passed while the
-/// request was in the inbox.
-pub(super) fn begin(at: &Situation<'_>, item: u64, cause: PauseCause, paused: Entry) -> Vec<Entry> {
-    let times = at.arrival_of(item).zip(deadline_of(at.run)).filter(|_| at.run.phase != RunPhase::Forward);
-    let is_overdue = times.is_some_and(|(arrived, deadline)| arrived < deadline && deadline <= at.now);
-    std::iter::once(paused).chain(is_overdue.then(|| ended(None, cause, DEADLINE))).collect()
+/// Returns the entries that consume an operator's request to pause this run.
+pub(super) fn take_own_pause(at: &Situation<'_>, item: u64, by: String, why: String) -> Vec<Entry> {
+    let cause = PauseCause::Operator { run: at.run.id, item };
+    begin(at, item, cause, Entry::Paused { item, by, why })
+}
+
+/// Returns the entries that consume a pause that this run shares with its family.
+pub(super) fn take_family_pause(
+    at: &Situation<'_>,
+    item: u64,
+    cause: PauseCause,
+    by: &str,
+    why: &str,
+    from: Option<RunId>,
+) -> Vec<Entry> {
+    match join(at.run, item, cause, by, why, from) {
+        Some(paused) => begin(at, item, cause, paused),
+        None => vec![Entry::Dismissed { item, why: format!("the pause by {by} changes nothing more in this run") }],
+    }
+}
+
+/// Returns the entry that applies a pause from the run's family, or `None` if it would change nothing.
+pub(super) fn join(run: &Run, item: u64, cause: PauseCause, by: &str, why: &str, from: Option<RunId>) -> Option<Entry> {
+    // A missing payment endangers the shipment that relies on it, but not the undos of a run that is unwinding.
+    let is_harmless = is_for_missing_effect(cause) && run.phase != RunPhase::Forward;
+    // A pause can reach a run twice, from the operator's tool and from the parent. Its end can even come first.
+    let is_known = run.pause(cause).is_some();
+    if is_harmless || is_known {
+        return None;
+    }
+    Some(Entry::PausedWithFamily { item, cause, by: by.to_owned(), why: why.to_owned(), from })
+}
+
+fn begin(at: &Situation<'_>, item: u64, cause: PauseCause, paused: Entry) -> Vec<Entry> {
+    let mut entries = vec![paused];
+    if at.run.phase != RunPhase::Forward && has_waited_past_deadline(at, item) {
+        entries.push(ended(cause, DEADLINE));
+    }
+    entries
+}
+
+/// An operator pauses an unwind just before the deadline, and a worker reads the request just after it. The journal
+/// would show a pause that began after the deadline, which lasts. The time of the request counts, so it ends at once.
+fn has_waited_past_deadline(at: &Situation<'_>, item: u64) -> bool {
+    let Some(deadline) = deadline_of(at.run) else { return false };
+    deadline <= at.now && at.arrival_of(item).is_some_and(|arrived| arrived < deadline)
+}
+
+/// Returns the entries that consume a request to end these pauses. That includes pauses whose start has not reached the
+/// run yet, so that the run ignores that start.
+pub(super) fn take_ends(run: &Run, item: u64, causes: &[PauseCause], by: &str, from: Option<RunId>) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    for &cause in causes {
+        let has_ended = run.pause(cause).is_some_and(|pause| pause.ended.is_some());
+        if !has_ended {
+            entries.push(Entry::PauseEnded { item: Some(item), cause, by: by.to_owned(), from });
+        }
+    }
+    if entries.is_empty() {
+        entries.push(Entry::Dismissed { item, why: format!("{by} ended a pause that had already ended in this run") });
+    }
+    entries
 }
 
 /// Returns the entries that consume a cancel. If the run is already unwinding, they also end its pauses. Otherwise the
 /// start of the unwind ends them.
 pub(super) fn cancel(run: &Run, request: u64, by: &str, reason: &str) -> Vec<Entry> {
-    let taken = Entry::CancelTaken { request, by: by.to_owned(), reason: reason.to_owned() };
-    let pauses = run.active_pauses().filter(|_| run.phase != RunPhase::Forward);
-    std::iter::once(taken).chain(pauses.map(|pause| ended(None, pause.cause, by))).collect()
+    let mut entries = vec![Entry::CancelTaken { request, by: by.to_owned(), reason: reason.to_owned() }];
+    if run.phase != RunPhase::Forward {
+        entries.extend(run.active_pauses().map(|pause| ended(pause.cause, by)));
+    }
+    entries
 }
 
-fn ended(item: Option<u64>, cause: PauseCause, by: &str) -> Entry {
-    Entry::PauseEnded { item, cause, by: by.to_owned(), from: None }
+/// Returns the entry for the end of a pause that no directive has requested.
+fn ended(cause: PauseCause, by: &str) -> Entry {
+    Entry::pause_ended(cause, by.to_owned())
 }
 
-/// Returns the entry that applies a pause from the run's family, or `None` if it would change nothing.
-pub(super) fn join(run: &Run, item: u64, cause: PauseCause, by: &str, why: &str, from: Option<RunId>) -> Option<Entry> {
-    // A missing effect only endangers forward work, so it does not pause an unwind.
-    let is_moot = matches!(cause, PauseCause::MissingEffect { .. }) && run.phase != RunPhase::Forward;
-    (!is_moot && run.pause(cause).is_none()).then(|| Entry::PausedWithFamily {
-        item,
-        cause,
-        by: by.to_owned(),
-        why: why.to_owned(),
-        from,
-    })
-}
-
-/// Returns the entries that end these pauses. This includes pauses whose start has not reached the run yet.
-pub(super) fn end(run: &Run, item: u64, causes: &[PauseCause], by: &str, from: Option<RunId>) -> Vec<Entry> {
-    let open = causes.iter().filter(|cause| run.pause(**cause).is_none_or(|pause| pause.ended.is_none()));
-    open.map(|&cause| Entry::PauseEnded { item: Some(item), cause, by: by.to_owned(), from }).collect()
-}
-
-/// Returns the messages that forward `entry`, which was just folded into `run`, to the run's parent and children.
+/// Returns the messages that forward `entry`, which was just folded into `run`, to the run's children and parent.
 pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
-    let sender = Some(run.id);
-    let start = |cause, by: &str, why: &str| Directive::PauseWithFamily {
-        cause,
-        by: by.to_owned(),
-        why: why.to_owned(),
-        from: sender,
-    };
-    let end = |causes, by: &str| Directive::EndPauses { causes, by: by.to_owned(), from: sender };
-    let just_ended = || run.pauses().iter().filter(|pause| pause.ended == Some(run.length)).map(|pause| pause.cause);
-    let (directive, cause, from) = match entry {
-        Entry::Paused { item, by, why } => {
-            (start(PauseCause::Operator { run: run.id, item: *item }, by, why), None, None)
+    let Some(directive) = directive_for_family(run, entry) else { return Vec::new() };
+    let Ok(command) = directive.to_command() else { return Vec::new() };
+    // Only the pause for a missing effect also goes up. Nothing is sent back to the run that it came from.
+    let (goes_up, came_from) = match entry {
+        Entry::PausedWithFamily { cause, from, .. } | Entry::PauseEnded { cause, from, .. } => {
+            (is_for_missing_effect(*cause), *from)
         }
-        Entry::PausedWithFamily { cause, by, why, from, .. } => (start(*cause, by, why), Some(*cause), *from),
-        Entry::PauseEnded { cause, by, from, .. } => (end(vec![*cause], by), Some(*cause), *from),
-        Entry::Resumed { by, .. } => (end(just_ended().collect(), by), None, None),
-        Entry::UnwindStarted { .. } => (end(just_ended().collect(), "the unwind of its parent"), None, None),
-        // An abandoned run cannot be resumed, but its children outlive it. End their operator pauses now.
+        _ => (false, None),
+    };
+    let mut messages = Vec::new();
+    for (call, child) in run.live_children() {
+        if Some(child) != came_from && !is_told_by_recall(run, entry, call) {
+            messages.push(ChildEffect::SendToChild(child, command.clone()));
+        }
+    }
+    if goes_up
+        && let Some(parent) = run.parent
+        && Some(parent.run) != came_from
+    {
+        messages.push(ChildEffect::SendToParent(parent.run, command));
+    }
+    messages
+}
+
+/// Returns the directive that tells the family of the pauses that `entry` has started or ended, if there are any.
+fn directive_for_family(run: &Run, entry: &Entry) -> Option<Directive> {
+    let from = Some(run.id);
+    let start = |cause, by: &str, why: &str| {
+        Some(Directive::PauseWithFamily { cause, by: by.to_owned(), why: why.to_owned(), from })
+    };
+    let end = |causes: Vec<PauseCause>, by: &str| {
+        if causes.is_empty() { None } else { Some(Directive::EndPauses { causes, by: by.to_owned(), from }) }
+    };
+    match entry {
+        Entry::Paused { item, by, why } => start(PauseCause::Operator { run: run.id, item: *item }, by, why),
+        Entry::PausedWithFamily { cause, by, why, .. } => start(*cause, by, why),
+        Entry::PauseEnded { cause, by, .. } => end(vec![*cause], by),
+        Entry::Resumed { by, .. } => end(ended_by_last_entry(run), by),
+        Entry::UnwindStarted { .. } => end(ended_by_last_entry(run), "the unwind of its parent"),
+        // An operator pauses a run, and then abandons it. It can no longer be resumed, but its children outlive it, so
+        // their pauses end now. A pause for a missing effect stays, because they may still rely on that effect.
         Entry::Ended { end: End::Abandoned { by, .. } } => {
             let causes = run.pauses().iter().map(|pause| pause.cause);
-            (end(causes.filter(|cause| matches!(cause, PauseCause::Operator { .. })).collect(), by), None, None)
+            end(causes.filter(|cause| matches!(cause, PauseCause::Operator { .. })).collect(), by)
         }
-        _ => return Vec::new(),
-    };
-    let is_empty = matches!(&directive, Directive::EndPauses { causes, .. } if causes.is_empty());
-    let Some(command) = directive.to_command().ok().filter(|_| !is_empty) else { return Vec::new() };
-    let goes_up = matches!(cause, Some(PauseCause::MissingEffect { .. }));
-    let parent = run.parent.map(|parent| parent.run).filter(|parent| goes_up && Some(*parent) != from);
-    // The unwind will recall each child, which ends the child's pause. A child that is already recalled gets no second
-    // recall, so only such a child needs this message.
-    let is_recalled = |call| run.step(call).and_then(|step| step.child).is_some_and(|child| child.recalled);
-    let needs_message = |(call, _): &(_, _)| !matches!(entry, Entry::UnwindStarted { .. }) || is_recalled(*call);
-    let children =
-        run.live_children().filter(needs_message).map(|(_, child)| child).filter(|child| Some(*child) != from);
-    let children = children.map(|child| ChildEffect::SendToChild(child, command.clone()));
-    children.chain(parent.map(|parent| ChildEffect::SendToParent(parent, command.clone()))).collect()
+        _ => None,
+    }
+}
+
+fn ended_by_last_entry(run: &Run) -> Vec<PauseCause> {
+    run.pauses().iter().filter(|pause| pause.ended == Some(run.length)).map(|pause| pause.cause).collect()
+}
+
+/// A paused parent is cancelled. Its unwind will recall each child, which ends the child's pause without letting it go
+/// forward first. A child that was recalled earlier gets no second recall, so only such a child needs a message.
+fn is_told_by_recall(run: &Run, entry: &Entry, call: CallNumber) -> bool {
+    if !matches!(entry, Entry::UnwindStarted { .. }) {
+        return false;
+    }
+    let child = run.step(call).and_then(|step| step.child);
+    child.is_none_or(|child| !child.recalled)
+}
+
+fn is_for_missing_effect(cause: PauseCause) -> bool {
+    matches!(cause, PauseCause::MissingEffect { .. })
 }
