@@ -1,7 +1,11 @@
 //! Which uncommitted decisions remain valid when an inbox item arrives before their commit.
 //!
-//! Usually a late item makes the driver discard its decisions and reload the run. That would be the common case for a
-//! run whose signal arrives just as its wait starts, and for a parent whose children report one after another.
+//! A worker decides, and an item reaches the inbox before those decisions are committed. Usually the driver discards
+//! them and reloads the run, because the item may be a cancel. That would be the common case for a run whose signal
+//! arrives just as its wait starts, and for a parent whose children report one after another. So these survive:
+//!
+//! - The start of a wait survives a signal or a child's report that arrived before the wait's timeout.
+//! - Consuming a child's report, and the intent of a step that is no pivot, survive another child's report.
 
 use crate::journal::{Entry, Run};
 use crate::run::Timestamp;
@@ -18,13 +22,18 @@ pub enum LateItem {
 /// Returns whether `decisions`, which are already folded into `run`, could also have been made before an item that had
 /// arrived by `arrived`. If so, the driver keeps them, and decides again with the item in the inbox.
 pub fn survive_late_item(run: &Run, decisions: &[Entry], item: LateItem, arrived: Timestamp) -> bool {
-    let survives = |entry: &Entry| match entry {
-        // A timeout counts from the commit, so the wait must not end before an item that preceded the commit.
+    run.ended().is_none() && decisions.iter().all(|entry| survives(run, entry, item, arrived))
+}
+
+fn survives(run: &Run, entry: &Entry, item: LateItem, arrived: Timestamp) -> bool {
+    match entry {
+        // A wait has a very short timeout, which by this worker's clock has passed when the signal arrives. But a
+        // timeout counts from the commit, which comes after the signal, so the signal must not be treated as late.
         Entry::WaitStarted { call, .. } | Entry::WaitStartedUntil { call, .. } => {
-            run.open_waits().any(|(open, wait)| open == *call && wait.until.is_none_or(|until| arrived < until))
+            let Some((_, wait)) = run.open_waits().find(|(open, _)| open == call) else { return false };
+            wait.until.is_none_or(|until| arrived < until)
         }
         Entry::ChildReported { .. } | Entry::StepIntended { pivot: false, .. } => item == LateItem::Report,
         _ => false,
-    };
-    run.ended().is_none() && decisions.iter().all(survives)
+    }
 }

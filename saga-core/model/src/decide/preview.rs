@@ -1,4 +1,7 @@
 //! Previews an unwind: what it would do to each effect, and in which order.
+//!
+//! Operators see this before they cancel a run. Like the unwind, it starts with the open steps, and then takes the
+//! others in reverse order of completion.
 
 use crate::contract::{Needs, Reversibility};
 use crate::journal::{Run, StepState, StepStatus};
@@ -44,19 +47,25 @@ pub enum Plan {
 pub fn preview(run: &Run, class: impl Fn(&str) -> Option<Reversibility>) -> Vec<Planned> {
     let mut steps: Vec<(CallNumber, &StepState)> = run.steps().collect();
     steps.sort_by_key(|(call, step)| (step.completed(), *call));
-    // Undoing a step restores the effects that it consumed. They completed earlier, so they are visited later.
+    // Undoing a capture restores the authorization that it consumed, which then needs its own undo. A consumed step has
+    // completed before its consumer, so it is visited after it.
     let mut restored: BTreeSet<CallNumber> = BTreeSet::new();
-    let planned = |(call, step): (CallNumber, &StepState)| {
-        let needs_undo = step.is_unsettled() && step.may_have_an_effect() || restored.contains(&call);
-        let plan = needs_undo.then(|| plan(step, class(&step.step))).flatten()?;
+    let mut planned = Vec::new();
+    for (call, step) in steps.into_iter().rev() {
+        let has_standing_effect = step.is_unsettled() && step.may_have_an_effect();
+        if !has_standing_effect && !restored.contains(&call) {
+            continue;
+        }
+        let Some(plan) = plan(step, class(&step.step)) else { continue };
         if plan == Plan::Undo {
             restored.extend(&step.consumes);
         }
-        Some(Planned { call, step: step.step.clone(), plan })
-    };
-    steps.into_iter().rev().filter_map(planned).collect()
+        planned.push(Planned { call, step: step.step.clone(), plan });
+    }
+    planned
 }
 
+/// Returns what an unwind does about a step that has or may have an effect, or `None` for a read-only step.
 fn plan(step: &StepState, class: Option<Reversibility>) -> Option<Plan> {
     if let Some(child) = step.child {
         return Some(if step.pivot { Plan::CannotUndo } else { Plan::UndoChild { child: child.run } });

@@ -1,4 +1,12 @@
 //! What the current types of the steps make of the values that other code has recorded.
+//!
+//! A deploy can change a step's types while a run is open, and the next attempt reads the journal with the new ones.
+//! This file compares the two, but decides nothing. It answers two questions about a call:
+//!
+//! - [`unread_call`]: would the attempt fail to read a part of a value, such as a field that a newer release wrote?
+//! - [`StepTypes::conversion`]: would it receive other values than the journal has, such as a new field's default?
+//!
+//! Neither can happen to the values that this worker has written itself.
 
 use super::handover::Unreadable;
 use crate::definition::Definition;
@@ -52,23 +60,142 @@ pub trait EnteredValues: Debug + Send + Sync {
     fn mismatch(&self, review: u32, value: &Payload) -> Option<String>;
 }
 
-/// What the current types make of the values for the next attempts of one run.
-#[derive(Debug, Default)]
-pub struct ConversionCache {
-    conversions: Mutex<BTreeMap<NextAttempt, Arc<Conversion>>>,
-    /// What they do not read of each call, before and after it has an output.
-    unread: Mutex<BTreeMap<(CallNumber, bool), Option<String>>>,
-}
-
-impl ConversionCache {
-    fn unread(&self, call: CallNumber, step: &StepState, read: impl FnOnce() -> Option<String>) -> Option<String> {
-        let mut unread = self.unread.lock().unwrap_or_else(PoisonError::into_inner);
-        unread.entry((call, step.output().is_some())).or_insert_with(read).clone()
+/// Describes what the next attempt of a call would not read of its inputs, its evidence, its output or its checkpoint.
+pub fn unread_call(
+    run: &Run,
+    definition: &Definition,
+    types: &StepTypes<'_>,
+    call: CallNumber,
+    step: &StepState,
+) -> Option<String> {
+    if !types.may_convert(run, CallValues::of(call, step)) {
+        return None;
+    }
+    let reader = types.reader(&step.step)?;
+    // Each attempt can save another checkpoint, so this result is not cached.
+    if let Some(checkpoint) = run.checkpoint(call)
+        && let Some(unread) = reader.checkpoint.0(checkpoint, &[])
+    {
+        let problem = unread.describe(definition.redacts());
+        return Some(format!("this code cannot read the checkpoint of `{}`: {problem}", step.step));
+    }
+    let read = || unread_inputs_or_output(run, definition, &reader.in_full, step);
+    match types.cache {
+        Some(cache) => cache.unread(call, step, read),
+        None => read(),
     }
 }
 
-/// A call, the name of a phase, the number of its attempts so far, and whether the call has an output.
-type NextAttempt = (CallNumber, &'static str, u32, bool);
+fn unread_inputs_or_output(
+    run: &Run,
+    definition: &Definition,
+    readers: &CallReaders,
+    step: &StepState,
+) -> Option<String> {
+    let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
+    let problem = if let Some(unread) = readers.inputs.0(&step.inputs, &evidence) {
+        unread.describe(definition.redacts())
+    } else if let Some(output) = step.output()
+        && let Some(unread) = readers.output.0(output, &[])
+    {
+        format!("its output: {}", unread.describe(definition.redacts()))
+    } else {
+        return None;
+    };
+    Some(format!("this code cannot read the recorded call of `{}`: {problem}", step.step))
+}
+
+impl StepTypes<'_> {
+    /// Returns the conversion for the next attempt of a phase. It is empty for unreadable values, with which no attempt
+    /// starts.
+    pub(super) fn conversion(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Arc<Conversion> {
+        let convert = || Arc::new(self.convert(run, values, phase).unwrap_or_default());
+        let Some(cache) = self.cache else { return convert() };
+        let Some(step) = run.step(values.call) else { return convert() };
+        // A default can be random, such as a new UUID, so a conversion holds for only one attempt.
+        let attempt = (values.call, phase.name(), step.attempts(phase).started, step.output().is_some());
+        let mut conversions = cache.conversions.lock().unwrap_or_else(PoisonError::into_inner);
+        conversions.entry(attempt).or_insert_with(convert).clone()
+    }
+
+    fn convert(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Option<Conversion> {
+        let reader = self.reader(values.step)?;
+        let read_inputs = || reader.inputs.0(values.inputs, &run.outputs(values.evidence.into_iter().flatten()));
+        let inputs = read_inputs()?;
+        let mut conversion =
+            Conversion { has_random_order: inputs.current.has_random_order(), ..Conversion::default() };
+        if !self.may_convert(run, values) {
+            return Some(conversion);
+        }
+        conversion.add(&inputs);
+        // A charge was sent before a deploy added the field `account`. Its check or its undo now gets a default for
+        // that field, and may look for the charge in the wrong place.
+        if !conversion.repeats_step(run, values.call) {
+            conversion.may_miss_effect = match phase {
+                // A constant default is what the old value means, so only a random one stops an undo. Reading the
+                // inputs a second time reveals it.
+                Phase::Undo => read_inputs()?.current != inputs.current,
+                // A wrong `NotApplied` doubles the effect, so a check is not trusted with any default.
+                Phase::Forward | Phase::Check => {
+                    !inputs.keeps_exact_values() || run.converted(values.call, Phase::Forward).is_lossy
+                }
+            };
+        }
+        // An undo also receives the step's output.
+        if phase == Phase::Undo
+            && let Some(output) = run.step(values.call).and_then(StepState::output)
+        {
+            conversion.add(&Reread::named([("output".to_owned(), (reader.output)(output)?)]));
+        }
+        Some(conversion)
+    }
+
+    /// Returns whether anything but the current types may have written one of the values.
+    pub(super) fn may_convert(&self, run: &Run, values: CallValues<'_>) -> bool {
+        let mut calls = values.evidence.into_iter().flatten().chain([&values.call]);
+        calls.any(|call| self.is_inherited(*call) || run.step(*call).is_some_and(has_foreign_output))
+    }
+
+    /// Returns whether the call was already in the journal when this worker loaded the run.
+    pub(super) fn is_inherited(&self, call: CallNumber) -> bool {
+        (call.0 as usize) < self.inherited_calls
+    }
+
+    /// Returns whether two outputs of a step are the same value of its current type.
+    pub(super) fn is_same_output(&self, step: &StepState, left: &Payload, right: &Payload) -> bool {
+        Reread::is_same(left, right, |output| (self.reader(&step.step)?.output)(output))
+    }
+
+    fn reader(&self, step: &str) -> Option<&StepReader> {
+        self.readers.iter().find(|reader| reader.name == step)
+    }
+}
+
+/// Returns whether other code may have written the output: a person, or a program whose report counts as a check.
+fn has_foreign_output(step: &StepState) -> bool {
+    matches!(step.status, StepStatus::Done { by, .. } if by != By::Reply)
+}
+
+/// Returns whether the result of a call was serialized by the worker that made its last attempt.
+pub(super) fn is_own_result(step: &StepState) -> bool {
+    step.child.is_none() && !has_foreign_output(step)
+}
+
+/// The recorded values of a call, which need not be in the journal yet.
+#[derive(Clone, Copy)]
+pub(super) struct CallValues<'a> {
+    pub(super) call: CallNumber,
+    pub(super) step: &'a str,
+    pub(super) inputs: &'a Payload,
+    /// The calls whose evidence it needs, and those whose evidence it consumes.
+    pub(super) evidence: [&'a [CallNumber]; 2],
+}
+
+impl<'a> CallValues<'a> {
+    pub(super) fn of(call: CallNumber, step: &'a StepState) -> CallValues<'a> {
+        CallValues { call, step: &step.step, inputs: &step.inputs, evidence: [&step.needs, &step.consumes] }
+    }
+}
 
 /// The difference between the recorded values of a call and those that an attempt would receive now.
 #[derive(Debug, Default)]
@@ -79,14 +206,16 @@ pub(super) struct Conversion {
     pub(super) may_miss_effect: bool,
     /// Whether more differs than names and empty fields.
     pub(super) changes_values: bool,
+    /// Whether the inputs contain a collection, such as a `HashSet`, that each attempt may list in another order.
     pub(super) has_random_order: bool,
     /// The digests of the inputs and of the output, for those that differ.
     digests: Vec<String>,
 }
 
 impl Conversion {
+    /// Identifies the converted values. Returns `None` if they are the recorded ones.
     fn digest(&self) -> Option<Payload> {
-        self.changed.as_ref().and_then(|_| Payload::written(&self.digests).ok())
+        if self.changed.is_some() { Payload::written(&self.digests).ok() } else { None }
     }
 
     /// Returns the part that the journal records.
@@ -108,115 +237,20 @@ impl Conversion {
     }
 }
 
-/// The recorded values of a call, which need not be in the journal yet.
-#[derive(Clone, Copy)]
-pub(super) struct CallValues<'a> {
-    pub(super) call: CallNumber,
-    pub(super) step: &'a str,
-    pub(super) inputs: &'a Payload,
-    /// The calls whose evidence it needs, and those whose evidence it consumes.
-    pub(super) evidence: [&'a [CallNumber]; 2],
+/// What the current types make of the values for the next attempts of one run.
+#[derive(Debug, Default)]
+pub struct ConversionCache {
+    conversions: Mutex<BTreeMap<NextAttempt, Arc<Conversion>>>,
+    /// What they do not read of each call, before and after it has an output.
+    unread: Mutex<BTreeMap<(CallNumber, bool), Option<String>>>,
 }
 
-impl<'a> CallValues<'a> {
-    pub(super) fn of(call: CallNumber, step: &'a StepState) -> CallValues<'a> {
-        CallValues { call, step: &step.step, inputs: &step.inputs, evidence: [&step.needs, &step.consumes] }
-    }
-}
-
-/// Returns whether other code may have written the output: a person, or a program whose report counts as a check.
-fn has_foreign_output(step: &StepState) -> bool {
-    matches!(step.status, StepStatus::Done { by, .. } if by != By::Reply)
-}
-
-/// Returns whether the result of a call was serialized by the worker that made its last attempt.
-pub(super) fn is_own_result(step: &StepState) -> bool {
-    step.child.is_none() && !has_foreign_output(step)
-}
-
-impl StepTypes<'_> {
-    pub(super) fn is_inherited(&self, call: CallNumber) -> bool {
-        (call.0 as usize) < self.inherited_calls
-    }
-
-    fn reader(&self, step: &str) -> Option<&StepReader> {
-        self.readers.iter().find(|reader| reader.name == step)
-    }
-
-    /// Returns whether two outputs of a step are the same value of its current type.
-    pub(super) fn is_same_output(&self, step: &StepState, left: &Payload, right: &Payload) -> bool {
-        Reread::is_same(left, right, |output| (self.reader(&step.step)?.output)(output))
-    }
-
-    /// Returns whether anything but the current types may have written one of the values.
-    pub(super) fn may_convert(&self, run: &Run, values: CallValues<'_>) -> bool {
-        let mut calls = values.evidence.into_iter().flatten().chain([&values.call]);
-        calls.any(|call| self.is_inherited(*call) || run.step(*call).is_some_and(has_foreign_output))
-    }
-
-    /// Returns the conversion for the next attempt of a phase. No attempt starts with unreadable values.
-    pub(super) fn conversion(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Arc<Conversion> {
-        let convert = || Arc::new(self.convert(run, values, phase).unwrap_or_default());
-        let Some((cache, step)) = self.cache.zip(run.step(values.call)) else { return convert() };
-        // A default can be random, so a conversion holds for only one attempt.
-        let attempt = (values.call, phase.name(), step.attempts(phase).started, step.output().is_some());
-        let mut conversions = cache.conversions.lock().unwrap_or_else(PoisonError::into_inner);
-        conversions.entry(attempt).or_insert_with(convert).clone()
-    }
-
-    fn convert(&self, run: &Run, values: CallValues<'_>, phase: Phase) -> Option<Conversion> {
-        let reader = self.reader(values.step)?;
-        let read = || reader.inputs.0(values.inputs, &run.outputs(values.evidence.into_iter().flatten()));
-        let inputs = read()?;
-        let mut conversion =
-            Conversion { has_random_order: inputs.current.has_random_order(), ..Conversion::default() };
-        if !self.may_convert(run, values) {
-            return Some(conversion);
-        }
-        conversion.add(&inputs);
-        if !conversion.repeats_step(run, values.call) {
-            // A constant default is what the old value means, so only a random one stops an undo. A wrong `NotApplied`
-            // doubles the effect, so a check is not trusted with any default.
-            conversion.may_miss_effect = match phase {
-                Phase::Undo => read()?.current != inputs.current,
-                _ => !inputs.keeps_exact_values() || run.converted(values.call, Phase::Forward).is_lossy,
-            };
-        }
-        if phase == Phase::Undo
-            && let Some(output) = run.step(values.call).and_then(StepState::output)
-        {
-            conversion.add(&Reread::named([("output".to_owned(), (reader.output)(output)?)]));
-        }
-        Some(conversion)
+impl ConversionCache {
+    fn unread(&self, call: CallNumber, step: &StepState, read: impl FnOnce() -> Option<String>) -> Option<String> {
+        let mut unread = self.unread.lock().unwrap_or_else(PoisonError::into_inner);
+        unread.entry((call, step.output().is_some())).or_insert_with(read).clone()
     }
 }
 
-/// Describes what the next attempt of a call would not read of its inputs, its evidence, its output or its checkpoint.
-pub fn unread_call(
-    run: &Run,
-    definition: &Definition,
-    types: &StepTypes<'_>,
-    call: CallNumber,
-    step: &StepState,
-) -> Option<String> {
-    if !types.may_convert(run, CallValues::of(call, step)) {
-        return None;
-    }
-    let &StepReader { in_full: readers, checkpoint: checkpoint_reader, .. } = types.reader(&step.step)?;
-    if let Some(unread) = run.checkpoint(call).and_then(|checkpoint| checkpoint_reader.0(checkpoint, &[])) {
-        let problem = unread.describe(definition.redacts());
-        return Some(format!("this code cannot read the checkpoint of `{}`: {problem}", step.step));
-    }
-    let read = || {
-        let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
-        let problem = match readers.inputs.0(&step.inputs, &evidence) {
-            Some(unread) => unread.describe(definition.redacts()),
-            None => format!("its output: {}", readers.output.0(step.output()?, &[])?.describe(definition.redacts())),
-        };
-        Some(format!("this code cannot read the recorded call of `{}`: {problem}", step.step))
-    };
-    match types.cache {
-        Some(cache) => cache.unread(call, step, read),
-        None => read(),
-    }
-}
+/// A call, the name of a phase, the number of its attempts so far, and whether the call has an output.
+type NextAttempt = (CallNumber, &'static str, u32, bool);

@@ -1,4 +1,8 @@
 //! The non-blocking review about a program's signal that the saga cannot deserialize.
+//!
+//! The signal stays in the inbox, the run continues without it, and a review tells the owner. A broken sender could
+//! open thousands of them, so only the first 31 signals of a burst get a review each. A later one gets a review only if
+//! it did not arrive while the burst's shared review was open.
 
 use crate::contract::Class;
 use crate::exchange::FailureReport;
@@ -17,42 +21,6 @@ const QUIET_TIME: Duration = Duration::from_secs(3_600);
 
 /// A burst also ends at this age, so that a steady stream keeps reaching the owner.
 const LONGEST_BURST: Duration = Duration::from_secs(86_400);
-
-/// Counts the unreadable signals of an inbox that arrived close together. It uses only their arrival times, so every
-/// worker and turn gets the same positions.
-#[derive(Debug, Default)]
-pub struct Burst {
-    /// The first and the latest arrival.
-    span: Option<(Timestamp, Timestamp)>,
-    count: u32,
-    /// The latest review of this burst that covers later signals.
-    pub shared: Option<SignalReview>,
-}
-
-/// Identifies the review of a signal in all turns of an endless saga.
-#[derive(Debug, Clone)]
-pub struct SignalReview {
-    /// Its number, which other runs use too.
-    pub number: u32,
-    /// Its report, which differs from those of other runs.
-    pub report: FailureReport,
-    /// The arrival of the signal. The review cannot have opened earlier.
-    pub since: Timestamp,
-}
-
-impl Burst {
-    /// Counts the next signal, and returns its position.
-    pub fn record(&mut self, arrived: Timestamp) -> u32 {
-        let (first, count) = match self.span {
-            Some((first, latest)) if arrived.since(latest) < QUIET_TIME && arrived.since(first) < LONGEST_BURST => {
-                (first, self.count + 1)
-            }
-            _ => (arrived, 1),
-        };
-        *self = Burst { span: Some((first, arrived)), count, shared: self.shared.take().filter(|_| count > 1) };
-        count
-    }
-}
 
 /// A signal that stays in the inbox, because only other code may be able to read it.
 #[derive(Debug, Clone, Copy)]
@@ -84,9 +52,10 @@ impl UnreadableSignal<'_> {
     pub fn review(self, run: &Run) -> SignalReview {
         let UnreadableSignal { name, item, by, arrived, .. } = self;
         let sender = if by.is_empty() { "a program" } else { by };
-        let flood = match self.shares_review() {
-            true => ". The run gets many unreadable signals: this review covers all that arrive until it is closed",
-            false => "",
+        let flood = if self.shares_review() {
+            ". The run gets many unreadable signals: this review covers all that arrive until it is closed"
+        } else {
+            ""
         };
         let message = format!(
             "a signal `{name}` arrived that the saga cannot read, so the run continues without it. It was sent to run \
@@ -96,6 +65,44 @@ impl UnreadableSignal<'_> {
         );
         let report = FailureReport::internal(Class::Unknown, UNREADABLE_SIGNAL, message);
         SignalReview { number: ReviewKind::number_for_unreadable(item), report, since: arrived }
+    }
+}
+
+/// Counts the unreadable signals of an inbox that arrived close together. It uses only their arrival times, so every
+/// worker and turn gets the same positions.
+#[derive(Debug, Default)]
+pub struct Burst {
+    /// The first and the latest arrival.
+    arrivals: Option<(Timestamp, Timestamp)>,
+    count: u32,
+    /// The latest review of this burst that covers later signals.
+    pub shared: Option<SignalReview>,
+}
+
+/// Identifies the review of a signal in all turns of an endless saga.
+#[derive(Debug, Clone)]
+pub struct SignalReview {
+    /// Its number, which other runs use too.
+    pub number: u32,
+    /// Its report, which differs from those of other runs.
+    pub report: FailureReport,
+    /// The arrival of the signal. The review cannot have opened earlier.
+    pub since: Timestamp,
+}
+
+impl Burst {
+    /// Counts the next signal, and returns its position.
+    pub fn record(&mut self, arrived: Timestamp) -> u32 {
+        if let Some((first, latest)) = self.arrivals
+            && arrived.since(latest) < QUIET_TIME
+            && arrived.since(first) < LONGEST_BURST
+        {
+            self.arrivals = Some((first, arrived));
+            self.count += 1;
+        } else {
+            *self = Burst { arrivals: Some((arrived, arrived)), count: 1, shared: None };
+        }
+        self.count
     }
 }
 
