@@ -1,6 +1,6 @@
 //! Chooses the definition of a new run. Operator tools do not have a saga's code, so they follow its workers.
 //!
-//! The store also describes code that was edited or rolled back. No worker would claim a run of such code, and a run
+//! The store also describes code that was edited or rolled back. No worker would take a run of such code, and a run
 //! with an obsolete fingerprint keeps the current code from starting.
 
 use crate::refusal::Checked;
@@ -14,18 +14,19 @@ impl OperatorClient {
     /// Returns the definition for a start. See [`NewStart::version`](crate::NewStart::version).
     pub(crate) async fn start_definition(&self, saga: &str, version: Option<u32>) -> Checked<DefinitionRow> {
         let known = self.unrestricted().store.machines().await?;
-        let matching = known.iter().filter(|row| row.definition.saga == saga);
-        let matching = Vec::from_iter(matching.filter(|row| version.is_none_or(|only| only == row.definition.version)));
-        // The fallback, if the store remembers no worker. A worker can start only with the fingerprint of the open runs.
+        let has_version = |row: &DefinitionRow| version.is_none_or(|only| only == row.version);
+        let matching =
+            Vec::from_iter(known.iter().filter(|row| row.definition.saga == saga && has_version(&row.definition)));
         let Some(newest) = matching.iter().max_by_key(|row| (row.definition.version, row.open)) else {
-            let name = |row: &DefinitionRow| format!("{} v{}", row.saga, row.version);
-            let mut names = Vec::from_iter(known.iter().map(|row| name(&row.definition)));
-            names.dedup();
-            let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
-            return Ok(Err(Refusal::NotFound(cut(&format!("no worker has registered that saga; there are: {names}")))));
+            return Ok(Err(unknown_saga(known.iter().map(|row| &row.definition))));
         };
         let deployed = self.deployed(Vec::from_iter(matching.iter().map(|row| row.definition.clone()))).await?;
-        Ok(Ok(deployed.into_iter().max_by_key(|row| row.version).unwrap_or_else(|| newest.definition.clone())))
+        Ok(Ok(match deployed.into_iter().max_by_key(|row| row.version) {
+            Some(definition) => definition,
+            // The store remembers no worker. If the newest version has several fingerprints, this is the one with the
+            // most open runs, because a worker can start only with the fingerprint of the open runs.
+            None => newest.definition.clone(),
+        }))
     }
 
     /// Returns the definition for a restart of a run of `old`: the same version if it is deployed, or else the newest.
@@ -37,9 +38,31 @@ impl OperatorClient {
         Ok(deployed.max_by_key(|row| (row.version == old.version, row.version)).unwrap_or_else(|| old.clone()))
     }
 
-    /// Returns the candidates that running workers have, or else those of the last worker that had any. The latest
-    /// releases of parts, and then the most recently seen, come last, so they win a tie in `max_by_key`.
+    /// Returns the candidates that workers have. The latest releases of parts, and then the most recently seen, come
+    /// last, so they win a tie in `max_by_key`.
     async fn deployed(&self, candidates: Vec<DefinitionRow>) -> Result<Vec<DefinitionRow>, ClientError> {
+        let workers = self.workers_to_follow(&candidates).await?;
+        let rows = workers.into_iter().flat_map(|worker| worker.definitions);
+        let mut deployed = Vec::from_iter(rows.filter(|row| candidates.contains(row)));
+        // A release adds a step to a part, and its workers also have the earlier revision of the same version, to
+        // continue its runs. A new run of that revision would skip the step.
+        let mut ranks = HashMap::new();
+        for row in &candidates {
+            let shares_version = deployed.iter().any(|other| other.version == row.version && other != row);
+            if shares_version
+                && let Some(values) = self.unrestricted().values(row).await?
+                && let Some(revision) = values.revision
+            {
+                ranks.insert(row, revision.rank());
+            }
+        }
+        deployed.sort_by_key(|row| ranks.get(row).copied().unwrap_or(0));
+        Ok(deployed)
+    }
+
+    /// Returns the running workers, with the most recently seen last. If none of them has a candidate, as in the middle
+    /// of a restart, returns the last workers that had one.
+    async fn workers_to_follow(&self, candidates: &[DefinitionRow]) -> Result<Vec<WorkerRow>, ClientError> {
         let has_candidate = |worker: &WorkerRow| worker.definitions.iter().any(|row| candidates.contains(row));
         let mut workers = self.store.workers().await?;
         if !workers.iter().any(has_candidate) {
@@ -48,17 +71,13 @@ impl OperatorClient {
             workers.retain(|worker| Some(worker.until) == last);
         }
         workers.sort_by_key(|worker| worker.until);
-        let rows = workers.into_iter().flat_map(|worker| worker.definitions);
-        let mut deployed = Vec::from_iter(rows.filter(|row| candidates.contains(row)));
-        // A worker also has the revisions that it continues. A new run of those would skip the calls of later releases.
-        let mut ranks = HashMap::new();
-        let has_siblings =
-            |row: &&DefinitionRow| deployed.iter().any(|other| other.version == row.version && other != *row);
-        for row in Vec::from_iter(candidates.iter().filter(has_siblings)) {
-            let revision = self.unrestricted().values(row).await?.and_then(|values| values.revision);
-            ranks.extend(revision.map(|revision| (row, revision.rank())));
-        }
-        deployed.sort_by_key(|row| ranks.get(row).copied().unwrap_or(0));
-        Ok(deployed)
+        Ok(workers)
     }
+}
+
+fn unknown_saga<'a>(known: impl Iterator<Item = &'a DefinitionRow>) -> Refusal {
+    let mut names = Vec::from_iter(known.map(|row| format!("{} v{}", row.saga, row.version)));
+    names.dedup();
+    let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+    Refusal::NotFound(cut(&format!("no worker has registered that saga; there are: {names}")))
 }

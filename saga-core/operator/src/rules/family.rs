@@ -5,15 +5,17 @@ use crate::client::if_readable;
 use saga_engine::ClientError;
 use saga_model::contract::Reversibility;
 use saga_model::decide::{Plan, Planned, preview};
-use saga_model::definition::{StoredDefinition, Values};
+use saga_model::definition::{Promise, StoredDefinition, Values};
 use saga_model::journal::{Run, RunPhase};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::{Refused, RunRow, rules};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+/// A run of a family, with the declarations of its saga.
 pub(crate) struct Member {
     pub(crate) run: Run,
+    /// `None` if no worker has registered the definition, or if it cannot be parsed.
     pub(crate) definition: Option<Arc<StoredDefinition>>,
     pub(crate) values: Values,
 }
@@ -41,32 +43,37 @@ impl Ancestors {
 }
 
 impl Member {
+    /// Returns the contract of a step or a child, if the definition is known and has it.
+    pub(super) fn promise(&self, step: &str) -> Option<&Promise> {
+        self.definition.as_ref()?.step(step)
+    }
+
     /// Returns what undoing this run would do to each of its own calls.
     pub(crate) fn plan(&self) -> Vec<Planned> {
-        preview(&self.run, |step| self.definition.as_ref()?.step(step).map(|promise| promise.reversibility))
+        preview(&self.run, |step| self.promise(step).map(|promise| promise.reversibility))
     }
 
     /// Returns the `no_undo` effects that were already left in place, such as in a losing branch. `plan` omits them.
     pub(crate) fn already_kept(&self) -> impl Iterator<Item = Planned> {
-        let may_stay = |step: &str| {
-            let promise = self.definition.as_ref().and_then(|definition| definition.step(step));
-            promise.is_some_and(|promise| promise.reversibility == Reversibility::Kept)
-        };
-        let kept = self.run.steps().filter(move |(call, step)| {
-            // A `no_undo` step can be settled with its outcome still unknown, so its effect may exist.
-            let may_exist =
-                step.kept || step.output().is_none() && step.first_unknown.is_some() && step.settled.is_some();
-            may_exist && may_stay(&step.step) && !self.run.is_rewound(*call)
+        let kept = self.run.steps().filter(|(call, step)| {
+            let is_no_undo =
+                self.promise(&step.step).is_some_and(|promise| promise.reversibility == Reversibility::Kept);
+            // An email times out, and its `no_undo` step fails without anyone finding out whether it was sent.
+            let has_failed_in_doubt = step.output().is_none() && step.first_unknown.is_some() && step.settled.is_some();
+            is_no_undo && (step.kept || has_failed_in_doubt) && !self.run.is_rewound(*call)
         });
         kept.map(|(call, step)| Planned { call, step: step.step.clone(), plan: Plan::Keep })
     }
 
     /// Returns the `no_undo` steps that this run or its future children may still send before its parent undoes it.
-    fn may_still_keep(&self) -> impl Iterator<Item = &String> {
+    fn may_still_keep(&self) -> Vec<&String> {
         let is_running = self.run.phase == RunPhase::Forward && self.run.held.is_none();
+        if !is_running {
+            return Vec::new();
+        }
         let own = self.definition.iter().flat_map(|definition| &definition.steps);
         let own = own.filter(|promise| promise.reversibility == Reversibility::Kept).map(|promise| &promise.step);
-        own.chain(&self.values.staying_in_children).filter(move |_| is_running)
+        own.chain(&self.values.staying_in_children).collect()
     }
 }
 
@@ -76,6 +83,7 @@ impl Descendants {
         for (call, member) in &self.members {
             let stays =
                 member.plan().into_iter().filter(|planned| planned.plan == Plan::Keep).chain(member.already_kept());
+            // They follow the lines that the plan already has for this child.
             let index = plan.iter().rposition(|planned| planned.call == *call).map_or(plan.len(), |last| last + 1);
             plan.splice(index..index, stays.map(|planned| Planned { call: *call, ..planned }));
             for step in member.may_still_keep() {
@@ -143,8 +151,9 @@ impl OperatorClient {
     /// Loads the children that a run waits for, to end or to undo their effects, and all their descendants.
     pub(crate) async fn active_descendants(&self, run: &Run) -> Result<Descendants, ClientError> {
         let is_active = |call| {
-            let step = run.step(call).filter(|step| step.is_unsettled());
-            step.is_some_and(|step| step.output().is_none() || step.child.is_some_and(|child| child.recalled))
+            let Some(step) = run.step(call) else { return false };
+            let is_recalled = step.child.is_some_and(|child| child.recalled);
+            step.is_unsettled() && (step.output().is_none() || is_recalled)
         };
         self.descendants(run, is_active).await
     }
@@ -154,18 +163,23 @@ impl OperatorClient {
         Ok(self.latest_turn(earlier).await?.filter(|latest| !latest.state.is_terminal()).map(|latest| latest.run))
     }
 
-    /// Returns the turn that now has the key of this turn's saga, which may be the run itself.
+    /// Returns the turn that now has the start key of this turn's saga, which may be the run itself.
     pub(crate) async fn latest_turn(&self, earlier: RunId) -> Result<Option<RunRow>, ClientError> {
         let Some(row) = self.store.run(earlier).await? else { return Ok(None) };
-        let key = rules::original_key(&row.key, earlier);
-        if key == row.key {
+        // A turn that continues hands its start key to the next turn, and keeps a form of it with its own ID.
+        let start_key = rules::original_key(&row.key, earlier);
+        if start_key == row.key {
             return Ok(Some(row));
         }
-        let Some(latest) = self.store.find(&row.tenant, key).await? else { return Ok(None) };
-        let firsts = (self.client.first_turn_of(earlier).await?, self.client.first_turn_of(latest.run).await?);
-        let is_another_saga =
-            latest.definition.saga != row.definition.saga || matches!(firsts, (Some(a), Some(b)) if a != b);
-        Ok((!is_another_saga).then_some(latest))
+        let Some(latest) = self.store.find(&row.tenant, start_key).await? else { return Ok(None) };
+        // The endless saga has ended and given up its start key, so an unrelated run may have that key now.
+        let own_first_turn = self.client.first_turn_of(earlier).await?;
+        let its_first_turn = self.client.first_turn_of(latest.run).await?;
+        let began_elsewhere = own_first_turn.is_some() && its_first_turn.is_some() && own_first_turn != its_first_turn;
+        if latest.definition.saga != row.definition.saga || began_elsewhere {
+            return Ok(None);
+        }
+        Ok(Some(latest))
     }
 
     /// Loads a run, or returns `None` if it was removed from the store.

@@ -1,4 +1,4 @@
-//! Checks that both actions and views need.
+//! Checks that both actions and views need. Each file states its rule first.
 
 pub(crate) mod approval;
 mod deployed;

@@ -1,6 +1,8 @@
 //! Finds the work that has to catch up, or to be compared with the services, before a recovery is finished.
 //!
-//! After the finish, a signal counts as new, and a missing claim as never taken. Restored runs are sources of both.
+//! After the finish, a signal counts as new, and a missing `once` claim as never taken. A restored run that has not
+//! caught up could still send the signal that it sent in the lost period, or take its claim again, and so double an
+//! effect.
 
 use crate::client::if_readable;
 use crate::{OperatorClient, open_states};
@@ -8,6 +10,7 @@ use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::State;
 use saga_model::journal::Run;
 use saga_model::recovery::Recovery;
+use saga_model::run::{RunId, Timestamp};
 #[cfg(feature = "schedules")]
 use saga_model::schedule::plan::Plan;
 use saga_store::limits::LONGEST_BATCH;
@@ -18,44 +21,46 @@ const MAX_EXAMPLES: usize = 5;
 impl OperatorClient {
     /// Describes the oldest of the schedules and runs that may still repeat work of the lost period by themselves.
     pub(crate) async fn work_behind(&self, recovery: &Recovery) -> Result<Vec<String>, ClientError> {
-        let (mut behind, mut candidates) = (Vec::new(), Vec::new());
-        let (since, until) = (recovery.lost.since, recovery.lost.until);
+        let mut behind = Vec::new();
         for row in schedules(&*self.store).await? {
-            #[cfg(feature = "schedules")]
-            if let Ok(plan) = serde_json::from_str::<Plan>(&row.plan) {
-                let cause = row.waits_for.map(|run| format!(" (until run {run} ends)")).unwrap_or_default();
-                behind.extend(plan.has_work_until(until).then(|| format!("the schedule `{}`{cause}", row.name)));
-                continue;
-            }
-            behind.push(format!("the schedule `{}` (this program cannot read it)", row.name));
+            behind.extend(describe_if_behind(&row, recovery.lost.until));
         }
         behind.truncate(MAX_EXAMPLES);
+        for candidate in self.candidates(recovery).await?.into_iter().rev() {
+            if behind.len() == MAX_EXAMPLES {
+                break;
+            }
+            let is_behind = match if_readable(self.client.inspect(candidate.run).await)? {
+                Some(run) => candidate.is_behind(&run, recovery),
+                // Without its journal, any run that is old enough may be behind.
+                None => candidate.created <= recovery.lost.until,
+            };
+            if is_behind {
+                behind.push(format!("run {} ({}) of {}", candidate.run, candidate.state.name(), candidate.created));
+            }
+        }
+        Ok(behind)
+    }
+
+    /// Returns the open runs whose journals have to be read, newest first. Most open runs still wait as they did in the
+    /// backup, and are left out.
+    async fn candidates(&self, recovery: &Recovery) -> Result<Vec<Candidate>, ClientError> {
+        let mut candidates = Vec::new();
         let mut pages = RunPages::new(RunFilter { states: open_states(), ..RunFilter::default() });
         while let rows = pages.next(&*self.store).await?
             && !rows.is_empty()
         {
             let now = self.now().await?;
-            candidates.extend(rows.iter().filter_map(|row| {
+            for row in &rows {
                 let state = ListedState::of(row);
-                let is_idle =
-                    state == State::Waiting.into() && row.worker.is_none() && row.due.is_none_or(|due| due > now);
-                // Most open runs still wait as they did in the backup, and their journals need not be read.
-                (!is_idle || row.updated > since).then_some((row.run, row.created, state, is_idle))
-            }));
-        }
-        while behind.len() < MAX_EXAMPLES
-            && let Some((id, created, state, is_idle)) = candidates.pop()
-        {
-            let is_behind = |run: Run| {
-                let has_nothing_to_do =
-                    is_idle && run.waits_beyond(recovery.lost) && !run.has_unchecked_changes(recovery);
-                run.is_affected_by(recovery) && !has_nothing_to_do
-            };
-            if if_readable(self.client.inspect(id).await)?.map_or(created <= until, is_behind) {
-                behind.push(format!("run {id} ({}) of {created}", state.name()));
+                let is_due = row.due.is_some_and(|due| due <= now);
+                let is_idle = state == State::Waiting.into() && row.worker.is_none() && !is_due;
+                if !is_idle || row.updated > recovery.lost.since {
+                    candidates.push(Candidate { run: row.run, created: row.created, state, is_idle });
+                }
             }
         }
-        Ok(behind)
+        Ok(candidates)
     }
 
     /// Returns the runs that may have escaped the checks of this recovery, newest first.
@@ -66,29 +71,66 @@ impl OperatorClient {
         store: &dyn OperatorStore,
         recovery: &Recovery,
     ) -> Result<Vec<RunRow>, ClientError> {
-        let (mut found, mut pages) = (Vec::new(), RunPages::new(RunFilter::default()));
+        let mut found = Vec::new();
+        let mut pages = RunPages::new(RunFilter::default());
         while let mut rows = pages.next(store).await?
             && !rows.is_empty()
         {
             rows.retain(|row| recovery.lost.may_have_continued(row.created, row.updated));
             for rows in rows.chunks(codec::LOAD_BATCH) {
                 let runs = codec::load_many(store, self.client.encoding(), rows).await?;
-                let escaped =
-                    rows.iter().zip(runs).filter(|(_, run)| run.as_ref().is_none_or(|run| run.has_escaped(recovery)));
-                found.extend(escaped.map(|(row, _)| row.clone()));
+                for (row, run) in rows.iter().zip(runs) {
+                    // A run whose journal cannot be read is listed too.
+                    if run.is_none_or(|run| run.has_escaped(recovery)) {
+                        found.push(row.clone());
+                    }
+                }
             }
         }
         Ok(found)
     }
 }
 
+/// An open run that may not have caught up with the lost period.
+struct Candidate {
+    run: RunId,
+    created: Timestamp,
+    state: ListedState,
+    /// Whether it is waiting, is not due, and has no worker.
+    is_idle: bool,
+}
+
+impl Candidate {
+    fn is_behind(&self, run: &Run, recovery: &Recovery) -> bool {
+        // A run waits for a signal, with a timeout next month. By itself, it cannot have gone on in the lost period.
+        let has_nothing_to_do = self.is_idle && run.waits_beyond(recovery.lost) && !run.has_unchecked_changes(recovery);
+        run.is_affected_by(recovery) && !has_nothing_to_do
+    }
+}
+
+/// Describes a schedule that may still start runs for the times up to `until`.
+#[cfg_attr(not(feature = "schedules"), allow(unused_variables, reason = "no plan can be read without the feature"))]
+fn describe_if_behind(row: &ScheduleRow, until: Timestamp) -> Option<String> {
+    #[cfg(feature = "schedules")]
+    if let Ok(plan) = serde_json::from_str::<Plan>(&row.plan) {
+        if !plan.has_work_until(until) {
+            return None;
+        }
+        let cause = row.waits_for.map(|run| format!(" (until run {run} ends)")).unwrap_or_default();
+        return Some(format!("the schedule `{}`{cause}", row.name));
+    }
+    Some(format!("the schedule `{}` (this program cannot read it)", row.name))
+}
+
 /// Returns all schedules of a store.
 pub(crate) async fn schedules(store: &dyn OperatorStore) -> Result<Vec<ScheduleRow>, ClientError> {
-    let (mut all, mut from) = (Vec::new(), String::new());
+    let mut all = Vec::new();
+    let mut from = String::new();
     while let Some(table) = store.schedules()
         && let rows = table.schedules_from(&from, LONGEST_BATCH).await?
         && let Some(last) = rows.last()
     {
+        // The bound is inclusive, so the next page starts just after the last name.
         from = format!("{} ", last.name);
         all.extend(rows);
     }
