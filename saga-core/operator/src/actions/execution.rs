@@ -1,7 +1,7 @@
 //! The execution of one action, and helpers for its writes.
 //!
-//! Each action is one function: it runs its checks, calls [`Execution::proceed`], and then writes. Planning runs the same
-//! function and stops at `proceed`, so a plan cannot drift from the action.
+//! Each action is one function: it runs its checks, calls [`Execution::proceed`], and then writes. Planning runs the
+//! same function and stops at `proceed`, so a plan cannot drift from the action.
 
 use super::plan::{ActionOutcome, ActionPlan, PlanDetails};
 use super::receipts::{Accepted, IdempotencyKey};

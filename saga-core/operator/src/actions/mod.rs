@@ -1,8 +1,8 @@
 //! Everything that operators change.
 //!
 //! To add an action, add a variant to `OperatorAction`, and define its permission (`Right`), its access and its audit
-//! record. Then call a new function from `dispatch`. That function runs its checks, calls `Execution::proceed`, and then
-//! writes.
+//! record. Then call a new function from `dispatch`. That function runs its checks, calls `Execution::proceed`, and
+//! then writes.
 
 mod access;
 mod action;

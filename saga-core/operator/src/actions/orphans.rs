@@ -40,7 +40,9 @@ impl FamilyWalk {
         if self.visited.insert(run.id) {
             for relative in (self.relatives)(run) {
                 self.pending.push(relative);
-                self.links.extend(is_abandoned(run).then_some((run.id, relative)));
+                if is_abandoned(run) {
+                    self.links.push((run.id, relative));
+                }
             }
         }
     }
@@ -76,7 +78,9 @@ pub(super) fn with_orphans(report: &FailureReport, orphans: &BTreeSet<RunId>) ->
     }
     let mut names = Vec::from_iter(orphans.iter().take(NAMES_IN_MESSAGE).map(RunId::to_string));
     let more = orphans.len() - names.len();
-    names.extend((more > 0).then(|| format!("and {more} more in the notes")));
+    if more > 0 {
+        names.push(format!("and {more} more in the notes"));
+    }
     FailureReport { message: cut(&format!("{}. {}", report.message, advice(&names))), ..report.clone() }
 }
 

@@ -36,7 +36,8 @@ impl Operator {
         if self.own_pause(run).await?.is_some() {
             return refuse(Refusal::InvalidState("the run is paused already".to_owned()));
         }
-        let (record, reason) = (execution.proceed()?, execution.reason());
+        let record = execution.proceed()?;
+        let reason = execution.reason();
         let pause = Directive::Pause { by: self.id(), why: reason.to_owned() };
         let at = self.post_directive(run, &pause, record).await?.map_err(Stop::by_store)?;
         if let Some(cause) = self.own_pause(run).await? {
@@ -61,9 +62,10 @@ impl Operator {
         execution.add_to_token(&causes);
         let mut family_causes = causes.clone();
         family_causes.retain(|cause| matches!(cause, PauseCause::MissingEffect { .. }));
-        let directive = match causes.iter().all(|cause| cause.is_request_for(run)) {
-            true => Directive::Resume { by: self.id() },
-            false => Directive::EndPauses { causes, by: self.id(), from: None },
+        let directive = if causes.iter().all(|cause| cause.is_request_for(run)) {
+            Directive::Resume { by: self.id() }
+        } else {
+            Directive::EndPauses { causes, by: self.id(), from: None }
         };
         let at = self.post_directive(run, &directive, execution.proceed()?).await?.map_err(Stop::by_store)?;
         if !family_causes.is_empty() {
@@ -135,26 +137,39 @@ impl Operator {
         record: &AuditRecord,
         orphans: &mut BTreeSet<RunId>,
     ) -> Result<(), ClientError> {
-        let (cause, reason) = (PauseCause::MissingEffect { run: run.id, review }, missing_effect(run, call, review));
+        let cause = PauseCause::MissingEffect { run: run.id, review };
+        let reason = missing_effect(run, call, review);
         let pause = Pause { cause, reason: &reason, record };
-        let (mut walk, mut refused_by) = (FamilyWalk::new(unfinished_children), None);
-        // If the topmost run ends concurrently, the store refuses the pause. Retry with the new topmost run.
-        let relying = loop {
-            let relying = self.client.runs_relying_on(run, call).await?;
-            let Some(top) = relying.iter().rfind(|run| run.phase == RunPhase::Forward) else { break relying };
-            match self.pause_from(top.id, &pause, &mut walk).await? {
-                Err(refused) if refused_by.replace(top.id) == Some(top.id) => {
-                    return Err(Refused::Rejected(format!("run {} could not be paused: {refused}", top.id)).into());
-                }
-                Err(_) => {}
-                Ok(()) => break relying,
-            }
-        };
-        for run in &relying {
+        let mut walk = FamilyWalk::new(unfinished_children);
+        for run in &self.pause_relying_runs(run, call, &pause, &mut walk).await? {
             // An open run may have been abandoned since it was read.
             if run.ended().is_some() { walk.visit(run) } else { walk.push(run.id) }
         }
         self.pause_orphans(walk, &pause, orphans).await
+    }
+
+    /// Pauses the topmost run that relies on the effect and goes forward, together with its descendants. Returns all
+    /// runs that rely on the effect.
+    ///
+    /// That run may end before the pause reaches it, and the store then refuses the pause. This tries again with the
+    /// new topmost run, and fails only if the same run refuses twice in a row.
+    async fn pause_relying_runs(
+        &self,
+        run: &Run,
+        call: CallNumber,
+        pause: &Pause<'_>,
+        walk: &mut FamilyWalk,
+    ) -> Result<Vec<Run>, ClientError> {
+        let mut refused_by = None;
+        loop {
+            let relying = self.client.runs_relying_on(run, call).await?;
+            let Some(top) = relying.iter().rfind(|run| run.phase == RunPhase::Forward) else { return Ok(relying) };
+            let Err(refused) = self.pause_from(top.id, pause, walk).await? else { return Ok(relying) };
+            if refused_by == Some(top.id) {
+                return Err(Refused::Rejected(format!("run {} could not be paused: {refused}", top.id)).into());
+            }
+            refused_by = Some(top.id);
+        }
     }
 
     /// Gives each open child of an abandoned run its own pause.
@@ -205,9 +220,9 @@ impl Operator {
         reason: &str,
         mut on_read: impl FnMut(&Run) + Send,
     ) -> Result<(), ClientError> {
-        let (client, mut pending) = (self.engine(), vec![top]);
+        let mut pending = vec![top];
         while let Some(parent) = pending.pop() {
-            let Some(run) = if_readable(client.inspect(parent).await)? else { continue };
+            let Some(run) = if_readable(self.engine().inspect(parent).await)? else { continue };
             on_read(&run);
             // This run has already propagated the end of the pause. Pausing a child now would leave it paused forever.
             if run.pause(cause).is_some_and(|pause| pause.ended.is_some()) {
@@ -260,7 +275,9 @@ impl OperatorClient {
                 }
                 _ => false,
             };
-            causes.extend((!is_of_an_ancestor).then_some(cause));
+            if !is_of_an_ancestor {
+                causes.push(cause);
+            }
         }
         Ok(causes)
     }
@@ -270,7 +287,8 @@ impl OperatorClient {
     async fn runs_relying_on(&self, run: &Run, mut call: CallNumber) -> Result<Vec<Run>, ClientError> {
         let is_relied_on =
             |step: &StepState| step.undone.is_none() && !matches!(step.status, StepStatus::Failed { .. });
-        let (mut next, mut relying) = (Some(run.id), Vec::new());
+        let mut relying = Vec::new();
+        let mut next = Some(run.id);
         while let Some(id) = next
             && let Some(run) = self.inspect_if_stored(id).await?
         {
@@ -298,7 +316,8 @@ impl OperatorClient {
     async fn load_latest_turn(&self, mut turn: RunId) -> Result<Option<Run>, ClientError> {
         while let Some(row) = self.latest_turn(turn).await?.filter(|latest| latest.run != turn) {
             let loaded = self.client.inspect(row.run).await;
-            match if row.state.is_terminal() { if_readable(loaded)? } else { Some(loaded?) } {
+            let latest = if row.state.is_terminal() { if_readable(loaded)? } else { Some(loaded?) };
+            match latest {
                 // The saga has continued meanwhile.
                 Some(latest) if latest.next_turn.is_some() => turn = latest.id,
                 latest => return Ok(latest),
