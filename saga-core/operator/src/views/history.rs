@@ -59,6 +59,17 @@ pub struct AttemptView {
     pub again: Option<Timestamp>,
 }
 
+// The two values of `AttemptView::outcome` that stand for success.
+const DONE: &str = "done";
+const UNDONE: &str = "undone";
+
+impl AttemptView {
+    /// Returns whether the attempt has ended without confirming the effect or its undo.
+    pub(super) fn has_failed(&self) -> bool {
+        self.ended.is_some() && self.outcome != DONE && self.outcome != UNDONE
+    }
+}
+
 /// The number of bytes after which a value is truncated, unless the caller asks for whole values.
 pub(crate) const PREVIEW_BYTES: usize = 4 * 1_024;
 
@@ -175,8 +186,8 @@ pub(crate) fn attempts(page: &[StoredEntry], encoding: &Encoding) -> BTreeMap<Ca
             Entry::Looked { found, again_in, .. } => {
                 finish(describe::look(found), None, again_in.map(|delay| at.plus(delay)))
             }
-            Entry::StepDone { .. } => finish("done", None, None),
-            Entry::Undone { .. } => finish("undone", None, None),
+            Entry::StepDone { .. } => finish(DONE, None, None),
+            Entry::Undone { .. } => finish(UNDONE, None, None),
             Entry::StepFailed { .. } => finish("not applied", None, None),
             _ => {}
         }

@@ -1,4 +1,7 @@
 //! The timeline of a run: a row for each step, wait, child, review and pause, with the periods that it took.
+//!
+//! A first pass over the journal opens and closes the periods of everything but attempts. A second one adds each step's
+//! attempts and backoffs, and its outcome if no attempt has supplied that.
 
 use super::history::{AttemptView, attempts};
 use super::names::call_name;
@@ -74,61 +77,103 @@ impl Row {
 
     fn close(&mut self, at: Timestamp, text: &str) {
         for period in self.periods.iter_mut().filter(|period| period.to.is_none()) {
-            (period.to, period.text) = (Some(at), text.to_owned());
+            period.to = Some(at);
+            text.clone_into(&mut period.text);
         }
     }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Subject {
-    Step(CallNumber),
-    Wait(CallNumber),
-    Review(u32),
-    /// A pause, by the sequence number of the entry that ends it.
-    Pause(Option<u64>, u64),
-    Delay,
-    Event(u64),
-}
-
-#[derive(Default)]
-struct Rows {
-    attempted: BTreeSet<CallNumber>,
-    /// The calls whose first attempt has waited at a circuit breaker.
-    held: BTreeSet<CallNumber>,
-    rows: Vec<Row>,
-    index: BTreeMap<Subject, usize>,
-    /// The open blocking review, with its call.
-    review: Option<(u32, Option<CallNumber>)>,
-    /// The call and the opening time of each blocking review.
-    reviewed: Vec<(Option<CallNumber>, Timestamp)>,
 }
 
 /// Returns the rows of one run, without those of its children.
 pub(super) fn rows(run: &Run, entries: &[StoredEntry], encoding: &Encoding, now: Timestamp) -> Vec<Row> {
     let mut rows = Rows::default();
     for stored in entries {
-        let ending = Subject::Pause(Some(stored.sequence), 0)..=Subject::Pause(Some(stored.sequence), u64::MAX);
-        rows.index.range(ending).for_each(|(_, row)| rows.rows[*row].close(stored.at, "ended"));
+        rows.close_pauses_ended_by(stored);
         if let Ok(entry) = codec::decode(stored, encoding) {
             rows.read(run, stored, entry);
         }
     }
-    if let Some(until) = run.delayed_until.filter(|until| *until <= now) {
+    // No entry records the end of a delayed start.
+    if let Some(until) = run.delayed_until
+        && until <= now
+    {
         rows.close(Subject::Delay, until.max(run.started), "elapsed");
     }
     for (call, attempts) in attempts(entries, encoding) {
-        let reviews = Vec::from_iter(rows.reviewed.iter().filter(|(about, _)| *about == Some(call)).map(|(_, at)| *at));
-        let was_held = rows.held.contains(&call);
-        let Some(row) = rows.get(Subject::Step(call)) else { continue };
-        // The entry that settles a step during its backoff has left a period without a length.
-        let settled = row.periods.pop_if(|period| period.activity == Activity::Attempt);
-        row.close(attempts[0].began, if was_held { "waited at its circuit breaker" } else { "waited for a permit" });
-        add_attempts(row, &attempts, &reviews, settled);
+        rows.add_attempts(call, &attempts);
     }
+    rows.add_outcomes_without_attempts();
     if run.ended().is_some() {
-        rows.rows.iter_mut().for_each(|row| row.close(run.updated, "stopped"));
+        for row in &mut rows.rows {
+            row.close(run.updated, "stopped");
+        }
     }
     rows.rows
+}
+
+/// Identifies a row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Subject {
+    Step(CallNumber),
+    Wait(CallNumber),
+    Review(u32),
+    /// A pause, by the sequence numbers of the entries that end it and start it.
+    Pause(Option<u64>, u64),
+    Delay,
+    Event(u64),
+}
+
+/// The latest outcome of a step, which a person or a report may have supplied instead of an attempt.
+#[derive(Clone, Copy)]
+struct Settled {
+    outcome: Outcome,
+    at: Timestamp,
+}
+
+#[derive(Clone, Copy)]
+enum Outcome {
+    Applied,
+    NotApplied,
+    Undone,
+}
+
+impl Outcome {
+    fn text(self) -> &'static str {
+        match self {
+            Outcome::Applied => "applied",
+            Outcome::NotApplied => "not applied",
+            Outcome::Undone => "undone",
+        }
+    }
+
+    fn activity(self) -> Activity {
+        match self {
+            Outcome::Applied => Activity::Attempt,
+            Outcome::NotApplied => Activity::Failure,
+            Outcome::Undone => Activity::Undo,
+        }
+    }
+}
+
+impl Settled {
+    /// Returns a period without a length.
+    fn period(self, activity: Activity) -> Period {
+        Period { activity, from: self.at, to: Some(self.at), text: self.outcome.text().to_owned() }
+    }
+}
+
+#[derive(Default)]
+struct Rows {
+    rows: Vec<Row>,
+    index: BTreeMap<Subject, usize>,
+    attempted: BTreeSet<CallNumber>,
+    /// The calls whose first attempt has waited at a circuit breaker.
+    held: BTreeSet<CallNumber>,
+    /// The outcomes of steps that are not in their rows yet.
+    settled: BTreeMap<CallNumber, Settled>,
+    /// The open blocking review, with its call.
+    review: Option<(u32, Option<CallNumber>)>,
+    /// The call and the opening time of each blocking review.
+    reviewed: Vec<(Option<CallNumber>, Timestamp)>,
 }
 
 impl Rows {
@@ -144,7 +189,22 @@ impl Rows {
     }
 
     fn close(&mut self, subject: Subject, at: Timestamp, text: &str) {
-        self.get(subject).into_iter().for_each(|row| row.close(at, text));
+        if let Some(row) = self.get(subject) {
+            row.close(at, text);
+        }
+    }
+
+    fn open(&mut self, subject: Subject, activity: Activity, at: Timestamp, text: &str) {
+        if let Some(row) = self.get(subject) {
+            row.open(activity, at, text);
+        }
+    }
+
+    fn close_pauses_ended_by(&mut self, stored: &StoredEntry) {
+        let ended = Subject::Pause(Some(stored.sequence), 0)..=Subject::Pause(Some(stored.sequence), u64::MAX);
+        for (_, row) in self.index.range(ended) {
+            self.rows[*row].close(stored.at, "ended");
+        }
     }
 
     fn close_waits(&mut self, at: Timestamp, is_affected: impl Fn(CallNumber) -> bool) {
@@ -179,15 +239,28 @@ impl Rows {
         }
     }
 
-    /// Records the outcome of a step, which a person or a report may have supplied instead of an attempt.
-    fn settle(&mut self, call: CallNumber, at: Timestamp, text: &str) {
+    /// Records the outcome of a step, and closes a review about it. The row of a child shows its reports instead.
+    fn settle(&mut self, call: CallNumber, at: Timestamp, outcome: Outcome) {
         if self.review.is_some_and(|(_, about)| about == Some(call)) {
             self.close_review(at);
         }
-        if let Some(row) = self.get(Subject::Step(call)).filter(|row| row.child.is_none()) {
-            row.periods.pop_if(|period| period.activity == Activity::Attempt);
-            row.periods.push(Period { activity: Activity::Attempt, from: at, to: Some(at), text: text.to_owned() });
+        if self.get(Subject::Step(call)).is_some_and(|row| row.child.is_none()) {
+            self.settled.insert(call, Settled { outcome, at });
         }
+    }
+
+    fn child_reported(&mut self, call: CallNumber, at: Timestamp, report: &ChildReport) {
+        let Some(row) = self.get(Subject::Step(call)) else { return };
+        let is_recalled = row.periods.last().is_some_and(|last| last.activity == Activity::Undo);
+        let text = match report {
+            // The child has completed before the recall reached it. It still has to undo its effects.
+            ChildReport::Completed { .. } if is_recalled => return,
+            ChildReport::Completed { .. } => "completed",
+            ChildReport::Refused { .. } => "refused",
+            ChildReport::Cancelled { .. } => "undone",
+            ChildReport::Abandoned { .. } => "abandoned",
+        };
+        row.close(at, text);
     }
 
     fn read(&mut self, run: &Run, stored: &StoredEntry, entry: Entry) {
@@ -200,11 +273,13 @@ impl Rows {
             Entry::StepIntended { call, step, child, .. } => {
                 let row = self.add(Subject::Step(call), if child.is_some() { call_name(&step, call) } else { step });
                 row.child = child;
-                child.into_iter().for_each(|_| row.open(Activity::Child, at, "running"));
+                if child.is_some() {
+                    row.open(Activity::Child, at, "running");
+                }
             }
             Entry::StepQueued { call } => {
                 let text = if run.claim(call).is_some() { "waits for its claim" } else { "waits for a permit" };
-                self.get(Subject::Step(call)).into_iter().for_each(|row| row.open(Activity::Wait, at, text));
+                self.open(Subject::Step(call), Activity::Wait, at, text);
             }
             // A row has one wait, before its first attempt. A later wait shows as the gap after a backoff.
             Entry::BreakerAwaited(hold) if !self.attempted.contains(&hold.call) => {
@@ -215,30 +290,20 @@ impl Rows {
                 }
             }
             Entry::AttemptStarted { call, .. } => drop(self.attempted.insert(call)),
-            Entry::StepDone { call, .. } => self.settle(call, at, "applied"),
+            Entry::StepDone { call, .. } => self.settle(call, at, Outcome::Applied),
             Entry::StepFailed { call, .. } => {
+                // A step that was never sent has no attempt that would end its wait.
                 if run.step(call).is_some_and(|step| step.forward.started == 0) {
-                    self.close(Subject::Step(call), at, "not applied");
+                    self.close(Subject::Step(call), at, Outcome::NotApplied.text());
                 }
-                self.settle(call, at, "not applied");
+                self.settle(call, at, Outcome::NotApplied);
             }
-            Entry::Undone { call, .. } => self.settle(call, at, "undone"),
+            Entry::Undone { call, .. } => self.settle(call, at, Outcome::Undone),
             Entry::ChildRecalled { call } => {
                 self.close(Subject::Step(call), at, "recalled");
-                self.get(Subject::Step(call)).into_iter().for_each(|row| row.open(Activity::Undo, at, "undoing"));
+                self.open(Subject::Step(call), Activity::Undo, at, "undoing");
             }
-            Entry::ChildReported { call, report, .. } => {
-                let is_recalled =
-                    |row: &mut Row| row.periods.last().is_some_and(|last| last.activity == Activity::Undo);
-                let text = match report {
-                    ChildReport::Completed { .. } if self.get(Subject::Step(call)).is_some_and(is_recalled) => return,
-                    ChildReport::Completed { .. } => "completed",
-                    ChildReport::Refused { .. } => "refused",
-                    ChildReport::Cancelled { .. } => "undone",
-                    ChildReport::Abandoned { .. } => "abandoned",
-                };
-                self.close(Subject::Step(call), at, text);
-            }
+            Entry::ChildReported { call, report, .. } => self.child_reported(call, at, &report),
             Entry::WaitStarted { call, wait: WaitKind::Signal { name, .. } } => self.wait(call, Some(&name), at),
             Entry::WaitStarted { call, wait: WaitKind::Sleep { .. } } => self.wait(call, None, at),
             Entry::WaitStartedUntil { call, signal, .. } => self.wait(call, signal.as_deref(), at),
@@ -277,8 +342,11 @@ impl Rows {
                 row.open(Activity::Review, at, &format!("waits for {owner}"));
             }
             Entry::ReviewSettled { review, decision: Decision::Escalate { owner }, .. } => {
-                let open = self.get(Subject::Review(review)).and_then(|row| row.periods.last_mut());
-                open.into_iter().for_each(|period| period.text = format!("waits for {owner}"));
+                if let Some(row) = self.get(Subject::Review(review))
+                    && let Some(period) = row.periods.last_mut()
+                {
+                    period.text = format!("waits for {owner}");
+                }
             }
             Entry::ReviewSettled { review, by, .. } => {
                 self.close(Subject::Review(review), at, &format!("decided by {by}"))
@@ -288,47 +356,76 @@ impl Rows {
             _ => {}
         }
     }
-}
 
-/// Adds a period for each attempt and each backoff. `reviews` has the times at which the step went to review, and
-/// `settled` its latest outcome, if it has one.
-fn add_attempts(row: &mut Row, attempts: &[AttemptView], reviews: &[Timestamp], settled: Option<Period>) {
-    for (index, attempt) in attempts.iter().enumerate() {
-        let (activity, name) = match attempt.phase {
-            Phase::Forward => (Activity::Attempt, "attempt"),
-            Phase::Check => (Activity::Attempt, "check"),
-            Phase::Undo => (Activity::Undo, "undo"),
-        };
-        let next = attempts.get(index + 1).map(|next| next.began);
-        let has_failed = attempt.ended.is_some() && !matches!(attempt.outcome.as_str(), "done" | "undone");
-        let is_routine = attempt.attempt == 1 && !has_failed && attempt.phase != Phase::Check;
-        let outcome = &attempt.outcome;
-        row.periods.push(Period {
-            activity: if has_failed { Activity::Failure } else { activity },
-            from: attempt.began,
-            to: attempt.ended.or(next),
-            text: if is_routine { outcome.clone() } else { format!("{name} {}: {outcome}", attempt.attempt) },
-        });
-        // A review replaces the next attempt, so the step is not waiting for one.
-        let is_reviewed = |from| reviews.iter().any(|at| *at >= from && next.is_none_or(|next| *at <= next));
-        if let (Some(from), Some(again)) = (attempt.ended.filter(|from| !is_reviewed(*from)), attempt.again) {
-            let cut_short = settled.as_ref().map(|settled| settled.from).filter(|at| *at >= from);
-            let to = next.or(cut_short).map(|end| end.min(again).max(from));
-            row.periods.push(Period {
-                activity: Activity::Backoff,
-                from,
-                to,
-                text: format!("backoff after {name} {}", attempt.attempt),
-            });
+    /// Ends a step's wait for its first attempt, and adds a period for each attempt and each backoff.
+    fn add_attempts(&mut self, call: CallNumber, attempts: &[AttemptView]) {
+        let reviews = Vec::from_iter(self.reviewed.iter().filter(|(about, _)| *about == Some(call)).map(|(_, at)| *at));
+        let wait = if self.held.contains(&call) { "waited at its circuit breaker" } else { "waited for a permit" };
+        let settled = self.settled.remove(&call);
+        let Some(row) = self.get(Subject::Step(call)) else { return };
+        row.close(attempts[0].began, wait);
+        for (index, attempt) in attempts.iter().enumerate() {
+            let next = attempts.get(index + 1).map(|next| next.began);
+            row.periods.push(attempt_period(attempt, next));
+            row.periods.extend(backoff_period(attempt, next, &reviews, settled));
+        }
+        // An operator marks a step as applied an hour after its last attempt has timed out.
+        if let Some(settled) = settled
+            && let Some(last) = attempts.last()
+            && last.ended.is_some_and(|end| end < settled.at)
+        {
+            row.periods.push(settled.period(settled.outcome.activity()));
         }
     }
-    let last_end = attempts.last().and_then(|last| last.ended);
-    if let Some(mut settled) = settled.filter(|settled| last_end.is_some_and(|end| end < settled.from)) {
-        settled.activity = match settled.text.as_str() {
-            "undone" => Activity::Undo,
-            "not applied" => Activity::Failure,
-            _ => Activity::Attempt,
-        };
-        row.periods.push(settled);
+
+    /// Adds the outcomes of the steps that were never sent, such as one that was cancelled at its limit.
+    fn add_outcomes_without_attempts(&mut self) {
+        for (call, settled) in std::mem::take(&mut self.settled) {
+            if let Some(row) = self.get(Subject::Step(call)) {
+                row.periods.push(settled.period(Activity::Attempt));
+            }
+        }
     }
+}
+
+/// `next` is the start of the step's next attempt, if it has one.
+fn attempt_period(attempt: &AttemptView, next: Option<Timestamp>) -> Period {
+    let activity = match attempt.phase {
+        _ if attempt.has_failed() => Activity::Failure,
+        Phase::Forward | Phase::Check => Activity::Attempt,
+        Phase::Undo => Activity::Undo,
+    };
+    let is_routine = attempt.attempt == 1 && !attempt.has_failed() && attempt.phase != Phase::Check;
+    let text = if is_routine { attempt.outcome.clone() } else { format!("{}: {}", name(attempt), attempt.outcome) };
+    Period { activity, from: attempt.began, to: attempt.ended.or(next), text }
+}
+
+/// Returns the backoff after an attempt, if it had one. `reviews` has the times at which the step went to review.
+fn backoff_period(
+    attempt: &AttemptView,
+    next: Option<Timestamp>,
+    reviews: &[Timestamp],
+    settled: Option<Settled>,
+) -> Option<Period> {
+    let from = attempt.ended?;
+    let due = attempt.again?;
+    // A review replaces the next attempt, so the step is not waiting for one.
+    let is_reviewed = reviews.iter().any(|at| *at >= from && next.is_none_or(|next| *at <= next));
+    if is_reviewed {
+        return None;
+    }
+    // A report can settle the step during its last backoff. Otherwise that backoff is still open.
+    let settled_meanwhile = settled.map(|settled| settled.at).filter(|at| *at >= from);
+    let to = next.or(settled_meanwhile).map(|end| end.min(due).max(from));
+    Some(Period { activity: Activity::Backoff, from, to, text: format!("backoff after {}", name(attempt)) })
+}
+
+/// Returns a name such as `attempt 2` or `undo 1`.
+fn name(attempt: &AttemptView) -> String {
+    let phase = match attempt.phase {
+        Phase::Forward => "attempt",
+        Phase::Check => "check",
+        Phase::Undo => "undo",
+    };
+    format!("{phase} {}", attempt.attempt)
 }
