@@ -4,6 +4,7 @@
 use super::run::StepPage;
 use crate::client::if_readable;
 use crate::{Amounts, Operator, ReviewView, can_have_amounts};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use saga_engine::{ClientError, Status, client::amounts, storage::codec};
 use saga_model::definition::Values;
 use saga_model::journal::{Amount, Run};
@@ -12,6 +13,9 @@ use saga_model::run::{CallNumber, RunId};
 use saga_store::{RunFilter, RunQuery};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// Everything but the unreserved characters of RFC 3986.
+const ENCODED_IN_LINKS: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// The amount and the link of a step, which supplement its [`StepPage`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -148,20 +152,15 @@ pub(super) fn step_facts(
 fn link(pattern: &str, run: RunId, step: &StepPage) -> Option<String> {
     let reference = step.tries.iter().rev().find_map(|attempt| attempt.failure.as_ref()?.reference.as_deref());
     // The template comes from the store, so anyone with write access could have changed its scheme.
-    if !pattern.starts_with("https://") && !pattern.starts_with("http://")
-        || pattern.contains("{reference}") && reference.is_none()
-    {
+    let is_web_address = pattern.starts_with("https://") || pattern.starts_with("http://");
+    let lacks_reference = pattern.contains("{reference}") && reference.is_none();
+    if !is_web_address || lacks_reference {
         return None;
     }
-    let link = pattern.replace("{reference}", &percent_encode(reference.unwrap_or_default()));
-    let keys = [("{key}", KeyForm::Long), ("{short_key}", KeyForm::Short), ("{uuid_key}", KeyForm::Uuid)];
-    Some(keys.into_iter().fold(link, |link, (name, form)| link.replace(name, &percent_encode(&step.key_in(run, form)))))
-}
-
-/// Percent-encodes everything but the unreserved characters of RFC 3986.
-fn percent_encode(text: &str) -> String {
-    let is_unreserved = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-    text.bytes()
-        .map(|byte| if is_unreserved(byte) { char::from(byte).into() } else { format!("%{byte:02X}") })
-        .collect()
+    let encode = |text: &str| utf8_percent_encode(text, ENCODED_IN_LINKS).to_string();
+    let mut link = pattern.replace("{reference}", &encode(reference.unwrap_or_default()));
+    for (name, form) in [("{key}", KeyForm::Long), ("{short_key}", KeyForm::Short), ("{uuid_key}", KeyForm::Uuid)] {
+        link = link.replace(name, &encode(&step.key_in(run, form)));
+    }
+    Some(link)
 }
