@@ -58,7 +58,7 @@ pub struct UnguardedRun {
     pub saga: String,
     /// Its tenant, or an empty string.
     pub tenant: String,
-    /// Its key.
+    /// Its start key.
     pub key: String,
     /// Its current state.
     pub state: State,
@@ -146,8 +146,9 @@ impl Operator {
         whole
     }
 
-    /// Returns the principal's runs that may have escaped the checks of the latest recovery. The list is complete from
-    /// ten seconds after that has started.
+    /// Returns the principal's runs that may have escaped the checks of the latest recovery. In the first ten seconds
+    /// of that recovery, workers that do not know of it can still add runs. Later, a run joins the list if it is paused
+    /// or otherwise stopped before its requests were reviewed.
     ///
     /// This reads a row for every run in the store.
     pub async fn unguarded_runs(&self) -> Result<Vec<UnguardedRun>, ClientError> {

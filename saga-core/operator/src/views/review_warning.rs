@@ -24,14 +24,21 @@ impl Operator {
     /// Fails if the store is unavailable.
     pub async fn review_warning(&self, view: &ReviewView) -> Result<Option<String>, ClientError> {
         let is_open = view.is_blocking() && !view.offers.is_empty();
-        let Some((call, step)) = view.call.zip(view.step.as_ref()).filter(|_| is_open) else { return Ok(None) };
-        let is_stale = self.has_lost_commits(view.run, view.opened).await?;
-        let mut warnings = Vec::from_iter(is_stale.then(|| STALE.to_owned()));
+        if !is_open {
+            return Ok(None);
+        }
+        let (Some(call), Some(step)) = (view.call, &view.step) else { return Ok(None) };
+        let mut warnings = Vec::new();
+        if self.has_lost_commits(view.run, view.opened).await? {
+            warnings.push(STALE.to_owned());
+        }
         if let Some(run) = if_readable(self.client.client.inspect(view.run).await)? {
             warnings.extend(self.request_warning(&run, call, step).await?);
-            warnings.extend(run.is_partly_done(call).then(|| PARTLY_DONE.to_owned()));
+            if run.is_partly_done(call) {
+                warnings.push(PARTLY_DONE.to_owned());
+            }
         }
-        Ok((!warnings.is_empty()).then(|| warnings.join(" ")))
+        Ok(if warnings.is_empty() { None } else { Some(warnings.join(" ")) })
     }
 
     async fn request_warning(&self, run: &Run, call: CallNumber, step: &str) -> Result<Option<String>, ClientError> {
