@@ -1,10 +1,12 @@
 //! Describes journal entries for people. The `saga` command prints these texts in its JSON output, so they are stable.
 
 use super::{
-    By, Cause, ChildReport, Decision, Delay, End, Entry, Look, PauseCause, Phase, ReviewKind, ValueKind, WaitKind,
+    By, Cause, ChildReport, Decision, Delay, End, Entry, HandoverEvent, Look, PauseCause, Phase, RecoveryEvent,
+    ReviewKind, ValueKind, WaitKind,
 };
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::PayloadError;
+use crate::run::Timestamp;
 
 /// The text between the operator's name and the review number in the description of `DecisionRefused`.
 pub const DECIDED_ABOUT: &str = " decided about question ";
@@ -30,25 +32,6 @@ pub fn look(found: Look) -> &'static str {
     }
 }
 
-fn phase_text(phase: Phase) -> &'static str {
-    match phase {
-        Phase::Forward => "the step",
-        Phase::Check => "the check",
-        Phase::Undo => "the undo",
-    }
-}
-
-fn failure_text(report: &FailureReport) -> String {
-    let mut text = report.message.clone();
-    if let Some(code) = &report.code {
-        text.push_str(&format!(" [{code}]"));
-    }
-    if let Some(reference) = &report.reference {
-        text.push_str(&format!(" (reference {reference})"));
-    }
-    text
-}
-
 /// Describes an entry in one sentence.
 pub fn entry(entry: &Entry) -> String {
     match entry {
@@ -68,7 +51,8 @@ pub fn entry(entry: &Entry) -> String {
             format!("{} failed: {}{again}", phase_text(*phase), failure_text(report))
         }
         Entry::AttemptDeferred { phase, report, again_in, .. } => {
-            let (phase, why) = (phase_text(*phase), failure_text(report));
+            let phase = phase_text(*phase);
+            let why = failure_text(report);
             let by = if report.is_from_the_blob_store() { "" } else { " by the remote service" };
             format!("{phase} was deferred{by}: {why}; again in {again_in:?}")
         }
@@ -120,11 +104,7 @@ pub fn entry(entry: &Entry) -> String {
         }
         Entry::PausedWithFamily { by, why, .. } => format!("{by} pauses the family: {why}"),
         Entry::PauseEnded { by, .. } => format!("{by} ends a pause"),
-        Entry::FailureIdentified { at, evidence, .. } => {
-            let time = at.map(|at| format!("time {at}"));
-            let evidence = (!evidence.is_empty()).then(|| format!("evidence {evidence}"));
-            format!("the reported failure has {}", Vec::from_iter(time.into_iter().chain(evidence)).join(" and "))
-        }
+        Entry::FailureIdentified { at, evidence, .. } => reported_failure_text(*at, evidence),
         Entry::ValuesConverted { .. } => "reads its recorded values with a changed type".to_owned(),
         Entry::CheckpointSaved(_) => "has saved a checkpoint".to_owned(),
         Entry::KeyRenewed { .. } => "gets a new idempotency key".to_owned(),
@@ -134,8 +114,8 @@ pub fn entry(entry: &Entry) -> String {
             format!("finds its claim held by call {} of run {}", holder.call, holder.run)
         }
         Entry::ClaimReleased { .. } => "releases its claim".to_owned(),
-        Entry::Recovery(event) => event.describe(),
-        Entry::Handover(event) => event.describe(),
+        Entry::Recovery(event) => recovery_text(*event),
+        Entry::Handover(event) => handover_text(event),
         Entry::DeadlineSet { until, .. } => format!("newer code sets the deadline to {until}"),
         Entry::BackoffEnded { by, .. } => format!("{by} asks to retry now"),
         Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),
@@ -195,6 +175,25 @@ pub fn entry(entry: &Entry) -> String {
     }
 }
 
+fn phase_text(phase: Phase) -> &'static str {
+    match phase {
+        Phase::Forward => "the step",
+        Phase::Check => "the check",
+        Phase::Undo => "the undo",
+    }
+}
+
+fn failure_text(report: &FailureReport) -> String {
+    let mut text = report.message.clone();
+    if let Some(code) = &report.code {
+        text.push_str(&format!(" [{code}]"));
+    }
+    if let Some(reference) = &report.reference {
+        text.push_str(&format!(" (reference {reference})"));
+    }
+    text
+}
+
 /// Returns the suffix that names the worker. The journal has a name only if the worker changed.
 fn worker_suffix(entry: &Entry) -> String {
     entry.worker().map_or_else(String::new, |worker| format!(", by {worker}"))
@@ -214,6 +213,38 @@ fn cause_text(cause: &Cause) -> String {
         Cause::Cancelled { by, reason } => format!("cancelled by {by}: {reason}"),
         Cause::DeadlineExceeded => "the deadline passed".to_owned(),
         Cause::Decided { by } => format!("{by} decided it"),
+    }
+}
+
+fn reported_failure_text(at: Option<Timestamp>, evidence: &str) -> String {
+    let mut parts = Vec::new();
+    if let Some(at) = at {
+        parts.push(format!("time {at}"));
+    }
+    if !evidence.is_empty() {
+        parts.push(format!("evidence {evidence}"));
+    }
+    format!("the reported failure has {}", parts.join(" and "))
+}
+
+fn recovery_text(event: RecoveryEvent) -> String {
+    match event {
+        RecoveryEvent::Started(lost) => format!("may have lost progress between {} and {}", lost.since, lost.until),
+        RecoveryEvent::StartChecked(until) => {
+            format!("was started by a worker that knew of the recovery of {until}")
+        }
+        RecoveryEvent::Doubted(_) => "may have been sent in the lost period".to_owned(),
+        RecoveryEvent::Confirmed(_) => "found that it has not been undone".to_owned(),
+        RecoveryEvent::CaughtUp | RecoveryEvent::ChildCaughtUp { .. } => {
+            "has caught up with the lost period".to_owned()
+        }
+    }
+}
+
+fn handover_text(event: &HandoverEvent) -> String {
+    match event {
+        HandoverEvent::Left { worker, problem } => format!("{worker} leaves the run to another worker: {problem}"),
+        HandoverEvent::Ended => "no longer waits for another worker".to_owned(),
     }
 }
 

@@ -2,82 +2,31 @@
 //!
 //! This is the only place that interprets entries: the engine, the simulator and the operator tools share it. All times
 //! are the timestamps that the store assigned to the entries.
+//!
+//! Each of these folders uses only those above it:
+//!
+//! | folder | contents |
+//! | --- | --- |
+//! | `entries` | the stored form: [`Entry`], and the types of its fields |
+//! | `state` | the folded state: [`Run`], and the read-only queries that `decide` and the tools use |
+//! | `fold` | the transitions: [`Run::apply`] validates an entry, and changes the state |
 
-mod accessors;
-mod amount;
-mod backoffs;
-mod breaker_wait;
-mod breakers;
-mod call_failures;
-mod catch_up;
-mod checkpoints;
-mod checks;
-mod children;
-mod conversions;
-mod decisions;
 pub mod describe;
-mod effect_reports;
-mod entry;
-mod entry_fields;
+mod entries;
 mod error;
-mod failing;
 mod fold;
-mod handover_event;
-mod handovers;
-mod identities;
-mod index;
-mod index_fields;
-mod inherited;
-mod keys;
-mod label;
-mod leftovers;
-mod length;
-mod long_failures;
-mod once;
-mod pauses;
-mod payloads;
-mod recovery;
-mod review;
-mod rewind;
-mod rules_version;
-mod run_context;
-mod saved_checkpoint;
-mod shared_inputs;
-mod starts;
 mod state;
-mod state_and_answers;
-mod stored_key;
-mod takeovers;
-mod trace;
-mod unanswered;
-mod undos;
-mod unguarded;
-mod violation;
-mod waits;
 
-pub use amount::Amount;
-pub use backoffs::Backoff;
-pub use breaker_wait::{BreakerHold, BreakerPass, BreakerWait};
-pub(crate) use catch_up::CatchUp;
-pub use catch_up::RecoveryEvent;
-pub use entry::Entry;
-pub use entry_fields::{
-    By, Cause, ChildReport, Delay, End, Holder, Look, Parent, PauseCause, Phase, WaitKind, WaitName,
+pub use entries::{
+    Action, Amount, BreakerHold, BreakerPass, By, Cause, ChildReport, Decision, Delay, Discrepancy, End, Entry,
+    HandoverEvent, Holder, LabelValue, LargePayloads, Look, Parent, PauseCause, Phase, QUARANTINE_REVIEW, Reason,
+    RecoveryEvent, Review, ReviewKind, RulesVersion, RunContext, SavedCheckpoint, Settlement, TraceContext, Violation,
+    WaitKind, WaitName,
 };
 pub use error::Broken;
-pub use failing::FailingCall;
 pub(crate) use fold::lost;
-pub use handover_event::HandoverEvent;
-pub use label::LabelValue;
-pub use length::JOURNAL_LIMIT_CODE;
-pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
-pub use rules_version::RulesVersion;
-pub use run_context::RunContext;
-pub use saved_checkpoint::SavedCheckpoint;
-pub use shared_inputs::LargePayloads;
+pub(crate) use state::CatchUp;
 pub use state::{
-    Attempts, CallState, ChildState, ClaimStatus, ConvertedValues, OnceClaim, RetryCause, Run, RunPhase, StepState,
-    StepStatus, ValueKind, ValueState, WaitState,
+    Attempts, Backoff, BreakerWait, CallState, ChildState, ClaimStatus, ConvertedValues, FailingCall,
+    JOURNAL_LIMIT_CODE, OnceClaim, RetryCause, Run, RunPhase, StepState, StepStatus, ValueKind, ValueState, WaitState,
 };
-pub use trace::TraceContext;
-pub use violation::Violation;

@@ -1,0 +1,73 @@
+//! Maintains the indexes of a run's calls.
+
+use crate::journal::entries::Entry;
+use crate::journal::state::{CallState, Index, Run, StepState, StepStatus, Written};
+use crate::run::{CallNumber, Timestamp};
+use crate::sorted::Sorted;
+
+impl Run {
+    /// Updates the indexes for a call that the entry being applied has changed.
+    pub(super) fn reindex(&mut self, call: CallNumber) {
+        let Some(state) = self.calls.get(call.0 as usize) else { return };
+        if state.settled() == Some(self.next_sequence()) {
+            self.index.settled.push(call);
+        }
+        match state {
+            CallState::Step(step) => self.index.update_step(call, step, &self.calls),
+            CallState::Wait(wait) => self.index.waits.set(call, wait.ended.is_none()),
+            CallState::Value(value) => self.index.undos.set(call, value.settled().is_none()),
+        }
+    }
+
+    /// Records the time of each call and each result that the entry has added, and that of an unwind or a hold.
+    pub(super) fn index_times(&mut self, entry: &Entry, at: Timestamp) {
+        let written = Written { sequence: self.next_sequence(), time: at };
+        self.index.call_times.resize(self.calls.len(), written);
+        self.index.result_times.resize(self.index.settled.len(), written);
+        match entry {
+            Entry::UnwindStarted { .. } => self.index.unwind_time = Some(written),
+            Entry::Held { .. } => self.index.hold_time = Some(written),
+            _ => {}
+        }
+    }
+}
+
+impl Index {
+    fn update_step(&mut self, call: CallNumber, step: &StepState, calls: &[CallState]) {
+        let is_open = step.status == StepStatus::Open;
+        let is_running = step.running().is_some();
+        self.open.set(call, is_open);
+        self.running.set(call, is_running);
+        if let Some(settled) = step.settled {
+            self.applied.set((settled, call), step.is_unsettled());
+        }
+
+        // A pivot also counts while a transactional attempt of it runs, and after a later step has consumed its
+        // evidence.
+        let may_exist = step.may_have_an_effect() || step.forward.running || step.consumed_by.is_some();
+        self.pivots.set(call, step.pivot && may_exist);
+
+        let needs_outcome = is_open && !is_running && !self.lost.contains(call);
+        // A child has a `last` failure only if it was abandoned, and then no further report will come.
+        let waits_for_report = step.child.is_some() && step.forward.last.is_none();
+        self.idle.set(call, needs_outcome && !waits_for_report);
+        if let Some(child) = step.child {
+            self.recalled.set(call, child.recalled && !child.gone && step.is_unsettled());
+            self.set_awaited(call, &step.step, needs_outcome && waits_for_report, calls);
+        }
+    }
+
+    /// Adds a child to the set of its saga, or removes it. The first call of a set shows which saga the set is for.
+    fn set_awaited(&mut self, call: CallNumber, saga: &str, is_awaited: bool, calls: &[CallState]) {
+        let is_same_saga = |other: CallNumber| match calls.get(other.0 as usize) {
+            Some(CallState::Step(other)) => other.step == saga,
+            _ => false,
+        };
+        match self.awaited.iter_mut().find(|set| set.iter().next().is_some_and(is_same_saga)) {
+            Some(set) => set.set(call, is_awaited),
+            None if is_awaited => self.awaited.push(Sorted::One(call)),
+            None => {}
+        }
+        self.awaited.retain(|set| !set.is_empty());
+    }
+}

@@ -1,0 +1,45 @@
+//! The calls that wait at circuit breakers.
+
+use super::Run;
+use crate::journal::entries::BreakerHold;
+use crate::run::{CallNumber, Timestamp};
+
+/// A call that has had no attempt since a breaker held it back.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BreakerWait {
+    /// The entry that started the wait.
+    pub hold: BreakerHold,
+    /// The time of that entry.
+    pub at: Timestamp,
+    /// The time at which the call's pass was issued, if it has one.
+    pub pass: Option<Timestamp>,
+}
+
+/// A call that makes no progress, but does not use up its attempts either: it waits at a breaker, or its attempts are
+/// deferred.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Delayed {
+    /// The time of the first such wait or deferred attempt.
+    pub(crate) since: Timestamp,
+    pub(crate) wait: Option<BreakerWait>,
+}
+
+impl Run {
+    /// Returns the wait of a call that has had no attempt since a breaker held it back.
+    #[doc(hidden)]
+    pub fn breaker_wait(&self, call: CallNumber) -> Option<&BreakerWait> {
+        self.record(call).delayed.as_ref()?.wait.as_ref()
+    }
+
+    /// Returns all such waits, in call order.
+    #[doc(hidden)]
+    pub fn breaker_waits(&self) -> impl Iterator<Item = &BreakerWait> {
+        self.optional().calls.delayed().filter_map(|call| self.breaker_wait(call))
+    }
+
+    /// Returns since when a call has only waited at a breaker, or failed without using its attempts.
+    #[doc(hidden)]
+    pub fn delayed_since(&self, call: CallNumber) -> Option<Timestamp> {
+        Some(self.record(call).delayed.as_ref()?.since)
+    }
+}
