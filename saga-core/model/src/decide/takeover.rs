@@ -17,9 +17,15 @@ pub const EARLY_TAKEOVERS: u32 = 2;
 /// Records the first unfinished attempt that is not in flight on this worker, if there is one.
 pub(super) fn record_loss(at: &Situation<'_>) -> Option<Next> {
     let (call, phase) = at.lost_attempt()?;
-    let lease_end = at.previous_lease_end.filter(|lease_end| *lease_end > at.now);
-    let taken_over = lease_end.map(|lease_end| Entry::TakenOver { call, phase, lease_end });
-    Some(Next::Write([Entry::AttemptLost { call, phase }].into_iter().chain(taken_over).collect()))
+    let mut entries = vec![Entry::AttemptLost { call, phase }];
+    // A worker is killed with 20 seconds of its lease left, and the store hands the run over at once. The journal keeps
+    // the end of that lease, because the worker's request may arrive until then.
+    if let Some(lease_end) = at.previous_lease_end
+        && lease_end > at.now
+    {
+        entries.push(Entry::TakenOver { call, phase, lease_end });
+    }
+    Some(Next::Write(entries))
 }
 
 /// Calls `proceed` unless a lost request of the step may still arrive. In that case, waits for it.
@@ -34,5 +40,5 @@ pub(super) fn earliest_retry(
     phase: Phase,
     step: &StepState,
 ) -> Option<Timestamp> {
-    (step.attempts(phase).lost > EARLY_TAKEOVERS).then(|| at.run.lost_lease_end(call, phase))?
+    if step.attempts(phase).lost > EARLY_TAKEOVERS { at.run.lost_lease_end(call, phase) } else { None }
 }
