@@ -194,7 +194,7 @@ fn report_to_parent(run: &Run, report: ChildReport) -> Option<ChildEffect> {
 /// Returns the message that tells the parent that this run has caught up after a restore.
 fn report_caught_up(run: &Run) -> Option<ChildEffect> {
     let parent = run.parent?;
-    let until = run.last_catch_up()?.lost.until;
+    let until = run.latest_recovery()?.lost.until;
     let directive = Directive::ChildCaughtUp { call: parent.call, until, was_idle: run.has_only_waited() };
     Some(ChildEffect::SendToParent(parent.run, directive.to_command().ok()?))
 }

@@ -44,7 +44,7 @@ fn follows_current_code(at: &Situation<'_>) -> bool {
 /// Returns whether a deadline could still stop the run's forward work. A run that catches up after a restore keeps its
 /// deadline until it has caught up.
 fn may_get_new_deadline(run: &Run) -> bool {
-    run.phase == RunPhase::Forward && !run.past_pivot() && run.held.is_none() && run.catch_up().is_none()
+    run.phase == RunPhase::Forward && !run.past_pivot() && run.held.is_none() && run.active_recovery().is_none()
 }
 
 /// Returns the last time at which the undo of a step or a child can start, if it has an undo window.

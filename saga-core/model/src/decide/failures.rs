@@ -20,7 +20,7 @@ pub(super) fn record_failure(call: CallNumber, step: &StepState) -> Next {
 pub(super) fn last_failure(step: &StepState) -> FailureReport {
     match step.forward.last.as_deref() {
         Some((report, _)) => report.clone(),
-        None => crate::journal::lost(),
+        None => crate::journal::worker_lost(),
     }
 }
 

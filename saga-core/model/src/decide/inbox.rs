@@ -23,7 +23,6 @@ use super::{
 use crate::journal::{Action, Decision, Entry, RecoveryEvent, ReviewKind};
 use crate::run::CallNumber;
 
-
 /// Consumes the first command that need not wait. Returns `None` if there is none.
 pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     if let Some(entries) = cancel_denied_call(at) {

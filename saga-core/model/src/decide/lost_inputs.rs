@@ -37,7 +37,7 @@ pub(super) fn has_resent_cancel(at: &Situation<'_>) -> bool {
 /// An approval arrives at 11:10 for a wait that times out at 11:30. It is lost, and sent again at 12:15. It counts,
 /// because the lost execution may have acted on it.
 pub(super) fn counts_as_on_time(at: &Situation<'_>, wait: &WaitState, item: u64) -> bool {
-    let Some(catch_up) = at.run.catch_up() else { return false };
+    let Some(catch_up) = at.run.active_recovery() else { return false };
     let times_out_after_loss_began = wait.until.is_some_and(|timeout| timeout > catch_up.lost.since);
     times_out_after_loss_began && may_be_resent(at, item)
 }
@@ -56,7 +56,7 @@ pub(super) fn is_held_for_signal(run: &Run) -> bool {
 /// That is so while the run catches up, with three exceptions. A child recovers by itself, a read-only step has no
 /// effect, and the effect of a transactional step was lost together with its record.
 pub(super) fn starts_in_doubt(at: &Situation<'_>, step: &str) -> bool {
-    let is_catching_up = at.run.catch_up().is_some();
+    let is_catching_up = at.run.active_recovery().is_some();
     if !is_catching_up || at.definition.child(step).is_some() {
         return false;
     }

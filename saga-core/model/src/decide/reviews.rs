@@ -1,6 +1,5 @@
 //! Opens a review, which stops the whole run until a person decides.
 
-use super::undo::undo_expiry;
 use super::{Next, Situation, actions, key_expiry, summary};
 use crate::contract::{Class, StepContract};
 use crate::exchange::{FailureReport, cut};
@@ -81,7 +80,7 @@ impl Situation<'_> {
         let mut expiries = Vec::new();
         for (_, step) in self.run.unsettled_steps() {
             if let Some(contract) = self.definition.step(&step.step)
-                && let Some(expiry) = undo_expiry(step, contract)
+                && let Some(expiry) = step.undo_expiry(contract)
                 && expiry > self.now
             {
                 expiries.push((expiry, step.step.as_str()));

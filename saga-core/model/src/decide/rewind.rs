@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the reason why a run cannot be rewound to the call `to`, if there is one.
 pub fn refusal(run: &Run, to: CallNumber, rules: &UndoRules) -> Option<String> {
-    if run.catch_up().is_some() {
+    if run.active_recovery().is_some() {
         return Some("it is recovering from a restore, and may have effects that its journal lacks".to_owned());
     }
     if let Some(reason) = run.prevents_rewind(to) {

@@ -7,7 +7,6 @@
 //! - A failed undo is retried under its own policy. A refused one is not.
 
 use super::failures::{crash_loop, last_failure_in, undo_expired, undo_key_expired};
-use super::late_requests::arrival;
 use super::retries::allows_retry;
 use super::takeover::after_lost_request;
 use super::{CRASH_LIMIT, Next, Situation, changed_types, early_undo, key_expiry, start};
@@ -22,7 +21,7 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
     if !can_undo(step, contract) {
         return at.review(Some(call), Reason::UnknownOutcome, last_failure_in(step, Phase::Undo));
     }
-    if let Some(expiry) = undo_expiry(step, contract)
+    if let Some(expiry) = step.undo_expiry(contract)
         && is_too_late(at, call, step, expiry)
     {
         return at.review(Some(call), Reason::UndoFailed, undo_expired(step, expiry));
@@ -48,11 +47,6 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
 pub(super) fn can_undo(step: &StepState, contract: &StepContract) -> bool {
     let has_undo_and_output = contract.is_compensable() && step.output().is_some();
     contract.undo_is_safe_when_absent() || has_undo_and_output
-}
-
-/// Returns when the step's undo window closes, if it has one. It counts from the intent, which precedes the effect.
-pub(super) fn undo_expiry(step: &StepState, contract: &StepContract) -> Option<Timestamp> {
-    contract.undone_within().map(|within| step.intended.plus(within))
 }
 
 /// Returns whether the undo window has closed, and no operator has asked for the undo in spite of that.
@@ -98,7 +92,7 @@ fn send_when_safe(at: &Situation<'_>, call: CallNumber, step: &StepState, contra
     // A booking times out, and its request is still on its way. An undo that arrived first would find nothing, and the
     // booking would stay. The undo therefore waits for the lease of a lost worker, and for the step's quiet time.
     after_lost_request(at, call, || {
-        let quiet_time = arrival(at.run, call, Phase::Forward, contract);
+        let quiet_time = at.run.late_arrival(call, Phase::Forward, contract);
         at.not_before(quiet_time, || start(at, call, Phase::Undo, step))
     })
 }

@@ -24,7 +24,7 @@ pub use entries::{
     WaitKind, WaitName,
 };
 pub use error::Broken;
-pub(crate) use fold::lost;
+pub(crate) use fold::worker_lost;
 pub(crate) use state::CatchUp;
 pub use state::{
     Attempts, Backoff, BreakerWait, CallState, ChildState, ClaimStatus, ConvertedValues, FailingCall,

@@ -81,7 +81,7 @@ impl OperatorClient {
                 let runs = codec::load_many(store, self.client.encoding(), rows).await?;
                 for (row, run) in rows.iter().zip(runs) {
                     // A run whose journal cannot be read is listed too.
-                    if run.is_none_or(|run| run.has_escaped(recovery)) {
+                    if run.is_none_or(|run| run.has_unreviewed_work(recovery)) {
                         found.push(row.clone());
                     }
                 }

@@ -9,7 +9,6 @@ use crate::contract::{Breaker, Class, StepContract};
 use crate::decide::key_expiry::next_expiry;
 use crate::decide::permits::OpenBreaker;
 use crate::decide::takeover::after_lost_request;
-use crate::decide::undo::undo_expiry;
 use crate::decide::{Next, Situation};
 use crate::exchange::FailureReport;
 use crate::journal::{BreakerHold, Entry, Phase, Reason, StepState};
@@ -94,7 +93,7 @@ impl HeldAttempt<'_> {
         let window_may_have_ended = at.now.plus(self.breaker.max_wait);
         let key_expires = next_expiry(at, call, step, contract);
         let phase_expires = match phase {
-            Phase::Undo => undo_expiry(step, contract),
+            Phase::Undo => step.undo_expiry(contract),
             Phase::Forward if !step.is_queued() => contract.within.map(|timeout| step.intended.plus(timeout)),
             Phase::Forward | Phase::Check => None,
         };

@@ -4,7 +4,7 @@
 //! `exclusive` key could set the plan to silver, and the first request could then overwrite that.
 
 use super::role::Role;
-use crate::decide::{Next, Situation, last_arrival};
+use crate::decide::{Next, Situation};
 use crate::journal::End;
 
 pub(super) fn apply(at: &Situation<'_>, next: Next) -> Next {
@@ -15,7 +15,7 @@ pub(super) fn apply(at: &Situation<'_>, next: Next) -> Next {
     if !entries.iter().any(|entry| moves_on(at, Role::of(entry))) {
         return next;
     }
-    let Some(mut wake_at) = last_arrival(at.run, at.definition) else { return next };
+    let Some(mut wake_at) = at.run.last_late_arrival(at.definition) else { return next };
     // Another branch may have a timer that is due earlier.
     for (_, wait) in at.run.open_waits() {
         if let Some(timer) = wait.until

@@ -19,12 +19,12 @@ fn preconditions(at: &Situation<'_>, next: &Next) -> Precondition {
     if let Next::Write(entries) = next {
         // The other entries of a decision only add details to its first one.
         let Some(role) = entries.first().map(Role::of) else { return Ok(()) };
-        if let Some(state) = at.run.catch_up() {
+        if let Some(state) = at.run.active_recovery() {
             before_entry(at, state, role)?;
         }
         return before_once_step(at, role);
     }
-    let Some(state) = at.run.catch_up() else { return Ok(()) };
+    let Some(state) = at.run.active_recovery() else { return Ok(()) };
     if !is_body_running(at) {
         return Ok(());
     }

@@ -20,7 +20,7 @@ pub(in crate::decide) fn before_new_call(at: &Situation<'_>, step: &str) -> Prec
 /// Opens a review before a `once` step is first sent after the restore. Its claim may be older than the loss.
 pub(in crate::decide) fn before_attempt(at: &Situation<'_>, call: CallNumber) -> Precondition {
     let Some(step) = at.run.step(call) else { return Ok(()) };
-    let is_dismissed = at.run.catch_up().is_some_and(|state| state.has_dismissed(Concern::Claim));
+    let is_dismissed = at.run.active_recovery().is_some_and(|state| state.has_dismissed(Concern::Claim));
     if !at.run.is_only_doubted(call) || is_dismissed {
         return Ok(());
     }

@@ -53,7 +53,7 @@ pub(super) fn record(at: &Situation<'_>) -> Option<Next> {
     {
         return Some(write(RecoveryEvent::Started(lost)));
     }
-    let state = run.catch_up()?;
+    let state = run.active_recovery()?;
     if run.open_review().is_some() {
         return None;
     }
@@ -87,7 +87,7 @@ fn has_only_waited(at: &Situation<'_>) -> bool {
 
 /// Ends the run's recovery if it has caught up, or returns what it must do before that.
 pub(super) fn try_to_catch_up(at: &Situation<'_>) -> Option<Next> {
-    let state = at.run.catch_up()?;
+    let state = at.run.active_recovery()?;
     if let Err(review) = unguarded::require_review(at, state) {
         return Some(review);
     }

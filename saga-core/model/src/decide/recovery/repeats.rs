@@ -7,7 +7,7 @@ use crate::run::CallNumber;
 
 /// Returns whether a step that only the recovery has put in doubt is looked up, although it is idempotent.
 pub(in crate::decide) fn needs_lookup(at: &Situation<'_>, call: CallNumber, contract: &StepContract) -> bool {
-    let Some(state) = at.run.catch_up() else { return false };
+    let Some(state) = at.run.active_recovery() else { return false };
     if !at.run.is_only_doubted(call) {
         return false;
     }

@@ -78,7 +78,7 @@ fn message(at: &Situation<'_>, concern: Concern, steps: &[&str]) -> String {
              was undone then too, or if the services have no effect that its journal lacks. Otherwise settle it by hand \
              and abandon it"
         ),
-        Concern::Path if at.run.catch_up().is_some_and(CatchUp::is_last_path_review) => format!(
+        Concern::Path if at.run.active_recovery().is_some_and(CatchUp::is_last_path_review) => format!(
             "the run may have taken another path, on which {steps} happened. It will not ask again, so retry only if \
              the services have no effect that its journal lacks. Otherwise settle it by hand and abandon it"
         ),

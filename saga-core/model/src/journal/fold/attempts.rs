@@ -73,7 +73,7 @@ impl Run {
             step.require_undoable()?;
         } else {
             // After a restore, a check also confirms that the effect of a completed step still exists.
-            let confirms_effect = phase == Phase::Check && step.output().is_some() && self.catch_up().is_some();
+            let confirms_effect = phase == Phase::Check && step.output().is_some() && self.active_recovery().is_some();
             if step.status != StepStatus::Open && !confirms_effect {
                 return Err("the step is settled");
             }
@@ -240,7 +240,7 @@ impl Run {
 
     pub(super) fn lose_attempt(&mut self, call: CallNumber, phase: Phase, at: Timestamp) -> Result<(), Rejection> {
         let step = self.running_mut(call, phase)?;
-        step.drop_attempt(phase, lost(), at);
+        step.drop_attempt(phase, worker_lost(), at);
         step.attempts_mut(phase).lost += 1;
         // The journal does not show when the worker died, so the last sign of the attempt is its start.
         let last_seen = self.attempt_start(call, phase).unwrap_or(at);
@@ -301,6 +301,6 @@ impl StepState {
 }
 
 /// Returns the failure of an attempt that was lost with its worker.
-pub(crate) fn lost() -> FailureReport {
+pub(crate) fn worker_lost() -> FailureReport {
     FailureReport::internal(Class::Unknown, "worker_lost", "the worker was lost before the step's answer was recorded")
 }

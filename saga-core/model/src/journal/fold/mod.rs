@@ -25,7 +25,7 @@ mod rewinds;
 mod steps;
 mod undos;
 
-pub(crate) use attempts::lost;
+pub(crate) use attempts::worker_lost;
 
 use super::entries::{Entry, HandoverEvent, LargePayloads, RecoveryEvent, Review};
 use super::error::Broken;

@@ -37,7 +37,7 @@ impl Run {
 
     fn new_catch_up(&self, lost: LostPeriod) -> CatchUp {
         // A store can be restored again while the run is still catching up. The new recovery then covers both losses.
-        let unfinished = self.catch_up();
+        let unfinished = self.active_recovery();
         let since = unfinished.map_or(lost.since, |earlier| earlier.lost.since.min(lost.since));
 
         let count_shared = |times: &[Written]| times.iter().take_while(|written| written.time <= since).count();
@@ -46,7 +46,7 @@ impl Run {
 
         // The results that the previous recovery has checked stay checked, unless the new period starts earlier. If
         // that recovery was for 10:00 and this one is for 9:00, it took the results of that hour for shared ones.
-        let (used_results, trusted_results) = match self.last_catch_up() {
+        let (used_results, trusted_results) = match self.latest_recovery() {
             Some(previous) if previous.lost.since <= since => (previous.used_results, previous.trusted_results),
             _ => (0, 0),
         };
@@ -79,7 +79,7 @@ impl Run {
         let mut requests = Vec::new();
         // A step is sent at 10:40. A first recovery doubts it, which moves its `intended` back to 10:00, and a second
         // loss follows before anyone has reviewed that request. `requests_after` no longer finds it, so carry it over.
-        if let Some(unfinished) = self.catch_up()
+        if let Some(unfinished) = self.active_recovery()
             && !unfinished.has_dismissed(Concern::Twice)
         {
             requests.extend_from_slice(&unfinished.unguarded_requests);
@@ -101,7 +101,7 @@ impl Run {
 impl Run {
     /// Gives the step an unanswered attempt that was made at some time in the lost period.
     pub(super) fn doubt_step(&mut self, call: CallNumber, at: Timestamp) -> Result<(), Rejection> {
-        let lost = self.catch_up().ok_or(NOT_RECOVERING)?.lost;
+        let lost = self.active_recovery().ok_or(NOT_RECOVERING)?.lost;
         let step = self.step_mut(call)?;
         if step.status != StepStatus::Open || step.running().is_some() || step.child.is_some() {
             return Err("only an open step without an attempt can be doubted");
@@ -160,7 +160,7 @@ impl Run {
     /// Updates the recovery for an entry that was just folded.
     pub(super) fn track_recovery(&mut self, entry: &Entry, at: Timestamp, before: Before) {
         self.track_trusted_claim(entry, before);
-        if self.catch_up().is_none() {
+        if self.active_recovery().is_none() {
             return;
         }
         self.track_results(before);
@@ -241,7 +241,7 @@ impl Run {
             _ => false,
         };
         // A review that was already open when this recovery started was about an earlier loss.
-        let is_about_this_loss = self.catch_up().is_some_and(|state| self.reviews.len() > state.earlier_reviews);
+        let is_about_this_loss = self.active_recovery().is_some_and(|state| self.reviews.len() > state.earlier_reviews);
         if !is_dismissed || !is_about_this_loss {
             return;
         }
@@ -283,7 +283,7 @@ impl Run {
 
     fn extend_deadline(&mut self, at: Timestamp) {
         // A deadline that had passed before the lost period has stopped the lost execution too, and is not extended.
-        if self.catch_up().is_some_and(|state| state.deadline > Some(state.lost.since)) {
+        if self.active_recovery().is_some_and(|state| state.deadline > Some(state.lost.since)) {
             self.deadline = self.deadline.max(Some(at.plus(GRACE)));
         }
     }

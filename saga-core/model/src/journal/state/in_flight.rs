@@ -191,7 +191,8 @@ impl Run {
     }
 
     /// Returns the calls with an unanswered request that can overwrite later work, each with its quiet time.
-    pub(crate) fn late_arrivals(&self, definition: &Definition) -> impl Iterator<Item = (CallNumber, Timestamp)> {
+    #[doc(hidden)]
+    pub fn late_arrivals(&self, definition: &Definition) -> impl Iterator<Item = (CallNumber, Timestamp)> {
         self.unanswered().filter_map(move |(call, phase)| {
             let contract = definition.step(&self.step(call)?.step)?;
             Some((call, self.late_arrival(call, phase, contract)?))
@@ -199,7 +200,8 @@ impl Run {
     }
 
     /// Returns the latest of those times among the steps that have a result. An open step holds up only its own branch.
-    pub(crate) fn last_late_arrival(&self, definition: &Definition) -> Option<Timestamp> {
+    #[doc(hidden)]
+    pub fn last_late_arrival(&self, definition: &Definition) -> Option<Timestamp> {
         let is_settled = |call| self.step(call).is_some_and(|step| step.settled.is_some());
         self.late_arrivals(definition).filter(|(call, _)| is_settled(*call)).map(|(_, time)| time).max()
     }

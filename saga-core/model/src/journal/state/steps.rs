@@ -1,5 +1,6 @@
 //! The state of a step or a child, and of its attempts.
 
+use crate::contract::StepContract;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::journal::entries::{Action, By, Look, Phase, Reason};
 use crate::payload::Payload;
@@ -117,6 +118,11 @@ pub enum RetryCause {
 }
 
 impl StepState {
+    /// Returns when the step's undo window closes, if it has one. It counts from the intent, which precedes the effect.
+    pub(crate) fn undo_expiry(&self, contract: &StepContract) -> Option<Timestamp> {
+        contract.undone_within().map(|within| self.intended.plus(within))
+    }
+
     /// Returns the attempts of a phase.
     pub fn attempts(&self, phase: Phase) -> &Attempts {
         match phase {

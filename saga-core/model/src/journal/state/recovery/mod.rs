@@ -35,19 +35,19 @@ pub(crate) struct RecoveryState {
 /// Whether a run has to recover.
 impl Run {
     /// Returns the state of the recovery that is under way, if any.
-    pub(crate) fn catch_up(&self) -> Option<&CatchUp> {
-        self.last_catch_up().filter(|state| !state.is_over)
+    pub(crate) fn active_recovery(&self) -> Option<&CatchUp> {
+        self.latest_recovery().filter(|state| !state.is_over)
     }
 
     /// Returns the state of the latest recovery, which may be over.
-    pub(crate) fn last_catch_up(&self) -> Option<&CatchUp> {
+    pub(crate) fn latest_recovery(&self) -> Option<&CatchUp> {
         self.optional().recovery.latest.as_deref()
     }
 
     /// Returns whether the run recovers from this loss, or will do so when it is next due.
     #[doc(hidden)]
     pub fn is_affected_by(&self, recovery: &Recovery) -> bool {
-        self.ended().is_none() && (self.catch_up().is_some() || self.unrecorded_loss(recovery).is_some())
+        self.ended().is_none() && (self.active_recovery().is_some() || self.unrecorded_loss(recovery).is_some())
     }
 
     /// Returns the period in which the run may have lost progress, unless its journal has that already.
@@ -65,7 +65,7 @@ impl Run {
 
     /// Returns whether the journal has a recovery from this loss or a later one, or a start that was checked for it.
     fn knows_of(&self, lost: LostPeriod) -> bool {
-        self.has_checked_start(lost) || self.last_catch_up().is_some_and(|state| state.lost.until >= lost.until)
+        self.has_checked_start(lost) || self.latest_recovery().is_some_and(|state| state.lost.until >= lost.until)
     }
 
     /// Returns whether a worker that knew of this loss has started the run.
@@ -113,7 +113,7 @@ impl Run {
     /// Returns the period in which the run's next calls may have happened already. The runs that it starts inherit it.
     #[doc(hidden)]
     pub fn lost_period(&self) -> Option<LostPeriod> {
-        self.catch_up().map(|state| LostPeriod { since: state.reached, ..state.lost })
+        self.active_recovery().map(|state| LostPeriod { since: state.reached, ..state.lost })
     }
 
     /// Returns the first events of a child, a detached run or a turn that this run starts `now`.
@@ -147,7 +147,7 @@ impl Run {
         if self.past_pivot() || self.held.is_some() {
             return None;
         }
-        match self.catch_up() {
+        match self.active_recovery() {
             Some(state) => state.deadline,
             None => self.deadline,
         }
@@ -156,7 +156,7 @@ impl Run {
     /// Returns the earliest time at which this wait can have elapsed in the lost execution.
     pub(crate) fn lost_timeout(&self, call: CallNumber, wait: &WaitState) -> Option<Timestamp> {
         // A sleep that starts at 11:05, after the restore, may have started at 10:05 in the lost execution.
-        if let Some(state) = self.catch_up()
+        if let Some(state) = self.active_recovery()
             && call.0 as usize >= state.shared_calls
             && let WaitKind::Sleep { length } | WaitKind::Signal { within: Some(length), .. } = &wait.kind
         {
@@ -179,7 +179,7 @@ impl Run {
 
     /// Returns whether the run and its children are at the same waits as before the latest loss, with time to spare.
     pub(crate) fn has_only_waited(&self) -> bool {
-        let Some(state) = self.last_catch_up() else { return false };
+        let Some(state) = self.latest_recovery() else { return false };
         let has_no_new_result = self.settled_calls().len() == state.shared_results;
         let has_time_to_spare = state.deadline.is_none_or(|deadline| deadline > state.lost.until);
         let is_idle_child = |call| state.children.get(&call) == Some(&true);
@@ -191,26 +191,26 @@ impl Run {
 impl Run {
     /// Returns whether the step has not been sent since a recovery put it in doubt.
     pub(crate) fn is_only_doubted(&self, call: CallNumber) -> bool {
-        let Some(state) = self.catch_up() else { return false };
+        let Some(state) = self.active_recovery() else { return false };
         let Some((_, attempts_when_doubted)) = state.doubted.get(&call) else { return false };
         self.step(call).is_some_and(|step| step.forward.started == *attempts_when_doubted)
     }
 
     /// Returns the calls that have got their results since the start of the lost period.
     pub(crate) fn results_since_loss(&self) -> &[CallNumber] {
-        let Some(state) = self.catch_up() else { return &[] };
+        let Some(state) = self.active_recovery() else { return &[] };
         &self.settled_calls()[state.shared_results..]
     }
 
     /// Returns those of [`Run::results_since_loss`] that no person has compared with the lost execution.
     pub(crate) fn untrusted_results(&self) -> &[CallNumber] {
-        let Some(state) = self.catch_up() else { return &[] };
+        let Some(state) = self.active_recovery() else { return &[] };
         &self.settled_calls()[state.trusted_results..]
     }
 
     /// Returns those of [`Run::untrusted_results`] that no call has followed yet.
     pub(crate) fn unused_results(&self) -> &[CallNumber] {
-        let Some(state) = self.catch_up() else { return &[] };
+        let Some(state) = self.active_recovery() else { return &[] };
         &self.settled_calls()[state.used_results.max(state.trusted_results)..]
     }
 

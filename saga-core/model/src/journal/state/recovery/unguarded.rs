@@ -12,13 +12,13 @@ impl Run {
     /// Returns whether the run may have done unguarded work that no review of its own will cover, so that it has to be
     /// listed for an operator.
     #[doc(hidden)]
-    pub fn has_escaped(&self, recovery: &Recovery) -> bool {
+    pub fn has_unreviewed_work(&self, recovery: &Recovery) -> bool {
         if self.has_unreviewed_claim(recovery) {
             return true;
         }
         let lost = recovery.lost;
         let is_unrecorded = self.unrecorded_loss(recovery).is_some();
-        let recorded = self.last_catch_up().filter(|state| state.lost.until == lost.until);
+        let recorded = self.latest_recovery().filter(|state| state.lost.until == lost.until);
         let is_affected = is_unrecorded || recorded.is_some();
         if !is_affected {
             return false;
