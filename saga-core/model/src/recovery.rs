@@ -1,6 +1,6 @@
 //! The record that a store has lost commits. It is an input of [`decide`](crate::decide).
 
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -132,27 +132,28 @@ impl Concern {
     pub const ALL: [Concern; 8] =
         [Self::Step, Self::Stop, Self::Path, Self::Undo, Self::Missing, Self::UndoKey, Self::Claim, Self::Twice];
 
-    /// Returns the error code, which is stored.
-    pub const fn code(self) -> &'static str {
+    /// Returns the error code of its reviews.
+    pub const fn code(self) -> Code {
         match self {
-            Concern::Step => "restored_step",
-            Concern::Stop => "restored_stop",
-            Concern::Path => "restored_path",
-            Concern::Undo => "restored_undo",
-            Concern::Missing => "restored_missing",
-            Concern::UndoKey => "restored_undo_key",
-            Concern::Claim => "restored_once",
-            Concern::Twice => "restored_twice",
+            Concern::Step => Code::RestoredStep,
+            Concern::Stop => Code::RestoredStop,
+            Concern::Path => Code::RestoredPath,
+            Concern::Undo => Code::RestoredUndo,
+            Concern::Missing => Code::RestoredMissing,
+            Concern::UndoKey => Code::RestoredUndoKey,
+            Concern::Claim => Code::RestoredOnce,
+            Concern::Twice => Code::RestoredTwice,
         }
     }
 
     /// Returns the concern that a failure reports, if any.
     pub fn of(report: &FailureReport) -> Option<Concern> {
-        Concern::ALL.into_iter().find(|concern| report.code.as_deref() == Some(concern.code()))
+        let code = Code::of(report)?;
+        Concern::ALL.into_iter().find(|concern| concern.code() == code)
     }
 
     pub(crate) fn report(self, lost: LostPeriod, message: &str) -> FailureReport {
         let message = format!("the store lost commits after {}: {message}", lost.since);
-        FailureReport::internal(crate::contract::Class::Unknown, self.code(), message)
+        self.code().report(crate::contract::Class::Unknown, message)
     }
 }

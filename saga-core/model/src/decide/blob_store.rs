@@ -7,8 +7,7 @@
 //! - The first attempts do not count against the step's retry policy.
 //! - If the failure lasts, `open_step` or `unknown_outcome` opens a review.
 
-use crate::contract::{Class, Retry, StepContract};
-use crate::exchange::FailureReport;
+use crate::contract::{Retry, StepContract};
 use crate::journal::{Phase, StepState};
 use std::time::Duration;
 
@@ -16,18 +15,13 @@ use std::time::Duration;
 /// policy. A time limit would not work here, because it would also run out while no worker is running.
 const UNCOUNTED_ATTEMPTS: u32 = 100;
 
-/// Returns the class of a failed attempt: `Unknown` if the blob store failed in an attempt that can have an effect, and
-/// otherwise the reported class.
-pub(super) fn class(report: &FailureReport, contract: &StepContract, phase: Phase) -> Class {
-    let can_have_an_effect = phase != Phase::Check && !contract.is_read_only();
-    if report.is_from_the_blob_store() && can_have_an_effect { Class::Unknown } else { report.class }
+/// Returns whether an attempt whose blob store has failed may have had an effect before that.
+pub(super) fn may_have_an_effect(contract: &StepContract, phase: Phase) -> bool {
+    phase != Phase::Check && !contract.is_read_only()
 }
 
-/// Returns the backoff before the next attempt, if this failure does not count against the retry policy.
-pub(super) fn uncounted_delay(step: &StepState, report: &FailureReport, jitter: f64) -> Option<Duration> {
+/// Returns the backoff after a failure of the blob store, unless that failure counts against the retry policy.
+pub(super) fn uncounted_delay(step: &StepState, jitter: f64) -> Option<Duration> {
     let attempts = step.forward.started;
-    if report.is_from_the_blob_store() && attempts <= UNCOUNTED_ATTEMPTS {
-        return Some(Retry::DEFAULT.delay(attempts, jitter));
-    }
-    None
+    if attempts <= UNCOUNTED_ATTEMPTS { Some(Retry::DEFAULT.delay(attempts, jitter)) } else { None }
 }

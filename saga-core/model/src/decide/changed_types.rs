@@ -8,13 +8,10 @@
 use super::Situation;
 use super::step_types::{CallValues, Conversion, unread_call};
 use crate::contract::{Class, Idempotency, StepContract};
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::journal::{Phase, RetryCause, StepState};
 use crate::run::CallNumber;
 use std::sync::Arc;
-
-/// The failure code of a review about converted values.
-const TYPE_CHANGED: &str = "type_changed";
 
 /// Returns the report for a step in doubt that a changed type keeps from being retried, or from trusting its check.
 pub(super) fn risk_of_step(
@@ -101,7 +98,7 @@ fn is_accepted(at: &Situation<'_>, call: CallNumber, step: &StepState, phase: Ph
         return false;
     }
     let latest_review = at.run.reviews.iter().rfind(|review| review.call == Some(call));
-    latest_review.is_some_and(|review| review.last.code.as_deref() == Some(TYPE_CHANGED))
+    latest_review.is_some_and(|review| Code::of(&review.last) == Some(Code::TypeChanged))
 }
 
 /// Returns whether the service could take a retry for a new request. That takes other values, and a service that goes
@@ -125,7 +122,7 @@ fn report(contract: &StepContract, conversion: &Conversion, risk: &str) -> Failu
         Some(field) => format!("converts `{}`", visible_path(contract, field)),
         None => "reads other values than the last attempt received".to_owned(),
     };
-    FailureReport::internal(Class::Unknown, TYPE_CHANGED, format!("a changed type {change}, so {risk}"))
+    Code::TypeChanged.report(Class::Unknown, format!("a changed type {change}, so {risk}"))
 }
 
 /// Shortens a path such as `card.holders["Ann"]` to `card` if that input is redacted, because a map's keys are data.

@@ -5,11 +5,8 @@
 //! found" even if the booking has appeared since. A repetition would prove nothing, so a review opens instead.
 
 use crate::contract::Class;
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::journal::{RetryCause, StepState};
-
-/// The code with which that release has deferred such an undo.
-const NOT_SETTLED: &str = "not_settled";
 
 /// Its message. A user's own error may have the same code, for example if a payment cannot be refunded yet.
 pub(super) const MESSAGE: &str = "the undo found nothing, but the step's request may still be in progress";
@@ -17,12 +14,12 @@ pub(super) const MESSAGE: &str = "the undo found nothing, but the step's request
 /// Returns the report for a review if the step's latest undo was such an undo, and no operator has decided since.
 pub(super) fn report(step: &StepState) -> Option<FailureReport> {
     let (last, _) = step.undo.last.as_deref()?;
-    let was_too_early = last.code.as_deref() == Some(NOT_SETTLED) && last.message == MESSAGE;
+    let was_too_early = Code::of(last) == Some(Code::NotSettled) && last.message == MESSAGE;
     let has_operator_decided = step.undo.urge != RetryCause::None;
     if !was_too_early || has_operator_decided {
         return None;
     }
     let message = "an earlier release sent the undo while the step's request could still be in progress, and it found \
                    nothing: look the effect up, undo it by hand if it exists, and mark the step as undone";
-    Some(FailureReport::internal(Class::Unknown, NOT_SETTLED, message))
+    Some(Code::NotSettled.report(Class::Unknown, message))
 }

@@ -308,7 +308,7 @@ pub fn abandoned_report(step: &str, kind: Discrepancy, by: &str) -> FailureRepor
     let state = if kind == Discrepancy::OnlyHere { "does not exist" } else { "exists" };
     let message =
         format!("{by} reports that the effect of `{step}` {state}. It was in doubt when the run was abandoned");
-    FailureReport::internal(Class::Unknown, kind.name(), message)
+    kind.code().report(Class::Unknown, message)
 }
 
 /// Returns the message for the review of a contradiction.
@@ -320,7 +320,7 @@ pub fn contradiction(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
             "differs from the journal in its output or attempt: it may have been applied twice"
         }
     };
-    FailureReport::internal(Class::Unknown, kind.name(), format!("{by} reports that the effect of `{step}` {state}"))
+    kind.code().report(Class::Unknown, format!("{by} reports that the effect of `{step}` {state}"))
 }
 
 /// Returns the reason for a pause with the cause [`PauseCause::MissingEffect`].

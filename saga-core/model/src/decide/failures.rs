@@ -2,7 +2,7 @@
 
 use super::{Next, Situation};
 use crate::contract::Class;
-use crate::exchange::{FailureReport, KEY_FORGOTTEN, StepErrorRecord};
+use crate::exchange::{Code, FailureReport, StepErrorRecord};
 use crate::journal::{Entry, Phase, StepState};
 use crate::run::{CallNumber, Timestamp};
 
@@ -39,13 +39,13 @@ pub(super) fn key_expired(last: &FailureReport) -> FailureReport {
          service whether the request took effect ({})",
         last.message
     );
-    FailureReport::internal(Class::Unknown, KEY_FORGOTTEN, message)
+    Code::KeyForgotten.report(Class::Unknown, message)
 }
 
 /// Returns the report for an undo that could do harm after a key has expired. `risk` says how.
 pub(super) fn undo_key_expired(risk: &str, last: &FailureReport) -> FailureReport {
     let message = format!("{risk}: check the state of the effect at that service before you retry ({})", last.message);
-    FailureReport::internal(Class::Unknown, KEY_FORGOTTEN, message)
+    Code::KeyForgotten.report(Class::Unknown, message)
 }
 
 /// Returns the report for a step, a check or an undo that has lost its worker too often in a row.
@@ -62,7 +62,7 @@ pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> 
          the process?",
         step.intended, step.step
     );
-    FailureReport::internal(Class::Unknown, "worker_lost", message)
+    Code::WorkerLost.report(Class::Unknown, message)
 }
 
 /// Returns the report for an effect whose undo window has closed. A late undo could find nothing and report success.
@@ -71,5 +71,5 @@ pub(super) fn undo_expired(step: &StepState, expiry: Timestamp) -> FailureReport
         "`{}` could be undone until {expiry}, which has passed: check the state of its effect at the remote service",
         step.step
     );
-    FailureReport::internal(Class::Refused, "undo_too_late", message)
+    Code::UndoTooLate.report(Class::Refused, message)
 }

@@ -14,7 +14,7 @@ use super::{
     races, requests, unwind, waits,
 };
 use crate::contract::Class;
-use crate::exchange::FailureReport;
+use crate::exchange::Code;
 use crate::journal::{Cause, Entry, Reason, StepState, Violation};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
@@ -188,7 +188,7 @@ fn follow_body(at: &Situation<'_>, branches: Branches) -> Next {
         BodyState::Returned(Ok(output), _) => after_success(at, output),
         BodyState::Returned(Err((error, message)), _) => after_error(at, error, message),
         BodyState::Stuck(reason) => {
-            at.review(None, Reason::ForwardExhausted, FailureReport::internal(Class::Unknown, "body_stuck", reason))
+            at.review(None, Reason::ForwardExhausted, Code::BodyStuck.report(Class::Unknown, reason))
         }
     }
 }

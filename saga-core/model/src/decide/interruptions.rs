@@ -6,7 +6,7 @@
 
 use super::outcome::Outcome;
 use crate::contract::{Class, OnUnknown, StepContract};
-use crate::exchange::FailureReport;
+use crate::exchange::Code;
 use crate::journal::Run;
 use crate::payload::Payload;
 use crate::run::CallNumber;
@@ -43,5 +43,5 @@ pub fn outcome_at_stop(run: &Run, interruption: Interruption) -> Outcome {
     }
     let message =
         "the attempt neither ended nor saved a new checkpoint within the budget of `run_due`: raise the budget";
-    Outcome::Failed(FailureReport::internal(Class::Unknown, "timed_out", message), None)
+    Outcome::Failed(Code::TimedOut.report(Class::Unknown, message), None)
 }

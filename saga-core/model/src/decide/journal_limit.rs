@@ -7,8 +7,8 @@
 
 use super::{BodyState, Situation};
 use crate::contract::Class;
-use crate::exchange::{FailureReport, FanOuts};
-use crate::journal::{JOURNAL_LIMIT_CODE, Run, StepState};
+use crate::exchange::{Code, FailureReport, FanOuts};
+use crate::journal::{Run, StepState};
 use crate::run::CallNumber;
 
 /// The number of entries at which forward work stops and a review opens. Undos may still add entries.
@@ -94,5 +94,5 @@ fn fan_outs(body: &BodyState) -> Option<&FanOuts> {
 }
 
 fn report(message: String) -> FailureReport {
-    FailureReport::internal(Class::Refused, JOURNAL_LIMIT_CODE, message)
+    Code::JournalLimit.report(Class::Refused, message)
 }

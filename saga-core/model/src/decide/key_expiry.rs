@@ -9,29 +9,29 @@
 
 use super::Situation;
 use crate::contract::{KeyMemory, StepContract};
-use crate::exchange::KEY_FORGOTTEN;
+use crate::exchange::Code;
 use crate::journal::{Phase, RulesVersion, Run, StepState};
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
 /// Returns whether the step relies on a key, is in doubt, and the remote service may have forgotten that key.
-pub(super) fn has_key_expired(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
-    KeyMemory::of(contract).is_some_and(|memory| is_key_expired(at.run, step, memory, at.now))
+pub(super) fn has_key_expired(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> bool {
+    KeyMemory::of(contract).is_some_and(|memory| is_key_expired(at.run, call, step, memory, at.now))
 }
 
 /// Returns whether the step is in doubt and its key may have expired. The time counts from the step's intent.
-pub fn is_key_expired(run: &Run, step: &StepState, memory: KeyMemory, now: Timestamp) -> bool {
+pub fn is_key_expired(run: &Run, call: CallNumber, step: &StepState, memory: KeyMemory, now: Timestamp) -> bool {
     if step.doubt.is_none() {
         return false;
     }
-    was_retry_withheld(step) || is_forgotten(run, memory, step.intended, now)
+    was_retry_withheld(run, call) || is_forgotten(run, memory, step.intended, now)
 }
 
 /// Returns whether the last attempt has not sent its request, because the key was too old.
 ///
 /// The step declares no `ttl`, but the HTTP client's preset knows that this service keeps keys for less than a day.
-fn was_retry_withheld(step: &StepState) -> bool {
-    step.forward.last.as_deref().is_some_and(|(last, _)| last.code.as_deref() == Some(KEY_FORGOTTEN))
+fn was_retry_withheld(run: &Run, call: CallNumber) -> bool {
+    run.failure_code(call, Phase::Forward) == Some(Code::KeyForgotten)
 }
 
 /// Returns whether the service may have forgotten, by `now`, a key that was first sent at `sent`.
@@ -64,7 +64,7 @@ pub(super) fn risk_of_undo(
         );
     }
     // A charge times out, and is undone two days later.
-    if has_key_expired(at, step, contract) && !at.run.has_key_warning(call) {
+    if has_key_expired(at, call, step, contract) && !at.run.has_key_warning(call) {
         return Some("the remote service may have forgotten the key of the step, so the undo could miss its effect");
     }
     None

@@ -73,7 +73,7 @@ pub use interruptions::{Interruption, can_resume, outcome_at_stop};
 pub use journal_limit::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, journal_limit};
 pub use key_expiry::{is_key_expired, undeclared_key_age};
 pub use late_items::{LateItem, survive_late_item};
-pub use outcome::{Outcome, outcome};
+pub use outcome::{AuthoredOutcome, Outcome, outcome};
 pub use pending::PendingRequests;
 pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};

@@ -8,7 +8,7 @@
 use super::journal_limit::check_call;
 use super::{Next, PendingRequests, Situation, children, declarations, identities, lost_inputs};
 use crate::contract::{Class, StepContract};
-use crate::exchange::{FailureReport, Limit, Request, RequestKind, WrittenInputs};
+use crate::exchange::{Code, Limit, Request, RequestKind, WrittenInputs};
 use crate::journal::{Entry, Reason, ValueKind, WaitKind, WaitName};
 use crate::journaled::Journaled;
 use crate::payload::Payload;
@@ -92,7 +92,7 @@ fn start_step(at: &Situation<'_>, request: &Request, name: &str, inputs: &Writte
              by another step",
             step.step
         );
-        let report = FailureReport::internal(Class::Unknown, "body_stuck", message);
+        let report = Code::BodyStuck.report(Class::Unknown, message);
         return at.review(None, Reason::ForwardExhausted, report);
     }
     // A deploy adds an irreversible step to a child saga, while a parent from before the deploy may still recall it.

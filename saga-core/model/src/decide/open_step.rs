@@ -17,7 +17,7 @@ use super::undo::undo;
 use super::unknown_outcome::{exhausted, resolve_doubt};
 use super::{CRASH_LIMIT, Next, Situation, children, start};
 use crate::contract::{Class, StepContract};
-use crate::exchange::{FailureReport, KEY_MISMATCH, KEY_REUSED};
+use crate::exchange::Code;
 use crate::journal::{Phase, Reason, RetryCause, StepState};
 use crate::run::CallNumber;
 
@@ -54,7 +54,7 @@ pub(super) fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, 
 fn after_operator_retry(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     // A review offers `retry` while the key is valid, and the operator chooses it two days later. The service may have
     // forgotten the key by then, and would apply the request again.
-    if has_key_expired(at, step, contract) {
+    if has_key_expired(at, call, step, contract) {
         return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
     }
     // A deploy has changed the step's input type, so the retry could differ from the request that is in doubt.
@@ -95,7 +95,8 @@ fn after_check_found_nothing(at: &Situation<'_>, call: CallNumber, step: &StepSt
 /// The last attempt has returned an error, or timed out.
 fn after_failed_attempt(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let failure = last_failure(step);
-    if has_unsent_writes(step, &failure) {
+    let code = at.run.failure_code(call, Phase::Forward);
+    if has_unsent_writes(step, code) {
         return at.review(Some(call), Reason::UnknownOutcome, failure);
     }
     if may_retry_after(failure.class, at, call, step, contract) && has_retry_budget(at, call, step, contract) {
@@ -105,7 +106,7 @@ fn after_failed_attempt(at: &Situation<'_>, call: CallNumber, step: &StepState, 
         return resolve_doubt(at, call, step, contract);
     }
     // The worker cannot reach the blob store. The step is not at fault, so the body must not get an error.
-    if failure.is_from_the_blob_store() {
+    if code == Some(Code::BlobStoreFailed) {
         return at.review(Some(call), Reason::ForwardExhausted, failure);
     }
     exhausted(at, call, step, contract)
@@ -115,8 +116,8 @@ fn after_failed_attempt(at: &Situation<'_>, call: CallNumber, step: &StepState, 
 ///
 /// A step sends two different writes under one key, and the HTTP client withholds the second. No retry would send it,
 /// and a check could find the first and take the step for complete. Only an operator may ask for that check.
-fn has_unsent_writes(step: &StepState, failure: &FailureReport) -> bool {
-    step.check.failed == 0 && matches!(failure.code.as_deref(), Some(KEY_REUSED | KEY_MISMATCH))
+fn has_unsent_writes(step: &StepState, code: Option<Code>) -> bool {
+    step.check.failed == 0 && matches!(code, Some(Code::KeyReused | Code::KeyMismatch))
 }
 
 /// Returns whether a retry is safe and useful after a failure of this class.

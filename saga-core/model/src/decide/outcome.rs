@@ -6,7 +6,7 @@
 
 use super::blob_store;
 use crate::contract::{Class, QuietPeriod, Retry, StepContract};
-use crate::exchange::{CheckResult, FailureReport, KEY_REUSED};
+use crate::exchange::{Author, CheckResult, Code, FailureReport};
 use crate::journal::{By, Entry, Look, Phase, RecoveryEvent, Run, StepState};
 use crate::key::UsedForms;
 use crate::payload::Payload;
@@ -50,17 +50,76 @@ pub fn outcome(
     started: Timestamp,
     jitter: f64,
 ) -> Vec<Entry> {
-    let Some(step) = run.step(call) else { return Vec::new() };
-    let attempt = Attempt { run, contract, call, step, phase, started, jitter };
-    let entry = match outcome {
-        Outcome::Done(output) => Entry::StepDone { call, output, by: By::Reply },
-        Outcome::Found(result) => attempt.checked(result),
-        Outcome::Undone => Entry::Undone { call, by: By::Reply },
-        Outcome::Failed(report, error) => attempt.failed(report, error),
-        Outcome::Deferred(report, error, requested_delay) => attempt.deferred(report, error, requested_delay),
-        Outcome::Interrupted => Entry::AttemptInterrupted { call, phase },
-    };
-    vec![entry]
+    AuthoredOutcome { outcome, author: Author::Engine }.entries(run, contract, call, phase, started, jitter)
+}
+
+/// The result of an attempt, and who has chosen its error code.
+#[derive(Debug, Clone)]
+pub struct AuthoredOutcome {
+    /// The result.
+    pub outcome: Outcome,
+    /// The author of its failure, if it has one.
+    pub author: Author,
+}
+
+impl AuthoredOutcome {
+    /// Returns the entries that record this outcome. The arguments are those of [`outcome`].
+    pub fn entries(
+        self,
+        run: &Run,
+        contract: &StepContract,
+        call: CallNumber,
+        phase: Phase,
+        started: Timestamp,
+        jitter: f64,
+    ) -> Vec<Entry> {
+        let Some(step) = run.step(call) else { return Vec::new() };
+        let has_reserved_name = self.outcome.failure().and_then(Code::of).is_some_and(Code::is_reserved);
+        let has_blob_store_failed = self.code() == Some(Code::BlobStoreFailed);
+        let attempt = Attempt { run, contract, call, step, phase, started, jitter, has_blob_store_failed };
+        let mut entries = vec![match self.outcome {
+            Outcome::Done(output) => Entry::StepDone { call, output, by: By::Reply },
+            Outcome::Found(result) => attempt.checked(result),
+            Outcome::Undone => Entry::Undone { call, by: By::Reply },
+            Outcome::Failed(report, error) => attempt.failed(report, error),
+            Outcome::Deferred(report, error, requested_delay) => attempt.deferred(report, error, requested_delay),
+            Outcome::Interrupted => Entry::AttemptInterrupted { call, phase },
+        }];
+        if has_reserved_name && self.author == Author::Application {
+            entries.push(Entry::OwnCodeUsed { call, phase });
+        }
+        entries
+    }
+
+    /// Returns the code of the failure, if the engine has chosen it.
+    pub(super) fn code(&self) -> Option<Code> {
+        match self.author {
+            Author::Engine => Code::of(self.outcome.failure()?),
+            Author::Application => None,
+        }
+    }
+
+    /// Returns what a later retry, check or undo must know about the attempt's use of its key.
+    pub fn needed_later(&self, contract: &StepContract, used: UsedForms) -> UsedForms {
+        match &self.outcome {
+            // The undo must name the effect as the step did.
+            Outcome::Done(_) if contract.is_compensable() => used.answered(),
+            Outcome::Done(_) | Outcome::Found(_) | Outcome::Undone => UsedForms::default(),
+            Outcome::Failed(report, _) | Outcome::Deferred(report, ..) => {
+                // An undo sends two different writes under one key, and the second is withheld. The first was sent,
+                // whatever the class of the failure.
+                let is_partly_sent = self.code() == Some(Code::KeyReused);
+                if report.class == Class::Unknown || is_partly_sent { used } else { UsedForms::default() }
+            }
+            Outcome::Interrupted => used,
+        }
+    }
+}
+
+impl From<Outcome> for AuthoredOutcome {
+    fn from(outcome: Outcome) -> Self {
+        AuthoredOutcome { outcome, author: Author::Engine }
+    }
 }
 
 /// An attempt that has ended. `run` and `step` do not have its outcome yet.
@@ -72,6 +131,7 @@ struct Attempt<'a> {
     phase: Phase,
     started: Timestamp,
     jitter: f64,
+    has_blob_store_failed: bool,
 }
 
 impl Attempt<'_> {
@@ -130,8 +190,9 @@ impl Attempt<'_> {
     fn failed(&self, report: FailureReport, error: Option<Payload>) -> Entry {
         let Attempt { call, phase, .. } = *self;
         let report = self.classify(report);
-        if phase == Phase::Forward
-            && let Some(again_in) = blob_store::uncounted_delay(self.step, &report, self.jitter)
+        if self.has_blob_store_failed
+            && phase == Phase::Forward
+            && let Some(again_in) = blob_store::uncounted_delay(self.step, self.jitter)
         {
             return Entry::AttemptDeferred { call, phase, report, error, again_in };
         }
@@ -167,13 +228,15 @@ impl Attempt<'_> {
     }
 
     /// Corrects the class of a failure where the engine knows better than the step.
-    fn classify(&self, report: FailureReport) -> FailureReport {
-        let class = match blob_store::class(&report, self.contract, self.phase) {
-            // A transactional step times out. It has not committed, so it has no effect.
-            Class::Unknown if self.step.transactional => Class::Transient,
-            class => class,
-        };
-        FailureReport { class, ..report }
+    fn classify(&self, mut report: FailureReport) -> FailureReport {
+        if self.has_blob_store_failed && blob_store::may_have_an_effect(self.contract, self.phase) {
+            report.class = Class::Unknown;
+        }
+        // A transactional step times out. It has not committed, so it has no effect.
+        if report.class == Class::Unknown && self.step.transactional {
+            report.class = Class::Transient;
+        }
+        report
     }
 }
 
@@ -201,20 +264,10 @@ impl Outcome {
         }
     }
 
-    /// Returns what a later retry, check or undo must know about the attempt's use of its key.
-    #[doc(hidden)]
-    pub fn needed_later(&self, contract: &StepContract, used: UsedForms) -> UsedForms {
+    fn failure(&self) -> Option<&FailureReport> {
         match self {
-            // The undo must name the effect as the step did.
-            Outcome::Done(_) if contract.is_compensable() => used.answered(),
-            Outcome::Done(_) | Outcome::Found(_) | Outcome::Undone => UsedForms::default(),
-            Outcome::Failed(report, _) | Outcome::Deferred(report, ..) => {
-                // An undo sends two different writes under one key, and the second is withheld. The first was sent,
-                // whatever the class of the failure.
-                let is_partly_sent = report.code.as_deref() == Some(KEY_REUSED);
-                if report.class == Class::Unknown || is_partly_sent { used } else { UsedForms::default() }
-            }
-            Outcome::Interrupted => used,
+            Outcome::Failed(report, _) | Outcome::Deferred(report, ..) => Some(report),
+            Outcome::Done(_) | Outcome::Found(_) | Outcome::Undone | Outcome::Interrupted => None,
         }
     }
 

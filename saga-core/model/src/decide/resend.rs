@@ -29,7 +29,7 @@ pub(super) fn may_resend(at: &Situation<'_>, call: CallNumber, step: &StepState,
         return false;
     }
     // An outage has lasted longer than the service keeps the key, so a retry would count as a new request.
-    if has_key_expired(at, step, contract) {
+    if has_key_expired(at, call, step, contract) {
         return false;
     }
     // A deploy has changed the step's input type, so a retry could differ from the request that is in doubt.

@@ -2,13 +2,19 @@
 
 use super::{Next, Situation, actions, key_expiry, summary};
 use crate::contract::{Class, StepContract};
-use crate::exchange::{FailureReport, cut};
+use crate::exchange::{Code, FailureReport, cut};
 use crate::journal::{Action, Cause, Entry, Reason, RunPhase, StepState};
 use crate::run::{CallNumber, Timestamp};
 
 impl Situation<'_> {
     /// Opens a review of a call, or of the run as a whole. `last` tells the person what has happened.
     pub(super) fn review(&self, call: Option<CallNumber>, reason: Reason, mut last: FailureReport) -> Next {
+        // A step fails with its own `once_conflict`, for example. Every reader of the review would take it for ours.
+        if call.is_some_and(|call| self.run.has_own_code(call, &last))
+            && let Some(code) = last.code.take()
+        {
+            last.message = cut(&format!("{code}: {}", last.message));
+        }
         if let Some((expiry, step)) = self.next_undo_expiry() {
             last.message =
                 cut(&format!("{} (decide before {expiry}: `{step}` can be undone until then)", last.message));
@@ -44,8 +50,8 @@ impl Situation<'_> {
         step: Option<&StepState>,
         contract: Option<&StepContract>,
     ) -> Vec<Action> {
-        let key_has_expired = match (step, contract) {
-            (Some(step), Some(contract)) => key_expiry::has_key_expired(self, step, contract),
+        let key_has_expired = match (call, step, contract) {
+            (Some(call), Some(step), Some(contract)) => key_expiry::has_key_expired(self, call, step, contract),
             _ => false,
         };
         let mut actions = actions::available_actions(reason, self.run, call, contract, key_has_expired);
@@ -93,10 +99,10 @@ impl Situation<'_> {
 /// Converts the cause of an unwind into a failure report, so that a review can show it next to the undo's failure.
 fn report_of(cause: &Cause) -> FailureReport {
     let code = match cause {
-        Cause::Refused { .. } => "refused",
-        Cause::Cancelled { .. } => "cancelled",
-        Cause::DeadlineExceeded => "deadline",
-        Cause::Decided { .. } => "decided",
+        Cause::Refused { .. } => Code::Refused,
+        Cause::Cancelled { .. } => Code::Cancelled,
+        Cause::DeadlineExceeded => Code::Deadline,
+        Cause::Decided { .. } => Code::Decided,
     };
-    FailureReport::internal(Class::Refused, code, summary::describe_cause(cause))
+    code.report(Class::Refused, summary::describe_cause(cause))
 }

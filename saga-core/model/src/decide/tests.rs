@@ -2,9 +2,10 @@
 
 use super::walk::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, Walk, refold, world};
 use super::*;
-use crate::contract::{Idempotency, Needs, Reversibility};
+use crate::contract::{Class, Idempotency, Needs, Reversibility, StepContract};
 use crate::definition::{Fingerprint, Node, NodeKind};
-use crate::journal::{Action, RulesVersion, WaitKind};
+use crate::exchange::FailureReport;
+use crate::journal::{Action, Cause, Phase, Reason, RulesVersion, WaitKind};
 use crate::run::RunId;
 use proptest::prelude::*;
 use std::time::Duration;

@@ -20,7 +20,7 @@ use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::{CRASH_LIMIT, Next, Situation, start};
 use crate::contract::{Class, OnUnknown, StepContract};
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::journal::{Look, Phase, Reason, RetryCause, RunPhase, StepState};
 use crate::run::CallNumber;
 
@@ -111,7 +111,7 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
         return record_failure(call, step);
     }
     // The service may have forgotten the key, so an undo could find nothing although the effect exists.
-    if has_key_expired(at, step, contract) {
+    if has_key_expired(at, call, step, contract) {
         return review(key_expired(&last_failure(step)));
     }
     // While the service is still working on the request, an undo could find nothing, and the effect appear after it.
@@ -131,8 +131,8 @@ fn cause_outside_the_step(
     contract: &StepContract,
 ) -> Option<FailureReport> {
     // A charge succeeds, but its large output cannot be written to the blob store.
-    if let Some(failure) = blob_store_failure(step) {
-        return Some(if has_key_expired(at, step, contract) { key_expired(failure) } else { failure.clone() });
+    if let Some(failure) = blob_store_failure(at, call, step) {
+        return Some(if has_key_expired(at, call, step, contract) { key_expired(failure) } else { failure.clone() });
     }
     // The store was restored, and the step is in doubt although it may never have been sent.
     if at.run.is_only_doubted(call) {
@@ -140,19 +140,17 @@ fn cause_outside_the_step(
     }
     // A deploy has changed the step's input type, which prevents a retry or a reliable check. If the key has expired
     // too, the deploy is not the only cause.
-    if has_key_expired(at, step, contract) {
+    if has_key_expired(at, call, step, contract) {
         return None;
     }
     risk_of_step(at, call, step, contract)
 }
 
 /// Returns the last failure of the check, or else of the step, if the blob store has caused it.
-fn blob_store_failure(step: &StepState) -> Option<&FailureReport> {
-    for attempts in [&step.check, &step.forward] {
-        if let Some((failure, _)) = attempts.last.as_deref()
-            && failure.is_from_the_blob_store()
-        {
-            return Some(failure);
+fn blob_store_failure<'a>(at: &Situation<'_>, call: CallNumber, step: &'a StepState) -> Option<&'a FailureReport> {
+    for phase in [Phase::Check, Phase::Forward] {
+        if at.run.failure_code(call, phase) == Some(Code::BlobStoreFailed) {
+            return step.attempts(phase).last.as_deref().map(|(failure, _)| failure);
         }
     }
     None

@@ -5,13 +5,10 @@
 //! it did not arrive while the burst's shared review was open.
 
 use crate::contract::Class;
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::journal::{ReviewKind, Run};
 use crate::run::Timestamp;
 use std::time::Duration;
-
-/// The code of the review.
-pub const UNREADABLE_SIGNAL: &str = "unreadable_signal";
 
 /// From this position in a burst on, a review also covers the signals that arrive while it is open.
 const FIRST_SHARED_REVIEW: u32 = 32;
@@ -63,7 +60,7 @@ impl UnreadableSignal<'_> {
              and resume the run. If the run no longer waits, check its outcome{flood}",
             run.first_turn().unwrap_or(run.id),
         );
-        let report = FailureReport::internal(Class::Unknown, UNREADABLE_SIGNAL, message);
+        let report = Code::UnreadableSignal.report(Class::Unknown, message);
         SignalReview { number: ReviewKind::number_for_unreadable(item), report, since: arrived }
     }
 }

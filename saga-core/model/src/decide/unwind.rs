@@ -7,7 +7,7 @@ use super::undo::undo;
 use super::unknown_outcome::{fail, resolve_doubt};
 use super::{Next, Situation, children};
 use crate::contract::{Class, Reversibility, StepContract};
-use crate::exchange::FailureReport;
+use crate::exchange::Code;
 use crate::journal::{Cause, End, Entry, Reason, StepState, StepStatus};
 use crate::run::CallNumber;
 
@@ -75,7 +75,7 @@ fn undo_completed_step(
         // The compiler and `past_pivot` should make this unreachable. If they do not, a person decides.
         Reversibility::Irreversible => {
             let message = format!("`{}` cannot be undone", step.step);
-            let report = FailureReport::internal(Class::Refused, "irreversible", message);
+            let report = Code::Irreversible.report(Class::Refused, message);
             Some(at.review(Some(call), Reason::UndoFailed, report))
         }
     }

@@ -17,28 +17,6 @@ pub const NO_ERROR: &[u8] = b"null";
 /// The maximum length of a failure's message, code or reference, in bytes.
 pub(crate) const LONGEST_TEXT: usize = 2_048;
 
-/// The code of a failure that is caused by an unavailable or wrong blob store.
-pub const BLOB_STORE_FAILED: &str = "blob_store_failed";
-
-/// The code of an unknown error with which a step reports that the service is still working on its request.
-pub const IN_PROGRESS: &str = "in_progress";
-
-/// The code of an attempt that has reported nothing within its step's `heartbeat`.
-pub const HEARTBEAT_MISSED: &str = "heartbeat_missed";
-
-/// The code of an output that cannot be journaled.
-pub const UNRECORDABLE: &str = "unrecordable_output";
-
-/// The code of an attempt that tried to send two different writes under one key. Only the first was sent, so the effect
-/// is incomplete even if a check finds it.
-pub const KEY_REUSED: &str = "key_reused";
-
-/// The code of a failure that is caused by naming an effect by another key, form or header than the service has seen.
-pub const KEY_MISMATCH: &str = "key_mismatch";
-
-/// The code of a review, or of a withheld request, whose cause is that the remote service may have forgotten a key.
-pub const KEY_FORGOTTEN: &str = "key_forgotten";
-
 /// The error type of a step, which states whether the effect may exist. Use `#[derive(Failure)]`, with
 /// `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]` on every variant.
 ///
@@ -156,10 +134,6 @@ impl FailureReport {
     #[doc(hidden)]
     pub fn internal(class: Class, code: &str, message: impl AsRef<str>) -> FailureReport {
         FailureReport { class, code: Some(code.to_owned()), reference: None, message: cut(message.as_ref()) }
-    }
-
-    pub(crate) fn is_from_the_blob_store(&self) -> bool {
-        self.code.as_deref() == Some(BLOB_STORE_FAILED)
     }
 }
 

@@ -4,6 +4,7 @@
 //! which a replay reproduces. The body never sees a store, a clock or a cancellation; a suspended body is simply not
 //! polled.
 
+mod codes;
 mod failure;
 mod fan_outs;
 mod inputs;
@@ -12,9 +13,9 @@ mod positions;
 mod reread;
 mod unread;
 
+pub use codes::{Advice, Author, Code};
 pub use failure::{
-    BLOB_STORE_FAILED, Basis, CheckResult, Failure, FailureReport, HEARTBEAT_MISSED, IN_PROGRESS, KEY_FORGOTTEN,
-    KEY_MISMATCH, KEY_REUSED, NO_ERROR, StepError, StepErrorRecord, UNRECORDABLE, Unanswered, catch_panic, cut,
+    Basis, CheckResult, Failure, FailureReport, NO_ERROR, StepError, StepErrorRecord, Unanswered, catch_panic, cut,
     display_safely,
 };
 pub use fan_outs::FanOuts;

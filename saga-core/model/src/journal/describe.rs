@@ -4,7 +4,7 @@ use super::{
     By, Cause, ChildReport, Decision, Delay, End, Entry, HandoverEvent, Look, PauseCause, Phase, RecoveryEvent,
     ReviewKind, ValueKind, WaitKind,
 };
-use crate::exchange::{FailureReport, StepErrorRecord};
+use crate::exchange::{Code, FailureReport, StepErrorRecord};
 use crate::payload::PayloadError;
 use crate::run::Timestamp;
 
@@ -53,7 +53,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::AttemptDeferred { phase, report, again_in, .. } => {
             let phase = phase_text(*phase);
             let why = failure_text(report);
-            let by = if report.is_from_the_blob_store() { "" } else { " by the remote service" };
+            let by = if Code::of(report) == Some(Code::BlobStoreFailed) { "" } else { " by the remote service" };
             format!("{phase} was deferred{by}: {why}; again in {again_in:?}")
         }
         Entry::AttemptLost { phase, .. } => {
@@ -107,6 +107,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::FailureIdentified { at, evidence, .. } => reported_failure_text(*at, evidence),
         Entry::ValuesConverted { .. } => "reads its recorded values with a changed type".to_owned(),
         Entry::CheckpointSaved(_) => "has saved a checkpoint".to_owned(),
+        Entry::OwnCodeUsed { .. } => "chose that error code itself".to_owned(),
         Entry::KeyRenewed { .. } => "gets a new idempotency key".to_owned(),
         Entry::ClaimRequested { name, .. } => format!("requests the claim on its `{name}`"),
         Entry::ClaimTaken { .. } => "holds its claim".to_owned(),
@@ -251,7 +252,6 @@ fn handover_text(event: &HandoverEvent) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::exchange::BLOB_STORE_FAILED;
 
     #[test]
     fn a_failed_blob_store_is_not_blamed_on_the_remote_service() {
@@ -260,6 +260,6 @@ mod tests {
             let (call, phase, again_in) = (crate::run::CallNumber(0), Phase::Forward, std::time::Duration::ZERO);
             entry(&Entry::AttemptDeferred { call, phase, report, error: None, again_in }).contains("the remote service")
         };
-        assert_eq!(["throttled", BLOB_STORE_FAILED].map(blames_the_remote), [true, false]);
+        assert_eq!(["throttled", Code::BlobStoreFailed.name()].map(blames_the_remote), [true, false]);
     }
 }

@@ -27,6 +27,6 @@ pub use error::Broken;
 pub(crate) use fold::worker_lost;
 pub(crate) use state::CatchUp;
 pub use state::{
-    Attempts, Backoff, BreakerWait, CallState, ChildState, ClaimStatus, ConvertedValues, FailingCall,
-    JOURNAL_LIMIT_CODE, OnceClaim, RetryCause, Run, RunPhase, StepState, StepStatus, ValueKind, ValueState, WaitState,
+    Attempts, Backoff, BreakerWait, CallState, ChildState, ClaimStatus, ConvertedValues, FailingCall, OnceClaim,
+    RetryCause, Run, RunPhase, StepState, StepStatus, ValueKind, ValueState, WaitState,
 };

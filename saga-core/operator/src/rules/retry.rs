@@ -39,7 +39,7 @@ impl OperatorClient {
             && let Some(step) = run.step(call)
             && let Some(retention) = retentions.get(&step.step)
         {
-            return Ok(is_key_expired(&run, step, *retention, self.now().await?));
+            return Ok(is_key_expired(&run, call, step, *retention, self.now().await?));
         }
         Ok(false)
     }

@@ -1,23 +1,25 @@
 //! Which failures count towards opening a breaker, and how an outage keeps them from using up a retry policy.
 
 use crate::contract::{Breaker, Class, OnUnknown, Retry, StepContract};
-use crate::decide::outcome::{Outcome, policy};
-use crate::exchange::{BLOB_STORE_FAILED, FailureReport, KEY_MISMATCH, KEY_REUSED, UNRECORDABLE};
+use crate::decide::outcome::{AuthoredOutcome, Outcome, policy};
+use crate::exchange::{Code, FailureReport};
 use crate::journal::{Entry, Phase, Run};
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
 /// Returns `Ok` if the service has answered an attempt, `Err` if it has failed, and `None` if the outcome shows neither.
-pub fn verdict(outcome: &Outcome) -> Option<Result<(), &FailureReport>> {
-    let report = match outcome {
+pub fn verdict(result: &AuthoredOutcome) -> Option<Result<(), &FailureReport>> {
+    let report = match &result.outcome {
         Outcome::Done(_) | Outcome::Found(_) | Outcome::Undone => return Some(Ok(())),
         Outcome::Interrupted => return None,
         Outcome::Failed(report, _) | Outcome::Deferred(report, ..) => report,
     };
-    let code = report.code.as_deref();
-    let is_our_fault = matches!(code, Some(BLOB_STORE_FAILED | KEY_MISMATCH | KEY_REUSED | UNRECORDABLE | "panicked"));
+    let is_our_fault = matches!(
+        result.code(),
+        Some(Code::BlobStoreFailed | Code::KeyMismatch | Code::KeyReused | Code::UnrecordableOutput | Code::Panicked)
+    );
     // A service that answers 429 with `Retry-After` is up, and sets the pace itself.
-    let is_throttled = code == Some("http_429") && matches!(outcome, Outcome::Deferred(..));
+    let is_throttled = report.code.as_deref() == Some("http_429") && matches!(result.outcome, Outcome::Deferred(..));
     if is_our_fault || is_throttled {
         return None;
     }
@@ -37,7 +39,7 @@ pub struct ServiceFailure {
 
 impl ServiceFailure {
     /// Keeps the failure that `entry` records from counting against its retry policy if it is part of an outage.
-    pub fn excuse(self, run: &Run, contract: &StepContract, entry: Entry, jitter: f64) -> Entry {
+    pub fn defer_during_outage(self, run: &Run, contract: &StepContract, entry: Entry, jitter: f64) -> Entry {
         let Entry::AttemptFailed { call, phase, report, error, again_in } = entry else { return entry };
         let policy = policy(contract, phase);
         // A payment without a key has timed out, for example. Not even an outage allows another attempt.

@@ -12,9 +12,3 @@ pub use failures::{ServiceFailure, verdict};
 pub use passes::demands;
 pub(super) use passes::take_passes;
 pub(super) use wait::hold_back;
-
-/// The code of the review of a call that has waited for its breaker's `max_wait`.
-pub const BREAKER_OPEN: &str = "breaker_open";
-
-/// The code of a call that waits only because an operator has opened its breaker.
-pub const MAINTENANCE: &str = "maintenance";

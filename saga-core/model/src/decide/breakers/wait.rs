@@ -4,15 +4,14 @@
 //! because the service has recovered. If none comes within the breaker's `max_wait`, it opens a review.
 
 use super::failures::is_repeatable;
-use super::{BREAKER_OPEN, MAINTENANCE};
 use crate::contract::{Breaker, Class, StepContract};
 use crate::decide::key_expiry::next_expiry;
 use crate::decide::permits::OpenBreaker;
 use crate::decide::takeover::after_lost_request;
 use crate::decide::{Next, Situation};
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::journal::{BreakerHold, Entry, Phase, Reason, StepState};
-use crate::outage::{Lane, Outage};
+use crate::outage::{Lane, Outage, Trigger};
 use crate::run::{CallNumber, Timestamp};
 
 /// Returns the decision for an attempt that is due, unless its breaker is closed or has given it a pass.
@@ -109,8 +108,8 @@ impl HeldAttempt<'_> {
     fn join_queue(&self) -> Next {
         let name = self.breaker.name;
         let (code, cause) = match &self.outage.trigger {
-            Some(trigger) => (trigger.code.as_deref().unwrap_or(BREAKER_OPEN), "because its service keeps failing"),
-            None => (MAINTENANCE, "for maintenance"),
+            Some(trigger) => (code_to_show(trigger), "because its service keeps failing"),
+            None => (Code::Maintenance.name(), "for maintenance"),
         };
         let message = format!("the circuit breaker `{name}` is open {cause}");
         Next::Write(vec![Entry::BreakerAwaited(BreakerHold {
@@ -144,6 +143,15 @@ impl HeldAttempt<'_> {
         };
         let name = self.breaker.name;
         let message = format!("the call has waited at the circuit breaker `{name}` since {delayed_since}");
-        self.at.review(Some(self.call), reason, FailureReport::internal(class, BREAKER_OPEN, message))
+        self.at.review(Some(self.call), reason, Code::BreakerOpen.report(class, message))
+    }
+}
+
+/// A waiting call shows the code of the failure that has opened the breaker, so that operators see one cause. A reserved
+/// code would make the call seem to have that problem itself.
+fn code_to_show(trigger: &Trigger) -> &str {
+    match trigger.code.as_deref() {
+        Some(code) if !Code::named(code).is_some_and(Code::is_reserved) => code,
+        _ => Code::BreakerOpen.name(),
     }
 }

@@ -5,7 +5,7 @@
 use super::role::Role;
 use crate::contract::Class;
 use crate::decide::{Blocker, Next, Situation, permits};
-use crate::exchange::FailureReport;
+use crate::exchange::Code;
 use crate::journal::{Reason, RunPhase};
 use crate::run::RunId;
 
@@ -60,5 +60,5 @@ fn review_endless_wait(at: &Situation<'_>, holder: RunId) -> Next {
         "the run needs its `exclusive` key, which the endless saga of run {holder} holds across turns: end that saga, \
          then retry"
     );
-    at.review(None, reason, FailureReport::internal(Class::Transient, "key_held", message))
+    at.review(None, reason, Code::KeyHeld.report(Class::Transient, message))
 }

@@ -93,6 +93,7 @@ impl Role<'_> {
             | Entry::TakenOver { .. }
             | Entry::Looked { .. }
             | Entry::CheckpointSaved(_)
+            | Entry::OwnCodeUsed { .. }
             | Entry::StepDone { .. }
             | Entry::StepFailed { .. }
             | Entry::Undone { .. }

@@ -13,13 +13,10 @@ pub use register::{ClaimRecord, HolderRun, REGISTER_PREFIX, Update, confirm, con
 
 use super::{Next, Situation};
 use crate::contract::{Class, StepContract};
-use crate::exchange::FailureReport;
-use crate::journal::{Action, ClaimStatus, Discrepancy, Entry, Holder, Reason, ReviewKind, Run, StepState, Violation};
+use crate::exchange::{Code, FailureReport};
+use crate::journal::{Action, ClaimStatus, Entry, Holder, Reason, ReviewKind, Run, StepState, Violation};
 use crate::run::{CallNumber, RunId, Timestamp};
 use std::time::Duration;
-
-/// The code of the review about a [`changed_key`].
-pub const KEY_CHANGED: &str = "once_key_changed";
 
 /// The time for which a claim outlives a purge, if the step declares none: a little over a yearly billing cycle.
 const DEFAULT_REMEMBERED: Duration = Duration::from_secs(400 * 86_400);
@@ -85,7 +82,7 @@ pub fn late_conflict(run: &Run, call: CallNumber, holder: Holder) -> Option<Fail
         "`{step}` was sent before it declared `once`, and call {} of run {} has the same `{name}`: the effect may exist twice",
         holder.call, holder.run
     );
-    Some(FailureReport::internal(Class::Unknown, Discrepancy::AmountDiffers.name(), message))
+    Some(Code::AmountDiffers.report(Class::Unknown, message))
 }
 
 /// Returns the number and the report of the non-blocking review that `entry` opens if its step has changed its `once`
@@ -109,5 +106,5 @@ pub fn changed_key(
         "`{step}` does not reproduce the `once` key that run {earlier} has claimed. Unless only an input was renamed, \
          calls can repeat earlier effects: restore the key's name and value, and look for duplicates since the deploy"
     );
-    Some((ReviewKind::number_for_changed_key(index), FailureReport::internal(Class::Unknown, KEY_CHANGED, message)))
+    Some((ReviewKind::number_for_changed_key(index), Code::OnceKeyChanged.report(Class::Unknown, message)))
 }

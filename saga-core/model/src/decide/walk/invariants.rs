@@ -85,7 +85,7 @@ fn check_entry(at: &Situation<'_>, run: &Run, entry: &Entry) {
             match phase {
                 Phase::Forward => {
                     check_retry(forward, step, contract);
-                    let key_expired = super::super::key_expiry::has_key_expired(at, step, contract);
+                    let key_expired = super::super::key_expiry::has_key_expired(at, *call, step, contract);
                     assert!(!key_expired, "`{}` is retried although its key may have expired", step.step);
                 }
                 Phase::Check => assert!(contract.verification.is_some(), "`{}` cannot be looked up", step.step),

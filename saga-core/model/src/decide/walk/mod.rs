@@ -18,7 +18,7 @@ pub use world::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, world};
 use super::*;
 use crate::contract::{Class, Idempotency, StepContract};
 use crate::exchange::{CheckResult, FailureReport};
-use crate::journal::{Action, Cause, Phase, Reason, StepState};
+use crate::journal::Phase;
 use crate::journal::{Action, Decision, End, Parent, StepStatus};
 use crate::run::RunId;
 use body::Body;

@@ -73,6 +73,7 @@ impl Entry {
             Entry::Handover(_) => "handover",
             Entry::ContextSet(_) => "context_set",
             Entry::CheckpointSaved(_) => "checkpoint_saved",
+            Entry::OwnCodeUsed { .. } => "own_code_used",
         }
     }
 
@@ -116,6 +117,7 @@ impl Entry {
             | Entry::Valued { call, .. }
             | Entry::EffectReported { call, .. }
             | Entry::FailureIdentified { call, .. }
+            | Entry::OwnCodeUsed { call, .. }
             | Entry::StateShown { call, .. }
             | Entry::RequestAnswered { call, .. }
             | Entry::SignalReceived { call, .. }
@@ -159,6 +161,7 @@ impl Entry {
             | Entry::Handover(_)
             | Entry::ContextSet(_)
             | Entry::CheckpointSaved(_)
+            | Entry::OwnCodeUsed { .. }
             | Entry::StepIntended { .. }
             | Entry::StepQueued { .. }
             | Entry::BreakerAwaited(_)

@@ -591,4 +591,8 @@ pub enum Entry {
     ContextSet(Payload),
     /// The running attempt has saved a checkpoint. The end of the attempt follows. Since journal format 17.
     CheckpointSaved(SavedCheckpoint),
+    /// The failure just recorded is the application's, although the engine reserves its code. Since journal format 17.
+    #[non_exhaustive]
+    #[allow(missing_docs, reason = "the fields are those of `AttemptFailed`")]
+    OwnCodeUsed { call: CallNumber, phase: Phase },
 }

@@ -67,6 +67,7 @@ impl Entry {
             | Entry::DeadlineSet { .. }
             | Entry::Recovery(_)
             | Entry::Handover(_)
+            | Entry::OwnCodeUsed { .. }
             | Entry::WentBack { .. }
             | Entry::BackoffEnded { .. }
             | Entry::Dismissed { .. }

@@ -1,6 +1,6 @@
 //! Reviews: why a person must decide, and the decisions that are possible.
 
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -82,10 +82,16 @@ pub enum Discrepancy {
 impl Discrepancy {
     /// Returns the name, which is also the failure code of its review.
     pub fn name(self) -> &'static str {
+        self.code().name()
+    }
+
+    /// Returns the error code of its reviews.
+    #[doc(hidden)]
+    pub fn code(self) -> Code {
         match self {
-            Discrepancy::OnlyThere => "only_there",
-            Discrepancy::OnlyHere => "only_here",
-            Discrepancy::AmountDiffers => "amount_differs",
+            Discrepancy::OnlyThere => Code::OnlyThere,
+            Discrepancy::OnlyHere => Code::OnlyHere,
+            Discrepancy::AmountDiffers => Code::AmountDiffers,
         }
     }
 }

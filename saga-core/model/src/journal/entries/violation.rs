@@ -1,7 +1,7 @@
 //! The declarations that a run can be about to violate. The run then opens a review instead.
 
 use crate::contract::Class;
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 
 /// The rule that has stopped a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,15 +21,15 @@ pub enum Violation {
 }
 
 impl Violation {
-    /// Returns the failure code of its reviews, which is stored.
-    pub const fn code(self) -> &'static str {
+    /// Returns the error code of its reviews.
+    pub const fn code(self) -> Code {
         match self {
-            Violation::Unmet => "requirement_unmet",
-            Violation::NoUndo => "no_undo",
-            Violation::UndoAfterPivot => "undo_after_pivot",
-            Violation::ErrorAfterPivot => "err_after_pivot",
-            Violation::Leftover => "effect_left_over",
-            Violation::Duplicate => "once_conflict",
+            Violation::Unmet => Code::RequirementUnmet,
+            Violation::NoUndo => Code::NoUndo,
+            Violation::UndoAfterPivot => Code::UndoAfterPivot,
+            Violation::ErrorAfterPivot => Code::ErrAfterPivot,
+            Violation::Leftover => Code::EffectLeftOver,
+            Violation::Duplicate => Code::OnceConflict,
         }
     }
 
@@ -37,10 +37,11 @@ impl Violation {
     pub fn of(report: &FailureReport) -> Option<Violation> {
         use Violation::{Duplicate, ErrorAfterPivot, Leftover, NoUndo, UndoAfterPivot, Unmet};
         let all = [Unmet, NoUndo, UndoAfterPivot, ErrorAfterPivot, Leftover, Duplicate];
-        all.into_iter().find(|violation| report.code.as_deref() == Some(violation.code()))
+        let code = Code::of(report)?;
+        all.into_iter().find(|violation| violation.code() == code)
     }
 
     pub(crate) fn report(self, message: String) -> FailureReport {
-        FailureReport::internal(Class::Refused, self.code(), message)
+        self.code().report(Class::Refused, message)
     }
 }

@@ -5,7 +5,7 @@
 
 use super::Rejection;
 use crate::contract::Class;
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::journal::entries::{Look, Phase, SavedCheckpoint};
 use crate::journal::state::{
     ConvertedValues, RequestsInFlight, RetryCause, Run, StepState, StepStatus, UnansweredAttempt,
@@ -103,7 +103,7 @@ impl Run {
     /// its step in doubt, whatever the attempt then returns. The rules for unknown outcomes decide what follows.
     pub(super) fn save_checkpoint(&mut self, saved: &SavedCheckpoint, at: Timestamp) -> Result<(), Rejection> {
         let message = "the step has saved a checkpoint, so a part of its effect may exist";
-        let report = FailureReport::internal(Class::Unknown, "checkpoint_saved", message);
+        let report = Code::CheckpointSaved.report(Class::Unknown, message);
         self.running_mut(saved.call, Phase::Forward)?.start_doubt(at, report);
         self.update_record(saved.call, |record| record.checkpoint = Some(Box::new(saved.value.clone())));
         Ok(())
@@ -184,6 +184,13 @@ impl Run {
         Ok(())
     }
 
+    pub(super) fn note_own_code(&mut self, call: CallNumber, phase: Phase) -> Result<(), Rejection> {
+        let attempts = self.step(call).ok_or("there is no such step")?.attempts(phase);
+        let (failure, _) = attempts.last.as_deref().ok_or("it must follow a failure")?.clone();
+        self.update_record(call, |record| record.own_failures.get_or_insert_default()[phase] = Some(failure));
+        Ok(())
+    }
+
     /// Folds a check that has answered something other than "applied".
     pub(super) fn end_check(
         &mut self,
@@ -232,7 +239,7 @@ impl Run {
 impl Run {
     pub(super) fn interrupt_attempt(&mut self, call: CallNumber, phase: Phase, at: Timestamp) -> Result<(), Rejection> {
         let message = "the worker was asked to stop before the step answered";
-        let report = FailureReport::internal(Class::Unknown, "interrupted", message);
+        let report = Code::Interrupted.report(Class::Unknown, message);
         self.running_mut(call, phase)?.drop_attempt(phase, report, at);
         self.note_unanswered(call, phase, UnansweredAttempt::seen_at(at));
         Ok(())
@@ -302,5 +309,5 @@ impl StepState {
 
 /// Returns the failure of an attempt that was lost with its worker.
 pub(crate) fn worker_lost() -> FailureReport {
-    FailureReport::internal(Class::Unknown, "worker_lost", "the worker was lost before the step's answer was recorded")
+    Code::WorkerLost.report(Class::Unknown, "the worker was lost before the step's answer was recorded")
 }

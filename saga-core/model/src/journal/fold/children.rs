@@ -3,7 +3,7 @@
 
 use super::Rejection;
 use crate::contract::Class;
-use crate::exchange::{FailureReport, StepErrorRecord};
+use crate::exchange::{Code, StepErrorRecord};
 use crate::journal::entries::{By, ChildReport, End, Entry, RecoveryEvent};
 use crate::journal::state::{ChildState, Leftover, Run, RunPhase, StepState, StepStatus};
 use crate::payload::Payload;
@@ -123,7 +123,7 @@ impl StepState {
     /// completed, the call is in doubt. Otherwise, its undo has failed.
     fn abandon_child(&mut self, child: RunId, by: &str, at: Timestamp) {
         let message = format!("the child (run {child}) was abandoned by {by}");
-        let report = FailureReport::internal(Class::Unknown, "child_abandoned", message);
+        let report = Code::ChildAbandoned.report(Class::Unknown, message);
         self.mark_child_gone();
         if self.status == StepStatus::Open {
             self.forward.last = Some(Box::new((report.clone(), None)));

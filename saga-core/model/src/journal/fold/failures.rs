@@ -1,7 +1,7 @@
 //! Tracks the consecutive failures of each call, from which `Run::failing_calls` is derived.
 
 use crate::contract::Class;
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::journal::entries::{Entry, Look, Phase};
 use crate::journal::state::{CallFailures, CallRecord, Run, StepStatus, Streak};
 use crate::run::{CallNumber, Timestamp};
@@ -35,7 +35,7 @@ impl Run {
             // The worker was killed while it sent the step, so no attempt has failed. The run is held up all the same.
             Entry::Looked { found: Look::Pending, .. } => {
                 let message = "the remote service is still processing the request";
-                Some((Phase::Check, FailureReport::internal(Class::Unknown, "pending", message)))
+                Some((Phase::Check, Code::Pending.report(Class::Unknown, message)))
             }
             _ => None,
         }

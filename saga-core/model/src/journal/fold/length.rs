@@ -1,7 +1,8 @@
 //! Counts entries against the journal limit.
 
+use crate::exchange::Code;
 use crate::journal::entries::{Decision, Entry};
-use crate::journal::state::{JOURNAL_LIMIT_CODE, Run};
+use crate::journal::state::Run;
 
 impl Run {
     /// Counts an entry that was just folded.
@@ -28,6 +29,7 @@ impl Run {
             | Entry::Recovery(_)
             | Entry::Handover(_)
             | Entry::CheckpointSaved(_)
+            | Entry::OwnCodeUsed { .. }
             | Entry::Looked { .. } => true,
             // A step that is retried under a limit waits for a permit each time, and the run dismisses each wakeup.
             Entry::Dismissed { .. } => self.open_steps().any(|(_, step)| step.forward.started > 0),
@@ -38,6 +40,6 @@ impl Run {
     /// Returns whether the entry answers a review about the limit with `retry`.
     fn extends_limit(&self, entry: &Entry) -> bool {
         let Entry::ReviewSettled { review, decision: Decision::Retry, .. } = entry else { return false };
-        self.blocking_review(*review).is_some_and(|settled| settled.last.code.as_deref() == Some(JOURNAL_LIMIT_CODE))
+        self.blocking_review(*review).is_some_and(|settled| Code::of(&settled.last) == Some(Code::JournalLimit))
     }
 }

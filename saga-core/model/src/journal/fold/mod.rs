@@ -129,6 +129,7 @@ impl Run {
             Entry::AttemptDeferred { call, phase, ref report, ref error, again_in } => {
                 self.defer_attempt(call, phase, report, error, again_in, at)?
             }
+            Entry::OwnCodeUsed { call, phase } => self.note_own_code(call, phase)?,
             Entry::AttemptInterrupted { call, phase } => self.interrupt_attempt(call, phase, at)?,
             Entry::AttemptLost { call, phase } => self.lose_attempt(call, phase, at)?,
             Entry::TakenOver { call, phase, lease_end } => self.take_over(call, phase, lease_end)?,

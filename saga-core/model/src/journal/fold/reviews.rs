@@ -1,7 +1,7 @@
 //! Folds reviews and their decisions, and validates that a review offers only actions that the fold can apply.
 
 use super::Rejection;
-use crate::exchange::KEY_FORGOTTEN;
+use crate::exchange::Code;
 use crate::journal::entries::{Action, Decision, Phase, Reason, Review, ReviewKind};
 use crate::journal::state::{Attempts, Leftover, RetryCause, Run, RunPhase, StepState, StepStatus};
 use crate::run::CallNumber;
@@ -19,7 +19,7 @@ impl Run {
         // This review warns that the service may have forgotten a key. If the operator retries all the same, the undo
         // attempts so far must not open it again.
         if let Some(call) = review.call
-            && review.last.code.as_deref() == Some(KEY_FORGOTTEN)
+            && Code::of(&review.last) == Some(Code::KeyForgotten)
         {
             self.update_record(call, |record| record.undos_at_key_warning = Some(record.undo_starts.len()));
         }

@@ -5,6 +5,7 @@
 use super::by_phase::ByPhase;
 use super::history::{Postponements, ReportedFailure};
 use super::{CallFailures, ConvertedValues, Delayed, Leftover, OnceClaim, RequestsInFlight, Run};
+use crate::exchange::FailureReport;
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use crate::sorted::Sorted;
@@ -19,6 +20,8 @@ pub(crate) struct CallRecord {
     pub(crate) last_retry: Option<Timestamp>,
     /// The failures since the call's latest success.
     pub(crate) failures: Option<Box<CallFailures>>,
+    /// The latest failure of each phase for which the application has chosen a code that the engine reserves.
+    pub(crate) own_failures: Option<Box<ByPhase<Option<FailureReport>>>>,
     /// Set while the call only waits at a breaker, or fails without using up its attempts.
     pub(crate) delayed: Option<Box<Delayed>>,
     /// The delays that the remote service has requested for the check and for the undo.

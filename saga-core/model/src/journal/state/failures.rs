@@ -1,7 +1,7 @@
 //! The failures that hold up a run. Lists, counts, filters by error code and causes are all derived from them.
 
 use super::{Run, StepState};
-use crate::exchange::FailureReport;
+use crate::exchange::{Code, FailureReport};
 use crate::journal::entries::{End, Phase, Reason, Review};
 use crate::run::{CallNumber, Timestamp};
 use serde::Serialize;
@@ -65,6 +65,21 @@ impl FailingCall {
 }
 
 impl Run {
+    /// Returns the engine's code for the latest failure of a step, its check or its undo. A step that has returned its
+    /// own error has none, even if it has named that error like one of the engine's.
+    pub(crate) fn failure_code(&self, call: CallNumber, phase: Phase) -> Option<Code> {
+        let (failure, _) = self.step(call)?.attempts(phase).last.as_deref()?;
+        if self.has_own_code(call, failure) { None } else { Code::of(failure) }
+    }
+
+    /// Returns whether this is a failure of the call for which the application has chosen a reserved code.
+    pub(crate) fn has_own_code(&self, call: CallNumber, failure: &FailureReport) -> bool {
+        let Some(own_failures) = &self.record(call).own_failures else { return false };
+        [Phase::Forward, Phase::Check, Phase::Undo]
+            .into_iter()
+            .any(|phase| own_failures[phase].as_ref() == Some(failure))
+    }
+
     /// Returns the run's current failures, in call order:
     ///
     /// - in review, the failure that the review is about;

@@ -2,9 +2,6 @@
 
 use super::Run;
 
-/// The code of the failure in a review about the journal limit.
-pub const JOURNAL_LIMIT_CODE: &str = "journal_limit";
-
 /// The counts that decide whether a journal has reached its limit.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(crate) struct LimitState {

@@ -37,7 +37,6 @@ pub(super) use history::ReportedFailure;
 pub(super) use in_flight::{RequestsInFlight, UnansweredAttempt};
 pub(super) use index::{Index, Written};
 pub(super) use keys::PositionalKey;
-pub use length::JOURNAL_LIMIT_CODE;
 pub use once::{ClaimStatus, OnceClaim};
 pub(super) use optional::{Handover, OptionalState};
 pub(super) use pauses::Pause;

@@ -1,0 +1,208 @@
+//! The table of the engine's error codes. The names are stored, so they never change.
+//!
+//! A code is `reserved` if any rule acts on it, and otherwise `shared`. It has advice if it is the cause of a review.
+//! Without advice, the review's reason says what to do. The book's tables are generated from this one.
+
+use super::Advice;
+
+macro_rules! codes {
+    ($($code:ident = $name:literal, $use:ident, $problem:literal $(, look_up: $look_up:literal, decide: $decide:literal)?;)*) => {
+        /// An error code of the engine.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Code {
+            $(#[doc = concat!("`", $name, "`: the run or its step ", $problem, ".")] $code,)*
+        }
+
+        impl Code {
+            /// All codes.
+            pub const ALL: &[Code] = &[$(Code::$code),*];
+
+            /// Returns the code with this stored name.
+            pub fn named(name: &str) -> Option<Code> {
+                match name {
+                    $($name => Some(Code::$code),)*
+                    _ => None,
+                }
+            }
+
+            /// Returns the stored name.
+            pub const fn name(self) -> &'static str {
+                match self { $(Code::$code => $name,)* }
+            }
+
+            /// Returns whether a rule acts on this code, so that an application's code must not be taken for it.
+            pub const fn is_reserved(self) -> bool {
+                match self { $(Code::$code => codes!(@$use),)* }
+            }
+
+            /// Returns the meaning, as a phrase that follows "the run" or the name of a step.
+            pub const fn problem(self) -> &'static str {
+                match self { $(Code::$code => $problem,)* }
+            }
+
+            /// Returns what to do about a review with this code.
+            pub const fn advice(self) -> Option<Advice> {
+                match self { $(Code::$code => codes!(@advice $($look_up, $decide)?),)* }
+            }
+        }
+    };
+    (@reserved) => { true };
+    (@shared) => { false };
+    (@advice) => { None };
+    (@advice $look_up:literal, $decide:literal) => { Some(Advice { look_up: $look_up, decide: $decide }) };
+}
+
+codes! {
+    // Idempotency keys.
+    KeyReused = "key_reused", reserved, "tried to send two different writes under one key, and sent only the first",
+        look_up: "which of its writes exist. A check that finds the first does not show that the effect is complete",
+        decide: "give the later writes an `item`, and `retry`. Or finish the work by hand, and mark the step";
+    KeyMismatch = "key_mismatch", reserved, "names its effect by another key, form or header than the service has seen",
+        look_up: "the effect, under the key that the first attempt sent",
+        decide: "restore the code that sent that key, and `retry`. Or mark the step";
+    KeyForgotten = "key_forgotten", reserved, "has a key that the service may have forgotten",
+        look_up: "whether the effect exists, or for an undo, whether it still stands",
+        decide: "mark the step. `retry` an undo only if the effect stands";
+
+    // Attempts.
+    BlobStoreFailed = "blob_store_failed", reserved, "could not use the blob store",
+        look_up: "the blob store's health and the worker's settings",
+        decide: "repair the blob store, and `retry` or `verify`";
+    UnrecordableOutput = "unrecordable_output", reserved, "has returned an output that cannot be journaled",
+        look_up: "the effect, which exists unless the step is transactional",
+        decide: "mark the step as applied, with an output that can be journaled";
+    TransactionEnded = "transaction_ended", shared, "has ended its own transaction",
+        look_up: "which of its writes remain",
+        decide: "revert those by hand, and mark the step as not applied or as undone";
+    NoBarrierRow = "no_barrier_row", shared, "is in the journal, but not in the application's database",
+        look_up: "whether that database is another one or was restored, and whether the effect exists",
+        decide: "`retry` with the right database. Or undo the effect by hand, and mark it as undone";
+    TypeChanged = "type_changed", reserved, "would get other values after a deploy than its earlier attempt had",
+        look_up: "whether the field in the message affects the request, and whether the effect exists",
+        decide: "`retry` or `verify` if it does not, or if the earlier code is back. Otherwise mark the step";
+    BreakerOpen = "breaker_open", shared, "has waited at its circuit breaker for `max_wait`",
+        look_up: "whether the service is back",
+        decide: "`retry` or `verify` to wait again. Or do the work by hand, and mark the step";
+
+    // Undos.
+    UndoTooLate = "undo_too_late", shared, "can no longer be undone, because its `expires_after` has passed",
+        look_up: "the state of the effect. A late undo can find nothing, and report success",
+        decide: "undo it by hand, and mark it as undone. `retry` only if the service still accepts the undo";
+    Irreversible = "irreversible", shared, "has no undo, but its run is unwinding",
+        look_up: "whether the effect can be reversed by hand",
+        decide: "reverse it, and mark it as undone. Otherwise `abandon`";
+    ChildAbandoned = "child_abandoned", shared, "has a child that a person has abandoned",
+        look_up: "the effects that the child has left",
+        decide: "settle those by hand, and mark the call";
+
+    // The body and its declarations.
+    BodyStuck = "body_stuck", shared, "has a body that panics, or uses the evidence of an undone step",
+        look_up: "the bug that the message describes",
+        decide: "deploy a fix, and `retry`. Before the pivot, `compensate` undoes the run";
+    RequirementUnmet = "requirement_unmet", reserved, "calls a step without the effect that it `requires`",
+        look_up: "why the body has skipped or undone that effect. The step was not sent",
+        decide: "deploy a fix, and `retry`. Before the pivot, `compensate` undoes the run";
+    NoUndo = "no_undo", reserved, "calls `undo` for a step that has none",
+        look_up: "the bug in the body",
+        decide: "deploy a fix, and `retry`. Before the pivot, `compensate` undoes the run";
+    UndoAfterPivot = "undo_after_pivot", reserved, "calls `undo` after its pivot",
+        look_up: "the bug in the body. The undo was not sent",
+        decide: "deploy a fix, and `retry`. Or settle the run by hand, and `abandon` it";
+    ErrAfterPivot = "err_after_pivot", reserved, "returns an error after its pivot",
+        look_up: "the error, and the steps that are still to do",
+        decide: "deploy a fix, and `retry`. Or settle the run by hand, and `abandon` it";
+    EffectLeftOver = "effect_left_over", reserved, "would complete with an effect that may not remain",
+        look_up: "whether anything relies on that effect",
+        decide: "`compensate` undoes only this effect. Marking it as applied keeps it";
+    OnceConflict = "once_conflict", reserved, "was not sent, because another call holds its `once` claim",
+        look_up: "the holder's run, which the message names",
+        decide: "mark the step as not applied if it is a duplicate. `retry` sends it only if the holder has no effect";
+    KeyHeld = "key_held", shared, "needs an `exclusive` key that an endless saga holds",
+        look_up: "the endless saga, which the message names",
+        decide: "end that saga, and `retry`";
+    JournalLimit = "journal_limit", reserved, "has reached the limit of its journal",
+        look_up: "whether the body is in an endless loop",
+        decide: "if not, `retry`, which raises the limit";
+
+    // Discrepancies. Their reviews do not stop the run.
+    OnlyThere = "only_there", reserved, "has an effect at the service that is undone or absent in the journal",
+        look_up: "the effect at the service",
+        decide: "undo it there, and mark the review as corrected";
+    OnlyHere = "only_here", reserved, "has a confirmed effect that the service lacks",
+        look_up: "the effect at the service, and what has followed from it",
+        decide: "create the effect, or undo what has followed, and mark the review as corrected";
+    AmountDiffers = "amount_differs", reserved, "has another amount at the service, or duplicate effects",
+        look_up: "all of the service's records for the step",
+        decide: "refund or collect the difference, and mark the review as corrected";
+    UnknownCall = "unknown_call", shared, "has not made a call whose effect the service has reported",
+        look_up: "whether the store has lost commits. The review's reference is the effect's key",
+        decide: "if so, start a recovery. Undo the effect if the run ends without it";
+    UnreadableSignal = "unreadable_signal", reserved, "has got a signal that its body cannot read",
+        look_up: "the sender, and the problem in the message",
+        decide: "send a valid signal, or deploy code that reads this one";
+    OnceKeyChanged = "once_key_changed", reserved, "computes another `once` key than earlier runs did",
+        look_up: "duplicate effects since the deploy",
+        decide: "restore the key's name and value, undo the duplicates, and mark the review as corrected";
+
+    // After a restore.
+    RestoredStep = "restored_step", reserved, "may have been sent in the lost period",
+        look_up: "its effect. The step can be neither repeated nor checked",
+        decide: "mark the step. After `mark-not-applied`, it is sent";
+    RestoredStop = "restored_stop", reserved, "may have continued in the lost period",
+        look_up: "whether it went further then. A timeout, its deadline or a cancel would now stop it",
+        decide: "send the lost signal again, which closes the review unless the run is cancelled. If the run went no \
+                 further, `retry` lets it stop";
+    RestoredPath = "restored_path", reserved, "may have taken another path in the lost period",
+        look_up: "whether another result, signal, input or winner of a race led to other steps, other keys, a shorter \
+                  wait or no unwind, here or in a run that this one starts",
+        decide: "`retry` if the run got the same results, signals and inputs then, or if the services have no effect \
+                 that the journal lacks";
+    RestoredUndo = "restored_undo", reserved, "may have been undone in the lost period",
+        look_up: "the effects that the message names",
+        decide: "`retry` if they stand, otherwise `compensate`";
+    RestoredMissing = "restored_missing", reserved, "was probably undone in the lost period",
+        look_up: "the effect that its check no longer finds",
+        decide: "`compensate`, or `retry` to continue without it";
+    RestoredUndoKey = "restored_undo_key", reserved, "may repeat an undo of the lost period",
+        look_up: "the effect. The undo's key has expired or is used up",
+        decide: "`retry` if the effect stands, otherwise `mark-undone`";
+    RestoredTwice = "restored_twice", reserved, "may have repeated a request of the lost period",
+        look_up: "a second effect of the steps or undos that it sent before it knew of the loss",
+        decide: "correct a second effect by hand, and `retry`";
+    RestoredOnce = "restored_once", reserved, "may repeat a once-only step of the lost period",
+        look_up: "an effect of another run with the same `once` key",
+        decide: "`retry` if the service has no such effect, otherwise `compensate`";
+
+    // Failures that the step's contract and retry policy deal with.
+    Panicked = "panicked", reserved, "has panicked";
+    TimedOut = "timed_out", shared, "has not answered within its timeout";
+    HeartbeatMissed = "heartbeat_missed", shared, "has reported no progress within its heartbeat";
+    HookTimedOut = "hook_timed_out", shared, "was not sent, because a hook has used up its timeout";
+    WorkerLost = "worker_lost", shared, "has lost its worker during an attempt";
+    Interrupted = "interrupted", shared, "was interrupted by a worker that stopped";
+    NotSent = "not_sent", shared, "was not sent, because its run or its branch has stopped";
+    InProgress = "in_progress", shared, "has a request that the service is still working on";
+    Pending = "pending", shared, "has a check that finds its request still in progress";
+    SearchMayLag = "search_may_lag", shared, "was not found by a search whose index can lag";
+    CheckpointSaved = "checkpoint_saved", shared, "has saved a checkpoint, so a part of its effect may exist";
+    Maintenance = "maintenance", shared, "waits at a circuit breaker that an operator has opened";
+    NotSettled = "not_settled", shared, "has an undo that release 0.1.3 sent while its request could still arrive";
+    Unreadable = "unreadable", shared, "has a recorded value that this code cannot deserialize";
+    Missing = "missing", shared, "has no such check or undo, or lacks the output that it needs";
+
+    // Transactional steps.
+    NoTransaction = "no_transaction", shared, "could not begin its transaction";
+    Conflict = "conflict", shared, "has lost a conflict with another transaction";
+    Rejected = "rejected", shared, "has a transaction that the database rejected at its commit";
+    DatabaseFailed = "database_failed", shared, "could not use the application's database";
+    IgnoredError = "ignored_error", shared, "has ignored an error that aborted its transaction";
+    LeaseLost = "lease_lost", shared, "was not run, because another worker has taken over its run";
+    AlreadyUndone = "already_undone", shared, "was not run, because its undo has already committed";
+
+    // The cause of an unwind, which the review of a failed undo shows as the original failure.
+    Refused = "refused", shared, "unwinds because its body has returned an error";
+    Cancelled = "cancelled", shared, "unwinds because it was cancelled";
+    Deadline = "deadline", shared, "unwinds because its deadline has passed";
+    Decided = "decided", shared, "unwinds because a person has decided so";
+}
