@@ -1,13 +1,19 @@
-//! Registers: named strings that all workers share and update by compare-and-swap. They hold the state of limits,
-//! `exclusive` keys, `once` claims, alerts and operator actions, and the ownership records of blobs.
+//! Registers: named strings that all workers share and update by compare-and-swap. [`families`] lists all of them,
+//! and a [`Register`] reads and writes one as a typed value.
+
+pub mod families;
+#[cfg(test)]
+mod tests;
+mod typed;
+
+pub use typed::{Family, Format, IfUnreadable, Listed, Register, Stored, Unreadable};
 
 use super::{Capability, Store, StoreError, StoreFuture, limits};
 use saga_model::run::RunId;
 use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
-/// The register with the ID of the store. Its name is part of the stored format.
-const STORE_ID: &str = "blob-store-id";
+const STORE_ID: &str = families::STORE_ID.prefix;
 
 /// A store that keeps registers: see [`Store::registers`].
 pub trait RegisterStore: Send + Sync {
@@ -22,12 +28,15 @@ pub trait RegisterStore: Send + Sync {
 /// Returns the registers of a store, unless it lacks them or its schema does.
 pub async fn of<S: Store + ?Sized>(store: &S) -> Result<Option<&dyn RegisterStore>, StoreError> {
     let Some(registers) = store.registers() else { return Ok(None) };
-    Ok(store.supports(Capability::Registers).await?.then_some(registers))
+    if store.supports(Capability::Registers).await? { Ok(Some(registers)) } else { Ok(None) }
 }
 
 /// Returns the text of a register.
 pub async fn read(registers: &dyn RegisterStore, name: &str) -> Result<Option<String>, StoreError> {
-    Ok(registers.registers_from(name, 1).await?.pop().filter(|(found, _)| found == name).map(|(_, text)| text))
+    match registers.registers_from(name, 1).await?.pop() {
+        Some((found, text)) if found == name => Ok(Some(text)),
+        _ => Ok(None),
+    }
 }
 
 /// Returns the text of a register, and its value. An absent or unreadable register has the default value.
@@ -62,6 +71,15 @@ pub async fn any_with_prefix(registers: &dyn RegisterStore, prefix: &str) -> Res
     Ok(registers.registers_from(prefix, 1).await?.iter().any(|(name, _)| name.starts_with(prefix)))
 }
 
+/// Returns the name at which the listing continues after a page that was read with this `limit`, if the page is full.
+pub fn next_page(page: &[(String, String)], limit: u32) -> Option<String> {
+    match page.last() {
+        // Names have no control characters, so a space gives the smallest name after the last one.
+        Some((last, _)) if page.len() == limit as usize => Some(format!("{last} ")),
+        _ => None,
+    }
+}
+
 /// One page of the registers whose names share a prefix.
 #[derive(Debug)]
 #[non_exhaustive]
@@ -77,8 +95,7 @@ impl RegisterPage {
     pub async fn read(registers: &dyn RegisterStore, prefix: &str, from: Option<&str>) -> Result<Self, StoreError> {
         let mut entries = registers.registers_from(from.unwrap_or(prefix), limits::LONGEST_BATCH).await?;
         entries.retain(|(name, _)| name.starts_with(prefix));
-        let is_full = entries.len() == limits::LONGEST_BATCH as usize;
-        let next = entries.last().filter(|_| is_full).map(|(name, _)| format!("{name} "));
+        let next = next_page(&entries, limits::LONGEST_BATCH);
         Ok(RegisterPage { entries, next })
     }
 
