@@ -153,7 +153,9 @@ pub struct UntypedStart {
     pub(crate) saga: &'static Definition,
     pub(crate) row: DefinitionRow,
     pub(crate) identity: Identity,
-    pub(crate) is_simulated: bool,
+    /// Whether the client skips the requests that only prepare for later: the lookup of the configured owner, and the
+    /// creation of the store's ID for a schedule. A simulation does not explore them.
+    pub(crate) skips_lookups: bool,
     /// Set by [`UntypedStart::on`] if the client's engine does not have the saga.
     owner_lookup: Option<OwnerLookup>,
     owner: &'static str,
@@ -175,7 +177,7 @@ impl UntypedStart {
             saga: definition_of::<S>(),
             row: row_of::<S>(),
             identity: identity_of::<S>(),
-            is_simulated: false,
+            skips_lookups: false,
             owner_lookup: None,
             owner: S::DEFINITION.owner,
             labels: S::LABELS,
@@ -191,7 +193,7 @@ impl UntypedStart {
     /// Skips the store requests that a simulation does not explore, such as the lookup of the configured owner.
     #[cfg(feature = "simulate")]
     pub fn simulated(self) -> UntypedStart {
-        UntypedStart { is_simulated: true, ..self }
+        UntypedStart { skips_lookups: true, ..self }
     }
 
     pub(crate) fn or_existing(self, or_existing: bool) -> UntypedStart {
@@ -207,7 +209,7 @@ impl UntypedStart {
         if let Some((_, registered, owner)) = candidates.find(|(row, ..)| *row == self.row) {
             self.identity.check_apart(*registered, "saga")?;
             self.owner = owner;
-        } else if !self.is_simulated {
+        } else if !self.skips_lookups {
             self.owner_lookup = Some(OwnerLookup { cache: client.descriptions.clone(), row: self.row.clone() });
         }
         Ok(self)

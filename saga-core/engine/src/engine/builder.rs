@@ -22,6 +22,7 @@ use crate::runtime::leases::StoreClock;
 use crate::runtime::limits::Limits;
 use crate::runtime::losses::Losses;
 use crate::runtime::overrides::{Overrides, Rejected, inherit_timeouts};
+use crate::runtime::profile::Profile;
 use crate::runtime::random::Random;
 use crate::runtime::registry::{RegisteredSaga, Registry, describe};
 use crate::runtime::settings::Settings;
@@ -67,8 +68,7 @@ pub struct EngineBuilder<P> {
     hooks: Vec<Arc<dyn AnyHook>>,
     encoding: Encoding,
     random: Random,
-    /// Whether a simulation includes competing runs, and so enforces limits.
-    simulates_events: bool,
+    profile: Profile,
     /// The store of a simulation, without its faults and delays.
     plain_store: Option<Arc<dyn Store>>,
 }
@@ -176,8 +176,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Sets the blob store for large inputs and outputs, and for the blobs that steps write. All engines and clients of
     /// a store need the same blob store.
     pub fn blobs(mut self, blobs: Blobs) -> Self {
-        // A simulation has one store and one blob store, so there is no ownership to record.
-        let blobs = if self.random.is_simulated() { blobs } else { blobs.for_store(self.store.clone()) };
+        let blobs = if self.profile.records_blob_ownership { blobs.for_store(self.store.clone()) } else { blobs };
         self.encoding = self.encoding.with_blobs(blobs);
         self
     }
@@ -189,7 +188,11 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         // The application's own configuration must not reach people or real storage.
         let builder =
             EngineBuilder { notifier: None, encoding: Encoding::default(), ..self.without_environment() }.resolved();
-        EngineBuilder { registry: builder.registry.wrapped(wrap), random: Random::deterministic(worker), ..builder }
+        EngineBuilder { registry: builder.registry.wrapped(wrap), ..builder }.for_simulation(worker)
+    }
+
+    fn for_simulation(self, worker: u32) -> Self {
+        EngineBuilder { random: Random::deterministic(worker), profile: Profile::simulation(), ..self }
     }
 
     /// Erases the environment type. The registered steps keep their own reference to the environment.
@@ -208,15 +211,17 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             hooks: self.hooks,
             encoding: self.encoding,
             random: self.random,
-            simulates_events: self.simulates_events,
+            profile: self.profile,
             plain_store: self.plain_store,
         }
     }
 
+    /// Sets whether the simulation includes competing runs, and so enforces limits. Call it after `simulated`.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
-    pub fn simulating_events(self, simulates_events: bool) -> Self {
-        EngineBuilder { simulates_events, ..self }
+    pub fn simulating_events(mut self, simulates_events: bool) -> Self {
+        self.profile.enforces_limits = simulates_events;
+        self
     }
 
     #[cfg(feature = "simulate")]
@@ -238,7 +243,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     }
 
     fn note_unselected_defaults(&self) {
-        if !self.has_selected_defaults && !self.random.is_simulated() {
+        if !self.has_selected_defaults && self.profile.logs_advice {
             info!("this engine uses `Defaults::V0`; call `.defaults(Defaults::V1)` on its builder to outlast outages");
         }
     }
@@ -278,8 +283,10 @@ impl EngineBuilder<()> {
         let reader = self.plain_store.as_deref().unwrap_or(&*self.store);
         let stored = reader.descriptions().await?;
         let others = self.registry.continue_revisions(&stored);
-        if !self.random.is_simulated() {
+        if self.profile.logs_advice {
             self.registry.warn_of_other_paths(&stored);
+        }
+        if self.profile.inherits_timeouts {
             let now = reader.now().await?;
             for row in &stored {
                 let Some(saga) = self.registry.sagas.get_mut(&row.definition) else { continue };
@@ -301,7 +308,7 @@ impl EngineBuilder<()> {
 
     /// Gives a store without a key policy that of [`Defaults::V1`]. Each shard has its own engine, and its own policy.
     async fn remember_purged_keys(&self) -> Result<(), BuildError> {
-        if self.registry.retries.version() < Defaults::V1 || self.random.is_simulated() {
+        if self.registry.retries.version() < Defaults::V1 || !self.profile.sets_start_key_policy {
             return Ok(());
         }
         if !start_keys::set_default_policy(&*self.store).await? {
@@ -313,8 +320,7 @@ impl EngineBuilder<()> {
     }
 
     async fn check_and_build(mut self) -> Result<(Worker, Client, Option<Notifications>), BuildError> {
-        // The simulator chooses its own settings.
-        if !self.random.is_simulated() {
+        if self.profile.validates_settings {
             validate_settings(&self.settings)?;
         }
         validate_retry(self.registry.retries.of(Phase::Forward))?;
@@ -333,20 +339,21 @@ impl EngineBuilder<()> {
         let mut breakers =
             self.registry.breakers().ok_or(invalid("all breakers with one name", "the same: share one constant"))?;
         self.require(Capability::EndlessSagas, |saga| saga.definition.is_endless()).await?;
-        if self.random.is_simulated() && !self.simulates_events {
-            // The simulation's summary lists limits and breakers as skipped.
+        if self.profile.enforces_limits {
+            self.require(Capability::Registers, RegisteredSaga::needs_registers).await?;
+        } else {
             breakers.clear();
             limits.clear();
-        } else {
-            self.require(Capability::Registers, RegisteredSaga::needs_registers).await?;
         }
-        if !self.random.is_simulated() {
+        if self.profile.registers_metrics {
             crate::worker::register_metrics(&self.registry);
+        }
+        if self.profile.logs_advice {
             once_keys::warn_of_shared_names(&self.registry);
         }
         let worker = self.enroll().await?;
-        // Descriptions let tools display a saga without its code. The simulator renders and stores them once itself.
-        if !self.random.is_simulated() {
+        // Descriptions let tools display a saga without its code.
+        if self.profile.stores_descriptions {
             describe(&*self.store, self.registry.described(self.encoding.has_codec())).await?;
             for name in self.registry.schemas.unused() {
                 warn!(
@@ -366,30 +373,35 @@ impl EngineBuilder<()> {
         let paused = PausedSagas::default();
         paused.replace(self.store.paused().await?);
         let limits = Limits::new(limits);
-        if !self.random.is_simulated() {
+        if self.profile.polls_store {
             limits.read_settings(&*self.store).await?;
         }
         let breakers =
             LocalBreaker::load_all(self.plain_store.as_deref().unwrap_or(&*self.store), breakers, now).await?;
         let plain_store = self.plain_store.clone().unwrap_or_else(|| self.store.clone());
-        let losses = Losses::load(plain_store, worker.clone(), self.random.is_simulated()).await?;
+        let losses = Losses::load(plain_store, worker.clone(), &self.profile).await?;
         let slots = Slots::new(self.settings.concurrency, self.registry.saga_count());
         let write_ahead = WriteAhead {
             store: self.plain_store.unwrap_or_else(|| self.store.clone()),
-            is_simulated: self.random.is_simulated(),
+            is_simulated: !self.profile.spawns_register_writes,
         };
+        let key_forms = if self.profile.remembers_key_forms {
+            Some(WorkerForms::new(self.store.clone(), worker.clone()))
+        } else {
+            None
+        };
+        let has_fixed_store_id = !self.profile.creates_store_id && self.random.derives_ids();
+        let store_id = if has_fixed_store_id { OnceCell::from(uuid::Uuid::nil()) } else { OnceCell::new() };
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
             incidents: LocalIncidents::new(self.store.clone()),
-            key_forms: (!self.random.is_simulated()).then(|| WorkerForms::new(self.store.clone(), worker.clone())),
+            key_forms,
             progress: Arc::new(ProgressRegisters { registers: write_ahead.clone(), encoding: self.encoding.clone() }),
             write_ahead,
             store: self.store,
             registry: self.registry,
             worker,
-            store_id: OnceCell::new_with(
-                (self.random.is_simulated() && self.random.derives_ids()).then(uuid::Uuid::nil),
-            ),
+            store_id,
             clock: StoreClock::new(now),
             leases: Arc::default(),
             stopping: SetOnce::new(),
@@ -414,6 +426,7 @@ impl EngineBuilder<()> {
             key_scans: Default::default(),
             vitals: Default::default(),
             settings: self.settings,
+            profile: self.profile,
         });
         if shared.registry.find(RegisteredSaga::needs_store_id).is_some() {
             shared.load_store_id().await?;
@@ -502,7 +515,7 @@ impl<P> EngineBuilder<P> {
             hooks: Vec::new(),
             encoding: Encoding::default(),
             random: Random::default(),
-            simulates_events: false,
+            profile: Profile::production(),
             plain_store: None,
         }
     }
@@ -516,11 +529,10 @@ impl UntypedEngine<'_> {
         store: Arc<dyn Store>,
         wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
     ) -> EngineBuilder<()> {
-        EngineBuilder {
-            registry: self.worker.shared.registry.wrapped(wrap).without_limits_or_claims(),
-            // In a simulation, the sandbox must not start threads or read the system clock either.
-            random: if self.worker.shared.random.is_simulated() { Random::deterministic(0) } else { Random::default() },
-            ..Engine::builder(store, ())
-        }
+        let shared = &self.worker.shared;
+        let registry = shared.registry.wrapped(wrap).without_limits_or_claims();
+        let builder = EngineBuilder { registry, ..Engine::builder(store, ()) };
+        // In a simulation, the sandbox must not start threads or read the system clock either.
+        if shared.random.is_deterministic() { builder.for_simulation(0) } else { builder }
     }
 }

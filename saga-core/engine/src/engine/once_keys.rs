@@ -80,7 +80,7 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
                 }
             }
         }
-        if unclaimed.is_none() && run.ended().is_some() && !shared.random.is_simulated() {
+        if unclaimed.is_none() && run.ended().is_some() && shared.profile.logs_advice {
             unclaimed = unprotected_step(shared, saga, &run).await?.map(|step| (id, step));
         }
     }

@@ -4,6 +4,7 @@
 //! therefore lost the last one before a pause. It looks for that one before it acts on what it has claimed. A busy
 //! worker has no pauses, and so makes no additional reads.
 
+use super::profile::Profile;
 use crate::sync::Mutex;
 use saga_model::recovery::{PROPAGATION, Recovery};
 use saga_model::run::{RunId, Timestamp};
@@ -48,7 +49,7 @@ struct State {
 
 /// One worker's knowledge of lost commits.
 pub(crate) struct Losses {
-    /// `None` for a custom store without registers, and in a simulation, which starts recoveries itself.
+    /// `None` for a custom store without registers, and without [`Profile::detects_losses`].
     store: Option<Arc<dyn Store>>,
     worker: WorkerId,
     /// Spares each decision the lock.
@@ -58,18 +59,14 @@ pub(crate) struct Losses {
 }
 
 impl Losses {
-    pub(crate) async fn load(
-        store: Arc<dyn Store>,
-        worker: WorkerId,
-        is_simulated: bool,
-    ) -> Result<Losses, StoreError> {
+    pub(crate) async fn load(store: Arc<dyn Store>, worker: WorkerId, profile: &Profile) -> Result<Losses, StoreError> {
         let (read, registers) = (Instant::now(), registers::of(&*store).await?);
         let recovery = match registers {
             Some(registers) => recovery::read(registers).await?.map(Arc::new),
             None => None,
         };
         Ok(Losses {
-            store: (registers.is_some() && !is_simulated).then_some(store),
+            store: (registers.is_some() && profile.detects_losses).then_some(store),
             worker,
             has_recovery: recovery.is_some().into(),
             state: Mutex::new(State {

@@ -21,6 +21,7 @@ pub(crate) mod namesakes;
 pub(crate) mod overrides;
 pub(crate) mod paused_time;
 pub(crate) mod polling;
+pub(crate) mod profile;
 pub(crate) mod queue_place;
 pub(crate) mod random;
 pub mod registry;

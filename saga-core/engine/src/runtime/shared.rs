@@ -10,6 +10,7 @@ use super::leases::{HeldLease, HeldLeases, StoreClock};
 use super::limits::Limits;
 use super::losses::Losses;
 use super::paused_time::PausedTime;
+use super::profile::Profile;
 use super::random::Random;
 use super::registry::Registry;
 use super::settings::Settings;
@@ -49,6 +50,7 @@ pub(crate) struct Shared {
     pub(crate) registry: Registry,
     pub(crate) worker: WorkerId,
     pub(crate) settings: Settings,
+    pub(crate) profile: Profile,
     pub(crate) clock: StoreClock,
     pub(crate) leases: Arc<HeldLeases>,
     /// Holds the end of the grace period once a stop is requested. Until then, checking it takes no lock.
@@ -79,7 +81,7 @@ pub(crate) struct Shared {
     pub(crate) breakers: Breakers,
     pub(crate) incidents: LocalIncidents,
     pub(crate) key_scans: KeyScans,
-    /// `None` in a simulation, which then reports mismatched forms as a mistake.
+    /// `None` without [`Profile::remembers_key_forms`].
     pub(crate) key_forms: Option<Arc<WorkerForms>>,
     pub(crate) write_ahead: WriteAhead,
     pub(crate) progress: Arc<ProgressRegisters>,
@@ -136,7 +138,7 @@ impl Shared {
 
     /// Returns whether a step that keeps failing starts an incident.
     pub(crate) fn reports_failing_steps(&self) -> bool {
-        self.registry.retries.version() >= Defaults::V1 && !self.random.is_simulated()
+        self.registry.retries.version() >= Defaults::V1 && self.profile.reports_failing_steps
     }
 
     pub(crate) fn is_stopping(&self) -> bool {

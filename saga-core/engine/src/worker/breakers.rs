@@ -30,7 +30,7 @@ const UNSERVED: Duration = Duration::from_secs(60);
 /// Serves one breaker until a stop is requested.
 pub(super) async fn breaker_loop(shared: Arc<Shared>, local: Arc<LocalBreaker>) {
     let Some(registers) = shared.store.registers() else { return };
-    let (breaker, is_real) = (local.declared.name, !shared.random.is_simulated());
+    let breaker = local.declared.name;
     let mut gauge = GaugeShare::of(metrics::gauge!("saga_breaker_open", "breaker" => breaker));
     let mut was_open = false;
     loop {
@@ -56,7 +56,7 @@ pub(super) async fn breaker_loop(shared: Arc<Shared>, local: Arc<LocalBreaker>) 
             () = shared.stop_requested() => return,
             () = local.changed.notified() => {}
             () = tokio::time::sleep(pause.unwrap_or_default()), if pause.is_some() => {}
-            () = shared.paused_time.sleep(POLL), if is_real => {}
+            () = shared.paused_time.sleep(POLL), if shared.profile.polls_store => {}
         }
     }
 }
@@ -79,8 +79,9 @@ async fn exchange(
     let (mut breaker, now, observed) = (local.declared, shared.clock.now(), local.unsaved());
     let mut stored = StoredBreaker::read(registers, breaker.name, now).await?;
     observed.apply(&mut stored.outage);
-    if let Some(outage) = stored.outage.as_ref().filter(|_| shared.random.is_simulated()) {
-        // Hundreds of equal probes would show nothing new.
+    if shared.profile.backs_off_probes
+        && let Some(outage) = &stored.outage
+    {
         breaker.probe_interval = outage.growing_interval(breaker);
     }
     let is_due = |outage: &Outage| outage.next_round(breaker, &[]).is_some_and(|due| due <= now);

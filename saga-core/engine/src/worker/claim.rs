@@ -70,7 +70,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
     let claimant: Arc<dyn Claimant> = Arc::new(worker.clone());
     shared.writer.offer_to(&claimant);
     while !shared.is_stopping() {
-        if !shared.random.is_simulated() {
+        if shared.profile.watches_real_time {
             clocks.catch_up(&*shared.store, &shared.paused_time, shared.settings.poll).await;
         }
         shared.vitals.beat(TASK);
@@ -100,19 +100,18 @@ pub(crate) async fn claim_loop(worker: Worker) {
             continue;
         }
         // Jitter keeps the workers of one store from polling in lockstep.
-        let poll = match shared.random.is_simulated() {
-            true => LONGEST,
-            false => {
-                let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.random.jitter());
-                shared.paused_time.adjust(poll, shared.clock.now())
-            }
+        let poll = if shared.profile.polls_store {
+            let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.random.jitter());
+            shared.paused_time.adjust(poll, shared.clock.now())
+        } else {
+            LONGEST
         };
         tokio::select! {
             biased;
             () = shared.paused_time.sleep(poll) => {}
             () = shared.slots.freed.notified(), if open == 0 || taken.is_none() => {}
             () = shared.due.notified(), if taken.is_some() => {}
-            () = shared.paused_time.due_changed(), if taken.is_some() && !shared.random.is_simulated() => {}
+            () = shared.paused_time.due_changed(), if taken.is_some() && shared.profile.polls_store => {}
             () = wakeups.pace(changed), if taken.is_some() && rota.is_on_call(shared) => was_woken = true,
             () = shared.stop_requested() => {}
         }

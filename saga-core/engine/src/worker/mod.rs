@@ -70,11 +70,11 @@ impl Worker {
         for breaker in shared.breakers.values() {
             loops.push(spawn(shared, "breakers", breakers::breaker_loop(shared.clone(), breaker.clone())));
         }
-        if !shared.random.is_simulated() {
+        if shared.profile.watches_real_time {
             shared.leases.polls.watch();
-            if !shared.limits.is_empty() {
-                loops.push(spawn(shared, "limits", limits::settings_loop(shared.clone())));
-            }
+        }
+        if shared.profile.polls_store && !shared.limits.is_empty() {
+            loops.push(spawn(shared, "limits", limits::settings_loop(shared.clone())));
         }
         loops
     }
@@ -84,7 +84,7 @@ impl Worker {
         use supervision::spawn;
         let shared = &self.shared;
         let mut loops = self.spawn_execution_loops();
-        if !shared.random.is_simulated() {
+        if shared.profile.schedules_housekeeping {
             for limit in shared.limits.names() {
                 loops.push(spawn(shared, "limits", limits::stored_gauge_loop(shared.clone(), limit)));
             }

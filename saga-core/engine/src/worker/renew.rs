@@ -70,7 +70,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
         if shared.is_stopping() && shared.leases.count() == 0 {
             return;
         }
-        if shared.random.is_simulated() {
+        if !shared.profile.polls_store {
             // The simulator tells its workers when a saga is paused, and does not use claim statistics.
             let has_unheld = shared.can_renew() && !unheld_before.is_empty();
             if shared.leases.count() == 0 && !has_unheld {

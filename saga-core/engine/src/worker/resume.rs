@@ -49,7 +49,7 @@ impl ClaimedRun {
         let previous_lease = claimed.lost_by.map(|worker| (worker, claimed.due));
         let row = claimed.row;
         // A run can be claimed before its driver has seen the result of its release.
-        let parking = shared.leases.released(row.run).filter(|_| !shared.random.is_simulated());
+        let parking = if shared.profile.awaits_parking_drivers { shared.leases.released(row.run) } else { None };
         let parking = parking.map(|parking| Box::pin(parking) as _);
         let lease = shared.leases.add(row.run, row.fence, row.inbox_last, requested_at, shared.settings.lease);
         lease.confirm();

@@ -52,7 +52,8 @@ pub(super) async fn prepare(shared: &Shared) -> Result<(), ClientError> {
 
 /// Creates the store's ID for schedules that were declared without it, so that backups have it before their next runs.
 async fn create_store_id(shared: &Shared) -> Result<(), ClientError> {
-    if let Some(table) = shared.store.schedules().filter(|_| !shared.random.is_simulated())
+    if shared.profile.creates_store_id
+        && let Some(table) = shared.store.schedules()
         && !table.due_schedules(None, Timestamp::LATEST, 1).await?.is_empty()
     {
         shared.load_store_id().await?;

@@ -36,7 +36,7 @@ impl Client {
 
     #[doc(hidden)]
     pub fn untyped_schedule(&self, name: String, cron: Cron, start: UntypedStart) -> NewSchedule {
-        let is_simulated = start.is_simulated;
+        let creates_store_id = !start.skips_lookups;
         let declared = || {
             if name.len() > MAX_NAME_LEN || limits::name("", &name).is_err() {
                 return Err(Refused::BadText { what: "the name of a schedule", limit: MAX_NAME_LEN }.into());
@@ -55,7 +55,7 @@ impl Client {
             declared: declared(),
             schedule: Schedule { client: self.clone(), name },
             is_rollback: false,
-            is_simulated,
+            creates_store_id,
         }
     }
 
@@ -117,7 +117,7 @@ pub struct NewSchedule {
     schedule: Schedule,
     declared: Result<Declaration, ClientError>,
     is_rollback: bool,
-    is_simulated: bool,
+    creates_store_id: bool,
 }
 
 impl NewSchedule {
@@ -176,7 +176,8 @@ impl NewSchedule {
         }
         // The IDs of the runs depend on the store's, so any backup with the schedule needs it. A client's database role
         // may not be allowed to write registers.
-        if let Some(registers) = store.registers().filter(|_| !self.is_simulated)
+        if self.creates_store_id
+            && let Some(registers) = store.registers()
             && let Err(error) = saga_store::registers::store_id(registers).await
         {
             warn!(schedule = name, %error, "could not read or create the ID of the store; a worker does that later");

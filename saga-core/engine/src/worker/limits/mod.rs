@@ -151,7 +151,7 @@ fn next_exchange(shared: &Shared, queue: &Queue, usage: &Usage, reply: &Reply) -
     // The queues of keys can be many, so they share one budget. Each still has to report before it counts as silent.
     let queues = if queue.id.key.is_some() { shared.limits.open_queues() } else { 1 };
     let poll = POLL.saturating_mul(u32::try_from(queues).unwrap_or(u32::MAX)).min(REPEAT);
-    let poll = if shared.random.is_simulated() { REPEAT } else { poll.mul_f64(0.5 + shared.random.jitter()) };
+    let poll = if shared.profile.polls_limits_eagerly { poll.mul_f64(0.5 + shared.random.jitter()) } else { REPEAT };
     // Report again shortly before the rate frees up, so that other workers reserve capacity for this worker.
     let exhausted = reply.exhausted_until.map(|until| until.since(shared.clock.now()).saturating_sub(2 * REPEAT));
     Some(exhausted.map_or(poll, |exhausted| exhausted.max(poll)))

@@ -73,7 +73,7 @@ impl<'a> Head<'a> {
 
     async fn serve(mut self) {
         let (shared, queue, mut refreshed) = (self.shared, self.queue, Instant::now());
-        let is_refreshed = !shared.random.is_simulated() && queue.id.key.is_none();
+        let is_refreshed = shared.profile.polls_store && queue.id.key.is_none();
         loop {
             // Keeps the queue of a key from closing.
             let in_use = Arc::clone(queue);
