@@ -1,7 +1,9 @@
 //! The registers of circuit breakers. Workers write a breaker's outage and queue, and operators its maintenance window.
 
-use crate::operator_state::{OperatorState, register_name};
-use crate::{RegisterStore, Store, StoreError, registers};
+use crate::operator_state::OperatorState;
+use crate::registers::Stored;
+use crate::registers::families::{BREAKER, BREAKER_QUEUE, MAINTENANCE};
+use crate::{RegisterStore, Store, StoreError};
 use saga_model::definition::Values;
 use saga_model::outage::Outage;
 use saga_model::run::Timestamp;
@@ -9,10 +11,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// The prefix of the register that holds an [`Outage`]. A closed breaker has no such register.
-pub const OUTAGE_PREFIX: &str = "breaker ";
+pub const OUTAGE_PREFIX: &str = BREAKER.prefix;
 
 /// The common prefix of the registers of all waiting runs.
-pub const QUEUE_PREFIX: &str = "breaker-queue ";
+pub const QUEUE_PREFIX: &str = BREAKER_QUEUE.prefix;
 
 /// The latest maintenance window of a breaker, whose name is its ID.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,26 +39,26 @@ pub struct StoredBreaker {
     pub outage: Option<Outage>,
     /// The latest maintenance window, which may be over.
     pub maintenance: Option<Maintenance>,
-    register: String,
+    name: String,
     text: Option<String>,
 }
 
 impl StoredBreaker {
     /// Reads a breaker. An unreadable outage counts as none, because the next failures open the breaker again.
     pub async fn read(store: &dyn RegisterStore, name: &str, now: Timestamp) -> Result<StoredBreaker, StoreError> {
-        let register = format!("{OUTAGE_PREFIX}{name}");
-        let (text, mut outage) = registers::read_json(store, &register).await?;
-        let (_, maintenance) = registers::read_json(store, &register_name::<Maintenance>(name)).await?;
+        let Stored { text, value: mut outage } = BREAKER.register(store, name).read().await?;
+        let maintenance = MAINTENANCE.register(store, name).read().await?.value;
         if let Some(Maintenance { until, .. }) = &maintenance {
             Outage::maintain(&mut outage, *until, now);
         }
-        Ok(StoredBreaker { outage, maintenance, register, text })
+        Ok(StoredBreaker { outage, maintenance, name: name.to_owned(), text })
     }
 
     /// Stores the outage if it has changed. Returns `false` if another worker has changed it first.
     pub async fn save(&self, store: &dyn RegisterStore) -> Result<bool, StoreError> {
-        let text = self.outage.as_ref().map(|outage| serde_json::json!(outage).to_string());
-        Ok(text == self.text || store.swap_register(&self.register, self.text.clone(), text).await?)
+        let register = BREAKER.register(store, &self.name);
+        let text = self.outage.as_ref().map(|outage| register.encode(outage)).transpose()?;
+        Ok(text == self.text || register.swap_text(self.text.clone(), text).await?)
     }
 }
 
@@ -67,7 +69,8 @@ pub fn queue_prefix(breaker: &str) -> String {
 
 /// Returns the names of the breakers of the sagas that have a worker or open runs, or of all sagas if no worker runs.
 pub async fn declared(store: &dyn Store) -> Result<BTreeSet<String>, StoreError> {
-    let (workers, mut rows) = (store.workers().await?, store.descriptions().await?);
+    let workers = store.workers().await?;
+    let mut rows = store.descriptions().await?;
     rows.retain(|row| {
         row.open > 0 || workers.is_empty() || workers.iter().any(|worker| worker.definitions.contains(&row.definition))
     });
@@ -76,7 +79,8 @@ pub async fn declared(store: &dyn Store) -> Result<BTreeSet<String>, StoreError>
 
 /// Returns the names of the breakers that have a register with this prefix.
 pub async fn with_registers(store: &dyn RegisterStore, prefix: &str) -> Result<Vec<String>, StoreError> {
-    let (mut names, mut from) = (Vec::new(), prefix.to_owned());
+    let mut names = Vec::new();
+    let mut from = prefix.to_owned();
     while let Some((register, _)) = store.registers_from(&from, 1).await?.pop()
         && let Some(name) = register.strip_prefix(prefix).and_then(|text| text.split(' ').next())
     {
@@ -89,5 +93,5 @@ pub async fn with_registers(store: &dyn RegisterStore, prefix: &str) -> Result<V
 
 /// Returns whether a register belongs to a breaker.
 pub fn is_register(name: &str) -> bool {
-    [OUTAGE_PREFIX, QUEUE_PREFIX, &register_name::<Maintenance>("")].iter().any(|prefix| name.starts_with(prefix))
+    [BREAKER, BREAKER_QUEUE, MAINTENANCE].iter().any(|family| name.starts_with(family.prefix))
 }

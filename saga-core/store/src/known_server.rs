@@ -1,7 +1,9 @@
 //! The server on which workers last saw the store. A change may come with lost commits, but does not prove them.
 
-use crate::operator_state::{OperatorState, register_name};
-use crate::{RegisterStore, Store, StoreError, registers};
+use crate::operator_state::OperatorState;
+use crate::registers::Stored;
+use crate::registers::families::KNOWN_SERVER;
+use crate::{RegisterStore, Store, StoreError};
 use saga_model::run::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +51,7 @@ impl KnownServer {
 
 /// Returns the recorded server.
 pub async fn read(registers: &dyn RegisterStore) -> Result<Option<KnownServer>, StoreError> {
-    Ok(registers::read_json(registers, &register_name::<KnownServer>(ID)).await?.1)
+    Ok(KNOWN_SERVER.single(registers).read().await?.value)
 }
 
 /// Records the current server and any change. Returns `None` if the store does not identify its server.
@@ -63,19 +65,16 @@ pub async fn accept(store: &dyn Store) -> Result<(), StoreError> {
 }
 
 async fn write(store: &dyn Store, keeps_changes: bool) -> Result<Option<KnownServer>, StoreError> {
-    let name = register_name::<KnownServer>(ID);
     loop {
-        let Some((identity, registers)) = store.server_identity().await?.zip(store.registers()) else {
-            return Ok(None);
+        let Some(identity) = store.server_identity().await? else { return Ok(None) };
+        let Some(registers) = store.registers() else { return Ok(None) };
+        let register = KNOWN_SERVER.single::<KnownServer>(registers);
+        let Stored { text, value: known } = register.read().await?;
+        let current = match &known {
+            Some(known) if keeps_changes => known.clone().moved_to(identity, store).await?,
+            _ => KnownServer { identity, change: None },
         };
-        let (text, known) = registers::read_json::<Option<KnownServer>>(registers, &name).await?;
-        let current = match known.clone().filter(|_| keeps_changes) {
-            Some(known) => known.moved_to(identity, store).await?,
-            None => KnownServer { identity, change: None },
-        };
-        if known.as_ref() == Some(&current)
-            || registers.swap_register(&name, text, Some(serde_json::json!(current).to_string())).await?
-        {
+        if known.as_ref() == Some(&current) || register.swap(text, Some(&current)).await? {
             return Ok(Some(current));
         }
     }

@@ -1,6 +1,8 @@
 //! The sizes with which operators replace those of declared limits, at run time.
 
-use crate::operator_state::{OperatorState, StoredState, register_name};
+use crate::operator_state::{OperatorState, StoredState};
+use crate::registers::families::LIMIT_SETTING;
+use crate::registers::next_page;
 use crate::{RegisterStore, StoreError, limits};
 use saga_model::contract::LimitSize;
 use saga_model::payload::Payload;
@@ -39,12 +41,13 @@ impl LimitSetting {
     /// Returns all valid settings. It skips a damaged one, which must not stop the workers.
     pub async fn read_all(registers: &dyn RegisterStore) -> Result<Vec<LimitSetting>, StoreError> {
         // The registers that follow can be many, so a store without settings is not read in full pages.
-        let prefix = register_name::<LimitSetting>("");
-        let (mut settings, mut from, mut page) = (Vec::new(), prefix.clone(), 4);
+        let mut page_size = 4;
+        let mut from = LIMIT_SETTING.prefix.to_owned();
+        let mut settings = Vec::new();
         loop {
-            let mut found = registers.registers_from(&from, page).await?;
-            found.retain(|(name, _)| name.starts_with(&prefix));
-            let next = found.last().filter(|_| found.len() == page as usize).map(|(name, _)| format!("{name} "));
+            let mut found = registers.registers_from(&from, page_size).await?;
+            found.retain(|(name, _)| name.starts_with(LIMIT_SETTING.prefix));
+            let next = next_page(&found, page_size);
             for stored in found.into_iter().filter_map(StoredState::<LimitSetting>::decode) {
                 match stored.map(|stored| stored.value) {
                     Ok(setting) if setting.size.flaw().is_none() => settings.push(setting),
@@ -55,7 +58,8 @@ impl LimitSetting {
                 }
             }
             let Some(next) = next else { return Ok(settings) };
-            (from, page) = (next, (page * 16).min(limits::LONGEST_BATCH));
+            from = next;
+            page_size = (page_size * 16).min(limits::LONGEST_BATCH);
         }
     }
 }

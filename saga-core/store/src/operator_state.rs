@@ -1,6 +1,7 @@
 //! Typed state of operator actions, stored as JSON in registers.
 
 use crate::error::{Refused, StoreError};
+use crate::registers::families::OPERATOR_STATE;
 use crate::{Store, limits, registers};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -46,7 +47,7 @@ pub(crate) struct Swap {
 }
 
 pub(crate) fn register_name<T: OperatorState>(id: &str) -> String {
-    format!("operator-state {} {id}", T::KIND)
+    OPERATOR_STATE.name(format_args!("{} {id}", T::KIND))
 }
 
 impl<T: OperatorState> StoredState<T> {
@@ -107,7 +108,10 @@ impl StateChange {
         let Some(swap) = &self.swap else { return Ok(None) };
         let unsupported = || StoreError::NotAStore("a shard has no registers".to_owned());
         let expected = registers::read(shard.registers().ok_or_else(unsupported)?, &swap.name).await?;
-        Ok((expected != swap.value).then(|| StateChange { swap: Some(Swap { expected, ..swap.clone() }), ..*self }))
+        if expected == swap.value {
+            return Ok(None);
+        }
+        Ok(Some(StateChange { swap: Some(Swap { expected, ..swap.clone() }), ..*self }))
     }
 }
 
@@ -122,9 +126,12 @@ pub async fn forget_states<T: OperatorState>(
     for shard in store.shards().into_iter().chain([store]) {
         let Some(registers) = shard.registers() else { continue };
         for (name, text) in registers.registers_from(&register_name::<T>(from), limit).await? {
-            if StoredState::decode((name.clone(), text.clone()))
-                .is_some_and(|state| state.is_ok_and(|state| is_expired(&state.value)))
-            {
+            let is_obsolete = match StoredState::decode((name.clone(), text.clone())) {
+                Some(Ok(state)) => is_expired(&state.value),
+                // The register is unreadable, or the page has run past the states of this type.
+                Some(Err(_)) | None => false,
+            };
+            if is_obsolete {
                 registers.swap_register(&name, Some(text), None).await?;
             }
         }
@@ -134,4 +141,24 @@ pub async fn forget_states<T: OperatorState>(
 
 fn serialize(value: &impl Serialize) -> Result<String, Refused> {
     serde_json::to_string(value).map_err(|error| Refused::Rejected(format!("cannot serialize the state: {error}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::register_name;
+    use crate::breakers::Maintenance;
+    use crate::known_server::{self, KnownServer};
+    use crate::registers::families;
+    use crate::start_keys::StoredKeyPolicy;
+    use crate::{LimitSetting, recovery};
+    use saga_model::recovery::Recovery;
+
+    #[test]
+    fn workers_read_the_registers_that_operator_actions_write() {
+        assert_eq!(register_name::<Maintenance>(""), families::MAINTENANCE.prefix);
+        assert_eq!(register_name::<LimitSetting>(""), families::LIMIT_SETTING.prefix);
+        assert_eq!(register_name::<KnownServer>(known_server::ID), families::KNOWN_SERVER.prefix);
+        assert_eq!(register_name::<Recovery>(recovery::ID), families::RECOVERY.prefix);
+        assert_eq!(register_name::<StoredKeyPolicy>(StoredKeyPolicy::ID), families::KEY_POLICY.prefix);
+    }
 }

@@ -1,6 +1,7 @@
 //! The register with the store's latest [`Recovery`].
 
-use crate::operator_state::{OperatorState, StoredState, register_name};
+use crate::operator_state::OperatorState;
+use crate::registers::families::RECOVERY;
 use crate::{RegisterStore, Store, StoreError, registers};
 use saga_model::recovery::Recovery;
 
@@ -13,16 +14,12 @@ impl OperatorState for Recovery {
 
 /// Returns the name of the register.
 pub fn register() -> String {
-    register_name::<Recovery>(ID)
-}
-
-async fn read_stored(store: &dyn RegisterStore) -> Result<Option<StoredState<Recovery>>, StoreError> {
-    StoredState::find(store.registers_from(&register(), 1).await?, &register())
+    RECOVERY.prefix.to_owned()
 }
 
 /// Returns the latest recovery, which may be finished.
 pub async fn read(store: &dyn RegisterStore) -> Result<Option<Recovery>, StoreError> {
-    Ok(read_stored(store).await?.map(|stored| stored.value))
+    Ok(RECOVERY.single(store).read().await?.value)
 }
 
 /// Returns the latest recovery of a store. A store without registers has none.
@@ -38,12 +35,12 @@ pub async fn update(
     store: &dyn RegisterStore,
     change: impl Fn(Option<&Recovery>) -> Recovery,
 ) -> Result<Recovery, StoreError> {
+    let register = RECOVERY.single(store);
     loop {
-        let stored = read_stored(store).await?;
-        let recovery = change(stored.as_ref().map(|stored| &stored.value));
-        let text = serde_json::json!(recovery).to_string();
-        let expected = stored.map(|stored| stored.text);
-        if expected.as_ref() == Some(&text) || store.swap_register(&register(), expected, Some(text)).await? {
+        let stored = register.read().await?;
+        let recovery = change(stored.value.as_ref());
+        let text = Some(register.encode(&recovery)?);
+        if text == stored.text || register.swap_text(stored.text, text).await? {
             return Ok(recovery);
         }
     }

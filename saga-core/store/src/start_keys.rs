@@ -5,7 +5,8 @@
 
 use crate::error::{Refused, StoreError};
 use crate::operator_state::OperatorState;
-use crate::registers::{self, RegisterPage, RegisterStore};
+use crate::registers::families::{KEY_POLICY, PURGED_START_KEY, RUN_ID_SEED};
+use crate::registers::{self, Listed, RegisterStore};
 use crate::writes::NewRun;
 use crate::{Capability, Store};
 use saga_model::identity;
@@ -17,13 +18,9 @@ use std::time::Duration;
 use uuid::Uuid;
 
 /// The register with the store's [`KeyPolicy`]. If it is absent, a backend need not check the key of a start.
-pub const KEY_POLICY_REGISTER: &str = "operator-state key-policy store";
+pub const KEY_POLICY_REGISTER: &str = KEY_POLICY.prefix;
 
-/// The register with the seed of derived IDs. Unlike the policy, it differs between shards.
-const SEED: &str = "run-id-seed";
-
-/// Upper case sorts before all other registers, so a page of those never continues into millions of digests.
-const PURGED_PREFIX: &str = "PURGED-KEY ";
+const SEED: &str = RUN_ID_SEED.prefix;
 
 /// The time for which a store remembers purged keys under `Defaults::V1`. It covers a job that runs once a year.
 const DEFAULT_REMEMBER_FOR: Duration = Duration::from_secs(400 * 86_400);
@@ -87,7 +84,7 @@ pub(crate) struct PurgedKey {
 
 impl PurgedKey {
     pub(crate) fn register(tenant: &str, key: &str) -> String {
-        format!("{PURGED_PREFIX}{:032x}", identity::start_key(tenant, key))
+        PURGED_START_KEY.name(format_args!("{:032x}", identity::start_key(tenant, key)))
     }
 
     fn has_expired(&self, now: Timestamp) -> bool {
@@ -124,6 +121,7 @@ impl KeyRegisters {
         let Some(store) = registers::of(store).await? else { return Ok(KeyRegisters(found)) };
         for name in KeyRegisters::names(key) {
             found.extend(registers::read(store, &name).await?.map(|value| (name, value)));
+            // The policy is read first. Without one, the other registers do not matter.
             if found.is_empty() {
                 break;
             }
@@ -143,9 +141,13 @@ impl KeyRegisters {
 
     /// Returns the seed of run IDs, if the policy derives them.
     pub fn seed(&self) -> Result<Option<Uuid>, Refused> {
-        let missing = || Refused::Rejected(format!("expected a UUID in the register `{SEED}`"));
-        let seed = || self.0.get(SEED).and_then(|seed| seed.parse().ok()).ok_or_else(missing);
-        self.policy()?.derive_run_ids.then(seed).transpose()
+        if !self.policy()?.derive_run_ids {
+            return Ok(None);
+        }
+        match self.0.get(SEED).and_then(|seed| seed.parse().ok()) {
+            Some(seed) => Ok(Some(seed)),
+            None => Err(Refused::Rejected(format!("expected a UUID in the register `{SEED}`"))),
+        }
     }
 
     /// Refuses a key that the store remembers.
@@ -164,20 +166,24 @@ impl KeyRegisters {
         self.check_key(&new.tenant, &new.key, now)?;
         let seed = self.seed()?;
         let expected = seed.map(|seed| identity::keyed_run(seed, &new.tenant, &new.definition.saga, &new.key));
-        let derived = identity::is_keyed_run(new.run).then_some(new.run);
+        let derived = if identity::is_keyed_run(new.run) { Some(new.run) } else { None };
         if derived == expected { Ok(()) } else { Err(Refused::WrongRunId { seed }) }
     }
 }
 
 /// Returns the ID for a start. `seed` comes from [`KeyRegisters::seed`].
 pub fn run_id(seed: Option<Uuid>, tenant: &str, saga: &str, key: Option<&str>) -> RunId {
-    seed.zip(key).map_or_else(RunId::fresh, |(seed, key)| identity::keyed_run(seed, tenant, saga, key))
+    match (seed, key) {
+        (Some(seed), Some(start_key)) => identity::keyed_run(seed, tenant, saga, start_key),
+        _ => RunId::fresh(),
+    }
 }
 
 /// Stores the seed of run IDs. It follows from the store's ID, so it is the same if a restore has lost it.
 pub async fn create_seed(store: &dyn RegisterStore) -> Result<(), StoreError> {
     let seed = identity::run_id_seed(registers::store_id(store).await?);
-    store.swap_register(SEED, None, Some(seed.to_string())).await.map(drop)
+    RUN_ID_SEED.single::<Uuid>(store).swap_text(None, Some(seed.to_string())).await?;
+    Ok(())
 }
 
 /// Makes one shard remember purged keys, unless it has a policy. Returns `false` if it cannot enforce any.
@@ -186,13 +192,13 @@ pub async fn set_default_policy(shard: &dyn Store) -> Result<bool, StoreError> {
     if !shard.supports(Capability::KeyPolicy).await? {
         return Ok(false);
     }
-    let current = registers::read(table, KEY_POLICY_REGISTER).await?;
+    let register = KEY_POLICY.single(table);
+    let current = register.read_text().await?;
     // After a restore has lost the policy, the purge of a run with a derived ID writes an empty one. Nobody chose that.
     if current.as_deref().is_none_or(|text| text == "{}") {
         let policy = KeyPolicy::default().remember_for(DEFAULT_REMEMBER_FOR);
-        let stored = serde_json::json!(StoredKeyPolicy { policy, at: None }).to_string();
         // If the swap fails, an operator or another engine has just set a policy.
-        table.swap_register(KEY_POLICY_REGISTER, current, Some(stored)).await?;
+        register.swap(current, Some(&StoredKeyPolicy { policy, at: None })).await?;
     }
     Ok(true)
 }
@@ -200,17 +206,19 @@ pub async fn set_default_policy(shard: &dyn Store) -> Result<bool, StoreError> {
 /// Deletes the expired digests of one page. The page starts at a random digest, so workers need not coordinate.
 pub async fn sweep(store: &dyn Store) -> Result<(), StoreError> {
     let Some(table) = store.registers() else { return Ok(()) };
-    if !store.supports(Capability::KeyPolicy).await? || !registers::any_with_prefix(table, PURGED_PREFIX).await? {
+    if !store.supports(Capability::KeyPolicy).await? || !PURGED_START_KEY.has_any(table).await? {
         return Ok(());
     }
-    let (from, now) = (format!("{PURGED_PREFIX}{}", Uuid::new_v4().simple()), store.now().await?);
-    let mut page = RegisterPage::read(table, PURGED_PREFIX, Some(&from)).await?;
+    let from = PURGED_START_KEY.name(Uuid::new_v4().simple());
+    let now = store.now().await?;
+    let mut page = PURGED_START_KEY.page(table, Some(&from)).await?;
+    // The page has reached the last digest, so it wraps around to the first.
     if page.next.is_none() {
-        let first = RegisterPage::read(table, PURGED_PREFIX, None).await?;
+        let first = PURGED_START_KEY.page(table, None).await?;
         page.entries.extend(first.entries.into_iter().filter(|(name, _)| *name < from));
     }
-    for (name, text) in page.entries {
-        if serde_json::from_str::<PurgedKey>(&text).is_ok_and(|purged| purged.has_expired(now)) {
+    for Listed { name, text, value } in PURGED_START_KEY.decode_all::<PurgedKey>(table, page.entries).await? {
+        if value.has_expired(now) {
             table.swap_register(&name, Some(text), None).await?;
         }
     }

@@ -4,7 +4,8 @@
 //! a marker names a saga store that lacks the record, that store must have been copied or restored.
 
 use super::BlobStore;
-use crate::registers::{self, RegisterPage};
+use crate::registers::families::BLOB_OWNER;
+use crate::registers::{self, Listed};
 use crate::{RegisterStore, StoreError};
 use saga_model::payload::hex;
 use saga_model::run::{RunId, Timestamp};
@@ -12,9 +13,6 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use uuid::Uuid;
-
-/// The prefix of a record's register name. The run ID follows it.
-const RECORD_PREFIX: &str = "blobs-of ";
 
 /// A piece that holds the ID of the saga store that owns the run. Releases up to 0.1.1 wrote no markers.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
@@ -55,12 +53,15 @@ pub(super) struct Records<'a>(pub(super) &'a dyn RegisterStore);
 
 impl Records<'_> {
     pub(super) async fn all(self) -> Result<BTreeMap<RunId, Record>, StoreError> {
-        let (mut all, mut from) = (BTreeMap::new(), None);
+        let mut all = BTreeMap::new();
+        let mut from = None;
         loop {
-            let page = RegisterPage::read(self.0, RECORD_PREFIX, from.as_deref()).await?;
-            all.extend(page.entries.iter().filter_map(|(name, value)| {
-                Some((name[RECORD_PREFIX.len()..].parse::<RunId>().ok()?, serde_json::from_str::<Record>(value).ok()?))
-            }));
+            let page = BLOB_OWNER.page(self.0, from.as_deref()).await?;
+            for Listed { name, value, .. } in BLOB_OWNER.decode_all(self.0, page.entries).await? {
+                if let Ok(run) = name[BLOB_OWNER.prefix.len()..].parse() {
+                    all.insert(run, value);
+                }
+            }
             from = page.next;
             if from.is_none() {
                 return Ok(all);
@@ -70,8 +71,10 @@ impl Records<'_> {
 
     /// Replaces a record by compare-and-swap. Does nothing if another worker has changed it.
     pub(super) async fn swap(self, run: RunId, old: Option<Record>, new: Option<Record>) -> Result<(), StoreError> {
-        let text = |record: Record| serde_json::json!(record).to_string();
-        self.0.swap_register(&format!("{RECORD_PREFIX}{run}"), old.map(text), new.map(text)).await.map(drop)
+        let register = BLOB_OWNER.register(self.0, run);
+        let expected = old.map(|old| register.encode(&old)).transpose()?;
+        register.swap(expected, new.as_ref()).await?;
+        Ok(())
     }
 }
 
@@ -83,10 +86,12 @@ pub(super) async fn mark(
     in_transaction: bool,
 ) -> Result<(), StoreError> {
     let mut marker = Marker::default();
-    if let Some(records) = records.filter(|_| !in_transaction) {
-        let recorded =
-            async { records.swap(run, None, Some(Record::default())).await.and(registers::store_id(records.0).await) };
-        match recorded.await {
+    if let Some(records) = records
+        && !in_transaction
+    {
+        let recorded = records.swap(run, None, Some(Record::default())).await;
+        let store_id = registers::store_id(records.0).await;
+        match recorded.and(store_id) {
             Ok(store) => marker.store = Some(store),
             // A client's database role may not be allowed to write registers.
             Err(error) => {
