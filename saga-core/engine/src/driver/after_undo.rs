@@ -11,10 +11,9 @@ use saga_model::journal::{Cause, Entry, Reason};
 impl RunDriver {
     /// Inserts the follow-up start if `entries` ends the run as undone.
     pub(super) fn add_run_after_undo(&self, shared: &Shared, entries: &mut Vec<Entry>) -> Result<(), Stop> {
-        let (Some(start), Some(cause)) = (self.registered.after_undo, cause_of_undone_end(&self.run, entries)) else {
-            return Ok(());
-        };
-        let entry = || -> Result<Entry, Box<dyn std::error::Error>> {
+        let Some(start) = self.registered.after_undo else { return Ok(()) };
+        let Some(cause) = cause_of_undone_end(&self.run, entries) else { return Ok(()) };
+        let build_entry = || -> Result<Entry, Box<dyn std::error::Error>> {
             let inputs = InputReader::new(self.run.id, &self.run.inputs, &[])?;
             let error = if let Cause::Refused { error, .. } = cause { Some(error) } else { None };
             let next = catch_panic(|| start(&inputs, UndoReason::of(cause), error)).ok_or("its call panicked")??;
@@ -23,8 +22,9 @@ impl RunDriver {
             let run = shared.random.run_id(run_after_undo(self.run.id, next.saga));
             Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run, inputs })
         };
-        let cause = |error| format!("{AFTER_UNDO_CANNOT_START}: {error}");
-        entries.insert(0, entry().map_err(|error| Stop::Broken(Reason::JournalBroken, cause(error)))?);
+        let broken = |error| Stop::Broken(Reason::JournalBroken, format!("{AFTER_UNDO_CANNOT_START}: {error}"));
+        let entry = build_entry().map_err(broken)?;
+        entries.insert(0, entry);
         Ok(())
     }
 }

@@ -1,4 +1,7 @@
 //! A run's due and in-flight attempts. Branches can have several at once.
+//!
+//! The run's task polls its attempts itself. While they overlap, each has its own waker, so that the end of one among a
+//! thousand branches polls only that one.
 
 use crate::authoring::reporter::ReporterGuard;
 use crate::authoring::step::AttemptEnd;
@@ -38,6 +41,7 @@ pub(super) struct Attempts {
     busy: Sorted<CallNumber>,
 }
 
+/// What the driver needs to record the outcome of an attempt.
 pub(super) struct AttemptInfo {
     pub(super) call: CallNumber,
     pub(super) phase: Phase,
@@ -90,7 +94,9 @@ impl Attempts {
     /// Removes and returns the due attempts.
     pub(super) fn take_due(&mut self) -> Vec<AttemptStart> {
         let due = std::mem::take(&mut self.due);
-        due.iter().rev().for_each(|start| self.busy.set(start.call, false));
+        for start in due.iter().rev() {
+            self.busy.set(start.call, false);
+        }
         due
     }
 
@@ -116,24 +122,34 @@ impl Attempts {
 
     /// Signals cancellation to steps and checks, but not to undos.
     pub(super) fn signal_cancel(&self) {
-        let forward = self.in_flight().filter(|attempt| attempt.info.phase != Phase::Undo);
-        forward.for_each(|attempt| attempt.cancelled.set());
+        for attempt in self.in_flight() {
+            if attempt.info.phase != Phase::Undo {
+                attempt.cancelled.set();
+            }
+        }
     }
 
     /// Signals cancellation to the step attempts of the sorted `lost` calls. Removes and returns those not sent yet.
     pub(super) fn withdraw(&mut self, lost: &[CallNumber]) -> Vec<AttemptStart> {
         let is_lost = |call: CallNumber, phase: Phase| phase == Phase::Forward && lost.binary_search(&call).is_ok();
-        let in_flight = self.in_flight().filter(|attempt| is_lost(attempt.info.call, attempt.info.phase));
-        in_flight.for_each(|attempt| attempt.cancelled.set());
+        for attempt in self.in_flight() {
+            if is_lost(attempt.info.call, attempt.info.phase) {
+                attempt.cancelled.set();
+            }
+        }
         let unsent: Vec<_> = self.due.extract_if(.., |start| is_lost(start.call, start.phase)).collect();
-        unsent.iter().for_each(|start| self.busy.set(start.call, false));
+        for start in &unsent {
+            self.busy.set(start.call, false);
+        }
         unsent
     }
 
-    /// Drops all in-flight attempts.
+    /// Drops all in-flight attempts. The due ones stay.
     pub(super) fn interrupt(&mut self) -> Vec<AttemptInfo> {
         let Attempts { due, in_flight, .. } = std::mem::take(self);
-        due.into_iter().for_each(|start| self.add_due(start));
+        for start in due {
+            self.add_due(start);
+        }
         in_flight.into_values().map(|(attempt, _)| attempt.info).collect()
     }
 
@@ -166,22 +182,33 @@ impl Attempts {
         run: RunId,
         only_transactions: bool,
     ) -> Vec<(AttemptInfo, AttemptEnd)> {
-        self.wakeups.iter().for_each(|wakeups| wakeups.register(task));
-        let (mut ended, mut first) = (Vec::new(), 0);
+        if let Some(wakeups) = &self.wakeups {
+            wakeups.register(task);
+        }
+        let mut ended = Vec::new();
+        let mut first = 0;
         while ended.len() < MAX_OUTCOMES
             && let Some(number) = self.take_woken(first)
         {
             first = number + 1;
-            let Some((InFlight { info, future, .. }, own)) = self.in_flight.get_mut(number) else { continue };
+            let Some((InFlight { info, future, .. }, own_waker)) = self.in_flight.get_mut(number) else { continue };
             if only_transactions && !info.contract.is_transactional() {
-                self.wakeups.iter().for_each(|wakeups| wakeups.mark(number));
+                // Keep the wakeup, so that the attempt is polled after the commit.
+                if let Some(wakeups) = &self.wakeups {
+                    wakeups.mark(number);
+                }
                 continue;
             }
-            let waker = self.wakeups.as_ref().map_or(task, |wakeups| own.get_or_insert_with(|| wakeups.waker(number)));
+            let waker = match &self.wakeups {
+                Some(wakeups) => &*own_waker.get_or_insert_with(|| wakeups.waker(number)),
+                None => task,
+            };
             let poll = || future.as_mut().poll(&mut Context::from_waker(waker));
             if let Poll::Ready(result) = polls.track(run, info.contract.name, poll) {
                 // Most runs have one attempt at a time, and room for several results would be a large allocation.
-                ended.reserve_exact(usize::from(ended.is_empty()));
+                if ended.is_empty() {
+                    ended.reserve_exact(1);
+                }
                 ended.extend(self.remove(number).map(|info| (info, result)));
             }
         }
@@ -192,7 +219,9 @@ impl Attempts {
     fn take_woken(&self, first: usize) -> Option<usize> {
         match &self.wakeups {
             Some(wakeups) => wakeups.take_from(first),
-            None => (first <= self.latest).then_some(self.latest),
+            // A lone attempt is polled whenever the task is.
+            None if first <= self.latest => Some(self.latest),
+            None => None,
         }
     }
 
@@ -207,23 +236,29 @@ impl Attempts {
     }
 }
 
+/// How often the store has failed during one transactional attempt, which is then repeated.
 #[derive(Clone, Copy, Default)]
 pub(super) struct StoreFailures {
+    /// The failures before the transaction began.
     before: u16,
+    /// The failures within the transaction.
     within: u16,
 }
 
 impl StoreFailures {
     const MAX_BACKOFF: Duration = Duration::from_secs(2);
 
-    /// Counts a failure. Returns `false` after so many mid-transaction failures that the step is the likely cause.
-    pub(super) fn add(&mut self, when: StoreFailure) -> bool {
+    pub(super) fn add(&mut self, when: StoreFailure) {
         let count = match when {
             StoreFailure::Before => &mut self.before,
             StoreFailure::Within => &mut self.within,
         };
         *count = count.saturating_add(1);
-        u32::from(self.within) < CRASH_LIMIT
+    }
+
+    /// Returns whether so many transactions have broken off that the step is the likely cause.
+    pub(super) fn are_caused_by_step(self) -> bool {
+        u32::from(self.within) >= CRASH_LIMIT
     }
 
     pub(super) fn backoff(self) -> Duration {

@@ -9,15 +9,18 @@ use saga_model::decide::Outcome;
 use saga_model::decide::breakers::{OpenBreaker, ServiceFailure, demands, verdict};
 use saga_model::outage::{ROUND, Trigger};
 use saga_model::run::Timestamp;
-use saga_store::LeaseAction;
 
 impl RunDriver {
     pub(super) fn open_breakers(&self, shared: &Shared) -> Vec<OpenBreaker> {
-        let steps = self.registered.breakers();
-        let open = steps.filter_map(|(step, breaker)| {
-            Some(OpenBreaker { step, breaker, outage: shared.breakers.get(breaker.name)?.outage()? })
-        });
-        open.collect()
+        let mut open = Vec::new();
+        for (step, breaker) in self.registered.breakers() {
+            if let Some(local) = shared.breakers.get(breaker.name)
+                && let Some(outage) = local.outage()
+            {
+                open.push(OpenBreaker { step, breaker, outage });
+            }
+        }
+        open
     }
 
     /// Tells the step's breaker about an outcome. Returns `Some` if there is a breaker, and the service has failed.
@@ -28,7 +31,8 @@ impl RunDriver {
         outcome: &Outcome,
     ) -> Option<ServiceFailure> {
         let breaker = self.registered.steps.extras.get(ended.contract.name)?.breaker?;
-        let (local, at) = (shared.breakers.get(breaker.name)?, shared.clock.now());
+        let local = shared.breakers.get(breaker.name)?;
+        let at = shared.clock.now();
         let Err(report) = verdict(outcome)? else {
             local.add_answer(ended.started_at, ended.phase);
             return None;
@@ -42,21 +46,35 @@ impl RunDriver {
         self.run.breaker_waits().next().is_some()
     }
 
-    /// Shortens a wait for attempts in flight. Such a run takes no passes, but must notice that a breaker has closed.
+    /// Shortens a wait for attempts in flight.
+    ///
+    /// One branch waits at a breaker while another has a long attempt. The run is then not in the breaker's queue, so
+    /// nothing wakes it. It has to look itself whether the breaker has closed.
     pub(super) fn with_breaker_recheck(&self, shared: &Shared, until: Option<Timestamp>) -> Option<Timestamp> {
-        until.into_iter().chain(self.waits_at_breaker().then(|| shared.clock.now().plus(ROUND))).min()
+        if !self.waits_at_breaker() {
+            return until;
+        }
+        let recheck = shared.clock.now().plus(ROUND);
+        Some(until.map_or(recheck, |until| until.min(recheck)))
     }
 
     /// Joins the queues before the lease is released. If the run is woken in between, the store refuses the release.
     pub(super) async fn queue_at_breakers(&mut self, shared: &Shared) -> Result<(), Stop> {
         let Some(registers) = shared.store.registers() else { return Ok(()) };
         // A place is void unless its run is stored, and a failure to join must not lose an outcome.
-        self.persist(shared, LeaseAction::Keep, true).await?;
-        let (run, fence, inbox_seen) = (self.id(), self.lease.fence, self.inbox.seen);
+        self.commit(shared).await?;
         for (name, demand, since) in demands(&self.run) {
             let Some(local) = shared.breakers.get(name) else { continue };
-            let (breaker, tenant) = (name.to_owned(), self.run.tenant.clone());
-            BreakerWaiter { breaker, demand, tenant, since, run, fence, inbox_seen }.join(registers).await?;
+            let waiter = BreakerWaiter {
+                breaker: name.to_owned(),
+                demand,
+                tenant: self.run.tenant.clone(),
+                since,
+                run: self.id(),
+                fence: self.lease.fence,
+                inbox_seen: self.inbox.seen,
+            };
+            waiter.join(registers).await?;
             local.changed.notify_one();
         }
         Ok(())

@@ -38,9 +38,12 @@ impl EnteredValueCheck<'_> {
     /// Encodes an output that a person has entered, and checks that it fits the step or child under review.
     fn check_output(&self, output: &mut Payload) -> Result<(), PayloadError> {
         self.shared.encoding.encode("the output", output)?;
+        let Some(review) = self.run.open_review() else { return Ok(()) };
         // A leftover keeps its recorded output.
-        let review = self.run.open_review().filter(|_| !self.run.reviews_a_leftover());
-        let Some(step) = review.and_then(|review| self.run.step(review.call?)) else { return Ok(()) };
+        if self.run.reviews_a_leftover() {
+            return Ok(());
+        }
+        let Some(step) = review.call.and_then(|call| self.run.step(call)) else { return Ok(()) };
         match self.registered.definition.child(&step.step).and_then(|child| self.shared.registry.serving(child)) {
             Some(child) => (child.can_be_output)(output),
             None => self.registered.steps.get(&step.step).map_or(Ok(()), |step| step.can_be_output(output)),

@@ -26,10 +26,14 @@ pub(crate) fn perform(
     hooks: Option<HookChain>,
 ) -> AttemptFuture {
     let hooks = hooks.map(|chain| -> ApplyHooks { Arc::new(move |attempt, deadline| chain.wrap(attempt, deadline)) });
-    if let Some(hooked_step) = hooks.as_ref().and_then(|hooks| step.with_hooks(hooks)) {
+    if let Some(hooks) = &hooks
+        && let Some(hooked_step) = step.with_hooks(hooks)
+    {
         return perform(&*hooked_step, phase, cx, input, None);
     }
-    let (contract, span, blobs) = (step.contract(), cx.span.clone(), cx.blobs.clone());
+    let contract = step.contract();
+    let span = cx.span.clone();
+    let blobs = cx.blobs.clone();
     let heartbeat = cx.reporter.heartbeat.map(|heartbeat| (cx.reporter.clone(), heartbeat));
     // Move the inputs into the attempt first, so that this future does not hold a second copy.
     let mut attempt = step.attempt(phase, cx, input);
@@ -76,8 +80,9 @@ async fn run_with_timeout(
     blobs: Option<Arc<BlobAccess>>,
     deadline: Option<Instant>,
 ) -> AttemptEnd {
+    let started = Instant::now();
     // The timer does not support longer durations.
-    let (started, timeout) = (Instant::now(), contract.timeout.min(LONGEST));
+    let timeout = contract.timeout.min(LONGEST);
     let deadline = deadline.unwrap_or(started + timeout);
     let mut outcome = match tokio::time::timeout_at(deadline, catch_async_panic(attempt)).await {
         Ok(Ok(outcome)) => outcome,
@@ -99,7 +104,9 @@ async fn run_with_timeout(
         // The attempt will be retried, and is counted then.
         return outcome;
     }
-    if let (Ok(result), Some(blobs)) = (&mut outcome, &blobs) {
+    if let Ok(result) = &mut outcome
+        && let Some(blobs) = &blobs
+    {
         attribute_to_blob_store(&mut result.outcome, blobs);
     }
     let label = outcome.as_ref().map_or("unreadable", |result| result.outcome.label());
@@ -111,7 +118,8 @@ async fn run_with_timeout(
 
 /// If the blob store failed during a failed attempt, reports the blob store's error instead of the step's.
 fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
-    let (Outcome::Failed(report, _), Some(error)) = (&*outcome, blobs.failure()) else { return };
+    let Some(error) = blobs.failure() else { return };
+    let Outcome::Failed(report, _) = &*outcome else { return };
     metrics::counter!("saga_blob_store_failures_total").increment(1);
     warn!(%error, "the attempt failed because of the blob store");
     let class = if report.class == Class::Unknown { Class::Unknown } else { Class::Transient };

@@ -1,4 +1,7 @@
 //! Leaves a run to another worker, because this one cannot read one of its values in full, or makes other calls.
+//!
+//! During a deploy, a new worker stores an output with a new field, and an old worker then takes the run. The old
+//! worker releases it instead of going on without that field.
 
 use super::{RunDriver, Stop};
 use crate::runtime::shared::Shared;
@@ -7,18 +10,18 @@ use saga_model::decide::handover::{Leave, Search, Unreadable};
 use saga_model::exchange::{DecodeError, catch_panic, cut};
 use saga_model::journal::Reason;
 use saga_model::payload::PayloadError;
-use saga_store::{Due, LeaseAction};
+use saga_store::Due;
 
 impl RunDriver {
     /// Releases the run. If no worker that can read the value has come, either fails with the cause of a quarantine, or
     /// lets the next decision go on without the value.
     pub(super) async fn hand_over(&mut self, shared: &Shared, unreadable: &Unreadable) -> Result<(), Stop> {
-        if self.create.is_some() {
+        if !self.is_stored() {
             return Err(self.diverged(&unreadable.problem));
         }
         // A quarantine would drop the buffered entries.
         if !self.journal.is_empty() {
-            return self.persist(shared, LeaseAction::Keep, true).await;
+            return self.commit(shared).await;
         }
         let search = Search {
             run: &self.run,
@@ -65,8 +68,10 @@ impl RunDriver {
             info!(run = %self.id(), saga = self.run.saga, problem, "left a run to a worker that can read it");
             self.write(shared, entry)?;
         }
-        // A store makes a run with a pending decision due at once, so wait here instead of claiming it in a loop.
-        if self.inbox.items.iter().any(|item| !matches!(item.command, Command::Signal { .. })) {
+        // An operator has cancelled the run, for example. A store makes a run with such an item due at once, so this
+        // worker waits here instead of taking and releasing the run in a loop.
+        let is_due_at_once = self.inbox.items.iter().any(|item| !matches!(item.command, Command::Signal { .. }));
+        if is_due_at_once {
             tokio::select! {
                 () = tokio::time::sleep(delay) => {}
                 () = shared.stop_requested() => {}
@@ -78,7 +83,7 @@ impl RunDriver {
         if self.run.paused().is_none() && self.run.open_review().is_none() {
             self.journal.wait_reason = Some(cut(&format!("waits for another worker: {problem}")));
         }
-        self.persist(shared, LeaseAction::Release(Due::At(due)), true).await?;
+        self.commit_and_release(shared, Due::At(due)).await?;
         Err(Stop::Gone)
     }
 }

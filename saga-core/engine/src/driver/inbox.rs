@@ -1,8 +1,8 @@
 //! The in-memory copy of a run's unconsumed inbox items.
 //!
 //! A signal that the body cannot deserialize is first offered to the other workers. If none of them can read it either,
-//! it does not block the run. A program's signal stays in the store and is skipped, and a review tells the owner. For an
-//! operator's signal, the journal records that it was discarded, so that the operator can send it again.
+//! it does not block the run. A program's signal stays in the store and is skipped, and a review tells the owner. For
+//! an operator's signal, the journal records that it was discarded, so that the operator can send it again.
 
 use saga_model::decide::directive::Directive;
 use saga_model::decide::handover::Unreadable;
@@ -59,16 +59,15 @@ impl Inbox {
 
     /// Removes the item that `entry` consumes, if any.
     pub(super) fn consume(&mut self, entry: &Entry) {
-        match (entry, entry.inbox_item()) {
-            (Entry::ChildReported { call, .. }, Some(number)) => self.reports.remove(*call, number),
-            (_, Some(number)) => {
-                self.operators.remove(&number);
-                if let Some(position) = self.items.iter().position(|item| item.number == number) {
-                    self.items.remove(position);
-                    self.arrived.remove(position);
-                }
-            }
-            (_, None) => {}
+        let Some(number) = entry.inbox_item() else { return };
+        if let Entry::ChildReported { call, .. } = entry {
+            self.reports.remove(*call, number);
+            return;
+        }
+        self.operators.remove(&number);
+        if let Some(position) = self.items.iter().position(|item| item.number == number) {
+            self.items.remove(position);
+            self.arrived.remove(position);
         }
     }
 
@@ -81,9 +80,14 @@ impl Inbox {
 
     /// Removes the `items` that `keep` rejects. Calls `keep` once for each item, with its arrival time.
     fn retain(&mut self, mut keep: impl FnMut(&mut Item, Timestamp) -> bool) {
-        let entries = self.items.drain(..).zip(self.arrived.drain(..));
-        (self.items, self.arrived) =
-            entries.filter_map(|(mut item, at)| keep(&mut item, at).then_some((item, at))).unzip();
+        let items = std::mem::take(&mut self.items);
+        let arrived = std::mem::take(&mut self.arrived);
+        for (mut item, at) in items.into_iter().zip(arrived) {
+            if keep(&mut item, at) {
+                self.items.push(item);
+                self.arrived.push(at);
+            }
+        }
     }
 
     pub(super) fn has_cancel(&self) -> bool {
@@ -121,8 +125,10 @@ impl Inbox {
                     let Err(error) = (reads.matching)(payload) else { return true };
                     metrics::counter!("saga_signals_skipped_total", "signal" => *name).increment(1);
                     warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot deserialize: send it again with the expected type");
-                    let discard = operators.remove(&item.number).map(|by| Directive::DiscardSignal { signal: signal.clone(), by, at });
-                    let Some(Ok(command)) = discard.map(|directive| directive.to_command()) else { return false };
+                    // A program's signal is only skipped.
+                    let Some(by) = operators.remove(&item.number) else { return false };
+                    let discard = Directive::DiscardSignal { signal: signal.clone(), by, at };
+                    let Ok(command) = discard.to_command() else { return false };
                     item.command = command;
                     true
                 }

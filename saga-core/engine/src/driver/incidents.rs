@@ -13,7 +13,8 @@ impl RunDriver {
             && call.keeps_failing()
             && let Some(phase) = call.retried_operation()
         {
-            let (definition, contract) = (self.registered.definition, ended.contract);
+            let definition = self.registered.definition;
+            let contract = ended.contract;
             let owner = contract.owner.unwrap_or(definition.owner);
             let step = FailingStep { saga: definition.name, step: contract.name, phase, owner };
             shared.incidents.note_failing(step, call.code);

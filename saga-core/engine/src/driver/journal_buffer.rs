@@ -1,4 +1,7 @@
 //! The buffer of a run's uncommitted journal entries.
+//!
+//! It holds facts first, and then decisions. A charge has succeeded (a fact), so the run intends to ship (a decision).
+//! If a cancel has arrived meanwhile, the decision is dropped, but the fact must still be stored.
 
 use crate::encoding::Encoding;
 use crate::key_forms::WrittenRegister;
@@ -22,10 +25,10 @@ pub(super) struct JournalBuffer {
     pub(super) review_changes: Vec<ReviewChange>,
     /// A reason for waiting that the journal does not record, such as a limit or an exclusive key.
     pub(super) wait_reason: Option<String>,
-    /// The registers of the attempts whose ends are in the buffer.
-    pub(super) superseded: Vec<WrittenRegister>,
+    /// The registers of the attempts whose ends are in the buffer. They are deleted after the commit.
+    pub(super) obsolete_registers: Vec<WrittenRegister>,
     /// The register of a `once` claim that the decisions assume to be free. Their commit must add it.
-    pub(super) claim: Option<Box<RegisterChange>>,
+    pub(super) assumed_claim: Option<Box<RegisterChange>>,
     /// How often late inbox items have made the store refuse these entries.
     pub(super) refusals: u32,
     /// The number of leading entries that are facts: events that have already happened, such as outcomes. If the commit
@@ -58,7 +61,8 @@ impl JournalBuffer {
 
     /// Adds a message to the commit, unless it already has one for that run.
     pub(super) fn post_once(&mut self, post: InboxPost) {
-        if !self.related.iter().any(|related| matches!(related, RelatedWrite::Tell(known) if known.run == post.run)) {
+        let is_to_same_run = |write: &RelatedWrite| matches!(write, RelatedWrite::Tell(known) if known.run == post.run);
+        if !self.related.iter().any(is_to_same_run) {
             self.related.push(RelatedWrite::Tell(Box::new(post)));
         }
     }
@@ -79,6 +83,7 @@ impl JournalBuffer {
         self.stored
     }
 
+    /// Marks all buffered entries as facts.
     pub(super) fn mark_as_facts(&mut self) {
         self.facts = self.entries.len();
     }
@@ -96,6 +101,7 @@ impl JournalBuffer {
         !self.facts().is_empty() && !self.decisions().is_empty()
     }
 
+    /// Builds the append of the buffered entries. It takes their encodings, so call `encode_again` before repeating it.
     pub(super) fn append(&mut self, run: &Run, fence: u64, inbox_seen: Option<u64>, then: LeaseAction) -> Append {
         let reviews = self.entries.iter().filter_map(|entry| reviews::review_change(entry, run));
         let reviews = reviews.chain(self.review_changes.iter().cloned()).collect();

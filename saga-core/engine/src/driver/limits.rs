@@ -2,8 +2,8 @@
 //! holds a ticket: a place in the limit's queue, which becomes the permit when it is granted.
 //!
 //! A run that has nothing to do but wait for a permit gives up its slot. It keeps its lease only while the permit is
-//! near, and not if its tenant has a limit on concurrent runs, because stores count leases against that limit. Otherwise
-//! it joins the limit's stored queue, from which `worker/limits` wakes it.
+//! near, and not if its tenant has a limit on concurrent runs, because stores count leases against that limit.
+//! Otherwise it joins the limit's stored queue, from which `worker/limits` wakes it.
 
 use super::{RunDriver, Stop};
 use crate::authoring::limit_key;
@@ -33,8 +33,9 @@ const KEEPS_LEASE: Duration = Duration::from_millis(1_200);
 /// A run's tickets in the queues of its limits.
 #[derive(Default)]
 pub(super) struct Tickets {
+    /// The tickets of the attempts that are blocked or due.
     unsent: RunTickets,
-    /// The queue of each blocked call. Finding that of a key means reading the call's inputs.
+    /// The queue of each blocked call. Finding that of a limit key means reading the call's inputs.
     queues: BTreeMap<CallNumber, Arc<Queue>>,
     /// The tickets of attempts in flight.
     sent: Vec<(CallNumber, Arc<Ticket>)>,
@@ -45,13 +46,17 @@ pub(super) struct Tickets {
 enum WaitResult {
     /// Something has changed, so the run has to decide again.
     Decide,
+    /// No permit is near, so the run waits in the stored queue.
     Park,
 }
 
 impl RunDriver {
     /// Returns the attempts that have permits, in ascending order. Returns none if the saga is paused.
     pub(super) fn granted(&self, shared: &Shared) -> Vec<LimitedCall> {
-        let Some(tickets) = self.tickets.as_ref().filter(|_| !self.is_saga_paused(shared)) else { return Vec::new() };
+        let Some(tickets) = &self.tickets else { return Vec::new() };
+        if self.is_saga_paused(shared) {
+            return Vec::new();
+        }
         tickets.unsent.iter().filter(|(_, ticket)| ticket.is_granted()).map(|(attempt, _)| *attempt).collect()
     }
 
@@ -63,6 +68,11 @@ impl RunDriver {
         self.tickets.get_or_insert_default().woken = Some(at);
     }
 
+    /// Drops the unsent tickets, except those of the attempts that are due.
+    pub(super) fn leave_limit_queues(&mut self, shared: &Shared) {
+        self.request_permits(shared, &[]);
+    }
+
     /// Queues the `blocked` attempts for permits. Drops every other unsent ticket, unless its attempt is due.
     pub(super) fn request_permits(&mut self, shared: &Shared, blocked: &[LimitedCall]) {
         if blocked.is_empty() && self.tickets.is_none() {
@@ -70,35 +80,53 @@ impl RunDriver {
         }
         let blocked = if self.is_saga_paused(shared) { &[] } else { blocked };
         let mut tickets = self.tickets.take().unwrap_or_default();
-        let (mut before, mut queues) = (std::mem::take(&mut tickets.unsent), std::mem::take(&mut tickets.queues));
-        tickets.unsent.extend(before.extract_if(.., |attempt, _| self.attempts.is_due(attempt.call)));
-        // A run that was woken for a permit had reached the front of a queue, so it goes first. Any other run counts as
-        // waiting since its last journal entry, even if another worker wrote that entry.
-        let (priority, since) = match tickets.woken {
-            Some(_) => (Priority::High, Timestamp(0)),
-            None => (self.run.priority().unwrap_or_default(), self.run.updated),
-        };
-        let mut queued: BTreeMap<*const Queue, usize> = BTreeMap::new();
+        let mut old_tickets = std::mem::take(&mut tickets.unsent);
+        let mut old_queues = std::mem::take(&mut tickets.queues);
+        tickets.unsent.extend(old_tickets.extract_if(.., |attempt, _| self.attempts.is_due(attempt.call)));
+        let was_woken = tickets.woken.is_some();
+        let mut counts: BTreeMap<*const Queue, usize> = BTreeMap::new();
         for attempt in blocked {
-            let Some(queue) = queues.remove(&attempt.call).or_else(|| self.queue_of(shared, attempt)) else { continue };
-            let count = queued.entry(Arc::as_ptr(&queue)).or_default();
+            let known = old_queues.remove(&attempt.call);
+            let Some(queue) = known.or_else(|| self.queue_of(shared, attempt)) else { continue };
+            let count = counts.entry(Arc::as_ptr(&queue)).or_default();
             *count += 1;
-            let rank = if attempt.is_undo { Rank::Undo } else { Rank::Forward(priority) };
+            // A run has a thousand branches at one limit. It takes only as many new tickets as the limit can admit at
+            // once, so that it does not fill the queue ahead of later runs.
             let has_room = *count <= queue.burst();
-            let reserved =
-                || shared.limits.reserved.take((self.run.id, queue.id.clone(), attempt.is_undo), &self.lease);
-            // A run with many branches must not fill the queue ahead of later runs.
-            let new =
-                || has_room.then(|| reserved().unwrap_or_else(|| queue.join(rank, since, Some(self.lease.clone()))));
-            tickets.unsent.extend(before.remove(attempt).or_else(new).map(|ticket| (*attempt, ticket)));
+            if let Some(ticket) = old_tickets.remove(attempt) {
+                tickets.unsent.insert(*attempt, ticket);
+            } else if has_room {
+                tickets.unsent.insert(*attempt, self.new_ticket(shared, &queue, attempt, was_woken));
+            }
             tickets.queues.insert(attempt.call, queue);
         }
         self.tickets = Some(tickets);
     }
 
+    /// Takes the ticket that was reserved for the attempt when its run was woken, or else joins the queue.
+    fn new_ticket(&self, shared: &Shared, queue: &Arc<Queue>, attempt: &LimitedCall, was_woken: bool) -> Ticket {
+        let reservation = (self.run.id, queue.id.clone(), attempt.is_undo);
+        if let Some(reserved) = shared.limits.reserved.take(reservation, &self.lease) {
+            return reserved;
+        }
+        // A run that was woken for a permit had reached the front of a queue, so it goes first. Any other run counts as
+        // waiting since its last journal entry, even if another worker wrote that entry.
+        let (priority, since) = if was_woken {
+            (Priority::High, Timestamp(0))
+        } else {
+            (self.run.priority().unwrap_or_default(), self.run.updated)
+        };
+        let rank = if attempt.is_undo { Rank::Undo } else { Rank::Forward(priority) };
+        queue.join(rank, since, Some(self.lease.clone()))
+    }
+
+    /// Returns the queue of the attempt's limit or, if that limit has keys, the queue of the call's limit key.
     fn queue_of(&self, shared: &Shared, attempt: &LimitedCall) -> Option<Arc<Queue>> {
         let extras = self.registered.steps.extras.get(attempt.step)?;
-        let Some(key) = extras.limit_key else { return shared.limits.open(&QueueId::new(extras.limit?.name, None)) };
+        let Some(expression) = extras.limit_key else {
+            return shared.limits.open(&QueueId::new(extras.limit?.name, None));
+        };
+        // A new call may have no journal entry yet. Its inputs are then still in the body's request.
         let (inputs, needs, consumes) = match (self.run.step(attempt.call), self.body.state()) {
             (Some(step), _) => (&step.inputs, &step.needs, &step.consumes),
             (None, BodyState::Pending(pending)) => match &pending.get(attempt.call)?.kind {
@@ -107,13 +135,13 @@ impl RunDriver {
             },
             (None, _) => return None,
         };
-        let key = limit_key(key, self.id(), inputs, &self.run.outputs(needs.iter().chain(consumes)));
-        shared.limits.open(&QueueId::new(extras.limit?.name, Some(&key)))
+        let limit_key = limit_key(expression, self.id(), inputs, &self.run.outputs(needs.iter().chain(consumes)));
+        shared.limits.open(&QueueId::new(extras.limit?.name, Some(&limit_key)))
     }
 
-    /// Gives up the places in the queues of keys that calls hold without a journal entry. After a reload, their numbers
-    /// may belong to calls with other keys.
-    pub(super) fn forget_unjournaled_keys(&mut self) {
+    /// Gives up the places in the queues of limit keys that calls hold without a journal entry. After a reload, their
+    /// numbers may belong to calls with other limit keys.
+    pub(super) fn forget_unjournaled_limit_keys(&mut self) {
         let Some(tickets) = &mut self.tickets else { return };
         let is_journaled = |call: CallNumber| self.run.step(call).is_some();
         tickets.queues.retain(|call, _| is_journaled(*call));
@@ -130,7 +158,9 @@ impl RunDriver {
         tickets.sent.extend(granted);
         // An attempt that is repeated after a failure of the store still has its ticket.
         let Some((_, ticket)) = tickets.sent.iter().find(|(call, _)| *call == start.call) else { return future };
-        let (ticket, now, created) = (ticket.clone(), shared.clock.now(), Instant::now());
+        let ticket = ticket.clone();
+        let now = shared.clock.now();
+        let created = Instant::now();
         tickets.woken = None;
         Box::pin(async move {
             ticket.send(now.plus(created.elapsed()));
@@ -138,6 +168,7 @@ impl RunDriver {
         })
     }
 
+    /// Releases the permits of the attempts that have ended.
     pub(super) fn release_permits(&mut self) {
         if let Some(tickets) = &mut self.tickets {
             tickets.sent.retain(|(call, _)| self.attempts.is_in_flight(*call));
@@ -151,18 +182,19 @@ impl RunDriver {
     /// Waits until an attempt has a permit, `until` passes, or something else needs a decision.
     pub(super) async fn wait_at_limit(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let Some(limit) = self.waiting().next().map(Ticket::limit) else {
-            // The saga is paused. No worker claims the run before it is resumed.
-            self.persist(shared, LeaseAction::Release(Due::Now), true).await?;
+            // The saga is paused. No worker takes the run before it is resumed.
+            self.commit_and_release(shared, Due::Now).await?;
             return Err(Stop::Parked);
         };
         let reason = format!("waits for its turn at the limit `{limit}`");
-        self.persist(shared, LeaseAction::Keep, true).await?;
-        if !self.waiting().all(|ticket| ticket.is_preceded_by(MAX_QUEUE_LEN))
-            && let WaitResult::Decide = self.wait_in_memory(shared, until, &reason).await?
-        {
-            if !shared.is_stopping() {
-                let slot = shared.slots.acquire(Holder::claimed(&self.run.saga, &self.run.tenant)).await;
-                slot.into_iter().for_each(|slot| self.lease.hold_slot(slot));
+        self.commit(shared).await?;
+        let is_far_behind = self.waiting().all(|ticket| ticket.is_preceded_by(MAX_QUEUE_LEN));
+        if !is_far_behind && let WaitResult::Decide = self.wait_in_memory(shared, until, &reason).await? {
+            // The run gave up its slot for the wait, and needs one to go on.
+            if !shared.is_stopping()
+                && let Some(slot) = shared.slots.acquire(Holder::claimed(&self.run.saga, &self.run.tenant)).await
+            {
+                self.lease.hold_slot(slot);
             }
             return Ok(());
         }
@@ -170,6 +202,7 @@ impl RunDriver {
         self.wait_in_store(shared, until).await
     }
 
+    /// Waits with the lease but without a slot.
     async fn wait_in_memory(
         &mut self,
         shared: &Shared,
@@ -177,29 +210,29 @@ impl RunDriver {
         reason: &str,
     ) -> Result<WaitResult, Stop> {
         self.lease.release_slot();
-        let (started, now) = (Instant::now(), shared.clock.now());
+        let started = Instant::now();
+        let store_time = shared.clock.now();
         let mut parks_at = self.keeps_lease_for(shared).map(|duration| started + duration);
         let mut reports_at = Some(started + REPORT_AFTER);
-        let until = until.and_then(|until| started.checked_add(until.since(now)));
+        let until = until.and_then(|until| started.checked_add(until.since(store_time)));
         loop {
             let now = Instant::now();
             if !self.lease.may_act() {
                 return Err(Stop::Gone);
             }
-            if self.waiting().any(Ticket::is_granted)
-                || shared.is_stopping()
-                || self.lease.inbox_last() > self.inbox.seen
-                || until.is_some_and(|until| until <= now)
-            {
+            if self.needs_decision(shared) || until.is_some_and(|until| until <= now) {
                 return Ok(WaitResult::Decide);
             }
-            if parks_at.is_some_and(|at| at <= now) && self.waiting().all(Ticket::is_answered) {
+            // A ticket that has not been compared with the free capacity yet may be granted at any moment.
+            let may_park = parks_at.is_some_and(|at| at <= now) && self.waiting().all(Ticket::is_answered);
+            if may_park {
                 if !self.should_keep_lease(shared) {
                     return Ok(WaitResult::Park);
                 }
                 parks_at = Some(now + KEEPS_LEASE);
             }
-            if reports_at.take_if(|at| *at <= now).is_some() {
+            if reports_at.is_some_and(|at| at <= now) {
+                reports_at = None;
                 // Refresh the paused sagas early, or the summary might name the limit when a pause is the real reason.
                 if let Ok(paused) = shared.store.paused().await
                     && shared.paused.replace(paused)
@@ -219,22 +252,25 @@ impl RunDriver {
         }
     }
 
-    fn woken(&self) -> Option<Timestamp> {
-        self.tickets.as_ref()?.woken
+    fn needs_decision(&self, shared: &Shared) -> bool {
+        self.waiting().any(Ticket::is_granted) || shared.is_stopping() || self.has_unread_items()
     }
 
     /// Returns how long a waiting run keeps its lease in any case, or `None` if there is no bound.
     fn keeps_lease_for(&self, shared: &Shared) -> Option<Duration> {
         let has_limited_tenant = shared.settings.tenants.of(&self.run.tenant).is_some();
-        let Some(woken) = self.woken() else {
+        let Some(woken) = self.tickets.as_ref().and_then(|tickets| tickets.woken) else {
             return Some(if has_limited_tenant { Duration::ZERO } else { KEEPS_LEASE });
         };
-        // A run may be claimed too late for its reserved permit every time, or by another worker. To avoid starving, a run
-        // that missed its permit and is first in the queue keeps its lease indefinitely.
+        // The run was woken for a reserved permit, but was leased too late for it, or by another worker. That can
+        // happen every time. To avoid starving, such a run keeps its lease indefinitely if it is first in the queue.
         let missed_its_permit = !has_limited_tenant || shared.clock.now().since(woken) >= RESERVED;
         let is_first = self.waiting().any(|ticket| !ticket.is_preceded_by(1));
+        if missed_its_permit && is_first {
+            return None;
+        }
         // Other woken runs keep the lease for a while, because another worker may be about to release a permit.
-        (!missed_its_permit || !is_first).then_some(KEEPS_LEASE)
+        Some(KEEPS_LEASE)
     }
 
     /// Returns whether a permit is so near that releasing the lease would cost more than keeping it.
@@ -245,12 +281,19 @@ impl RunDriver {
 
     /// Joins the stored queue of each limit that the run waits at, and releases the lease.
     async fn wait_in_store(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
-        let (run, fence, inbox_seen) = (self.id(), self.lease.fence, self.inbox.seen);
         let mut places = BTreeMap::new();
         for ticket in self.waiting() {
-            let (queue, rank, since) = (ticket.queue(), ticket.rank(), ticket.since());
-            let place = || (queue.clone(), Waiter { queue: queue.id.clone(), rank, since, run, fence, inbox_seen });
-            places.entry((queue.id.clone(), rank)).or_insert_with(place);
+            let queue = ticket.queue();
+            let waiter = Waiter {
+                queue: queue.id.clone(),
+                rank: ticket.rank(),
+                since: ticket.since(),
+                run: self.id(),
+                fence: self.lease.fence,
+                inbox_seen: self.inbox.seen,
+            };
+            // All branches that wait in one queue with one rank share a place.
+            places.entry((queue.id.clone(), waiter.rank)).or_insert_with(|| (queue.clone(), waiter));
         }
         // Join first. If the run is woken before it has released its lease, the store refuses the release.
         for (queue, waiter) in places.values() {

@@ -1,8 +1,8 @@
-//! Creates a driver for a new run, a claimed run or a reclaimed one, and reloads it when memory and store disagree.
+//! Creates a driver for a new run or a leased one, resumes a parked driver, and reloads when memory and store disagree.
 
 use super::attempts::Attempts;
 use super::body_driver::BodyDriver;
-use super::exclusive::KeyState;
+use super::exclusive::ExclusiveKeyState;
 use super::inbox::Inbox;
 use super::journal_buffer::JournalBuffer;
 use super::{PendingCreate, RunDriver, Stop};
@@ -41,7 +41,7 @@ impl RunDriver {
             lost_reports: Vec::new(),
             create: None,
             tickets: None,
-            key: KeyState::default(),
+            exclusive_key: ExclusiveKeyState::default(),
             claims: None,
         }
     }
@@ -63,7 +63,7 @@ impl RunDriver {
         })
     }
 
-    /// Loads a claimed run. `prefix` holds the journal entries that were already read.
+    /// Loads a run that this worker has leased. `prefix` holds the journal entries that were already read.
     pub(crate) async fn load(
         shared: &Shared,
         registered: Arc<RegisteredSaga>,
@@ -87,20 +87,24 @@ impl RunDriver {
         Ok(driver)
     }
 
-    /// Records whether the store had the run in quarantine when it was claimed.
+    /// Records whether the store had the run in quarantine when this worker took it.
     pub(crate) fn note_quarantine(&mut self, row: &RunRow) {
         self.is_quarantined = row.quarantined.is_some();
     }
 
     /// Finds out until when the requests of the unfinished attempts may still arrive. `previous` is the worker that
-    /// lost the run to this claim, and the end of its lease.
+    /// lost the run to this one, and the end of its lease.
     pub(crate) async fn note_previous_lease(
         &mut self,
         shared: &Shared,
         previous: Option<(WorkerId, Timestamp)>,
     ) -> Result<(), LoadError> {
         self.previous_lease_end = None;
-        let Some(sender) = self.run.worker.as_deref().filter(|_| self.run.is_attempting()) else { return Ok(()) };
+        let Some(sender) = self.run.worker.as_deref() else { return Ok(()) };
+        if !self.run.is_attempting() {
+            return Ok(());
+        }
+        // Only an early takeover gives this worker a run whose previous lease may still be valid.
         if !shared.store.takes_over_early() || sender == shared.worker.0 {
             return Ok(());
         }
@@ -114,9 +118,13 @@ impl RunDriver {
     }
 
     /// Allows for the timeouts of the workers that started after this one, if they may have sent an unanswered attempt.
+    ///
+    /// A deploy raises a step's timeout from 10 to 60 seconds, and a new worker dies during that step. This worker must
+    /// then expect the request for 60 seconds.
     pub(crate) async fn note_raised_timeouts(&mut self, shared: &Shared) -> Result<(), LoadError> {
-        if (self.run.is_attempting() || self.run.unanswered().next().is_some())
-            && !shared.random.is_simulated()
+        let may_have_open_request = self.run.is_attempting() || self.run.unanswered().next().is_some();
+        if may_have_open_request
+            && shared.profile.inherits_timeouts
             && let Some(description) = shared.store.described(&self.registered.row).await?
         {
             inherit_timeouts(&mut self.registered, &description, shared.clock.now());
@@ -131,15 +139,19 @@ impl RunDriver {
             let attempt = AttemptStart { call, phase, attempt: step.attempts(phase).started };
             let written = shared.write_ahead.register(self.id(), attempt).read().await?;
             let mut used = self.run.key_forms(call, phase);
-            if let Some((registers, sender)) = shared.key_forms.as_ref().zip(self.run.worker.as_deref())
-                && used.header == FormSet::default()
+            // The worker died before the journal had a form for this call. It has stored the forms of all its calls of
+            // the step.
+            if used.header == FormSet::default()
+                && let Some(worker_forms) = &shared.key_forms
+                && let Some(sender) = self.run.worker.as_deref()
             {
-                used = registers.of(sender, &step.step, phase).await?.union(&used);
+                used = worker_forms.of(sender, &step.step, phase).await?.union(&used);
             }
             // The attempt's own writes come first, because the number of services is limited.
             used = written.union(&used).union(&written);
             // The registers hold at most the first writes. A step that does not use the HTTP client has none to miss.
-            used.has_gaps |= used.header != FormSet::default() || !used.first_writes.is_empty();
+            let uses_http_client = used.header != FormSet::default() || !used.first_writes.is_empty();
+            used.has_gaps |= uses_http_client;
             self.run.note_key_forms(call, phase, &used);
         }
         Ok(())
@@ -164,7 +176,8 @@ impl RunDriver {
         let RunDriver { run, registered, body, inbox, .. } = *self;
         // Reload fully if our last entry is not in the store, as can happen after a restore from a backup.
         let last = shared.store.journal(row.run, run.length - 1, 1).await?;
-        if last.first().is_none_or(|last| last.at != run.updated) {
+        let is_still_stored = last.first().is_some_and(|last| last.at == run.updated);
+        if !is_still_stored {
             return RunDriver::load(shared, registered, row, lease, Vec::new()).await.map(Box::new);
         }
         let review_state = |run: &Run| (run.reviews.len(), run.open_review().is_some(), run.withdrawn().len());
@@ -183,14 +196,15 @@ impl RunDriver {
         Ok(driver)
     }
 
+    /// Reads the new inbox items: first those that were delivered in memory, and then any others from the store.
     pub(super) async fn read_inbox(&mut self, shared: &Shared) -> Result<(), LoadError> {
         let last = self.lease.inbox_last();
         self.add_items(shared, self.lease.take_delivered(self.inbox.seen)).await?;
         while self.inbox.seen < last {
             let page = shared.store.inbox(self.id(), self.inbox.seen, limits::LONGEST_BATCH).await?;
-            let is_last = page.len() < limits::LONGEST_BATCH as usize;
+            let is_last_page = page.len() < limits::LONGEST_BATCH as usize;
             self.add_items(shared, page).await?;
-            if is_last {
+            if is_last_page {
                 self.inbox.seen = self.inbox.seen.max(last);
             }
         }
@@ -222,7 +236,8 @@ impl RunDriver {
     pub(super) async fn reload(&mut self, shared: &Shared, mut facts: Vec<Entry>) -> Result<(), Stop> {
         let mut stored = codec::load(&*shared.store, &shared.encoding, self.id()).await?;
         if stored.length < self.journal.stored() {
-            // The journal may no longer have the calls of the attempts in flight, so give the run up.
+            // The store has lost commits, as after a restore. The journal may no longer have the calls of the attempts
+            // in flight, so give the run up.
             shared.losses.suspect(self.last_commit());
             shared.losses.verify().await?;
             return Err(Stop::Gone);
@@ -231,7 +246,8 @@ impl RunDriver {
         self.run = stored;
         self.stored_at = self.run.updated;
         self.conversions = ConversionCache::default();
-        if self.run.length != self.journal.stored() {
+        let has_grown = self.run.length != self.journal.stored();
+        if has_grown {
             facts.clear();
         }
         if self.run.length == self.journal.stored() + self.journal.entries().len() as u64 {
@@ -242,13 +258,14 @@ impl RunDriver {
         self.derive_non_blocking_reviews();
         self.body = BodyDriver::default();
         self.attempts.take_due();
-        self.forget_unjournaled_keys();
+        self.forget_unjournaled_limit_keys();
         self.inbox = Inbox::default();
         self.read_inbox(shared).await?;
         for fact in facts {
             self.write(shared, fact)?;
         }
         self.journal.mark_as_facts();
+        // No inbox item can invalidate a fact, so this commit is not guarded.
         self.persist(shared, LeaseAction::Keep, false).await
     }
 }

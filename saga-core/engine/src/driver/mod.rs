@@ -6,13 +6,20 @@
 //! - An outcome and the next intent share one commit.
 //! - An outcome is never lost because a later decision in the same commit was refused.
 //!
-//! It coordinates the [`BodyDriver`], the [`JournalBuffer`], the [`Attempts`] and the [`Inbox`], which are independent.
+//! A run takes this path:
+//!
+//! 1. [`load`] creates its driver, and [`RunDriver::drive`] repeats the next steps.
+//! 2. [`situation`] asks for the next decision.
+//! 3. [`write`](mod@write) applies the decision's entries in memory, and adds them to the [`JournalBuffer`].
+//! 4. When the run has to send an attempt or to wait, [`persist`] commits the buffer.
+//! 5. [`perform`] sends the attempts and records their outcomes, or [`parking`] releases the lease during the wait.
+//!
+//! Every run in memory pays for the size of the future of `drive`. That is why rare paths are behind a `Box::pin`.
 
 mod after_undo;
 mod attempts;
 mod body_driver;
 mod breakers;
-mod checkpoint;
 mod entered_values;
 mod exclusive;
 pub(crate) mod execution;
@@ -28,16 +35,19 @@ mod parking;
 mod perform;
 mod persist;
 mod progress;
+mod savepoint;
+mod situation;
 mod turns;
 mod unreadable_signals;
 mod validation;
+mod write;
 
 pub(super) use self::exclusive::sweep_keys;
 pub(super) use self::once::sweep_claims;
 
 use self::attempts::Attempts;
 use self::body_driver::BodyDriver;
-use self::exclusive::KeyState;
+use self::exclusive::ExclusiveKeyState;
 use self::inbox::Inbox;
 use self::journal_buffer::{JournalBuffer, notifies_owner, starts_run};
 use self::limits::Tickets;
@@ -45,24 +55,17 @@ use crate::runtime::crash_throttle;
 use crate::runtime::leases::HeldLease;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
-use crate::storage::codec::{self, LoadError};
-use crate::storage::{family, metadata};
+use crate::storage::codec::LoadError;
+use crate::storage::metadata;
 use crate::telemetry::metrics::count_reviews;
 use crate::telemetry::{spans, terminal, trace};
 use saga_model::decide::handover::{Source, Unreadable};
-use saga_model::decide::{
-    Blocker, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, Permits, Situation, StepTypes, arrivals,
-    child_effects, journal_limit, next, to_perform,
-};
-use saga_model::journal::{Entry, Reason, RecoveryEvent, Run};
+use saga_model::decide::{Blocker, ConversionCache, JOURNAL_LIMIT, JOURNAL_NOTICE, Next, journal_limit, to_perform};
+use saga_model::journal::{Entry, Reason, Run};
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_store::{Due, LeaseAction, NewRun, Refused, ReviewChange, RunRow, StoreError};
+use saga_store::{Due, NewRun, Refused, RunRow, StoreError};
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::oneshot;
-
-/// A sleep of up to this duration keeps the lease, because releasing and reclaiming it would cost two commits.
-const SHORT_SLEEP: Duration = Duration::from_secs(1);
 
 /// Drives one run for as long as this worker has its lease.
 pub(crate) struct RunDriver {
@@ -86,15 +89,16 @@ pub(crate) struct RunDriver {
     is_quarantined: bool,
     /// Whether a search for a worker that can read a value has just ended, so that the next entry is written anyway.
     has_searched: bool,
-    /// The end of the lease of the worker whose attempts were unfinished at the claim, if it may not have passed yet.
+    /// The end of the lease of the worker whose attempts were unfinished when this worker took the run, if it may not
+    /// have passed yet.
     previous_lease_end: Option<Timestamp>,
-    /// What the attempts that were unfinished at the claim have reported.
+    /// What the attempts that were unfinished when this worker took the run have reported.
     lost_reports: Vec<progress::LostReport>,
     /// `Some` until the commit that creates the run.
     create: Option<Box<PendingCreate>>,
     /// The run's tickets at limits. Boxed, because most runs have none.
     tickets: Option<Box<Tickets>>,
-    key: KeyState,
+    exclusive_key: ExclusiveKeyState,
     /// Boxed, because most runs have no `once` claims.
     claims: Option<Box<once::ClaimState>>,
 }
@@ -110,7 +114,7 @@ pub(crate) struct PendingCreate {
 pub enum CreateResult {
     /// The run is stored.
     Created,
-    /// Another run already has the key.
+    /// Another run already has the start key.
     Existing(Box<RunRow>),
     /// The store or the driver rejected the run.
     Refused(Refused),
@@ -124,8 +128,8 @@ enum WaitFor {
     Until(Option<Timestamp>),
     /// Like `Until`, but a permit from a limit also ends the wait.
     Permit(Option<Timestamp>),
-    /// The exclusive key of `exclusive`. The wait also ends at the given time.
-    Key(Option<Timestamp>),
+    /// The run's exclusive key. The wait also ends at the given time.
+    ExclusiveKey(Option<Timestamp>),
     /// The registers of these calls' `once` claims. A wait for an attempt also ends at the given time.
     Claims(Vec<CallNumber>, Option<Timestamp>),
     /// Another worker, which can read this value.
@@ -144,7 +148,7 @@ enum Stop {
     Broken(Reason, String),
     /// New inbox items prevented a commit, but the buffered entries are still valid. Decide again.
     Redecide,
-    /// The run could not be created together with a register, and the driver is back at its checkpoint.
+    /// The run could not be created together with a register, and the driver is back at its savepoint.
     Restarted,
     /// Memory and store disagree. Reload the journal, and then write these facts.
     Reload(Vec<Entry>),
@@ -167,40 +171,216 @@ impl From<LoadError> for Stop {
 }
 
 impl RunDriver {
-    /// Estimates the driver's memory use in bytes, including a fixed overhead for the body and small entries.
-    pub(crate) fn size(&self) -> usize {
-        const OVERHEAD: usize = 4_096;
-        OVERHEAD + self.run.size()
-    }
-
-    pub(super) fn id(&self) -> RunId {
-        self.run.id
-    }
-
     /// Drives the run until it is suspended, ends, or passes to another worker.
     ///
-    /// Returns the driver of a suspended run, which may be cached for the next claim.
+    /// Returns the driver of a suspended run, which may be cached until this worker takes the run again.
     pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared) -> Option<Box<Self>> {
-        let mut startup = self.record_metadata(shared).and_then(|()| self.record_unsent(shared));
+        let mut result = self.record_metadata(shared).and_then(|()| self.record_unsent(shared));
         loop {
-            let result = match std::mem::replace(&mut startup, Ok(())) {
-                Ok(()) => self.advance(shared).await,
-                stopped => stopped,
-            };
-            let stop = match result {
-                Ok(()) | Err(Stop::Redecide | Stop::Restarted) => continue,
+            match result {
+                Ok(()) | Err(Stop::Redecide | Stop::Restarted) => {}
                 Err(Stop::Parked) => {
                     self.tickets = None;
                     return Some(self);
                 }
                 Err(Stop::Gone) => return None,
-                Err(stop) => stop,
-            };
-            // Boxed, so that this rare path does not enlarge the future of every run.
-            if !Box::pin(self.recover(shared, stop)).await {
-                return None;
+                Err(stop) => {
+                    let continues = Box::pin(self.handle_stop(shared, stop)).await;
+                    if !continues {
+                        return None;
+                    }
+                }
+            }
+            result = self.advance(shared).await;
+        }
+    }
+
+    /// Makes one decision and acts on it.
+    async fn advance(&mut self, shared: &Shared) -> Result<(), Stop> {
+        if self.may_hold_write_lock(shared) {
+            return self.wait_for_attempts(shared, None).await;
+        }
+
+        // The worker is shutting down. It decides nothing new, lets the attempts end, and then releases the run.
+        if shared.is_stopping() && self.is_stored() && self.run.ended().is_none() {
+            if self.attempts.has_any() {
+                self.send_due_attempts(shared).await?;
+                return self.commit_and_wait(shared, None).await;
+            }
+            self.commit_and_release(shared, Due::Now).await?;
+            return Err(Stop::Gone);
+        }
+
+        if self.should_read_inbox() {
+            Box::pin(self.read_inbox(shared)).await?;
+        }
+        if self.journal.is_full() && self.run.ended().is_none() {
+            self.commit(shared).await?;
+        }
+        if self.must_read_ancestors() {
+            Box::pin(self.read_ancestors(shared)).await;
+        }
+
+        let Some(wait_for) = self.decide_and_apply(shared)? else { return Ok(()) };
+
+        let is_idle = matches!(wait_for, WaitFor::Until(_) | WaitFor::Permit(_)) && !self.attempts.has_any();
+        if is_idle && self.waits_at_breaker() {
+            Box::pin(self.queue_at_breakers(shared)).await?;
+        }
+        match wait_for {
+            WaitFor::Commit => self.commit(shared).await,
+
+            // The run has attempts. They are sent before any wait, and the run keeps its lease until they end.
+            WaitFor::Until(_) | WaitFor::Permit(_) | WaitFor::Claims(..) if self.attempts.has_due() => {
+                self.send_due_attempts(shared).await
+            }
+            WaitFor::Until(until) | WaitFor::Permit(until) if self.attempts.has_any() => {
+                self.commit_and_wait(shared, self.with_breaker_recheck(shared, until)).await
+            }
+
+            // The run needs something that it shares with other runs.
+            WaitFor::Permit(until) => Box::pin(self.wait_at_limit(shared, until)).await,
+            WaitFor::Claims(calls, until) => Box::pin(self.settle_claims(shared, calls, until)).await,
+            WaitFor::ExclusiveKey(until) => Box::pin(self.wait_for_exclusive_key(shared, until)).await,
+
+            // This worker has nothing to do for the run.
+            WaitFor::Until(_) if self.must_retain_exclusive_key() => Box::pin(self.retain_exclusive_key(shared)).await,
+            WaitFor::Until(until) => self.suspend(shared, until).await,
+            WaitFor::Reader(unreadable) => Box::pin(self.hand_over(shared, &unreadable)).await,
+            WaitFor::End => {
+                match self.registered.exclusive {
+                    Some(_) => Box::pin(self.end_with_exclusive_key(shared)).await?,
+                    None => self.commit_and_release(shared, Due::Never).await?,
+                }
+                shared.ended(&self.run, self.registered.definition, &self.lease);
+                Err(Stop::Gone)
             }
         }
+    }
+
+    /// Makes one decision and applies it in memory. Returns the event to wait for, or `None` to decide again at once.
+    fn decide_and_apply(&mut self, shared: &Shared) -> Result<Option<WaitFor>, Stop> {
+        let wait_for = match self.decide(shared) {
+            Next::Write(entries) if !self.crash_throttle_allows(shared, &entries) => {
+                self.leave_limit_queues(shared);
+                Some(WaitFor::Until(Some(shared.clock.now().plus(crash_throttle::RECHECK))))
+            }
+            Next::Write(entries) => self.apply_entries(shared, entries)?,
+            Next::Poll => {
+                self.poll_body(shared);
+                None
+            }
+            Next::Answer(call, answer) => {
+                self.body.answer(call, answer);
+                self.poll_body(shared);
+                None
+            }
+            Next::Suspend { until } => {
+                self.leave_limit_queues(shared);
+                Some(WaitFor::Until(until))
+            }
+            Next::Blocked { on: Blocker::Limits(attempts), until } => {
+                self.request_permits(shared, &attempts);
+                // A spare permit is granted at once. The attempt then shares its commit with the previous outcome.
+                let has_permit = self.granted(shared).iter().any(|granted| attempts.contains(granted));
+                if has_permit { None } else { Some(WaitFor::Permit(until)) }
+            }
+            Next::Blocked { on: Blocker::Key, until } => Some(WaitFor::ExclusiveKey(until)),
+            Next::Blocked { on: Blocker::Claims(calls), until } => Some(WaitFor::Claims(calls, until)),
+            Next::Unreadable(unreadable) => Some(self.wait_for_reader(unreadable)),
+            Next::Diverged(problem) => Some(self.wait_for_reader(Unreadable { problem, source: Source::Worker })),
+            Next::Ended => Some(WaitFor::End),
+        };
+        Ok(wait_for)
+    }
+
+    /// Buffers the entries of a decision, and makes the attempts that they start due.
+    fn apply_entries(&mut self, shared: &Shared, mut entries: Vec<Entry>) -> Result<Option<WaitFor>, Stop> {
+        self.add_run_after_undo(shared, &mut entries)?;
+        // A new run begins by starting a child or opening a review, which the commit that creates it cannot do. The run
+        // is created first, and then makes this decision again.
+        if !self.is_stored() && entries.iter().any(|entry| self.needs_append(entry)) {
+            return Ok(Some(WaitFor::Commit));
+        }
+        // A queued call has its intent, but a later decision starts its first attempt.
+        let is_queued = matches!(entries.last(), Some(Entry::StepQueued { .. }));
+        if let Err(problem) = self.add_claim_request(&mut entries) {
+            self.set_body_stuck(problem);
+            return Ok(None);
+        }
+
+        for entry in self.validate_decision(shared, entries) {
+            let start = to_perform(&entry);
+            let is_intent = matches!(entry, Entry::StepIntended { .. });
+            // A race is decided while the attempt of a losing branch is still due. That attempt is never sent.
+            let withdrawn = match &entry {
+                Entry::BranchesLost { lost, .. } => self.attempts.withdraw(lost),
+                _ => Vec::new(),
+            };
+            let is_written = self.write(shared, entry)?;
+            if !is_written {
+                break;
+            }
+            if let Some(start) = start {
+                if !is_queued {
+                    self.attempts.add_due(start);
+                }
+                if is_intent && let Some(amount) = self.amount_entry(start.call) {
+                    self.write(shared, amount)?;
+                }
+            }
+            self.record_not_sent(shared, withdrawn, "another branch was first")?;
+        }
+        Ok(None)
+    }
+
+    /// Returns whether the run exists in the store. A run that is started on this worker does not until its first
+    /// commit.
+    fn is_stored(&self) -> bool {
+        self.create.is_none()
+    }
+
+    /// Returns whether the inbox has new items that may be read now.
+    ///
+    /// A cancel arrives while the intent of the next step is buffered. If the driver read it now, the commit would
+    /// assert that the intent took it into account. New items therefore stay unread while decisions are buffered: the
+    /// store then refuses the commit with `InboxMoved`, and `take_in_late_items` checks whether the decisions still
+    /// hold.
+    fn should_read_inbox(&self) -> bool {
+        self.has_unread_items() && self.is_stored() && self.journal.decisions().is_empty()
+    }
+
+    fn has_unread_items(&self) -> bool {
+        self.lease.inbox_last() > self.inbox.seen
+    }
+
+    /// Returns whether the entry opens a review or starts another run, which only an append to a stored run can do.
+    fn needs_append(&self, entry: &Entry) -> bool {
+        notifies_owner(entry) || starts_run(entry) || self.opens_signal_review(entry)
+    }
+
+    /// Returns whether the crash throttle allows the attempts in `entries` to start.
+    fn crash_throttle_allows(&self, shared: &Shared, entries: &[Entry]) -> bool {
+        entries.iter().all(|entry| match entry {
+            Entry::AttemptStarted { call, phase, .. } => {
+                let lost = self.run.step(*call).map_or(0, |step| step.attempts(*phase).lost);
+                shared.crash_throttle.may_begin(self.id(), lost)
+            }
+            _ => true,
+        })
+    }
+
+    /// Leaving the run to another worker would lose the attempts in flight, so they end first.
+    fn wait_for_reader(&self, unreadable: Unreadable) -> WaitFor {
+        if self.attempts.has_any() { WaitFor::Until(None) } else { WaitFor::Reader(Box::new(unreadable)) }
+    }
+
+    fn poll_body(&mut self, shared: &Shared) {
+        self.body.poll(|| self.registered.body(&self.run), &shared.encoding);
+    }
+
+    fn set_body_stuck(&mut self, problem: String) {
+        self.body.set_stuck(|| self.registered.body(&self.run), problem);
     }
 
     /// Writes the labels and other metadata that were not written when the run was started.
@@ -214,10 +394,10 @@ impl RunDriver {
     }
 
     /// Handles an interruption, and returns whether this worker continues the run.
-    async fn recover(&mut self, shared: &Shared, mut stop: Stop) -> bool {
+    async fn handle_stop(&mut self, shared: &Shared, mut stop: Stop) -> bool {
         loop {
             stop = match stop {
-                Stop::Reload(facts) if self.create.is_none() => match self.reload(shared, facts).await {
+                Stop::Reload(facts) if self.is_stored() => match self.reload(shared, facts).await {
                     Ok(()) => return true,
                     Err(stop) => stop,
                 },
@@ -239,264 +419,7 @@ impl RunDriver {
         }
     }
 
-    /// Makes one decision and acts on it.
-    async fn advance(&mut self, shared: &Shared) -> Result<(), Stop> {
-        if self.may_hold_write_lock(shared) {
-            return self.wait_for_attempts(shared, None).await;
-        }
-        if shared.is_stopping() && self.create.is_none() && self.run.ended().is_none() {
-            if !self.attempts.has_any() {
-                self.persist(shared, LeaseAction::Release(Due::Now), true).await?;
-                return Err(Stop::Gone);
-            }
-            self.begin(shared).await?;
-            return self.persist_and_wait(shared, None).await;
-        }
-        // A guarded commit asserts that its decisions took every item read so far into account. New items must
-        // therefore stay unread while decisions are buffered, so that the store refuses the commit with `InboxMoved`.
-        // `take_in_late_items` then checks whether the decisions still hold.
-        if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() && self.journal.decisions().is_empty() {
-            Box::pin(self.read_inbox(shared)).await?;
-        }
-        if self.journal.is_full() && self.run.ended().is_none() {
-            self.persist(shared, LeaseAction::Keep, true).await?;
-        }
-        if self.must_read_ancestors() {
-            Box::pin(self.read_ancestors(shared)).await;
-        }
-        let Some(wait_for) = self.decide_and_apply(shared)? else { return Ok(()) };
-        if matches!(wait_for, WaitFor::Until(_) | WaitFor::Permit(_))
-            && !self.attempts.has_any()
-            && self.waits_at_breaker()
-        {
-            Box::pin(self.queue_at_breakers(shared)).await?;
-        }
-        match wait_for {
-            WaitFor::Commit => self.persist(shared, LeaseAction::Keep, true).await,
-            WaitFor::Until(_) | WaitFor::Permit(_) | WaitFor::Claims(..) if self.attempts.has_due() => {
-                self.begin(shared).await
-            }
-            WaitFor::Until(until) | WaitFor::Permit(until) if self.attempts.has_any() => {
-                self.persist_and_wait(shared, self.with_breaker_recheck(shared, until)).await
-            }
-            WaitFor::Permit(until) => Box::pin(self.wait_at_limit(shared, until)).await,
-            WaitFor::Claims(calls, until) => Box::pin(self.settle_claims(shared, calls, until)).await,
-            WaitFor::Key(until) => Box::pin(self.wait_for_key(shared, until)).await,
-            WaitFor::Until(_) if self.must_retain_key() => Box::pin(self.retain_key(shared)).await,
-            WaitFor::Until(until) => self.suspend(shared, until).await,
-            WaitFor::Reader(unreadable) => Box::pin(self.hand_over(shared, &unreadable)).await,
-            WaitFor::End => {
-                match self.registered.exclusive {
-                    Some(_) => Box::pin(self.end_with_key(shared)).await?,
-                    None => self.persist(shared, LeaseAction::Release(Due::Never), true).await?,
-                }
-                shared.ended(&self.run, self.registered.definition, &self.lease);
-                Err(Stop::Gone)
-            }
-        }
-    }
-
-    /// Makes one decision and applies it in memory. Returns the event to wait for, if any.
-    fn decide_and_apply(&mut self, shared: &Shared) -> Result<Option<WaitFor>, Stop> {
-        match self.decide(shared) {
-            Next::Write(entries) if !self.may_begin(shared, &entries) => {
-                self.request_permits(shared, &[]);
-                return Ok(Some(WaitFor::Until(Some(shared.clock.now().plus(crash_throttle::RECHECK)))));
-            }
-            Next::Write(mut entries) => {
-                self.add_run_after_undo(shared, &mut entries)?;
-                // Only an append can open a review or start another run. Create this run first, and then decide again.
-                let needs_append =
-                    |entry: &Entry| notifies_owner(entry) || starts_run(entry) || self.opens_signal_review(entry);
-                if self.create.is_some() && entries.iter().any(needs_append) {
-                    return Ok(Some(WaitFor::Commit));
-                }
-                let is_queued = matches!(entries.last(), Some(Entry::StepQueued { .. }));
-                if let Err(problem) = self.add_claim_request(&mut entries) {
-                    self.body.set_stuck(|| self.registered.body(&self.run), problem);
-                    return Ok(None);
-                }
-                for entry in self.validate_decision(shared, entries) {
-                    let start = to_perform(&entry);
-                    let not_sent = match &entry {
-                        Entry::BranchesLost { lost, .. } => Some(self.attempts.withdraw(lost)),
-                        _ => None,
-                    };
-                    let is_first = matches!(entry, Entry::StepIntended { .. });
-                    if !self.write(shared, entry)? {
-                        break;
-                    }
-                    if let Some(start) = start {
-                        if !is_queued {
-                            self.attempts.add_due(start);
-                        }
-                        if let Some(valued) = is_first.then(|| self.amount_entry(start.call)).flatten() {
-                            self.write(shared, valued)?;
-                        }
-                    }
-                    if let Some(not_sent) = not_sent {
-                        self.record_not_sent(shared, not_sent, "another branch was first")?;
-                    }
-                }
-            }
-            Next::Poll => self.poll(shared),
-            Next::Answer(call, answer) => {
-                self.body.answer(call, answer);
-                self.poll(shared);
-            }
-            Next::Suspend { until } => {
-                self.request_permits(shared, &[]);
-                return Ok(Some(WaitFor::Until(until)));
-            }
-            Next::Blocked { on: Blocker::Limits(attempts), until } => {
-                self.request_permits(shared, &attempts);
-                // A spare permit is granted at once. The attempt then shares its commit with the previous outcome.
-                if !self.granted(shared).iter().any(|granted| attempts.contains(granted)) {
-                    return Ok(Some(WaitFor::Permit(until)));
-                }
-            }
-            Next::Blocked { on: Blocker::Key, until } => return Ok(Some(WaitFor::Key(until))),
-            Next::Blocked { on: Blocker::Claims(calls), until } => return Ok(Some(WaitFor::Claims(calls, until))),
-            Next::Unreadable(unreadable) => return Ok(Some(self.wait_for_reader(unreadable))),
-            Next::Diverged(problem) => {
-                return Ok(Some(self.wait_for_reader(Unreadable { problem, source: Source::Worker })));
-            }
-            Next::Ended => return Ok(Some(WaitFor::End)),
-        }
-        Ok(None)
-    }
-
-    /// Leaving the run would lose the attempts in flight, so they end first.
-    fn wait_for_reader(&self, unreadable: Unreadable) -> WaitFor {
-        if self.attempts.has_any() { WaitFor::Until(None) } else { WaitFor::Reader(Box::new(unreadable)) }
-    }
-
-    /// Returns whether the crash throttle allows the attempts in `entries` to start.
-    fn may_begin(&self, shared: &Shared, entries: &[Entry]) -> bool {
-        entries.iter().all(|entry| match entry {
-            Entry::AttemptStarted { call, phase, .. } => {
-                let lost = self.run.step(*call).map_or(0, |step| step.attempts(*phase).lost);
-                shared.crash_throttle.may_begin(self.id(), lost)
-            }
-            _ => true,
-        })
-    }
-
-    fn decide(&mut self, shared: &Shared) -> Next {
-        self.body.catch_up(&self.run);
-        self.inbox.skip_unreadable(self.run.id, self.body.state());
-        let granted = self.granted(shared);
-        let breakers = self.open_breakers(shared);
-        // A simulation that skips limits has no queues.
-        let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
-        let endless_holder = self.key.endless_holder.take();
-        let fresh = shared.random.uuid();
-        let recovery = shared.losses.recovery();
-        let entered_values = entered_values::EnteredValueCheck { run: &self.run, registered: &self.registered, shared };
-        let situation = Situation {
-            permits: Permits {
-                limited,
-                granted: &granted,
-                breakers: &breakers,
-                once: &self.registered.once,
-                claim_waits: self.claim_waits(),
-                lacks_key: self.lacks_key(),
-                is_exclusive: self.is_exclusive(),
-                endless_holder,
-            },
-            run: &self.run,
-            definition: self.registered.definition,
-            keeps: self.registered.keeps,
-            types: StepTypes { entered_values: Some(&entered_values), ..self.step_types() },
-            body: self.body.state(),
-            inbox: &self.inbox.items,
-            arrived: &self.inbox.arrived,
-            reports: &self.inbox.reports,
-            now: shared.clock.now(),
-            under_way: self.attempts.busy(),
-            previous_lease_end: self.previous_lease_end,
-            fresh,
-            // It is loaded if a saga calls `new_uuid`. The IDs of runs do not depend on it.
-            store_id: shared.random.derives_ids().then(|| shared.store_id.get().copied().unwrap_or(fresh)),
-            recovery: recovery.as_deref(),
-            worker: &shared.worker.0,
-            retries: &shared.registry.retries,
-        };
-        next(&situation)
-    }
-
-    fn step_types(&self) -> StepTypes<'_> {
-        StepTypes {
-            readers: &self.registered.types.readers,
-            saga_inputs: (!self.has_own_input).then_some(&self.registered.in_full),
-            unreadable_signal: self.inbox.held_signal.as_ref(),
-            after_undo: self.registered.after_undo.is_some().then_some(&self.registered.in_full),
-            entered_values: None,
-            has_searched: self.has_searched,
-            inherited_calls: self.inherited_calls,
-            cache: Some(&self.conversions),
-        }
-    }
-
-    fn poll(&mut self, shared: &Shared) {
-        self.body.poll(|| self.registered.body(&self.run), &shared.encoding);
-    }
-
-    /// Applies an entry to the run and buffers it. If it cannot be journaled, marks the body stuck and returns `false`.
-    fn write(&mut self, shared: &Shared, mut entry: Entry) -> Result<bool, Stop> {
-        let broken = |cause: String| Stop::Broken(Reason::JournalBroken, cause);
-        if let Some(problem) = self.journaling_error(shared, &mut entry) {
-            self.body.set_stuck(|| self.registered.body(&self.run), problem);
-            return Ok(false);
-        }
-        if let Some(note) = shared.encoding.blobs().and_then(|_| metadata::blobs_in(&self.run, &mut entry)) {
-            self.write(shared, note)?;
-        }
-        if let Entry::AttemptLost { call, phase } = entry {
-            self.record_lost_report(shared, call, phase)?;
-        }
-        let (waits_with_reviews, counted) = (self.waits_with_reviews(), self.run.counted_length());
-        self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
-        let encoded = codec::encode(&mut entry, Some(&self.run), &shared.encoding).map_err(broken)?;
-        let declared = |child: &_| shared.registry.get(child).map(|child| (child.labels, child.priority));
-        let (definition, run) = (self.registered.definition, &self.run);
-        let mut related = Vec::new();
-        for effect in child_effects(&self.run, &entry) {
-            let recovery = || self.events_for_new_run(shared);
-            let write = family::related_write(definition, run, effect, declared, recovery, &shared.encoding);
-            related.push(write.map_err(broken)?);
-        }
-        self.log_entry(&entry);
-        if self.run.counted_length() > counted {
-            self.warn_of_full_journal();
-        }
-        if self.may_have_signal_reviews()
-            || !self.registered.once.is_empty()
-            || matches!(entry, Entry::EffectReported { .. } | Entry::ClaimDenied { .. })
-        {
-            let changes = self.review_changes(&entry, &waits_with_reviews);
-            for change in &changes {
-                if let ReviewChange::Open(review) = change {
-                    count_reviews(review.reason, 1);
-                }
-            }
-            self.journal.review_changes.extend(changes);
-        }
-        if matches!(entry, Entry::ReviewSettled { .. } | Entry::WentBack { .. }) {
-            // Replay the body: it may no longer be stuck, or the run was rewound.
-            self.body = BodyDriver::default();
-        }
-        self.inbox.consume(&entry);
-        self.has_searched = false;
-        self.journal.add(entry, encoded, related);
-        Ok(true)
-    }
-
-    fn events_for_new_run(&self, shared: &Shared) -> Vec<RecoveryEvent> {
-        self.run.events_for_new_run(shared.losses.recovery().as_deref(), shared.clock.now())
-    }
-
-    fn log_entry(&self, entry: &Entry) {
+    fn report_opened_review(&self, entry: &Entry) {
         if let Entry::ReviewOpened { reason, owner, last, .. } = entry {
             count_reviews(*reason, 1);
             warn!(run = %self.id(), saga = self.run.saga, reason = reason.name(), owner, "a review was opened: a person must decide");
@@ -520,40 +443,20 @@ impl RunDriver {
         }
     }
 
-    /// Sets the run's status if it is suspended until a request's quiet time.
-    fn explain_late_request(&mut self, until: Option<Timestamp>) {
-        let Some(until) = until else { return };
-        if arrivals(&self.run, self.registered.definition).any(|(_, quiet_time)| quiet_time == until) {
-            let reason = format!("waits until {until}, because an unanswered request may still arrive");
-            self.journal.wait_reason = Some(reason);
-        }
-    }
-
-    async fn suspend(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
-        self.explain_late_request(until);
-        let length = until.map(|until| until.since(shared.clock.now()));
-        // A run that sleeps often must release its slot when the worker is full.
-        let must_release = shared.random.is_simulated() || shared.slots.is_full();
-        let short = if must_release { Duration::ZERO } else { SHORT_SLEEP };
-        if let Some(length) = length.filter(|length| *length <= short) {
-            self.persist(shared, LeaseAction::Keep, true).await?;
-            let lease = self.lease.clone();
-            tokio::select! {
-                biased;
-                () = tokio::time::sleep(length) => {}
-                () = lease.changed.notified() => {}
-            }
-            return if self.lease.may_act() { Ok(()) } else { Err(Stop::Gone) };
-        }
-        until.into_iter().for_each(|until| shared.paused_time.note_due(until));
-        self.persist(shared, LeaseAction::Release(until.map_or(Due::Never, Due::At)), true).await?;
-        Err(Stop::Parked)
-    }
-
-    /// Returns the span that covers the run while this driver holds it. `key` is the run's idempotency key.
-    pub(crate) fn span(&self, shared: &Shared, key: &str) -> tracing::Span {
-        let span = spans::of_run(&self.run, key, spans::Fields::of(shared.registry.retries.version()));
+    /// Returns the span that covers the run while this driver holds it.
+    pub(crate) fn span(&self, shared: &Shared, start_key: &str) -> tracing::Span {
+        let span = spans::of_run(&self.run, start_key, spans::Fields::of(shared.registry.retries.version()));
         trace::join(&span, self.run.trace.as_deref());
         span
+    }
+
+    /// Estimates the driver's memory use in bytes, including a fixed overhead for the body and small entries.
+    pub(crate) fn size(&self) -> usize {
+        const OVERHEAD: usize = 4_096;
+        OVERHEAD + self.run.size()
+    }
+
+    pub(super) fn id(&self) -> RunId {
+        self.run.id
     }
 }

@@ -8,6 +8,7 @@
 use super::RunDriver;
 use crate::authoring::SignalShape;
 use crate::storage::reviews::{answer_wanted, discrepancy};
+use crate::telemetry::metrics::count_reviews;
 use saga_model::contract::Class;
 use saga_model::decide::{effect_reports, once};
 use saga_model::exchange::FailureReport;
@@ -51,7 +52,7 @@ impl RunDriver {
         self.run.open_waits().map(|(call, _)| call).filter(asks).collect()
     }
 
-    pub(super) fn may_have_signal_reviews(&self) -> bool {
+    fn may_have_signal_reviews(&self) -> bool {
         !self.registered.asked.is_empty() || !self.inherited_waits.is_empty()
     }
 
@@ -64,9 +65,25 @@ impl RunDriver {
         self.journal.review_changes.extend(reviews);
     }
 
-    /// Returns the review changes for an entry that was just applied. `before` is the result of
+    /// Buffers the review changes for an entry that was just applied. `waits_before` is the result of
     /// [`RunDriver::waits_with_reviews`] before that entry.
-    pub(super) fn review_changes(&self, entry: &Entry, before: &[CallNumber]) -> Vec<ReviewChange> {
+    pub(super) fn buffer_review_changes(&mut self, entry: &Entry, waits_before: &[CallNumber]) {
+        let may_change_reviews = self.may_have_signal_reviews()
+            || !self.registered.once.is_empty()
+            || matches!(entry, Entry::EffectReported { .. } | Entry::ClaimDenied { .. });
+        if !may_change_reviews {
+            return;
+        }
+        let changes = self.review_changes(entry, waits_before);
+        for change in &changes {
+            if let ReviewChange::Open(review) = change {
+                count_reviews(review.reason, 1);
+            }
+        }
+        self.journal.review_changes.extend(changes);
+    }
+
+    fn review_changes(&self, entry: &Entry, before: &[CallNumber]) -> Vec<ReviewChange> {
         let (settlement, by) = match entry {
             Entry::SignalReceived { .. } => (Settlement::Answered, "a signal"),
             Entry::WaitElapsed { .. } => (Settlement::Expired, "the clock"),
@@ -97,6 +114,7 @@ impl RunDriver {
         Some(answer_wanted(&self.run, call, name, form.ask?, last))
     }
 
+    /// Returns the review that an entry opens because it contradicts the journal, or shows a problem with a claim.
     fn discrepancy_review(&self, entry: &Entry) -> Option<ReviewChange> {
         let call = entry.call()?;
         let step = self.run.step(call)?;
@@ -112,6 +130,7 @@ impl RunDriver {
             Entry::ClaimDenied { holder, .. } => {
                 (Discrepancy::AmountDiffers, once::late_conflict(&self.run, call, *holder)?)
             }
+            // A deploy has changed how a step computes its `once` key, so earlier claims no longer protect its effect.
             _ => {
                 let earlier = || self.registered.changed_keys.get(step.step.as_str())?.report((self.id(), call));
                 let (review, message) = once::changed_key(&self.run, entry, &self.registered.once, earlier)?;
@@ -127,7 +146,8 @@ impl RunDriver {
         review: u32,
         message: FailureReport,
     ) -> Option<ReviewChange> {
-        let (definition, step) = (self.registered.definition, self.run.step(call)?);
+        let definition = self.registered.definition;
+        let step = self.run.step(call)?;
         let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
         Some(discrepancy(&self.run, call, review, owner, message))
     }

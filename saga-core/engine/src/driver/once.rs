@@ -3,23 +3,26 @@
 //! A single claim is assumed to be free, and its register is added in the commit of its intent. If the store refuses
 //! that commit, the run stores the intent alone, and then contends for the register.
 
-use super::checkpoint::Checkpoint;
+use super::savepoint::Savepoint;
 use super::{RunDriver, Stop};
 use crate::authoring::InputReader;
 use crate::authoring::step_table::AttemptInput;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::contract::Class;
-use saga_model::decide::once::{self, ClaimRecord, HolderRun, REGISTER_PREFIX, Update};
+use saga_model::decide::once::{self, ClaimRecord, HolderRun, Update};
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Discrepancy, Entry, Reason};
 use saga_model::run::{CallNumber, Timestamp};
-use saga_store::registers::{self, RegisterPage};
-use saga_store::{LeaseAction, RegisterChange, StoreError};
+use saga_store::registers::families::ONCE_CLAIM;
+use saga_store::registers::{Listed, Stored};
+use saga_store::{RegisterChange, StoreError};
 use std::time::Duration;
 
-/// How often a key is computed, to find one that is not deterministic.
+/// How often a `once` key is computed, to find one that is not deterministic.
 const KEY_SAMPLES: u32 = 8;
+
+/// The time after which a run with attempts in flight reads a register again, if the store has failed.
 const STORE_BACKOFF: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
@@ -28,7 +31,8 @@ pub(super) struct ClaimState {
     waits: Vec<(CallNumber, Timestamp)>,
     /// Whether the store has refused a claim that was assumed to be free.
     is_contended: bool,
-    checkpoint: Option<Box<Checkpoint>>,
+    /// Set while a run that is not stored yet assumes that a claim is free.
+    savepoint: Option<Box<Savepoint>>,
 }
 
 impl RunDriver {
@@ -41,25 +45,22 @@ impl RunDriver {
                 InputReader::new(self.id(), &input.inputs, &input.evidence).map_err(|error| error.to_string())?;
             once.key(&self.run.tenant, &inputs)
         };
-        let key = compute().and_then(|key| match (1..KEY_SAMPLES).all(|_| compute().as_ref() == Ok(&key)) {
-            true => Ok(key),
-            false => Err("it varies for the same inputs, as a list of the items of a `HashSet` does".to_owned()),
-        });
-        let request = key.map(|key| once::request(call, once.name, key, once.remembered));
+        let request =
+            deterministic_key(compute).map(|once_key| once::request(call, once.name, once_key, once.remembered));
         Some(request.map_err(|error| format!("cannot compute the `once` key of `{step}`: {error}")))
     }
 
-    /// Adds the request for its claim to the entries of a new call. Fails if the key cannot be computed.
+    /// Adds the request for its claim to the entries of a new call. Fails if its `once` key cannot be computed.
     pub(super) fn add_claim_request(&self, entries: &mut Vec<Entry>) -> Result<(), String> {
-        if let [Entry::StepIntended { call, step, inputs, needs, consumes, .. }, Entry::StepQueued { .. }] =
-            &entries[..]
-        {
-            let input = AttemptInput {
-                inputs: inputs.clone(),
-                evidence: self.run.outputs(needs.iter().chain(consumes)),
-                made: None,
-            };
-            entries.extend(self.claim_request(*call, step, &input).transpose()?);
+        // A call that needs a claim is always queued, because its first attempt has to wait for that claim.
+        let [Entry::StepIntended { call, step, inputs, needs, consumes, .. }, Entry::StepQueued { .. }] = &entries[..]
+        else {
+            return Ok(());
+        };
+        let evidence = self.run.outputs(needs.iter().chain(consumes));
+        let input = AttemptInput { inputs: inputs.clone(), evidence, made: None };
+        if let Some(request) = self.claim_request(*call, step, &input) {
+            entries.push(request?);
         }
         Ok(())
     }
@@ -69,24 +70,30 @@ impl RunDriver {
         if self.registered.once.is_empty() || self.run.ended().is_some() {
             return Ok(());
         }
-        let requests = once::unclaimed(&self.run, &self.registered.once)
-            .filter_map(|(call, step)| Some((call, self.claim_request(call, &step.step, &self.attempt_input(step))?)));
-        for (call, request) in Vec::from_iter(requests) {
+        let mut requests = Vec::new();
+        for (call, step) in once::unclaimed(&self.run, &self.registered.once) {
+            if let Some(request) = self.claim_request(call, &step.step, &self.attempt_input(step)) {
+                requests.push((call, request));
+            }
+        }
+        for (call, request) in requests {
             match request {
-                Ok(entry) => drop(self.write(shared, entry)?),
-                Err(problem) => {
-                    let kind = Discrepancy::AmountDiffers;
-                    let message = format!("{problem}. Nothing keeps another call from repeating this effect");
-                    let review = self.open_discrepancy(
-                        call,
-                        kind.review(call),
-                        FailureReport::internal(Class::Unknown, kind.name(), message),
-                    );
-                    self.journal.review_changes.extend(review);
+                Ok(entry) => {
+                    self.write(shared, entry)?;
                 }
+                Err(problem) => self.report_unprotected_effect(call, &problem),
             }
         }
         Ok(())
+    }
+
+    /// Opens a review for a call that may have an effect already, and whose `once` key cannot be computed.
+    fn report_unprotected_effect(&mut self, call: CallNumber, problem: &str) {
+        let kind = Discrepancy::AmountDiffers;
+        let message = format!("{problem}. Nothing keeps another call from repeating this effect");
+        let report = FailureReport::internal(Class::Unknown, kind.name(), message);
+        let review = self.open_discrepancy(call, kind.review(call), report);
+        self.journal.review_changes.extend(review);
     }
 
     pub(super) fn claim_waits(&self) -> &[(CallNumber, Timestamp)] {
@@ -102,70 +109,90 @@ impl RunDriver {
     ) -> Result<(), Stop> {
         // A transactional attempt may hold the connection that the registers need.
         if self.attempts.has_transaction() {
-            return self.persist_and_wait(shared, until).await;
+            return self.commit_and_wait(shared, until).await;
         }
         if let [call] = calls[..]
             && self.can_assume_free(shared, call)
         {
-            let (name, record) = self.register(shared, call)?;
-            self.claims.get_or_insert_default().checkpoint = self.checkpoint();
-            self.journal.claim = Some(Box::new(RegisterChange::Add { name, value: record.to_json() }));
-            return self.write(shared, once::confirm(&self.run, call)).map(drop);
+            return self.assume_free_claim(shared, call);
         }
         // A register may name only a durable call, and may be deleted only after a durable outcome.
-        self.persist(shared, LeaseAction::Keep, true).await?;
+        self.commit(shared).await?;
         for call in calls {
             match self.update_register(shared, call).await {
-                Ok(Some(entry)) => drop(self.write(shared, entry)?),
+                Ok(Some(entry)) => {
+                    self.write(shared, entry)?;
+                }
                 Ok(None) => {}
-                // Giving the run up would lose the outcomes of these attempts.
+                // The store fails while other branches have attempts in flight. Giving the run up would lose their
+                // outcomes.
                 Err(Stop::Store(_)) if self.attempts.has_any() => {
-                    return self.persist_and_wait(shared, Some(shared.clock.now().plus(STORE_BACKOFF))).await;
+                    return self.commit_and_wait(shared, Some(shared.clock.now().plus(STORE_BACKOFF))).await;
                 }
                 Err(stop) => return Err(stop),
             }
         }
-        if self.attempts.has_any() { self.persist_and_wait(shared, Some(shared.clock.now())).await } else { Ok(()) }
+        if self.attempts.has_any() {
+            // A wait that is over at once polls the attempts, so that a contended register does not hold them up.
+            return self.commit_and_wait(shared, Some(shared.clock.now())).await;
+        }
+        Ok(())
     }
 
+    /// Returns whether the call's register can be added in the commit of its intent.
     fn can_assume_free(&self, shared: &Shared, call: CallNumber) -> bool {
         let is_intent = |entry: &Entry| matches!(entry, Entry::StepIntended { .. }) && entry.call() == Some(call);
-        // A commit changes at most one register, and that of a new run may be its `exclusive` key.
-        let has_register = self.journal.claim.is_some() || self.create.is_some() && self.registered.exclusive.is_some();
+        // A commit changes at most one register, and that of a new run may be its exclusive key.
+        let may_add_exclusive_key = !self.is_stored() && self.registered.exclusive.is_some();
+        let changes_another_register = self.journal.assumed_claim.is_some() || may_add_exclusive_key;
+        let was_refused = self.claims.as_ref().is_some_and(|claims| claims.is_contended);
         shared.writer.has_extras()
-            && !has_register
-            && self.claims.as_ref().is_none_or(|claims| !claims.is_contended)
+            && !changes_another_register
+            && !was_refused
             && self.run.missing_claim(call).is_some()
             && self.journal.entries().iter().any(is_intent)
     }
 
+    /// Confirms the call's claim in the buffer, and makes the next commit add its register.
+    fn assume_free_claim(&mut self, shared: &Shared, call: CallNumber) -> Result<(), Stop> {
+        let (name, record) = self.own_record(shared, call)?;
+        self.claims.get_or_insert_default().savepoint = self.savepoint();
+        self.journal.assumed_claim = Some(Box::new(RegisterChange::Add { name, value: record.to_json() }));
+        self.write(shared, once::confirm(&self.run, call))?;
+        Ok(())
+    }
+
     /// Returns the register that the run's creation has to add, and the state to return to if the store refuses that.
-    pub(super) fn take_claim_attempt(&mut self) -> Option<(RegisterChange, Box<Checkpoint>)> {
-        Some((*self.journal.claim.take()?, self.claims.as_mut()?.checkpoint.take()?))
+    pub(super) fn take_assumed_claim(&mut self) -> Option<(RegisterChange, Box<Savepoint>)> {
+        let change = self.journal.assumed_claim.take()?;
+        let savepoint = self.claims.as_mut()?.savepoint.take()?;
+        Some((*change, savepoint))
     }
 
     pub(super) fn note_refused_claim(&mut self) {
-        self.claims.iter_mut().for_each(|claims| claims.is_contended = true);
+        if let Some(claims) = &mut self.claims {
+            claims.is_contended = true;
+        }
     }
 
     /// Returns the name of a call's register, and the record that makes the call its holder.
-    fn register(&self, shared: &Shared, call: CallNumber) -> Result<(String, ClaimRecord), Stop> {
-        let name = self.run.claim(call).map(|claim| once::register_name(&claim.key));
-        name.zip(ClaimRecord::of(&self.run, call, shared.clock.now()))
-            .ok_or_else(|| Stop::Broken(Reason::JournalBroken, format!("call {call} has no `once` claim")))
+    fn own_record(&self, shared: &Shared, call: CallNumber) -> Result<(String, ClaimRecord), Stop> {
+        if let Some(claim) = self.run.claim(call)
+            && let Some(record) = ClaimRecord::of(&self.run, call, shared.clock.now())
+        {
+            return Ok((once::register_name(&claim.key), record));
+        }
+        Err(Stop::Broken(Reason::JournalBroken, format!("call {call} has no `once` claim")))
     }
 
     /// Takes or releases one claim. Returns `None` if the call waits, or has to look at the register again.
     async fn update_register(&mut self, shared: &Shared, call: CallNumber) -> Result<Option<Entry>, Stop> {
         let broken = |cause: String| Stop::Broken(Reason::JournalBroken, cause);
         let store = shared.store.registers().ok_or_else(|| broken("`once` needs a store with registers".to_owned()))?;
-        let (name, own) = self.register(shared, call)?;
-        let text = registers::read(store, &name).await?;
-        let stored: Option<ClaimRecord> = text
-            .as_deref()
-            .map(serde_json::from_str)
-            .transpose()
-            .map_err(|error| broken(format!("cannot deserialize the register `{name}`: {error}")))?;
+        let (name, own) = self.own_record(shared, call)?;
+        let register = ONCE_CLAIM.named::<ClaimRecord>(store, name);
+        let text = register.read_text().await?;
+        let Stored { text, value: stored } = register.decode(text).map_err(|error| broken(error.to_string()))?;
 
         let update = match once::uncontended(&self.run, &own, stored.as_ref()) {
             Ok(update) => update,
@@ -173,9 +200,8 @@ impl RunDriver {
         };
         match update {
             Update::Swap(record, entry) => {
-                let wanted = record.as_ref().map(ClaimRecord::to_json);
-                let is_stored = record == stored || store.swap_register(&name, text, wanted).await?;
-                Ok(entry.filter(|_| is_stored).map(|entry| *entry))
+                let has_succeeded = record == stored || register.swap(text, record.as_ref()).await?;
+                if has_succeeded { Ok(entry.map(|entry| *entry)) } else { Ok(None) }
             }
             Update::Wait(until) => {
                 let waits = &mut self.claims.get_or_insert_default().waits;
@@ -186,6 +212,7 @@ impl RunDriver {
         }
     }
 
+    /// Decides for a call whose register names another call, by looking at that call's run.
     async fn contend(
         &mut self,
         shared: &Shared,
@@ -205,20 +232,34 @@ impl RunDriver {
     }
 }
 
-/// Deletes the ended claims among one page of registers. Returns the name at which the next page starts.
+/// Computes a `once` key several times, and fails unless the result is always the same.
+fn deterministic_key(compute: impl Fn() -> Result<String, String>) -> Result<String, String> {
+    let once_key = compute()?;
+    for _ in 1..KEY_SAMPLES {
+        if compute().as_ref() != Ok(&once_key) {
+            return Err("it varies for the same inputs, as a list of the items of a `HashSet` does".to_owned());
+        }
+    }
+    Ok(once_key)
+}
+
+/// Releases the expired claims of purged runs in one page of registers. Returns the name at which the next page starts.
 pub(crate) async fn sweep_claims(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
     let Some(store) = shared.store.registers() else { return Ok(None) };
-    let (page, now) = (RegisterPage::read(store, REGISTER_PREFIX, from).await?, shared.clock.now());
-    let expired = page.entries.into_iter().filter_map(|(name, text)| {
-        let record: ClaimRecord = serde_json::from_str(&text).ok()?;
-        (record.until <= now).then(|| (record.holder.run, (name, text, record.released())))
-    });
-    let (runs, expired): (Vec<_>, Vec<_>) = expired.unzip();
+    let page = ONCE_CLAIM.page(store, from).await?;
+    let now = shared.clock.now();
+    let mut expired = ONCE_CLAIM.decode_all::<ClaimRecord>(store, page.entries).await?;
+    expired.retain(|claim| claim.value.until <= now);
+    if expired.is_empty() {
+        return Ok(page.next);
+    }
     // One read shows that most of these runs still exist. It does not prove that the others are purged.
-    let journals = if runs.is_empty() { Vec::new() } else { shared.store.journals(runs.clone(), 1).await? };
-    for (index, (run, (name, text, heir))) in runs.into_iter().zip(expired).enumerate() {
-        if journals.get(index).is_none_or(Vec::is_empty) && shared.store.run(run).await?.is_none() {
-            store.swap_register(&name, Some(text), heir.as_ref().map(ClaimRecord::to_json)).await?;
+    let journals = shared.store.journals(expired.iter().map(|claim| claim.value.holder.run).collect(), 1).await?;
+    for (index, Listed { name, text, value: record }) in expired.into_iter().enumerate() {
+        let has_journal = journals.get(index).is_some_and(|journal| !journal.is_empty());
+        let is_purged = !has_journal && shared.store.run(record.holder.run).await?.is_none();
+        if is_purged {
+            ONCE_CLAIM.named::<ClaimRecord>(store, name).swap(Some(text), record.released().as_ref()).await?;
         }
     }
     Ok(page.next)

@@ -15,12 +15,12 @@ use crate::runtime::hooks::{self, HookChain};
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use crate::telemetry::spans::{AttemptSpans, Fields};
-use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
+use saga_model::contract::{Class, StepContract};
 use saga_model::decide::{AttemptStart, Outcome, outcome};
 use saga_model::exchange::{CheckResult, FailureReport};
 use saga_model::journal::{Entry, Phase, Reason};
-use saga_model::run::Timestamp;
+use saga_model::run::{CallNumber, Timestamp};
 use saga_store::{LeaseAction, Refused};
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,24 +31,20 @@ type Uncommitted = (AttemptInfo, Outcome, Commit);
 
 impl RunDriver {
     /// Commits the start entries of the due attempts, and then sends the attempts.
-    pub(super) async fn begin(&mut self, shared: &Shared) -> Result<(), Stop> {
+    pub(super) async fn send_due_attempts(&mut self, shared: &Shared) -> Result<(), Stop> {
         let due = self.attempts.take_due();
-        // A new inbox item need not delay an undo or a check. Let unseen items fail the commit (`guarded`) only if they
-        // could change a decision.
-        let is_independent = |entry: &Entry| match entry {
-            Entry::AttemptStarted { phase, .. } | Entry::ValuesConverted { phase, .. } => *phase != Phase::Forward,
-            Entry::AttemptLost { .. } | Entry::TakenOver { .. } | Entry::StepFailed { .. } | Entry::Kept { .. } => true,
-            Entry::CheckpointSaved(_) => true,
-            _ => false,
-        };
+        // A cancel that arrives now must prevent a step, but need not delay an undo or a check. Unseen inbox items
+        // therefore fail the commit only if they could change a decision.
         let guarded = !self.journal.decisions().iter().all(is_independent);
         let persisted = self.persist(shared, LeaseAction::Keep, guarded).await;
         if let Err(stop) = persisted {
-            // The start entries may have been stored despite the error, so remember that nothing was sent. A reload is
-            // the exception, because this lease may still send the attempts afterwards.
             match stop {
+                // The start entries are still buffered, so the attempts are still due.
                 Stop::Redecide => due.into_iter().for_each(|start| self.attempts.add_due(start)),
+                // This lease may still send the attempts after it has decided again, so they must not count as unsent.
                 Stop::Reload(_) | Stop::Restarted => {}
+                // The start entries may have been stored despite the error. Remember that nothing was sent, in case
+                // this worker takes the run again.
                 _ => shared.unsent.remember(self.id(), self.lease.fence, due),
             }
             return Err(stop);
@@ -59,7 +55,7 @@ impl RunDriver {
                 shared.unsent.remember(self.id(), self.lease.fence, due[index..].to_vec());
                 return Err(Stop::Gone);
             }
-            self.begin_one(shared, *start, StoreFailures::default())?;
+            self.send_attempt(shared, *start, StoreFailures::default())?;
         }
         Ok(())
     }
@@ -73,6 +69,7 @@ impl RunDriver {
         Ok(())
     }
 
+    /// Journals that these attempts were never sent, so that they can be retried at once.
     pub(super) fn record_not_sent(
         &mut self,
         shared: &Shared,
@@ -80,11 +77,13 @@ impl RunDriver {
         reason: &str,
     ) -> Result<(), Stop> {
         for AttemptStart { call, phase, attempt } in starts {
-            let Some(state) = self.run.step(call).filter(|state| state.attempts(phase).started == attempt) else {
+            let Some(state) = self.run.step(call) else { continue };
+            // The start entry may never have been stored, or the journal may have the attempt's end already.
+            let is_running = state.attempts(phase).started == attempt && state.running() == Some(phase);
+            if !is_running {
                 continue;
-            };
-            let is_running = state.running() == Some(phase);
-            let Some(step) = self.registered.steps.get(&state.step).filter(|_| is_running) else { continue };
+            }
+            let Some(step) = self.registered.steps.get(&state.step) else { continue };
             let contract = &shared.registry.retries.apply(step.contract());
             let report = FailureReport::internal(Class::Transient, "not_sent", reason);
             let unsent = Outcome::Deferred(report, None, Duration::ZERO);
@@ -96,26 +95,24 @@ impl RunDriver {
         Ok(())
     }
 
-    fn begin_one(&mut self, shared: &Shared, start: AttemptStart, failures: StoreFailures) -> Result<(), Stop> {
+    /// Puts one attempt in flight. Its start must be durable. `failures` are those of the store in earlier tries of it.
+    fn send_attempt(&mut self, shared: &Shared, start: AttemptStart, failures: StoreFailures) -> Result<(), Stop> {
         let AttemptStart { call, phase, attempt } = start;
         let Some(state) = self.run.step(call) else { return Ok(()) };
         let Some(step) = self.registered.steps.get(&state.step).cloned() else {
             let cause = format!("this worker has no step `{}`", state.step);
             return Err(Stop::Broken(Reason::DefinitionMissing, cause));
         };
-        let name = step.contract().name;
-        let sent: Arc<str> = self.run.key(call, Phase::Forward).into();
-        let own = if phase == Phase::Undo { self.run.key(call, phase).into() } else { sent.clone() };
+        let contract = step.contract();
+        // A check sends the key of the effect that it looks for. An undo has its own key.
+        let effect_key: Arc<str> = self.run.key(call, Phase::Forward).into();
+        let own_key = if phase == Phase::Undo { self.run.key(call, phase).into() } else { effect_key.clone() };
         let input = self.attempt_input(state);
         let cancelled: Arc<CancelFlag> = Arc::default();
-        let contract = step.contract();
         let fields = Fields::of(shared.registry.retries.version());
-        let spans = AttemptSpans::new(name, start, &sent, state.key.is_none(), fields);
-        // A transactional attempt may hold the store's only write lock.
-        let registers = shared.key_forms.clone().filter(|_| !contract.is_transactional());
+        let spans = AttemptSpans::new(contract.name, start, &effect_key, state.key.is_none(), fields);
         let started_at = shared.clock.now();
-        let ahead = (!contract.is_transactional()).then(|| shared.write_ahead.register(self.id(), start));
-        let forms = Arc::new(AttemptForms::new(&self.run, call, phase, contract, started_at, registers, ahead));
+        let forms = Arc::new(self.attempt_forms(shared, contract, start, started_at));
         let reporter = ReporterGuard(self.reporter(shared, contract, start));
         let cx = AttemptCx {
             run: self.id(),
@@ -123,8 +120,8 @@ impl RunDriver {
             tenant: if self.run.tenant.is_empty() { Arc::default() } else { self.run.tenant.as_str().into() },
             context: self.run.context().clone(),
             call,
-            key: own,
-            effect_key: sent,
+            key: own_key,
+            effect_key,
             attempt,
             store: shared.store.clone(),
             store_id: shared.store_id.get().copied(),
@@ -139,18 +136,29 @@ impl RunDriver {
             span: spans.attempt.clone(),
             reporter: reporter.0.clone(),
         };
-        let future = perform(&*step, phase, cx, input, self.hook_chain(shared, name, start));
-        let future: AttemptFuture = match failures.backoff() {
-            Duration::ZERO => future,
-            backoff => Box::pin(async move {
-                tokio::time::sleep(backoff).await;
-                future.await
-            }),
-        };
+        let future = perform(&*step, phase, cx, input, self.hook_chain(shared, contract.name, start));
+        let future = after_backoff(failures.backoff(), future);
         let future = self.with_ticket(shared, start, future);
         let info = AttemptInfo { call, phase, contract, started_at, failures, spans, forms, reporter };
         self.attempts.add_in_flight(InFlight { info, cancelled, future });
         Ok(())
+    }
+
+    /// Returns the record of the forms in which an attempt sends its key.
+    fn attempt_forms(
+        &self,
+        shared: &Shared,
+        contract: &'static StepContract,
+        start: AttemptStart,
+        started_at: Timestamp,
+    ) -> AttemptForms {
+        // A transactional attempt may hold the store's only write lock, so it writes no register.
+        let (worker_forms, register) = if contract.is_transactional() {
+            (None, None)
+        } else {
+            (shared.key_forms.clone(), Some(shared.write_ahead.register(self.id(), start)))
+        };
+        AttemptForms::new(&self.run, start.call, start.phase, contract, started_at, worker_forms, register)
     }
 
     fn hook_chain(&self, shared: &Shared, step: &'static str, start: AttemptStart) -> Option<HookChain> {
@@ -158,16 +166,23 @@ impl RunDriver {
             return None;
         }
         let AttemptStart { call, phase, attempt } = start;
-        let (run, saga) = (self.id(), self.registered.definition.name);
-        let (tenant, context) = (self.run.tenant.clone(), self.run.context().clone());
-        let info = hooks::AttemptInfo { run, saga, tenant, context, step, call, phase, attempt };
+        let info = hooks::AttemptInfo {
+            run: self.id(),
+            saga: self.registered.definition.name,
+            tenant: self.run.tenant.clone(),
+            context: self.run.context().clone(),
+            step,
+            call,
+            phase,
+            attempt,
+        };
         Some(HookChain { hooks: shared.hooks.clone(), info: Arc::new(info) })
     }
 
     /// Commits, and then waits until an attempt ends, `until` passes, the lease is lost, or a cancel or stop arrives.
-    pub(super) async fn persist_and_wait(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
+    pub(super) async fn commit_and_wait(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         // Commit first, so that known outcomes become durable without waiting for the attempts in flight.
-        self.persist(shared, LeaseAction::Keep, true).await?;
+        self.commit(shared).await?;
         self.wait_for_attempts(shared, until).await
     }
 
@@ -179,7 +194,7 @@ impl RunDriver {
         self.attempts.has_transaction() && shared.store.has_one_writer()
     }
 
-    /// Like [`RunDriver::persist_and_wait`], without the commit.
+    /// Like [`RunDriver::commit_and_wait`], without the commit.
     pub(super) async fn wait_for_attempts(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let only_transactions = self.journal.is_full();
         let lease = self.lease.clone();
@@ -200,29 +215,45 @@ impl RunDriver {
                 () = tokio::time::sleep_until(next) => {}
             }
             let now = Instant::now();
-            if shared.grace().is_some_and(|end| end <= now) {
-                let mut interrupted = Vec::new();
-                for info in self.attempts.interrupt() {
-                    let outcome = self.outcome_at_stop(shared, &info);
-                    interrupted.push((info, Ok(outcome.into())));
-                }
-                break Some(interrupted);
+            let is_grace_over = shared.grace().is_some_and(|end| end <= now);
+            if is_grace_over {
+                break Some(self.interrupt_at_stop(shared));
             }
             if until.is_some_and(|until| until <= now) {
                 return Ok(());
             }
         };
         let Some(ended) = ended else {
+            // The lease has expired, so another worker may be executing the run already.
             metrics::counter!("saga_leases_lost_total").increment(1);
             self.attempts.interrupt().iter().for_each(|info| info.spans.fail("lease_lost"));
             return Err(Stop::Gone);
         };
-        let in_transactions = self.record_all(shared, ended)?;
-        if in_transactions.is_empty() { Ok(()) } else { Box::pin(self.commit_all(shared, in_transactions)).await }
+        let in_transactions = self.record_outcomes(shared, ended)?;
+        if in_transactions.is_empty() {
+            Ok(())
+        } else {
+            Box::pin(self.commit_transactions(shared, in_transactions)).await
+        }
+    }
+
+    /// Drops the attempts that are still in flight when the grace period of a shutdown ends, and returns their
+    /// outcomes.
+    fn interrupt_at_stop(&mut self, shared: &Shared) -> Vec<(AttemptInfo, AttemptEnd)> {
+        let mut interrupted = Vec::new();
+        for info in self.attempts.interrupt() {
+            let outcome = self.outcome_at_stop(shared, &info);
+            interrupted.push((info, Ok(outcome.into())));
+        }
+        interrupted
     }
 
     /// Records the outcomes of attempts, and returns those whose transactions still need a commit.
-    fn record_all(&mut self, shared: &Shared, ended: Vec<(AttemptInfo, AttemptEnd)>) -> Result<Vec<Uncommitted>, Stop> {
+    fn record_outcomes(
+        &mut self,
+        shared: &Shared,
+        ended: Vec<(AttemptInfo, AttemptEnd)>,
+    ) -> Result<Vec<Uncommitted>, Stop> {
         shared.crash_throttle.ended(self.id());
         let mut in_transactions = Vec::new();
         for (ended, result) in ended {
@@ -230,10 +261,10 @@ impl RunDriver {
             let result = result.map_err(|error| Stop::Broken(Reason::JournalBroken, error.to_string()))?;
             match encode_outcome(&shared.encoding, result) {
                 AttemptResult { outcome, store_failed: Some(when), .. } => {
-                    self.store_failed(shared, ended, when, outcome)?;
+                    self.handle_store_failure(shared, ended, when, outcome)?;
                 }
                 AttemptResult { outcome, commit: Some(commit), .. } => in_transactions.push((ended, outcome, commit)),
-                AttemptResult { outcome, .. } => self.record(shared, &ended, outcome)?,
+                AttemptResult { outcome, .. } => self.record_outcome(shared, &ended, outcome)?,
             }
         }
         self.release_permits();
@@ -243,7 +274,7 @@ impl RunDriver {
 
     /// Handles a store failure during a transactional step. The step left no effect, so the failure does not count
     /// against it. If the run still needs the attempt, it is retried after a backoff, without a journal entry.
-    fn store_failed(
+    fn handle_store_failure(
         &mut self,
         shared: &Shared,
         ended: AttemptInfo,
@@ -251,33 +282,44 @@ impl RunDriver {
         failed: Outcome,
     ) -> Result<(), Stop> {
         let AttemptInfo { call, phase, mut failures, .. } = ended;
-        let is_wanted =
-            !shared.is_stopping() && (phase == Phase::Undo || !self.must_stop(shared) && !self.run.has_lost(call));
         let attempt = self.run.step(call).map_or(1, |step| step.attempts(phase).started);
-        if !failures.add(when) {
-            return self.record(shared, &ended, failed);
+        failures.add(when);
+        if failures.are_caused_by_step() {
+            return self.record_outcome(shared, &ended, failed);
         }
-        if !is_wanted {
-            return self.record(shared, &ended, Outcome::Interrupted);
+        if !self.still_needs_attempt(shared, call, phase) {
+            return self.record_outcome(shared, &ended, Outcome::Interrupted);
         }
         if let Outcome::Failed(report, _) = &failed {
             warn!(run = %self.id(), call = call.0, error = report.message, "the store failed, not the step: the worker repeats the same attempt");
         }
         ended.spans.fail("store_failed");
-        self.begin_one(shared, AttemptStart { call, phase, attempt }, failures)
+        self.send_attempt(shared, AttemptStart { call, phase, attempt }, failures)
+    }
+
+    fn still_needs_attempt(&self, shared: &Shared, call: CallNumber, phase: Phase) -> bool {
+        if shared.is_stopping() {
+            return false;
+        }
+        if phase == Phase::Undo {
+            return true;
+        }
+        !self.must_stop(shared) && !self.run.has_lost(call)
     }
 
     /// Returns whether the run has to stop going forward: it is cancelled or past its deadline, and not past its pivot.
-    pub(super) fn must_stop(&self, shared: &Shared) -> bool {
-        let is_cancelled = || self.run.cancel.is_some() || self.inbox.has_cancel();
-        let is_late = || self.run.deadline.is_some_and(|deadline| deadline <= shared.clock.now());
-        !self.run.past_pivot() && (is_cancelled() || is_late())
+    fn must_stop(&self, shared: &Shared) -> bool {
+        if self.run.past_pivot() {
+            return false;
+        }
+        let is_cancelled = self.run.cancel.is_some() || self.inbox.has_cancel();
+        is_cancelled || self.run.deadline.is_some_and(|deadline| deadline <= shared.clock.now())
     }
 
-    async fn commit_all(&mut self, shared: &Shared, in_transactions: Vec<Uncommitted>) -> Result<(), Stop> {
+    async fn commit_transactions(&mut self, shared: &Shared, in_transactions: Vec<Uncommitted>) -> Result<(), Stop> {
         let mut remaining = in_transactions.into_iter();
         while let Some((ended, outcome, commit)) = remaining.next() {
-            let mut committed = self.commit(shared, ended, outcome, commit).await;
+            let mut committed = self.commit_transaction(shared, ended, outcome, commit).await;
             if let Err(Stop::Reload(facts)) = &mut committed {
                 // The other transactions are rolled back. Without an outcome, each would count as a crash.
                 let rolled_back = remaining.by_ref().map(|(ended, ..)| (ended.call, ended.phase));
@@ -288,16 +330,19 @@ impl RunDriver {
         Ok(())
     }
 
-    fn record(&mut self, shared: &Shared, ended: &AttemptInfo, result: Outcome) -> Result<(), Stop> {
+    /// Buffers the entries that end an attempt.
+    fn record_outcome(&mut self, shared: &Shared, ended: &AttemptInfo, result: Outcome) -> Result<(), Stop> {
         let AttemptInfo { call, phase, contract, started_at, .. } = *ended;
         let contract = &shared.registry.retries.apply(contract);
         ended.spans.record(&result);
         self.run.note_key_forms(call, phase, &result.needed_later(contract, ended.forms.used()));
-        self.journal.superseded.extend(ended.forms.take_written_register());
+        self.journal.obsolete_registers.extend(ended.forms.take_written_register());
         self.record_report(shared, ended)?;
-        let (failure, jitter) = (self.report_to_breaker(shared, ended, &result), shared.random.jitter());
+        let service_failure = self.report_to_breaker(shared, ended, &result);
+        let jitter = shared.random.jitter();
         for mut entry in outcome(&self.run, contract, call, phase, result, started_at, jitter) {
-            if let Some(failure) = failure {
+            // The service behind a breaker is down. The failure may then become a deferral, which uses up no attempt.
+            if let Some(failure) = service_failure {
                 entry = failure.excuse(&self.run, contract, entry, jitter);
             }
             self.write(shared, entry)?;
@@ -310,17 +355,19 @@ impl RunDriver {
     /// those facts cannot be written earlier, because the transaction holds the write lock.
     ///
     /// If the commit fails, the effect does not exist. The attempt then has no recorded outcome, and is retried.
-    async fn commit(
+    async fn commit_transaction(
         &mut self,
         shared: &Shared,
         ended: AttemptInfo,
         result: Outcome,
         commit: Commit,
     ) -> Result<(), Stop> {
+        // These are stored even if the transaction is rolled back, so they must not include its outcome.
         let mut facts = self.journal.entries().to_vec();
-        self.record(shared, &ended, result)?;
+        self.record_outcome(shared, &ended, result)?;
         let append = self.journal.append(&self.run, self.lease.fence, None, LeaseAction::Keep);
         match commit(append).await.inspect_err(|_| count_store_error("commit")) {
+            // The database has rejected the writes at the commit, as a deferred constraint does. The step has failed.
             Ok(Err(Refused::Rejected(message))) => {
                 let AttemptInfo { call, phase, contract, started_at, .. } = ended;
                 let failed = Outcome::Failed(FailureReport::internal(Class::Refused, "rejected", message), None);
@@ -328,6 +375,7 @@ impl RunDriver {
                 facts.extend(outcome(&self.run, contract, call, phase, failed, started_at, 0.0));
                 Err(Stop::Reload(facts))
             }
+            // The transaction has conflicted with another one. The step is retried.
             Ok(Err(Refused::Conflict(message))) => {
                 let AttemptInfo { call, phase, contract, started_at, .. } = ended;
                 let report = FailureReport::internal(Class::Transient, "conflict", message);
@@ -347,6 +395,29 @@ impl RunDriver {
     }
 }
 
+/// Returns whether this entry stays valid if an inbox item arrives before its commit.
+fn is_independent(entry: &Entry) -> bool {
+    match entry {
+        Entry::AttemptStarted { phase, .. } | Entry::ValuesConverted { phase, .. } => *phase != Phase::Forward,
+        Entry::AttemptLost { .. }
+        | Entry::TakenOver { .. }
+        | Entry::StepFailed { .. }
+        | Entry::Kept { .. }
+        | Entry::CheckpointSaved(_) => true,
+        _ => false,
+    }
+}
+
+fn after_backoff(backoff: Duration, attempt: AttemptFuture) -> AttemptFuture {
+    if backoff.is_zero() {
+        return attempt;
+    }
+    Box::pin(async move {
+        tokio::time::sleep(backoff).await;
+        attempt.await
+    })
+}
+
 /// Encodes an outcome's payload. If the output cannot be journaled, the outcome becomes unknown, and a transaction is
 /// rolled back.
 fn encode_outcome(encoding: &Encoding, mut result: AttemptResult) -> AttemptResult {
@@ -355,12 +426,18 @@ fn encode_outcome(encoding: &Encoding, mut result: AttemptResult) -> AttemptResu
     let encoded = match &mut result.outcome {
         Outcome::Done(output) | Outcome::Found(CheckResult::Applied(output)) => encoding.encode("the output", output),
         Outcome::Failed(_, error) | Outcome::Deferred(_, error, _) => {
-            if error.as_mut().is_some_and(|error| encoding.encode("the error", error).is_err()) {
+            // The report still describes the failure, so an error value that cannot be journaled is left out.
+            if let Some(payload) = error
+                && encoding.encode("the error", payload).is_err()
+            {
                 *error = None;
             }
             Ok(())
         }
         _ => Ok(()),
     };
-    encoded.map_or_else(|error| unrecordable(&error).into(), |()| result)
+    match encoded {
+        Ok(()) => result,
+        Err(error) => unrecordable(&error).into(),
+    }
 }

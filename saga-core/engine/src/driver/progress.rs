@@ -15,7 +15,7 @@ use saga_model::run::CallNumber;
 use std::sync::Arc;
 use tokio::time::Instant;
 
-/// The register of an attempt that was unfinished when the run was claimed.
+/// The register of an attempt that was unfinished when this worker took the run.
 pub(super) struct LostReport {
     attempt: AttemptStart,
     checkpoint: Option<Payload>,
@@ -26,17 +26,21 @@ pub(super) struct LostReport {
 impl RunDriver {
     pub(super) fn reporter(&self, shared: &Shared, contract: &StepContract, attempt: AttemptStart) -> Arc<Reporter> {
         let extras = self.registered.steps.extras.get(contract.name);
-        let heartbeat = extras.and_then(|extras| extras.heartbeat).filter(|_| attempt.phase == Phase::Forward);
+        let heartbeat = match extras {
+            Some(extras) if attempt.phase == Phase::Forward => extras.heartbeat,
+            _ => None,
+        };
         let has_checkpoints = extras.is_some_and(|extras| extras.checkpoint.is_some());
         // Without a declared type, nothing has checked that this code reads the checkpoint in full.
-        let earlier = self.run.checkpoint(attempt.call).filter(|_| has_checkpoints).cloned();
+        let earlier = if has_checkpoints { self.run.checkpoint(attempt.call).cloned() } else { None };
+        // A transactional attempt on SQLite holds the only write lock, so its reports stay in memory.
         let holds_write_lock = contract.is_transactional() && shared.store.has_one_writer();
-        let destination = (!holds_write_lock).then(|| Destination {
-            store: shared.progress.clone(),
-            run: self.id(),
-            attempt,
-            started: (shared.clock.now(), Instant::now()),
-        });
+        let destination = if holds_write_lock {
+            None
+        } else {
+            let started = (shared.clock.now(), Instant::now());
+            Some(Destination { store: shared.progress.clone(), run: self.id(), attempt, started })
+        };
         Arc::new(Reporter::new(heartbeat, has_checkpoints, earlier, destination))
     }
 
@@ -59,7 +63,8 @@ impl RunDriver {
         Ok(())
     }
 
-    /// Call it before `attempt_lost` is written. The report stays, because a reload can discard that entry.
+    /// Journals what a lost attempt has reported. Call it before `attempt_lost` is written. The report stays in memory,
+    /// because a reload can discard that entry.
     pub(super) fn record_lost_report(&mut self, shared: &Shared, call: CallNumber, phase: Phase) -> Result<(), Stop> {
         let Some(step) = self.run.step(call) else { return Ok(()) };
         let attempt = AttemptStart { call, phase, attempt: step.attempts(phase).started };
@@ -68,7 +73,7 @@ impl RunDriver {
         self.replace_register(shared, Some(lost.register.clone()), entry)
     }
 
-    /// Call it before the outcome of the attempt is written.
+    /// Journals what an attempt has reported. Call it before the outcome of the attempt is written.
     pub(super) fn record_report(&mut self, shared: &Shared, ended: &AttemptInfo) -> Result<(), Stop> {
         let (checkpoint, register) = ended.reporter.0.take_results();
         let entry = self.run.checkpoint_entry(ended.call, checkpoint, ended.reporter.0.progress());
@@ -86,6 +91,7 @@ impl RunDriver {
         outcome_at_stop(&self.run, interruption)
     }
 
+    /// Moves a report from the attempt's register into the journal. The register is deleted after the commit.
     fn replace_register(
         &mut self,
         shared: &Shared,
@@ -95,7 +101,7 @@ impl RunDriver {
         if let Some(entry) = entry {
             self.write(shared, entry)?;
         }
-        self.journal.superseded.extend(register);
+        self.journal.obsolete_registers.extend(register);
         Ok(())
     }
 }

@@ -25,11 +25,12 @@ impl RunDriver {
     }
 
     fn next_turn(&self, shared: &Shared) -> Result<NewRun, String> {
-        let (run, Some(Entry::BeganAgain { next, inputs })) = (&self.run, self.journal.entries().last()) else {
+        let run = &self.run;
+        let Some(Entry::BeganAgain { next, inputs }) = self.journal.entries().last() else {
             return Err("the turn has not ended".to_owned());
         };
         let saga = shared.registry.newest(&run.saga, run.version, inputs)?;
-        // The key is a placeholder: the store moves this turn's key to the next turn.
+        // The start key is a placeholder: the store moves this turn's start key to the next turn.
         let names = RunNames { run: *next, tenant: run.tenant.clone(), key: next.to_string() };
         let mut turn =
             prepare_run(saga.definition, saga.row.clone(), names, inputs, None, &shared.encoding, run.updated)?;

@@ -19,7 +19,10 @@ impl RunDriver {
     pub(super) fn unreadable_signal(&self, item: &Item) -> Option<&'static str> {
         let (name, payload) = item.signal()?;
         let signal = self.registered.signals.iter().find(|signal| signal.name == name)?;
-        catch_panic(|| (signal.reads.matching)(payload)).is_none_or(|read| read.is_err()).then_some(signal.name)
+        match catch_panic(|| (signal.reads.matching)(payload)) {
+            Some(Ok(_)) => None,
+            Some(Err(_)) | None => Some(signal.name),
+        }
     }
 
     /// Holds back an unreadable signal and its review, unless a review of this run or an earlier turn covers it.
@@ -41,6 +44,7 @@ impl RunDriver {
         }
         let position = self.inbox.unreadable.record(stored.at);
         let signal = UnreadableSignal { name, item: stored.number, position, by: &stored.by, arrived: stored.at };
+        // A program sends a thousand signals of the wrong type. The later ones of such a burst share one review.
         if shared_until.is_none()
             && let Some(review) = self.inbox.unreadable.shared.clone()
         {
@@ -58,7 +62,8 @@ impl RunDriver {
             self.inbox.held_reviews.push(discrepancy(&self.run, None, review.number, owner, review.report.clone()));
             self.inbox.held_signal.get_or_insert_with(|| held(Source::Program));
         }
-        (self.inbox.unreadable.shared, *shared_until) = (signal.shares_review().then_some(review), None);
+        self.inbox.unreadable.shared = if signal.shares_review() { Some(review) } else { None };
+        *shared_until = None;
         Ok(())
     }
 

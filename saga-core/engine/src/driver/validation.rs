@@ -17,13 +17,21 @@ const MAX_CURRENCY_LEN: usize = 32;
 impl RunDriver {
     /// Encodes the entry's payload, and returns an error message if it is too large or could not be read back.
     pub(super) fn journaling_error(&self, shared: &Shared, entry: &mut Entry) -> Option<String> {
-        if let Entry::BeganAgain { inputs, .. } | Entry::Detached { inputs, .. } = entry {
-            let error = shared.encoding.encode("all inputs together", inputs).err()?;
-            return Some(format!("the inputs of the run that is to start cannot be journaled: {error}"));
+        match entry {
+            Entry::BeganAgain { inputs, .. } | Entry::Detached { inputs, .. } => {
+                let error = shared.encoding.encode("all inputs together", inputs).err()?;
+                Some(format!("the inputs of the run that is to start cannot be journaled: {error}"))
+            }
+            Entry::StateShown { state: payload, .. } | Entry::RequestAnswered { answer: payload, .. } => {
+                let error = shared.encoding.encode("a state or an answer", payload).err()?;
+                Some(error.to_string())
+            }
+            _ => self.intent_error(shared, entry),
         }
-        if let Entry::StateShown { state: payload, .. } | Entry::RequestAnswered { answer: payload, .. } = entry {
-            return shared.encoding.encode("a state or an answer", payload).err().map(|error| error.to_string());
-        }
+    }
+
+    /// Like [`RunDriver::journaling_error`], for the intent of a call. Returns `None` for any other entry.
+    fn intent_error(&self, shared: &Shared, entry: &mut Entry) -> Option<String> {
         let Entry::StepIntended { step, inputs, needs, consumes, .. } = entry else { return None };
         if needs.iter().chain(&*consumes).any(|call| self.run.has_lost(*call)) {
             return Some(format!("`{step}` takes evidence from a branch that lost a race and was undone"));
@@ -75,14 +83,13 @@ impl RunDriver {
     /// Returns the entry that records the amount of a call, if its step declares `amount`.
     pub(super) fn amount_entry(&self, call: CallNumber) -> Option<Entry> {
         let step = self.run.step(call)?;
-        let amount = self.registered.steps.extras.get(step.step.as_str())?.amount?;
+        let expression = self.registered.steps.extras.get(step.step.as_str())?.amount?;
         let evidence = self.run.outputs(step.needs.iter().chain(&step.consumes));
-        let amount =
-            catch_panic(|| amount(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
-        if amount.is_none() {
+        let computed = catch_panic(|| expression(&InputReader::new(self.id(), &step.inputs, &evidence)?));
+        let Some(Ok(Amount { units, currency, .. })) = computed else {
             warn!(run = %self.id(), step = step.step, "an expression in `amount(..)` panicked: the call has no amount");
-        }
-        let Amount { units, currency, .. } = amount?;
+            return None;
+        };
         let currency = currency[..currency.floor_char_boundary(MAX_CURRENCY_LEN)].trim();
         let currency = if currency.len() == 3 { currency.to_ascii_uppercase() } else { currency.to_owned() };
         Some(Entry::Valued { call, amount: Amount::new(units, currency) })

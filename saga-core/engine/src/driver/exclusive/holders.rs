@@ -25,8 +25,17 @@ impl Member {
         self.ancestors.first().copied().unwrap_or(self.run)
     }
 
+    /// Returns the runs from the root of the family down to this one.
     pub(super) fn lineage(&self) -> impl Iterator<Item = RunId> {
         self.ancestors.iter().copied().chain([self.run])
+    }
+
+    /// Returns the last run that both lineages share and that is an ancestor of `other`, and its child on the way
+    /// there.
+    pub(super) fn fork_towards(&self, other: &Member) -> Option<(RunId, RunId)> {
+        let shared = self.lineage().zip(other.lineage()).take_while(|(mine, theirs)| mine == theirs).count();
+        let parents_and_children = other.lineage().zip(other.lineage().skip(1));
+        parents_and_children.take(shared).last()
     }
 }
 
@@ -103,8 +112,12 @@ impl Holders {
     pub(super) fn blocker(&self, member: &Member) -> Option<&Member> {
         let is_rival =
             |holder: &&Holder| holder.hold == Hold::Active && !member.lineage().any(|run| run == holder.member.run);
-        let outsider = self.0.first().filter(|first| first.member.family() != member.family());
-        self.0.iter().rfind(is_rival).or(outsider).map(|holder| &holder.member)
+        if let Some(rival) = self.0.iter().rfind(is_rival) {
+            return Some(&rival.member);
+        }
+        // No other run is active, but a completed child that may still be undone keeps the key for its family.
+        let first = &self.0.first()?.member;
+        if first.family() == member.family() { None } else { Some(first) }
     }
 
     /// Adds a holder, or changes its hold.
@@ -121,10 +134,13 @@ impl Holders {
     /// Like [`Holders::set`], but does nothing if a later lease has written the hold. Storing the fence changes the
     /// register's value, so any pending compare-and-swap from an earlier lease will fail.
     pub(super) fn set_fenced(&mut self, fence: u64, member: &Member, hold: Hold) {
-        if !self.is_superseded(member.run, fence) {
-            self.set(member, hold);
-            let own = self.0.iter_mut().filter(|holder| holder.member.run == member.run);
-            own.for_each(|holder| holder.fence = (!member.ancestors.is_empty()).then_some(fence));
+        if self.is_superseded(member.run, fence) {
+            return;
+        }
+        self.set(member, hold);
+        let is_root = member.ancestors.is_empty();
+        for holder in self.0.iter_mut().filter(|holder| holder.member.run == member.run) {
+            holder.fence = if is_root { None } else { Some(fence) };
         }
     }
 
@@ -134,13 +150,17 @@ impl Holders {
     }
 
     pub(super) fn add_successor(&mut self, run: RunId, next: RunId) {
-        self.0.iter_mut().filter(|holder| holder.member.run == run).for_each(|holder| holder.successors.push(next));
+        for holder in self.0.iter_mut().filter(|holder| holder.member.run == run) {
+            holder.successors.push(next);
+        }
     }
 
     /// Removes a run that has ended. `next` is its next turn, if that inherits the key.
     pub(super) fn end(&mut self, run: RunId, next: Option<RunId>) {
         self.0.retain(|holder| holder.member.run != run && Some(holder.member.run) != next);
-        next.into_iter().for_each(|next| self.0.insert(0, Holder::active_root(next)));
+        if let Some(next) = next {
+            self.0.insert(0, Holder::active_root(next));
+        }
     }
 
     /// Activates and returns the pending holders that may use the key now, in list order.

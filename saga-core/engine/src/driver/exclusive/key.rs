@@ -14,11 +14,10 @@ use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
 use saga_model::decide::directive::Directive;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{RegisterStore, StoreError, limits, registers};
+use saga_store::registers::families::EXCLUSIVE_KEY;
+use saga_store::registers::{self, Register};
+use saga_store::{RegisterStore, StoreError, limits};
 use std::time::Duration;
-
-/// The common prefix of all registers of exclusive keys.
-pub(super) const PREFIX: &str = "alone ";
 
 /// The size of the first page of a queue.
 const PAGE: u32 = 8;
@@ -30,15 +29,18 @@ const CLOCK_LAG: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone)]
 pub(super) struct Applicant {
     /// The name of the register that lists the key's holders.
-    pub(super) key: String,
+    pub(super) register_name: String,
     pub(super) member: Member,
     /// The run's creation time, or the start time of its body if that is delayed.
     pub(super) since: Timestamp,
 }
 
 impl Applicant {
+    /// Returns the names and values of the registers with which the run waits.
     fn queue_registers(&self) -> Result<Vec<(String, String)>, StoreError> {
-        let (key, run, since) = (&self.key, self.member.run, self.since.0);
+        let key = &self.register_name;
+        let run = self.member.run;
+        let since = self.since.0;
         let mut queue_registers = vec![(format!("{key} {since:020} {run}"), run.to_string())];
         if !self.member.ancestors.is_empty() {
             let value = serde_json::to_string(&self.member).map_err(unreadable)?;
@@ -60,13 +62,15 @@ pub(super) enum Acquired {
     No {
         blocker: Member,
     },
-    /// Another worker has claimed the run.
+    /// Another worker has taken the run over.
     Superseded,
 }
 
-pub(super) struct Key<'a> {
+/// The registers of one key.
+pub(super) struct ExclusiveKey<'a> {
     pub(super) shared: &'a Shared,
     pub(super) registers: &'a dyn RegisterStore,
+    /// The name of the register with the holders. The names of the queues start with it.
     pub(super) name: &'a str,
 }
 
@@ -74,11 +78,15 @@ fn unreadable(error: serde_json::Error) -> StoreError {
     StoreError::Unavailable(format!("a register of an `exclusive` key has an unexpected value: {error}"))
 }
 
+/// Parses the value of a register in either queue. Returns `None` if it is unreadable.
 pub(super) fn waiting_member(value: &str) -> Option<Member> {
-    value.parse().map(Member::root).ok().or_else(|| serde_json::from_str(value).ok())
+    match value.parse() {
+        Ok(run) => Some(Member::root(run)),
+        Err(_) => serde_json::from_str(value).ok(),
+    }
 }
 
-impl Key<'_> {
+impl ExclusiveKey<'_> {
     /// Acquires the key or joins its queue, under the lease with this `fence`.
     pub(super) async fn acquire(
         &self,
@@ -86,8 +94,11 @@ impl Key<'_> {
         has_made_calls: bool,
         fence: u64,
     ) -> Result<Acquired, StoreError> {
-        let (member, mut is_queued) = (&me.member, false);
+        let member = &me.member;
+        let mut is_queued = false;
         loop {
+            // A run that holds the key already confirms that under its new lease. A run that has made calls does not
+            // wait in the queue: it becomes a pending holder, and `update` activates it as soon as nothing blocks it.
             let holders = self.update(Some(member.run), |holders| match holders.hold_of(member.run) {
                 Some(Hold::Active) => holders.set_fenced(fence, member, Hold::Active),
                 _ if has_made_calls => holders.set_fenced(fence, member, Hold::Pending),
@@ -101,11 +112,12 @@ impl Key<'_> {
                 return Ok(Acquired::Yes);
             }
             let blocker = holders.blocker(member);
-            if let Some(other) = blocker.filter(|_| has_made_calls) {
+            if has_made_calls && let Some(other) = blocker {
                 return Ok(Acquired::No { blocker: other.clone() });
             }
             // Join the queue before checking again, so that a holder that ends in between finds this run and wakes it.
-            if !std::mem::replace(&mut is_queued, true) {
+            if !is_queued {
+                is_queued = true;
                 self.enqueue(me).await?;
                 if blocker.is_some() {
                     continue;
@@ -120,12 +132,14 @@ impl Key<'_> {
             if let Some(other) = blocker.or(ahead.as_ref()) {
                 return Ok(Acquired::No { blocker: other.clone() });
             }
+            // The run is first in the queue. Another run may still take the key first, so the update checks again.
             let take = |holders: &mut Holders| {
                 if holders.blocker(member).is_none() {
                     holders.set_fenced(fence, member, Hold::Active);
                 }
             };
-            if self.update(Some(member.run), take).await?.hold_of(member.run) == Some(Hold::Active) {
+            let is_taken = self.update(Some(member.run), take).await?.hold_of(member.run) == Some(Hold::Active);
+            if is_taken {
                 self.dequeue(me).await?;
                 return Ok(Acquired::Yes);
             }
@@ -135,14 +149,14 @@ impl Key<'_> {
     /// Adds a run to the queue, unless it is already queued.
     pub(super) async fn enqueue(&self, applicant: &Applicant) -> Result<(), StoreError> {
         for (name, value) in applicant.queue_registers()? {
-            self.registers.swap_register(&name, None, Some(value)).await?;
+            self.register(name).swap_text(None, Some(value)).await?;
         }
         Ok(())
     }
 
     async fn dequeue(&self, applicant: &Applicant) -> Result<(), StoreError> {
         for (name, value) in applicant.queue_registers()? {
-            self.registers.swap_register(&name, Some(value), None).await?;
+            self.register(name).delete(value).await?;
         }
         Ok(())
     }
@@ -156,23 +170,24 @@ impl Key<'_> {
         let run = ended.member.run;
         let end = |holders: &mut Holders| {
             // Keep a holder that has successors: `remove_ended` hands its key to the next turn.
-            if holders.iter().all(|holder| holder.member.run != run || holder.successors.is_empty()) {
+            let has_successors = holders.iter().any(|holder| holder.member.run == run && !holder.successors.is_empty());
+            if !has_successors {
                 holders.end(run, None);
             }
         };
         let (_, has_woken) = self.update_and_wake(woken, end).await?;
         self.dequeue(ended).await?;
         // In earlier releases, a queue register's name has the run ID but no timestamp.
-        self.registers.swap_register(&format!("{} {run}", self.name), Some(run.to_string()), None).await?;
+        self.register(format!("{} {run}", self.name)).delete(run.to_string()).await?;
         if has_woken {
             return Ok(());
         }
         // The run may have ended while it was first in the queue for a free key. The next run then needs waking.
-        self.wake_next(&self.read().await?.1, woken).await
+        self.wake_next(&self.holders().await?, woken).await
     }
 
     /// Returns the run that gets the key when `run` ends, if `run` is the only holder and has no next turn.
-    pub(super) async fn heir_of(&self, run: RunId) -> Result<Option<RunId>, StoreError> {
+    pub(super) async fn next_holder_after(&self, run: RunId) -> Result<Option<RunId>, StoreError> {
         // One read returns the holders, and shows whether a queue follows them.
         let page = self.registers.registers_from(self.name, 2).await?;
         let [(holders_name, text), (queued, _)] = &page[..] else { return Ok(None) };
@@ -180,14 +195,25 @@ impl Key<'_> {
             return Ok(None);
         }
         let holders = Holders::parse(text).map_err(unreadable)?;
-        if !holders.iter().all(|holder| holder.member.run == run && holder.successors.is_empty()) {
+        let frees_key = holders.iter().all(|holder| holder.member.run == run && holder.successors.is_empty());
+        if !frees_key {
             return Ok(None);
         }
         Ok(self.first_in_queue(&holders).await?.filter(|next| self.has_begun(next)).map(|next| next.member.run))
     }
 
-    pub(super) async fn read(&self) -> Result<(Option<String>, Holders), StoreError> {
-        let text = registers::read(self.registers, self.name).await?;
+    /// Returns one of the key's registers. They are read and written as text, because earlier releases wrote no JSON.
+    fn register(&self, name: String) -> Register<'_, ()> {
+        EXCLUSIVE_KEY.named(self.registers, name)
+    }
+
+    pub(super) async fn holders(&self) -> Result<Holders, StoreError> {
+        Ok(self.read().await?.1)
+    }
+
+    /// Returns the text of the register with the holders, and its value.
+    async fn read(&self) -> Result<(Option<String>, Holders), StoreError> {
+        let text = self.register(self.name.to_owned()).read_text().await?;
         let holders = text.as_deref().map(Holders::parse).transpose().map_err(unreadable)?;
         Ok((text, holders.unwrap_or_default()))
     }
@@ -197,7 +223,7 @@ impl Key<'_> {
         Ok(self.update_and_wake(me, change).await?.0)
     }
 
-    /// Like [`Key::update`], and also returns whether it tried to wake the next run in the queue.
+    /// Like [`ExclusiveKey::update`], and also returns whether it tried to wake the next run in the queue.
     async fn update_and_wake(
         &self,
         me: Option<RunId>,
@@ -212,12 +238,14 @@ impl Key<'_> {
             if holders == before {
                 return Ok((holders, false));
             }
-            if !self.registers.swap_register(self.name, text, holders.to_text().map_err(unreadable)?).await? {
+            let new_text = holders.to_text().map_err(unreadable)?;
+            if !self.register(self.name.to_owned()).swap_text(text, new_text).await? {
                 continue;
             }
             for run in promoted.into_iter().filter(|run| Some(*run) != me) {
                 RunWaker::of(self.shared).wake(run, Directive::Wake).await?;
             }
+            // A holder has left or has changed its hold, so a run in the queue may now get the key.
             let is_freed = before.iter().any(|holder| holders.hold_of(holder.member.run) != Some(holder.hold));
             if is_freed {
                 self.wake_next(&holders, me).await?;
@@ -280,21 +308,24 @@ impl Key<'_> {
         holders: &Holders,
         eligible: impl Fn(&Member) -> bool,
     ) -> Result<Option<Waiter>, StoreError> {
-        let (mut from, mut size) = (queue.clone(), PAGE);
+        let mut from = queue.clone();
+        let mut size = PAGE;
         loop {
             let mut page = self.registers.registers_from(&from, size).await?;
             page.retain(|(name, _)| name.starts_with(&queue));
             for (name, value) in &page {
                 let Some(member) = waiting_member(value).filter(&eligible) else { continue };
-                if holders.hold_of(member.run).is_none() && self.shared.store.ended(vec![member.run]).await?.is_empty()
-                {
+                let is_holder = holders.hold_of(member.run).is_some();
+                let is_waiting = !is_holder && self.shared.store.ended(vec![member.run]).await?.is_empty();
+                if is_waiting {
                     let since = name[queue.len()..].split_once(' ').and_then(|(since, _)| since.parse().ok());
                     return Ok(Some(Waiter { member, since: since.map(Timestamp) }));
                 }
-                self.registers.swap_register(name, Some(value.clone()), None).await?;
+                self.register(name.clone()).delete(value.clone()).await?;
             }
-            let Some((last, _)) = page.last().filter(|_| page.len() == size as usize) else { return Ok(None) };
-            (from, size) = (format!("{last} "), limits::LONGEST_BATCH);
+            let Some(next) = registers::next_page(&page, size) else { return Ok(None) };
+            from = next;
+            size = limits::LONGEST_BATCH;
         }
     }
 }

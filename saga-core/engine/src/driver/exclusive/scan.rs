@@ -7,7 +7,7 @@
 //! deploy added `exclusive`. Later scans read only new runs. Runs that ask at the same time share one scan.
 
 use super::holders::{Hold, Holders, Member};
-use super::key::{Applicant, Key, PREFIX};
+use super::key::{Applicant, ExclusiveKey};
 use crate::authoring::{Exclusive, InputReader};
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::key_scans::KeyScan;
@@ -17,6 +17,7 @@ use saga_model::exchange::catch_panic;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::registers::families::EXCLUSIVE_KEY;
 use saga_store::{RegisterStore, RunRow, StoreError, StoredEntry, limits, open_runs_of};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -37,20 +38,30 @@ const MAX_CHECK_WAIT: Duration = Duration::from_millis(50);
 const CONCURRENCY: usize = 128;
 
 /// Returns the register name of the key for these inputs, or `None` if the expression cannot be evaluated.
-pub(super) fn key_name((name, value): Exclusive, tenant: &str, run: RunId, inputs: &Payload) -> Option<String> {
+pub(super) fn register_name((name, value): Exclusive, tenant: &str, run: RunId, inputs: &Payload) -> Option<String> {
     let value = catch_panic(|| value(&InputReader::new(run, inputs, &[])?))?.ok()?;
-    Some(format!("{PREFIX}{}", Payload::written(&(tenant, name, value)).ok()?.digest()))
+    let digest = Payload::written(&(tenant, name, value)).ok()?.digest();
+    Some(EXCLUSIVE_KEY.name(digest))
 }
 
-pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result<Applicant, StoreError> {
+pub(super) async fn applicant(shared: &Shared, register_name: String, run: &Run) -> Result<Applicant, StoreError> {
     let ancestors = ancestors(shared, run).await?;
-    Ok(Applicant { key, member: Member { run: run.id, ancestors }, since: run.delayed_until.unwrap_or(run.started) })
+    Ok(Applicant {
+        register_name,
+        member: Member { run: run.id, ancestors },
+        since: run.delayed_until.unwrap_or(run.started),
+    })
 }
 
 /// Returns the ancestors of a run, starting with the root.
 pub(super) async fn ancestors(shared: &Shared, run: &Run) -> Result<Vec<RunId>, StoreError> {
-    let (mut ancestors, mut parent, encoding) = (Vec::new(), run.parent, shared.encoding.clone().lenient());
-    while let Some(ancestor) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
+    let encoding = shared.encoding.clone().lenient();
+    let mut ancestors = Vec::new();
+    let mut parent = run.parent;
+    // The second condition ends the walk if damaged journals form a cycle.
+    while let Some(ancestor) = parent
+        && !ancestors.contains(&ancestor.run)
+    {
         ancestors.insert(0, ancestor.run);
         let first = shared.store.journal(ancestor.run, 0, 1).await?;
         parent = match first.first().map(|entry| codec::decode(entry, &encoding)) {
@@ -70,7 +81,8 @@ pub(super) async fn queue_older_runs(
 ) -> Result<(), StoreError> {
     let mut scans = shared.key_scans.lock().await;
     let scan = scans.entry(name).or_default();
-    if scan.began.is_some_and(|began| began > since) {
+    let is_covered_by_last_scan = scan.began.is_some_and(|began| began > since);
+    if is_covered_by_last_scan {
         return Ok(());
     }
     let began = shared.store.now().await?;
@@ -91,21 +103,25 @@ pub(super) async fn are_all_runs_registered(shared: &Shared, name: &'static str)
     let asked = Instant::now();
     let Ok(mut scans) = tokio::time::timeout(MAX_CHECK_WAIT, shared.key_scans.lock()).await else { return Ok(false) };
     let scan = scans.entry(name).or_default();
-    // The first scan can be long, so it is not done while a caller waits for its start. A simulation has only one start.
-    if scan.began.is_none() && !shared.random.is_simulated() {
+    // The first scan can be long, so it is not done while a caller waits for its start.
+    if scan.began.is_none() && !shared.profile.scans_exclusive_keys_on_start {
         return Ok(false);
     }
+    // Another start began its check while this one waited for the lock, so that check answers both.
     if scan.all_registered.is_some_and(|checked| checked > asked) {
         return Ok(true);
     }
-    let (checked, estimate) = (Instant::now(), shared.clock.now());
+    let checked = Instant::now();
+    let estimate = shared.clock.now();
     // The window moves only now and then, because that needs the store's own time.
     let is_current = scan.from.is_some_and(|from| (OVERLAP / 2..OVERLAP + WINDOW_STEP).contains(&estimate.since(from)));
     let began = if is_current { None } else { Some(shared.store.now().await?) };
     if !list_unseen(shared, name, scan, estimate).await?.is_empty() {
         return Ok(false);
     }
-    began.into_iter().for_each(|began| advance(scan, began));
+    if let Some(began) = began {
+        advance(scan, began);
+    }
     scan.all_registered = Some(checked);
     Ok(true)
 }
@@ -128,9 +144,9 @@ async fn list_unseen(
 ) -> Result<Vec<RunRow>, StoreError> {
     let mut rows = Vec::new();
     for saga in shared.registry.with_key(name) {
-        let open = match scan.from.filter(|from| now.since(*from) <= RECENT) {
-            Some(from) => shared.store.recent_open_runs(saga.to_owned(), from).await?,
-            None => open_runs_of(&*shared.store, saga.to_owned(), scan.from).await?,
+        let open = match scan.from {
+            Some(from) if now.since(from) <= RECENT => shared.store.recent_open_runs(saga.to_owned(), from).await?,
+            _ => open_runs_of(&*shared.store, saga.to_owned(), scan.from).await?,
         };
         rows.extend(open.into_iter().filter(|row| !scan.seen.contains(&(row.created, row.run))));
     }
@@ -138,6 +154,7 @@ async fn list_unseen(
     let has_left = |row: &&RunRow| row.worker.as_ref() == Some(&shared.worker) && !shared.leases.has(row.run);
     let left: Vec<RunId> =
         rows.iter().filter(has_left).map(|row| row.run).take(limits::LONGEST_BATCH as usize).collect();
+    // A run that was created together with its register is among the holders.
     let is_settled = |row: &mut RunRow| shared.leases.was_created_with_key(row.run);
     scan.seen.extend(rows.extract_if(.., is_settled).map(|row| (row.created, row.run)));
     if !left.is_empty() {
@@ -148,33 +165,47 @@ async fn list_unseen(
     Ok(rows)
 }
 
+/// A run that a scan has found missing from the holders of its key.
+struct Unlisted {
+    applicant: Applicant,
+    /// The hold that the run needs because it has made calls, as before a deploy added `exclusive`. With `None`, it
+    /// waits in the queue.
+    hold: Option<Hold>,
+}
+
+/// Adds these runs to the holders or the queues of their keys.
 async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunRow]) -> Result<(), StoreError> {
     let mut firsts = shared.store.journals(rows.iter().map(|row| row.run).collect(), 1).await?;
     firsts.resize(rows.len(), Vec::new());
     let load = |(row, first)| load_unlisted(shared, registers, row, first);
     let found = try_join_all(rows.iter().zip(firsts).map(load).collect()).await?;
-    let found: Vec<(Applicant, Option<Hold>)> = found.into_iter().flatten().collect();
+    let found: Vec<Unlisted> = found.into_iter().flatten().collect();
     if found.is_empty() {
         return Ok(());
     }
-    let keys: Vec<Key<'_>> = found.iter().map(|(run, _)| Key { shared, registers, name: &run.key }).collect();
-    for (key, (Applicant { member, .. }, hold)) in keys.iter().zip(&found) {
-        if let Some(hold) = *hold {
-            // Add these runs one at a time, so that the oldest becomes the active holder.
-            let list = |holders: &mut Holders| {
-                if holders.hold_of(member.run).is_none() {
-                    holders.set(member, hold);
-                }
-            };
-            key.update(Some(member.run), list).await?;
-        }
+    let keys: Vec<ExclusiveKey<'_>> =
+        found.iter().map(|run| ExclusiveKey { shared, registers, name: &run.applicant.register_name }).collect();
+
+    // Add the holders one at a time, so that the oldest becomes the active one.
+    for (key, Unlisted { applicant, hold }) in keys.iter().zip(&found) {
+        let Some(hold) = *hold else { continue };
+        let member = &applicant.member;
+        let list = |holders: &mut Holders| {
+            if holders.hold_of(member.run).is_none() {
+                holders.set(member, hold);
+            }
+        };
+        key.update(Some(member.run), list).await?;
     }
-    let waiting = keys.iter().zip(&found).filter(|(_, (_, hold))| hold.is_none());
-    try_join_all(waiting.map(|(key, (run, _))| key.enqueue(run)).collect()).await?;
+    let waiting = keys.iter().zip(&found).filter(|(_, run)| run.hold.is_none());
+    try_join_all(waiting.map(|(key, run)| key.enqueue(&run.applicant)).collect()).await?;
+
     // A run that ended during the scan could not remove the registers that were just written, so remove them here.
-    let ended = shared.store.ended(found.iter().map(|(run, _)| run.member.run).collect()).await?;
-    for (key, (run, _)) in keys.iter().zip(&found).filter(|(_, (run, _))| ended.contains(&run.member.run)) {
-        key.release(run, None).await?;
+    let ended = shared.store.ended(found.iter().map(|run| run.applicant.member.run).collect()).await?;
+    for (key, Unlisted { applicant, .. }) in keys.iter().zip(&found) {
+        if ended.contains(&applicant.member.run) {
+            key.release(applicant, None).await?;
+        }
     }
     Ok(())
 }
@@ -192,31 +223,40 @@ pub(super) async fn load_start(
     Ok(codec::fold(None, run, &first, &shared.encoding)?)
 }
 
-/// Loads a run that is not among the holders of its key. If it has made calls, also returns the hold that it needs.
+/// Loads a run that is not among the holders of its key. Returns `None` for any other run.
 async fn load_unlisted(
     shared: &Shared,
     registers: &dyn RegisterStore,
     row: &RunRow,
     first: Vec<StoredEntry>,
-) -> Result<Option<(Applicant, Option<Hold>)>, StoreError> {
-    let exclusive = shared.registry.exclusive_of(&row.definition).filter(|_| !row.state.is_terminal());
-    let Some(exclusive) = exclusive else { return Ok(None) };
+) -> Result<Option<Unlisted>, StoreError> {
+    if row.state.is_terminal() {
+        return Ok(None);
+    }
+    let Some(exclusive) = shared.registry.exclusive_of(&row.definition) else { return Ok(None) };
     let read = async {
         let Some(run) = load_start(shared, row.run, first).await? else { return Ok(None) };
-        let Some(name) = key_name(exclusive, &run.tenant, run.id, &run.inputs) else { return Ok(None) };
-        if (Key { shared, registers, name: &name }).read().await?.1.hold_of(run.id).is_some() {
+        let Some(name) = register_name(exclusive, &run.tenant, run.id, &run.inputs) else { return Ok(None) };
+        let key = ExclusiveKey { shared, registers, name: &name };
+        if key.holders().await?.hold_of(run.id).is_some() {
             return Ok(None);
         }
         let run = match row.length {
             1 => run,
             _ => codec::load_remaining(Some(run), &*shared.store, &shared.encoding, row.run).await?,
         };
-        let hold = if run.waits_for_parent().is_some() { Hold::Retained } else { Hold::Pending };
-        Ok(Some((applicant(shared, name, &run).await?, (!run.calls.is_empty()).then_some(hold))))
+        let hold = if run.calls.is_empty() {
+            None
+        } else if run.waits_for_parent().is_some() {
+            Some(Hold::Retained)
+        } else {
+            Some(Hold::Pending)
+        };
+        Ok(Some(Unlisted { applicant: applicant(shared, name, &run).await?, hold }))
     };
     match read.await {
         Err(LoadError::Store(error)) => Err(error),
-        // Skip an unreadable run. A worker that claims it quarantines it, and it asks for its key after the repair.
+        // Skip an unreadable run. A worker that takes it quarantines it, and it asks for its key after the repair.
         Err(_) => Ok(None),
         Ok(found) => Ok(found),
     }
