@@ -72,7 +72,7 @@ impl RealAttempt<'_> {
             )),
         };
         let had_no_overlap = world.end_attempt(&key);
-        let AttemptResult { outcome, returned_class, has_seen_write, .. } = match result {
+        let AttemptResult { outcome, author, returned_class, has_seen_write, .. } = match result {
             Ok(result) => result,
             Err(message) => {
                 let report = FailureReport::internal(Class::Unknown, "simulated", message.clone());
@@ -110,7 +110,7 @@ impl RealAttempt<'_> {
             _ if link.is_excused() => {}
             _ => self.report(self.mistake(&link, &outcome, existed, has_output)),
         }
-        Ok(AttemptResult { has_seen_write, ..outcome.into() })
+        Ok(AttemptResult { author, has_seen_write, ..outcome.into() })
     }
 
     fn report(&self, mistake: Option<String>) {

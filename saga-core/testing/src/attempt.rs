@@ -8,7 +8,7 @@ use saga_engine::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{CheckResult, FailureReport, Reread};
+use saga_model::exchange::{Code, CheckResult, FailureReport, Reread};
 use saga_model::journal::Phase;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
@@ -95,8 +95,8 @@ pub(crate) struct Failed {
 }
 
 /// The codes of the failures that have no error value.
-pub(crate) const PANICKED: &str = "panicked";
-pub(crate) const TIMED_OUT: &str = "timed_out";
+pub(crate) const PANICKED: &str = Code::Panicked.name();
+pub(crate) const TIMED_OUT: &str = Code::TimedOut.name();
 
 impl Failed {
     fn new(class: Class, message: impl AsRef<str>) -> Failed {

@@ -6,7 +6,7 @@ use crate::key_forms::{AttemptForms, KeyUse};
 use crate::sync::Mutex;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{Basis, CheckResult, FailureReport, IN_PROGRESS, cut};
+use saga_model::exchange::{Author, Basis, CheckResult, FailureReport, IN_PROGRESS, cut};
 use saga_model::journal::Phase;
 use saga_model::key::{FirstWrite, FormSet, KeyForm, KeyTarget, Operation};
 use saga_store::StoreError;
@@ -92,14 +92,14 @@ impl SharedLog {
 
 impl Requests {
     /// Corrects an outcome that claims more than its error and the attempt's requests prove.
-    pub(crate) fn correct(&self, outcome: &mut Outcome, basis: Basis, phase: Phase, forms: &AttemptForms) {
+    pub(crate) fn correct(&self, outcome: &mut Outcome, author: &mut Author, basis: Basis, phase: Phase, forms: &AttemptForms) {
         let mut is_explicit = basis == Basis::Answer;
         // The response to another client shows only in the error's code.
         if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome
             && report.class == Class::Unknown
         {
             match report.code.as_deref().unwrap_or_default() {
-                IN_PROGRESS => forms.note_in_progress(),
+                code if code == Code::InProgress.name() => forms.note_in_progress(),
                 "http_409" | "http_423" => forms.note_conflict(),
                 _ => {}
             }
@@ -115,7 +115,12 @@ impl Requests {
             let unread = log.unread_errors.drain(..).flatten().next().filter(|_| !has_failed);
             let claims_absence = matches!(outcome, Outcome::Undone | Outcome::Found(CheckResult::NotApplied));
             let unproven = log.foreign_not_found.take().filter(|_| claims_absence);
-            if let Some(report) = log.misuse.take().or(unread).or(unproven) {
+            if let Some(report) = log.misuse.take() {
+                *outcome = Outcome::Failed(report, value);
+                *author = Author::Engine;
+                return;
+            }
+            if let Some(report) = unread.or(unproven) {
                 *outcome = Outcome::Failed(report, value);
                 return;
             }

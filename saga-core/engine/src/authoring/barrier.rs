@@ -244,12 +244,12 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
         };
         let outcome = match &row.state {
             BarrierState::Absent if row.epoch == self.cx.fence().epoch => return Ok(locked),
-            BarrierState::Absent => own_failure(Class::Transient, "lease_lost", LEASE_LOST),
+            BarrierState::Absent => own_failure(Class::Transient, Code::LeaseLost, LEASE_LOST),
             BarrierState::Applied(stored) => match stored.decode::<S>(&locked.encoding) {
                 Ok((payload, _)) => Outcome::Done(payload),
                 Err(report) => Outcome::Failed(report, None),
             },
-            BarrierState::Undone => own_failure(Class::Refused, "already_undone", ALREADY_UNDONE),
+            BarrierState::Undone => own_failure(Class::Refused, Code::AlreadyUndone, ALREADY_UNDONE),
         };
         Err(locked.commit(row.state, outcome).await)
     }
@@ -286,7 +286,7 @@ impl<'a, S: Step, T: Send + 'static> Locking<'a, S, T> {
             },
             (BarrierState::Absent, Some(output)) if is_adopted(self.cx) => Ok((locked, Made::Journaled(output))),
             (BarrierState::Absent, Some(_)) => {
-                Err(locked.roll_back(own_failure(Class::Refused, "no_barrier_row", NO_ROW).into()).await)
+                Err(locked.roll_back(own_failure(Class::Refused, Code::NoBarrierRow, NO_ROW).into()).await)
             }
             (BarrierState::Absent, None) | (BarrierState::Undone, _) => {
                 Err(locked.commit(BarrierState::Undone, Outcome::Undone).await)
@@ -312,7 +312,7 @@ impl<S: Step, T: Send + 'static> Locked<S, T> {
             Ok((payload, stored)) => Box::pin(self.commit(BarrierState::Applied(stored), Outcome::Done(payload))),
             Err(error) => {
                 let message = format!("the step returned, but {error}");
-                self.fail(own_failure(Class::Refused, UNRECORDABLE, &message).into())
+                self.fail(own_failure(Class::Refused, Code::UnrecordableOutput, &message).into())
             }
         }
     }
@@ -356,7 +356,7 @@ impl<S: Step, T: Send + 'static> Locked<S, T> {
     async fn roll_back(self, result: AttemptResult) -> AttemptResult {
         match (self.roll_back)(self.transaction).await {
             Ok(Rollback::Complete) => result,
-            Ok(Rollback::TooLate) => own_failure(Class::Unknown, TRANSACTION_ENDED, ENDED_BY_FUNCTION).into(),
+            Ok(Rollback::TooLate) => own_failure(Class::Unknown, Code::TransactionEnded, ENDED_BY_FUNCTION).into(),
             // Nothing will send a `COMMIT`, so the transaction has no effect even if the rollback fails.
             Err(report) => {
                 tracing::debug!(target: "saga_core::saga::transaction", error = report.message, "a rollback failed");
@@ -376,8 +376,8 @@ fn failure(report: FailureReport) -> AttemptResult {
     Outcome::Failed(report, None).into()
 }
 
-fn own_failure(class: Class, code: &str, message: &str) -> Outcome {
-    Outcome::Failed(FailureReport::internal(class, code, message), None)
+fn own_failure(class: Class, code: Code, message: &str) -> Outcome {
+    Outcome::Failed(code.report(class, message), None)
 }
 
 fn boxed<'a>(attempt: impl Future<Output = AttemptResult> + Send + 'a) -> OperationFuture<'a> {

@@ -10,7 +10,7 @@ use saga_model::contract::{Class, StepContract, StepName};
 use saga_model::decide::Outcome;
 use saga_model::definition::outline::Chain;
 pub use saga_model::exchange::UNRECORDABLE;
-use saga_model::exchange::{Basis, CheckResult, DecodeError, Failure, FailureReport, catch_panic};
+use saga_model::exchange::{Author, Basis, CheckResult, DecodeError, Failure, FailureReport, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_store::{Append, Refused, StoreFuture, Written};
@@ -67,6 +67,8 @@ pub type AttemptEnd = Result<AttemptResult, DecodeError>;
 pub struct AttemptResult {
     /// The result of the step, check or undo.
     pub outcome: Outcome,
+    /// Who has chosen the code of its failure.
+    pub author: Author,
     /// Commits the open transaction of a transactional step. Dropping it rolls back.
     pub commit: Option<Commit>,
     /// Set if the failure was the store's and not the step's.
@@ -86,6 +88,7 @@ impl AttemptResult {
     /// Records the error that the function returned. A unit test gets the value back with its own type.
     pub(super) fn with_error<E: Failure>(self, error: E) -> Self {
         AttemptResult {
+            author: Author::Application,
             basis: error.__basis(),
             returned_class: Some(error.class()),
             #[cfg(feature = "testing")]
@@ -99,6 +102,7 @@ impl From<Outcome> for AttemptResult {
     fn from(outcome: Outcome) -> Self {
         AttemptResult {
             outcome,
+            author: Author::Engine,
             commit: None,
             store_failed: None,
             basis: Basis::Declared,

@@ -235,7 +235,7 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
                         let view = cx.view();
                         result.has_seen_write = view.possible_effects() > 0;
                         result.basis = view.requests.basis_of::<S::Error>(result.basis);
-                        view.requests.correct(&mut result.outcome, result.basis, phase, view.forms);
+                        view.requests.correct(&mut result.outcome, &mut result.author, result.basis, phase, view.forms);
                     }
                     Ok(result)
                 }

@@ -11,7 +11,7 @@ use super::{
 use crate::key_forms::AttemptForms;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::Outcome;
-use saga_model::exchange::Failure;
+use saga_model::exchange::{Author, Failure};
 use saga_model::journal::{Cause, Phase, Run, RunContext};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
@@ -183,7 +183,7 @@ pub fn attempt_input(inputs: Payload, evidence: Vec<(CallNumber, Payload)>, made
 pub fn step_failed<S: Step>(error: &S::Error) -> Outcome {
     let mut outcome = super::step::step_failed(error);
     if !S::CONTRACT.is_transactional() && !S::CONTRACT.is_read_only() {
-        Requests::default().correct(&mut outcome, error.__basis(), Phase::Forward, &AttemptForms::default());
+        Requests::default().correct(&mut outcome, &mut Author::Application, error.__basis(), Phase::Forward, &AttemptForms::default());
     }
     outcome
 }

@@ -5,7 +5,7 @@ use super::{RunDriver, Stop};
 use crate::runtime::breakers::BreakerWaiter;
 use crate::runtime::queue_place::QueuePlace;
 use crate::runtime::shared::Shared;
-use saga_model::decide::Outcome;
+use saga_model::decide::AuthoredOutcome;
 use saga_model::decide::breakers::{OpenBreaker, ServiceFailure, demands, verdict};
 use saga_model::outage::{ROUND, Trigger};
 use saga_model::run::Timestamp;
@@ -28,7 +28,7 @@ impl RunDriver {
         &self,
         shared: &Shared,
         ended: &AttemptInfo,
-        outcome: &Outcome,
+        outcome: &AuthoredOutcome,
     ) -> Option<ServiceFailure> {
         let breaker = self.registered.steps.extras.get(ended.contract.name)?.breaker?;
         let local = shared.breakers.get(breaker.name)?;

@@ -3,13 +3,13 @@
 use crate::authoring::AttemptCx;
 use crate::authoring::reporter::Reporter;
 use crate::authoring::step::AttemptEnd;
-use crate::authoring::step_table::{AnyStep, ApplyHooks, AttemptFuture, AttemptInput};
+use crate::authoring::step_table::{AttemptResult, AnyStep, ApplyHooks, AttemptFuture, AttemptInput};
 use crate::runtime::body::catch_async_panic;
 use crate::runtime::hooks::HookChain;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{BLOB_STORE_FAILED, FailureReport, HEARTBEAT_MISSED};
+use saga_model::exchange::{Author, BLOB_STORE_FAILED, FailureReport, HEARTBEAT_MISSED};
 use saga_model::journal::Phase;
 use saga_store::blobs::BlobAccess;
 use std::sync::Arc;
@@ -107,7 +107,7 @@ async fn run_with_timeout(
     if let Ok(result) = &mut outcome
         && let Some(blobs) = &blobs
     {
-        attribute_to_blob_store(&mut result.outcome, blobs);
+        attribute_to_blob_store(result, blobs);
     }
     let label = outcome.as_ref().map_or("unreadable", |result| result.outcome.label());
     let labels = [("step", contract.name), ("phase", phase.name()), ("outcome", label)];
@@ -117,7 +117,7 @@ async fn run_with_timeout(
 }
 
 /// If the blob store failed during a failed attempt, reports the blob store's error instead of the step's.
-fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
+fn attribute_to_blob_store(AttemptResult { outcome, author, .. }: &mut AttemptResult, blobs: &BlobAccess) {
     let Some(error) = blobs.failure() else { return };
     let Outcome::Failed(report, _) = &*outcome else { return };
     metrics::counter!("saga_blob_store_failures_total").increment(1);
@@ -125,4 +125,5 @@ fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
     let class = if report.class == Class::Unknown { Class::Unknown } else { Class::Transient };
     let attributed = FailureReport::internal(class, BLOB_STORE_FAILED, error.to_string());
     *outcome = Outcome::Failed(FailureReport { reference: report.reference.clone(), ..attributed }, None);
+    *author = Author::Engine;
 }

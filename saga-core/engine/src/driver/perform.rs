@@ -17,7 +17,7 @@ use crate::telemetry::metrics::count_store_error;
 use crate::telemetry::spans::{AttemptSpans, Fields};
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
-use saga_model::decide::{AttemptStart, Outcome, outcome};
+use saga_model::decide::{AuthoredOutcome, AttemptStart, Outcome, outcome};
 use saga_model::exchange::{CheckResult, FailureReport};
 use saga_model::journal::{Entry, Phase, Reason};
 use saga_model::run::{CallNumber, Timestamp};
@@ -27,7 +27,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// A finished transactional attempt whose transaction is still open.
-type Uncommitted = (AttemptInfo, Outcome, Commit);
+type Uncommitted = (AttemptInfo, AuthoredOutcome, Commit);
 
 impl RunDriver {
     /// Commits the start entries of the due attempts, and then sends the attempts.
@@ -259,12 +259,12 @@ impl RunDriver {
         for (ended, result) in ended {
             let result = result.inspect_err(|_| ended.spans.fail("unreadable"));
             let result = result.map_err(|error| Stop::Broken(Reason::JournalBroken, error.to_string()))?;
-            match encode_outcome(&shared.encoding, result) {
-                AttemptResult { outcome, store_failed: Some(when), .. } => {
-                    self.handle_store_failure(shared, ended, when, outcome)?;
-                }
-                AttemptResult { outcome, commit: Some(commit), .. } => in_transactions.push((ended, outcome, commit)),
-                AttemptResult { outcome, .. } => self.record_outcome(shared, &ended, outcome)?,
+            let AttemptResult { outcome, author, store_failed, commit, .. } = encode_outcome(&shared.encoding, result);
+            let result = AuthoredOutcome { outcome, author };
+            match (store_failed, commit) {
+                (Some(when), _) => self.handle_store_failure(shared, ended, when, result)?,
+                (None, Some(commit)) => in_transactions.push((ended, result, commit)),
+                (None, None) => self.record_outcome(shared, &ended, result)?,
             }
         }
         self.release_permits();
@@ -279,7 +279,7 @@ impl RunDriver {
         shared: &Shared,
         ended: AttemptInfo,
         when: StoreFailure,
-        failed: Outcome,
+        failed: AuthoredOutcome,
     ) -> Result<(), Stop> {
         let AttemptInfo { call, phase, mut failures, .. } = ended;
         let attempt = self.run.step(call).map_or(1, |step| step.attempts(phase).started);
@@ -288,9 +288,9 @@ impl RunDriver {
             return self.record_outcome(shared, &ended, failed);
         }
         if !self.still_needs_attempt(shared, call, phase) {
-            return self.record_outcome(shared, &ended, Outcome::Interrupted);
+            return self.record_outcome(shared, &ended, Outcome::Interrupted.into());
         }
-        if let Outcome::Failed(report, _) = &failed {
+        if let Outcome::Failed(report, _) = &failed.outcome {
             warn!(run = %self.id(), call = call.0, error = report.message, "the store failed, not the step: the worker repeats the same attempt");
         }
         ended.spans.fail("store_failed");
@@ -331,19 +331,19 @@ impl RunDriver {
     }
 
     /// Buffers the entries that end an attempt.
-    fn record_outcome(&mut self, shared: &Shared, ended: &AttemptInfo, result: Outcome) -> Result<(), Stop> {
+    fn record_outcome(&mut self, shared: &Shared, ended: &AttemptInfo, result: AuthoredOutcome) -> Result<(), Stop> {
         let AttemptInfo { call, phase, contract, started_at, .. } = *ended;
         let contract = &shared.registry.retries.apply(contract);
-        ended.spans.record(&result);
+        ended.spans.record(&result.outcome);
         self.run.note_key_forms(call, phase, &result.needed_later(contract, ended.forms.used()));
         self.journal.obsolete_registers.extend(ended.forms.take_written_register());
         self.record_report(shared, ended)?;
         let service_failure = self.report_to_breaker(shared, ended, &result);
         let jitter = shared.random.jitter();
-        for mut entry in outcome(&self.run, contract, call, phase, result, started_at, jitter) {
+        for mut entry in result.entries(&self.run, contract, call, phase, started_at, jitter) {
             // The service behind a breaker is down. The failure may then become a deferral, which uses up no attempt.
             if let Some(failure) = service_failure {
-                entry = failure.excuse(&self.run, contract, entry, jitter);
+                entry = failure.defer_during_outage(&self.run, contract, entry, jitter);
             }
             self.write(shared, entry)?;
         }
@@ -359,7 +359,7 @@ impl RunDriver {
         &mut self,
         shared: &Shared,
         ended: AttemptInfo,
-        result: Outcome,
+        result: AuthoredOutcome,
         commit: Commit,
     ) -> Result<(), Stop> {
         // These are stored even if the transaction is rolled back, so they must not include its outcome.

@@ -7,12 +7,12 @@ use super::target::Target;
 use crate::duration_text;
 use saga_engine::runtime::body::Body;
 use saga_model::contract::{Class, Keep, StepContract};
-use saga_model::decide::{
+use saga_model::decide::{AuthoredOutcome, 
     self, AttemptStart, BodyState, Command, Item, JOURNAL_LIMIT, Next, Outcome, Permits, RetryDefaults, Situation,
     to_perform,
 };
 use saga_model::definition::{Definition, PartVersions};
-use saga_model::exchange::{FailureReport, PartStubs, RequestKind};
+use saga_model::exchange::{Author, FailureReport, PartStubs, RequestKind};
 use saga_model::journal::{By, CallState, ChildReport, Entry, Look, Phase, Run, RunPhase, StepState, WaitKind};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -57,7 +57,7 @@ pub(super) struct Record {
 
 enum Event {
     Message(Command),
-    AttemptEnd { start: AttemptStart, started: Timestamp, outcome: Outcome, checkpoint: Option<Payload> },
+    AttemptEnd { start: AttemptStart, started: Timestamp, outcome: AuthoredOutcome, checkpoint: Option<Payload> },
 }
 
 /// The state that lasts for all turns.
@@ -285,13 +285,13 @@ impl<'a> Driver<'a> {
                 checkpoint = saved;
                 (outcome, Duration::ZERO)
             }
-            Phase::Undo => (Outcome::Undone, Duration::ZERO),
+            Phase::Undo => (Outcome::Undone.into(), Duration::ZERO),
             phase => match self.call_stub(run, start.call, phase)? {
                 (Reply::Step(_), delay) if delay > timeout => {
                     let message = format!("no answer within {timeout:?}");
-                    (Outcome::Failed(FailureReport::internal(Class::Unknown, "timed_out", message), None), timeout)
+                    (Outcome::Failed(FailureReport::internal(Class::Unknown, "timed_out", message), None).into(), timeout)
                 }
-                (Reply::Step(outcome), delay) => (outcome, delay),
+                (Reply::Step(outcome), delay) => (AuthoredOutcome { outcome, author: Author::Application }, delay),
                 (Reply::Child(_), _) => return Err("a step has the stub of a saga with the same name".to_owned()),
             },
         };
@@ -346,10 +346,10 @@ impl<'a> Driver<'a> {
         turn: &mut Turn,
         start: AttemptStart,
         started: Timestamp,
-        outcome: Outcome,
+        outcome: AuthoredOutcome,
     ) -> Result<(), String> {
         let contract = &self.retries.apply(self.contract(&turn.run, start.call)?);
-        let entries = decide::outcome(&turn.run, contract, start.call, start.phase, outcome, started, 0.0);
+        let entries = outcome.entries(&turn.run, contract, start.call, start.phase, started, 0.0);
         entries.iter().try_for_each(|entry| self.write(turn, entry))
     }
 
@@ -396,7 +396,7 @@ impl<'a> Driver<'a> {
                 turn.lines.iter_mut().filter(|(_, later)| *later > index).for_each(|(_, later)| *later -= 1);
             }
             let report = FailureReport::internal(Class::Transient, "not_sent", "another branch was first");
-            self.end_attempt(turn, start, self.now, Outcome::Deferred(report, None, Duration::ZERO))?;
+            self.end_attempt(turn, start, self.now, Outcome::Deferred(report, None, Duration::ZERO).into())?;
         }
         Ok(())
     }

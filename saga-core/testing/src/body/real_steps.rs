@@ -5,7 +5,7 @@ use saga_engine::authoring::reporter::Reporter;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::test_hooks::TestAttempt;
 use saga_model::contract::Defaults;
-use saga_model::decide::{AttemptStart, Outcome};
+use saga_model::decide::{AttemptStart, AuthoredOutcome};
 use saga_model::journal::{Phase, Run};
 use saga_model::payload::Payload;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ impl RealSteps {
         run: &Run,
         start: AttemptStart,
         defaults: Defaults,
-    ) -> Result<(Outcome, Option<Payload>), String> {
+    ) -> Result<(AuthoredOutcome, Option<Payload>), String> {
         let AttemptStart { call, phase, attempt } = start;
         let state = run.step(call).ok_or_else(|| format!("call {call} is not a step"))?;
         let name = &state.step;
@@ -61,7 +61,10 @@ impl RealSteps {
         let execute = || runtime.block_on(request.execute(&self.test, phase, state.output()));
         // The test's own thread may be inside another runtime, where blocking on this one would panic.
         match std::thread::scope(|scope| scope.spawn(execute).join()) {
-            Ok(Ok(result)) => Ok((result.outcome, request.context.reporter.checkpoint())),
+            Ok(Ok(result)) => {
+let outcome = AuthoredOutcome { outcome: result.outcome, author: result.author };
+Ok((outcome, request.context.reporter.checkpoint()))
+}
             Ok(Err(failed)) => {
                 Err(format!("an attempt of `{name}` ({}) failed: {}", phase.name(), failed.report.message))
             }
