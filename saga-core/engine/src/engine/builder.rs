@@ -258,7 +258,7 @@ impl EngineBuilder<()> {
         let builder = self.resolved();
         Box::pin(async move {
             let (worker, client, notifier) = builder.check_and_build().await?;
-            let loops = worker.spawn_loops(&client, notifier);
+            let loops = worker.spawn_permanent_loops(&client, notifier);
             Ok((worker, client, loops))
         })
     }

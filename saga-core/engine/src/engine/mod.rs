@@ -167,6 +167,6 @@ impl<P> Engine<P> {
     /// Starts the runs of the schedules that are due now.
     #[cfg(feature = "schedules")]
     pub async fn start_scheduled(&self) -> bool {
-        crate::worker::schedules::start_due(&self.worker.shared, Duration::ZERO).await.is_ok()
+        crate::worker::housekeeping::schedules::start_due(&self.worker.shared, Duration::ZERO).await.is_ok()
     }
 }

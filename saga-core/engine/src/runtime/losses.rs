@@ -82,7 +82,15 @@ impl Losses {
     }
 
     pub(crate) fn recovery(&self) -> Option<Arc<Recovery>> {
-        self.has_recovery.load(Ordering::Acquire).then(|| self.state.lock().recovery.clone())?
+        if !self.has_recovery.load(Ordering::Acquire) {
+            return None;
+        }
+        self.state.lock().recovery.clone()
+    }
+
+    /// Returns the recovery, unless an operator has finished it.
+    pub(crate) fn open_recovery(&self) -> Option<Arc<Recovery>> {
+        self.recovery().filter(|recovery| recovery.finished.is_none())
     }
 
     pub(crate) fn note_commit(&self, commit: Commit) {

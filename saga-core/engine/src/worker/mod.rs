@@ -2,35 +2,28 @@
 
 mod absences;
 pub(crate) mod alerts;
-mod amounts;
 mod breakers;
 mod claim;
-mod continued;
 mod counters;
 mod direct_claims;
-mod figures;
+pub(crate) mod housekeeping;
 pub(crate) mod incidents;
 pub(crate) mod invocation;
 mod limits;
 pub(crate) mod notifier;
 pub(crate) mod notify;
-mod open_reviews;
-mod open_runs;
 mod owners;
 mod parked;
-mod recovery;
 mod renew;
 mod resume;
-#[cfg(feature = "schedules")]
-pub(super) mod schedules;
 mod supervision;
-mod sweep;
 
 pub(super) use counters::register_metrics;
 pub(super) use limits::release_shares;
 #[cfg(feature = "simulate")]
 pub(super) use renew::read_paused;
 
+use self::housekeeping::Lifetime;
 use self::notify::Notifications;
 use self::parked::ParkedRuns;
 use crate::client::Client;
@@ -56,8 +49,18 @@ impl Worker {
         Worker { shared, parked }
     }
 
-    /// Spawns the loops that runs need in order to execute.
-    pub(super) fn spawn_execution_loops(&self) -> Vec<JoinHandle<()>> {
+    /// Spawns all loops of a permanent worker.
+    pub(super) fn spawn_permanent_loops(&self, client: &Client, notifier: Option<Notifications>) -> Vec<JoinHandle<()>> {
+        let mut loops = self.spawn_loops(client, Lifetime::Permanent);
+        if let Some(notifier) = notifier {
+            let notify_loop = notify::notify_loop(self.shared.clone(), client.clone(), notifier);
+            loops.push(supervision::spawn(&self.shared, "notify", notify_loop));
+        }
+        loops
+    }
+
+    /// Spawns the loops that runs need in order to execute, and those of [`housekeeping`].
+    pub(super) fn spawn_loops(&self, client: &Client, lifetime: Lifetime) -> Vec<JoinHandle<()>> {
         use supervision::spawn;
         let shared = &self.shared;
         let mut loops = vec![
@@ -73,46 +76,12 @@ impl Worker {
         if shared.profile.watches_real_time {
             shared.leases.polls.watch();
         }
-        if shared.profile.polls_store && !shared.limits.is_empty() {
-            loops.push(spawn(shared, "limits", limits::settings_loop(shared.clone())));
-        }
+        loops.extend(housekeeping::spawn(&self.job_context(client), lifetime));
         loops
     }
 
-    /// Spawns all loops of a permanent worker. A task that is added here also needs a place in [`invocation`].
-    pub(super) fn spawn_loops(&self, client: &Client, notifier: Option<Notifications>) -> Vec<JoinHandle<()>> {
-        use supervision::spawn;
-        let shared = &self.shared;
-        let mut loops = self.spawn_execution_loops();
-        if shared.profile.schedules_housekeeping {
-            for limit in shared.limits.names() {
-                loops.push(spawn(shared, "limits", limits::stored_gauge_loop(shared.clone(), limit)));
-            }
-            loops.push(spawn(shared, "recovery", recovery::recovery_loop(shared.clone(), client.clone())));
-            loops.push(spawn(shared, "open_reviews", open_reviews::open_reviews_loop(shared.clone(), client.clone())));
-            loops.push(spawn(shared, "open_runs", open_runs::open_runs_loop(shared.clone())));
-            for saga in shared.registry.with_amounts() {
-                loops.push(spawn(shared, "amounts", amounts::amounts_loop(shared.clone(), saga)));
-            }
-            if let Some(blobs) = shared.encoding.blobs() {
-                loops.push(spawn(shared, "blobs", sweep::clean_loop(shared.clone(), blobs.clone())));
-            }
-            #[cfg(feature = "schedules")]
-            loops.push(spawn(shared, "schedules", schedules::schedule_loop(shared.clone())));
-            if shared.reports_failing_steps() {
-                loops.push(spawn(shared, "notify", incidents::failing_steps_loop(shared.clone())));
-            }
-            // Only real workers look for runs whose saga is not registered. A simulation registers every saga.
-            loops.push(spawn(shared, "sweep", sweep::sweep_loop(shared.clone())));
-        }
-        for (old, version) in shared.registry.to_wake() {
-            loops.push(spawn(shared, "continued", continued::wake_continued(client.clone(), old, version)));
-        }
-        loops
-            .extend(notifier.map(|notifier| {
-                spawn(shared, "notify", notify::notify_loop(shared.clone(), client.clone(), notifier))
-            }));
-        loops
+    pub(super) fn job_context(&self, client: &Client) -> housekeeping::Context {
+        housekeeping::Context { shared: self.shared.clone(), client: client.clone() }
     }
 }
 

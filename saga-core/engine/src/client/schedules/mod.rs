@@ -1,4 +1,4 @@
-//! Declares and changes schedules. Workers start their runs: see `worker/schedules.rs`.
+//! Declares and changes schedules. Workers start their runs: see `worker/housekeeping/schedules.rs`.
 
 pub mod status;
 pub mod stored;

@@ -5,6 +5,7 @@ use crate::engine::Engine;
 use crate::engine::build_error::BuildError;
 use crate::runtime::registry::{RegisteredSaga, Registry};
 use crate::sync::Mutex;
+use crate::worker::housekeeping::Lifetime;
 use crate::worker::invocation::Invocation;
 use saga_model::contract::StepContract;
 use saga_model::decide;
@@ -57,7 +58,7 @@ impl EngineBuilder<()> {
         let (worker, client, notifier) =
             timeout_at(budget.last_start, self.check_and_build()).await.map_err(too_slow)??;
         worker.shared.budget.get_or_init(|| length);
-        let loops = Mutex::new(worker.spawn_execution_loops());
+        let loops = Mutex::new(worker.spawn_loops(&client, Lifetime::Invocation));
         let engine = Engine::<()> { worker: worker.clone(), client: client.clone(), loops, _environment: None };
         let invocation = Invocation::new(worker, client, notifier);
 

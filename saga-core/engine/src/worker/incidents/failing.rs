@@ -7,29 +7,16 @@ use super::record::{Extent, PREFIX, QUIET, Record, RetriedCall, modify};
 use crate::runtime::incidents::FailingStep;
 use crate::runtime::shared::Shared;
 use crate::telemetry::terminal;
-use crate::worker::notifier::{IncidentCause, poll_interval};
+use crate::worker::notifier::IncidentCause;
 use saga_model::journal::FailingCall;
 use saga_model::run::RunId;
 use saga_store::registers::{self, RegisterPage};
 use saga_store::{FailureReader, ListedState, RunQuery, RunRow, StoreError};
-use std::sync::Arc;
 
 /// A count stops at this number of runs, so that its cost does not grow with a long outage.
 const MAX_COUNTED: u64 = 10_000;
 
-/// Starts an incident for each step that this worker's drivers have noted. A worker without a notifier does so too,
-/// because another worker may have one.
-pub(crate) async fn failing_steps_loop(shared: Arc<Shared>) {
-    loop {
-        tokio::select! {
-            biased;
-            () = shared.paused_time.sleep(poll_interval(&shared)) => {}
-            () = shared.stop_requested() => return,
-        }
-        store_failing_steps(&shared).await;
-    }
-}
-
+/// Starts an incident for each step that this worker's drivers have noted.
 pub(crate) async fn store_failing_steps(shared: &Shared) {
     for (step, code) in shared.incidents.take_failing() {
         if let Err(error) = start_incident(shared, step, code).await {

@@ -9,7 +9,7 @@ mod recipient;
 mod record;
 mod sample;
 
-pub(super) use self::failing::{failing_steps_loop, forget_unreported, store_failing_steps};
+pub(super) use self::failing::{forget_unreported, store_failing_steps};
 pub(crate) use self::grouping::Grouping;
 pub(super) use self::record::PREFIX;
 
@@ -159,7 +159,7 @@ impl Incidents<'_> {
 
     /// Starts an incident for an open recovery and for a change of server, and returns those that exist.
     async fn record_losses(&self) -> Result<Vec<IncidentCause>, StoreError> {
-        let recovery = self.shared.losses.recovery().filter(|recovery| recovery.finished.is_none());
+        let recovery = self.shared.losses.open_recovery();
         let change = known_server::read(self.registers).await?.and_then(|server| server.change);
         let mut causes = Vec::from_iter(recovery.map(|recovery| IncidentCause::Recovery { lost: recovery.lost }));
         causes.extend(change.map(|_| IncidentCause::ServerChange));

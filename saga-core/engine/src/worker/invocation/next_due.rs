@@ -28,7 +28,7 @@ pub(super) async fn next_due_in(shared: &Shared, has_notifier: bool) -> Result<O
         times.extend(first.into_iter().map(|row| row.due.unwrap_or_else(|| shared.clock.now())));
     }
     // A recovery wakes its runs only some seconds after it has started.
-    let is_recovering = shared.losses.recovery().is_some_and(|recovery| recovery.finished.is_none());
+    let is_recovering = shared.losses.open_recovery().is_some();
     let awaits_notices = has_notifier && may_have_notices(shared).await?;
     if has_unread_runs || is_recovering || awaits_notices || has_queues(shared).await? {
         times.push(shared.clock.now().plus(DueReport::RECHECK));

@@ -3,22 +3,19 @@
 //! Each worker has one [`Queue`] per limit or key, and one task that *exchanges* it with the limit's register: a single write
 //! reports all of the worker's changes and takes free capacity. A worker's share of a limit lasts as long as its lease.
 
-mod gauge;
 mod ledger;
 mod stored_queue;
 mod sweep;
 
-pub(super) use self::gauge::stored_gauge_loop;
 pub(super) use self::sweep::LimitSweep;
 
-use self::gauge::waiting_gauge;
 use self::ledger::{Ledger, REPEAT, register_of};
 use self::stored_queue::{Head, REFRESH};
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
-use saga_store::{RegisterStore, StoreError, registers};
+use saga_store::{GaugeShare, RegisterStore, StoreError, registers};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -35,9 +32,6 @@ const KEY_LINGER: Duration = Duration::from_secs(2);
 
 /// After a failed write, the queue of a key stays open for this long.
 const KEY_RESYNC: Duration = Duration::from_secs(600);
-
-/// How often a worker reads the settings of operators.
-const SETTINGS_POLL: Duration = Duration::from_secs(5);
 
 /// Serves each queue that opens, for as long as the engine runs.
 pub(crate) async fn queues_loop(shared: Arc<Shared>) {
@@ -56,14 +50,9 @@ pub(crate) async fn queues_loop(shared: Arc<Shared>) {
     }
 }
 
-/// Applies the settings of operators.
-pub(crate) async fn settings_loop(shared: Arc<Shared>) {
-    loop {
-        shared.paused_time.sleep(SETTINGS_POLL).await;
-        if let Err(error) = shared.limits.read_settings(&*shared.store).await {
-            warn!(%error, "could not read the settings of limits; the worker keeps the previous ones");
-        }
-    }
+/// Returns this task's share of the gauge of the attempts and runs that wait at a limit.
+pub(super) fn waiting_gauge(limit: &'static str) -> GaugeShare {
+    GaugeShare::of(metrics::gauge!("saga_limit_waiting", "limit" => limit))
 }
 
 /// Serves a queue until it closes.

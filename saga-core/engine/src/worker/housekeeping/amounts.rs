@@ -1,21 +1,26 @@
 //! Updates the `saga_amount` gauges, using only a small share of the store's time however many runs are open.
 
 use super::figures::Figure;
+use super::scheduler::{Context, Spawner, Ticker};
 use crate::client::amounts::{Sums, total};
-use crate::runtime::shared::Shared;
 use saga_store::RunFilter;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The maximum time between two counts.
 const MAX_PAUSE: Duration = Duration::from_hours(24);
 
-pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
+pub(super) fn start(spawner: &mut Spawner<'_>) {
+    for saga in spawner.cx.shared.registry.with_amounts() {
+        spawner.spawn(|cx, ticker| run(cx, ticker, saga));
+    }
+}
+
+async fn run(Context { shared, .. }: Context, mut ticker: Ticker, saga: &'static str) {
     let filter = RunFilter { saga: Some(saga.to_owned()), ..RunFilter::default() };
     let mut gauges: BTreeMap<String, Sums> = BTreeMap::new();
     let mut figure = Figure::new(&format!("amounts {saga}"), MAX_PAUSE);
-    loop {
+    while ticker.tick().await {
         let count = async {
             let amounts = total(&*shared.store, &shared.encoding, filter.clone().into()).await?;
             Ok(BTreeMap::from_iter(amounts.by_currency().map(|(currency, sums)| (currency.to_owned(), sums))))
@@ -36,6 +41,6 @@ pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
                     .set(units as f64);
             }
         }
-        shared.paused_time.sleep(figure.pause).await;
+        ticker.reset_after(figure.pause);
     }
 }

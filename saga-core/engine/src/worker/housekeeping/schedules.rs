@@ -1,5 +1,6 @@
 //! Starts the runs of due schedules. Every worker that has registered the saga tries, and the store accepts one write.
 
+use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
 use crate::client::error::ClientError;
 use crate::client::schedules::stored::{LoadedSchedule, replace};
 use crate::runtime::shared::Shared;
@@ -10,7 +11,6 @@ use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::ScheduledTime;
 use saga_model::schedule::plan::{Declaration, Plan, key};
 use saga_store::{DefinitionRow, NewRun, ScheduleRow, ScheduleStore, ScheduleWrite, limits};
-use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -23,15 +23,18 @@ const POLLS: u32 = 5;
 /// The delay before retrying a schedule whose run cannot start.
 const RETRY: Duration = Duration::from_secs(30);
 
-pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
-    let (mut pause, mut is_failing, mut is_new) = (shared.settings.poll, false, true);
-    while shared.store.schedules().is_some() {
-        tokio::select! {
-            biased;
-            () = shared.stop_requested() => return,
-            () = shared.paused_time.sleep(pause) => {}
+pub(super) fn start(spawner: &mut Spawner<'_>) {
+    spawner.spawn(run);
+}
+
+async fn run(Context { shared, .. }: Context, mut ticker: Ticker) {
+    let mut pause = shared.settings.poll;
+    let mut is_failing = false;
+    let mut is_prepared = false;
+    while shared.store.schedules().is_some() && ticker.tick().await {
+        if !is_prepared {
+            is_prepared = prepare(&shared).await.is_ok();
         }
-        is_new = is_new && prepare(&shared).await.is_err();
         let longest = shared.paused_time.adjust(shared.settings.poll * POLLS, shared.clock.now());
         let result = start_due(&shared, longest).await;
         if let Err(error) = &result
@@ -40,13 +43,24 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
             warn!(%error, "could not start the runs of schedules; the worker keeps trying");
         }
         is_failing = result.is_err();
-        // Check again soon after starting a run: the next occurrence in a backlog may be waiting for that run to end.
-        pause = result.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
+        let wanted = match result {
+            Ok(Some(until_due)) => until_due,
+            // After a start, the pause grows from zero, because the next occurrence in a backlog may be waiting for that
+            // run to end.
+            Ok(None) | Err(_) => (pause * 2).max(Duration::from_millis(10)),
+        };
+        pause = wanted.min(longest);
+        ticker.reset_after(pause);
     }
 }
 
+/// Does the first pass of an invocation.
+pub(super) async fn prepare_once(cx: &Context) {
+    warn_if_failed("resume the schedules", prepare(&cx.shared).await);
+}
+
 /// Does what a new worker has to do once.
-pub(super) async fn prepare(shared: &Shared) -> Result<(), ClientError> {
+async fn prepare(shared: &Shared) -> Result<(), ClientError> {
     resume_stuck(shared).await.and(create_store_id(shared).await)
 }
 

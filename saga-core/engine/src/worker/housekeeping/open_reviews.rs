@@ -2,14 +2,14 @@
 //! export no metrics, such as `saga reconcile`. The same scan finds reviews with an outdated owner.
 
 use super::figures::Figure;
-use super::owners;
+use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
 use crate::client::Client;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
+use crate::worker::owners;
 use saga_model::journal::Reason;
 use saga_store::{GaugeShare, Page, StoreError, limits};
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The maximum time between two counts, so that one slow count does not freeze the gauge.
@@ -17,11 +17,15 @@ const MAX_PAUSE: Duration = Duration::from_secs(300);
 
 type Counts = HashMap<Reason, u32>;
 
-pub(crate) async fn open_reviews_loop(shared: Arc<Shared>, client: Client) {
-    let (mut shares, mut figure) = (HashMap::new(), Figure::new("open reviews", MAX_PAUSE));
+pub(super) fn start(spawner: &mut Spawner<'_>) {
+    spawner.spawn(run);
+}
+
+async fn run(Context { shared, client }: Context, mut ticker: Ticker) {
+    let mut shares = HashMap::new();
+    let mut figure = Figure::new("open reviews", MAX_PAUSE);
     let has_owners = has_owners(&shared);
-    loop {
-        shared.paused_time.sleep(figure.pause).await;
+    while ticker.tick().await {
         match figure.update(&shared, has_owners, count(&shared, &client)).await {
             Ok(Some(counts)) => {
                 for reason in Reason::every() {
@@ -36,6 +40,7 @@ pub(crate) async fn open_reviews_loop(shared: Arc<Shared>, client: Client) {
                 warn!(%error, "could not count the open reviews; the worker tries again");
             }
         }
+        ticker.reset_after(figure.pause);
     }
 }
 
@@ -44,16 +49,16 @@ fn has_owners(shared: &Shared) -> bool {
     shared.registry.sagas.values().any(|saga| saga.has_configured_owner)
 }
 
-/// Moves the reviews with an outdated owner, without updating the gauge.
-pub(super) async fn reassign_all(shared: &Shared, client: &Client) -> Result<(), StoreError> {
+/// Does the pass of an invocation: moves the reviews with an outdated owner, without updating the gauge.
+pub(super) async fn reassign_all(Context { shared, client }: &Context) {
     if has_owners(shared) {
-        count(shared, client).await?;
+        warn_if_failed("move reviews to their owners", count(shared, client).await.map(drop));
     }
-    Ok(())
 }
 
 async fn count(shared: &Shared, client: &Client) -> Result<Counts, StoreError> {
-    let (mut counts, mut page) = (Counts::new(), Page::first(limits::LONGEST_BATCH));
+    let mut counts = Counts::new();
+    let mut page = Page::first(limits::LONGEST_BATCH);
     loop {
         let reviews = shared.store.reviews(true, page).await?;
         reviews.iter().for_each(|review| *counts.entry(review.reason).or_default() += 1);

@@ -3,6 +3,7 @@
 //! The count also finds the revisions that have lost their workers, which this worker then tries to take over.
 
 use super::figures::Figure;
+use super::scheduler::{Context, Spawner, Ticker};
 use crate::runtime::revisions::take_over;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
@@ -12,12 +13,8 @@ use saga_model::definition::Fingerprint;
 use saga_store::{DefinitionRow, OpenRuns, StoreError};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-
-/// The delay of the first count. It is short, so that a deployment that lacks a saga is reported early.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
 
 /// The maximum time between two counts, and the timeout of one.
 const MAX_PAUSE: Duration = Duration::from_secs(900);
@@ -67,11 +64,15 @@ impl Drop for Share {
     }
 }
 
-pub(crate) async fn open_runs_loop(shared: Arc<Shared>) {
-    let (mut share, mut figure) = (Share::default(), Figure::new("open runs", MAX_PAUSE));
-    figure.pause = FIRST_PAUSE;
-    for is_first in std::iter::once(true).chain(std::iter::repeat(false)) {
-        shared.paused_time.sleep(figure.pause).await;
+pub(super) fn start(spawner: &mut Spawner<'_>) {
+    spawner.spawn(run);
+}
+
+async fn run(Context { shared, .. }: Context, mut ticker: Ticker) {
+    let mut share = Share::default();
+    let mut figure = Figure::new("open runs", MAX_PAUSE);
+    let mut is_first = true;
+    while ticker.tick().await {
         let counted = async {
             // A new worker counts for itself, because the deploy that started it may have left runs without a worker.
             let Some(groups) = figure.update(&shared, is_first, read_groups(&shared)).await? else { return Ok(None) };
@@ -89,6 +90,8 @@ pub(crate) async fn open_runs_loop(shared: Arc<Shared>) {
                 warn!(%error, "could not count the open runs; the worker tries again");
             }
         }
+        is_first = false;
+        ticker.reset_after(figure.pause);
     }
 }
 

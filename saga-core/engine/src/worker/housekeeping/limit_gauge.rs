@@ -1,27 +1,30 @@
 //! The gauge `saga_limit_waiting`. Each worker adds the attempts that wait in its memory, and one worker adds the runs in
 //! the stored queues. The sum over all workers is therefore the total.
 
+use super::figures::Figure;
+use super::scheduler::{Context, Spawner, Ticker};
 use crate::runtime::limit_waiters::prefix_of_limit;
 use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
-use crate::worker::figures::Figure;
+use crate::worker::limits::waiting_gauge;
+use saga_store::StoreError;
 use saga_store::registers::RegisterPage;
-use saga_store::{GaugeShare, StoreError};
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The maximum time between two counts.
 const MAX_PAUSE: Duration = Duration::from_secs(300);
 
-pub(super) fn waiting_gauge(limit: &'static str) -> GaugeShare {
-    GaugeShare::of(metrics::gauge!("saga_limit_waiting", "limit" => limit))
+pub(super) fn start(spawner: &mut Spawner<'_>) {
+    for limit in spawner.cx.shared.limits.names() {
+        spawner.spawn(|cx, ticker| run(cx, ticker, limit));
+    }
 }
 
 /// Adds the runs in a limit's stored queues to the gauge, while it is this worker's turn to count them.
-pub(crate) async fn stored_gauge_loop(shared: Arc<Shared>, limit: &'static str) {
-    let (mut gauge, mut figure) = (waiting_gauge(limit), Figure::new(&format!("limit {limit}"), MAX_PAUSE));
-    loop {
-        shared.paused_time.sleep(figure.pause).await;
+async fn run(Context { shared, .. }: Context, mut ticker: Ticker, limit: &'static str) {
+    let mut gauge = waiting_gauge(limit);
+    let mut figure = Figure::new(&format!("limit {limit}"), MAX_PAUSE);
+    while ticker.tick().await {
         let mut stored = 0;
         let count = async { count_stored(&shared, limit).await.map(|count| stored = count) };
         if let Err(error) = figure.update(&shared, false, count).await {
@@ -30,6 +33,7 @@ pub(crate) async fn stored_gauge_loop(shared: Arc<Shared>, limit: &'static str) 
         }
         // After a failure, another worker takes over.
         gauge.set(stored);
+        ticker.reset_after(figure.pause);
     }
 }
 

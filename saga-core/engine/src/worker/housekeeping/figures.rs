@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// The minimum time between two computations.
-pub(super) const PAUSE: Duration = Duration::from_secs(30);
+pub(super) const MIN_PAUSE: Duration = Duration::from_secs(30);
 
 /// The pause between two computations is this multiple of the time that one takes, which limits the load on the store.
 const PAUSE_FACTOR: u32 = 100;
@@ -39,7 +39,7 @@ pub(super) struct Figure {
 
 impl Figure {
     pub(super) fn new(name: &str, max_pause: Duration) -> Figure {
-        Figure { register: format!("figure {name}"), max_pause, seen: None, pause: PAUSE }
+        Figure { register: format!("figure {name}"), max_pause, seen: None, pause: MIN_PAUSE }
     }
 
     /// Returns a new value if there is one. It comes from `compute` if it is this worker's turn, or if `is_own` is set.
@@ -50,7 +50,7 @@ impl Figure {
         compute: impl Future<Output = Result<T, StoreError>>,
     ) -> Result<Option<T>, StoreError> {
         let (me, now, longest) = (&shared.worker.0, shared.clock.now(), self.max_pause);
-        let last_pause = std::mem::replace(&mut self.pause, PAUSE).max(PAUSE);
+        let last_pause = std::mem::replace(&mut self.pause, MIN_PAUSE).max(MIN_PAUSE);
         // In paused time, the writes would keep the workers of a memory store from ever becoming idle.
         let Some(store) = shared.store.registers().filter(|_| !is_own && !shared.paused_time.is_paused()) else {
             return self.timed(compute).await.map(Some);
@@ -88,7 +88,7 @@ impl Figure {
     async fn timed<T>(&mut self, compute: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
         let started = Instant::now();
         let value = compute.await?;
-        self.pause = (started.elapsed() * PAUSE_FACTOR).clamp(PAUSE, self.max_pause);
+        self.pause = (started.elapsed() * PAUSE_FACTOR).clamp(MIN_PAUSE, self.max_pause);
         Ok(value)
     }
 }

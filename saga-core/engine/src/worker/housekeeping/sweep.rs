@@ -1,0 +1,116 @@
+//! Repairs what a lost worker or a deploy has left: opens reviews for runs whose saga no worker has registered, repeats
+//! lost wakeups, and removes leftover registers.
+
+use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
+use crate::driver::{sweep_claims, sweep_keys};
+use crate::key_forms::RegisterKind;
+use crate::runtime::shared::Shared;
+use crate::worker::absences::longest_absence;
+use crate::worker::limits::LimitSweep;
+use crate::worker::{breakers, incidents};
+use saga_model::journal::Reason;
+use saga_store::{FailureReader, StoreError, limits, registers};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// The maximum time between two sweeps, unless `Settings::missing_after` is much longer.
+const MAX_INTERVAL: Duration = Duration::from_secs(30);
+
+const CURSORS: &str = "invocation-sweep";
+
+/// The registers at which the next sweep continues.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Cursors {
+    #[serde(rename = "key")]
+    exclusive_key: Option<String>,
+    claim: Option<String>,
+    attempts: [Option<String>; RegisterKind::ALL.len()],
+    limits: LimitSweep,
+}
+
+pub(super) fn interval(shared: &Shared) -> Duration {
+    let grace = shared.settings.missing_after;
+    let longest = MAX_INTERVAL.max(grace / 16);
+    (grace / 2).min(longest).mul_f64(0.75 + 0.5 * shared.random.jitter())
+}
+
+pub(super) fn start(spawner: &mut Spawner<'_>) {
+    spawner.spawn(run);
+}
+
+async fn run(Context { shared, .. }: Context, mut ticker: Ticker) {
+    let mut cursors = Cursors::default();
+    let failures = FailureReader::default();
+    while ticker.tick().await {
+        sweep_once(&shared, &mut cursors, &failures).await;
+    }
+}
+
+/// Does the pass of an invocation. A register keeps the cursors, or no invocation would get past the first pages.
+pub(super) async fn from_stored_cursors(cx: &Context) {
+    warn_if_failed("sweep", sweep_and_store_cursors(&cx.shared).await);
+}
+
+async fn sweep_and_store_cursors(shared: &Shared) -> Result<(), StoreError> {
+    let table = shared.incidents.registers();
+    let (text, before) = registers::read_json::<Cursors>(table, CURSORS).await?;
+    let mut cursors = before.clone();
+    sweep_once(shared, &mut cursors, &FailureReader::default()).await;
+    if cursors != before {
+        // If another invocation has moved them meanwhile, its positions are as good.
+        table.swap_register(CURSORS, text, Some(serde_json::json!(cursors).to_string())).await?;
+    }
+    Ok(())
+}
+
+/// Does the pass of a simulated worker, whose registers fit on one page.
+pub(super) async fn from_first_pages(cx: &Context) {
+    sweep_once(&cx.shared, &mut Cursors::default(), &FailureReader::default()).await;
+}
+
+/// Runs each sweep once. One that fails does not keep the others from running.
+async fn sweep_once(shared: &Shared, cursors: &mut Cursors, failures: &FailureReader) {
+    if let Err(error) = quarantine_orphans(shared).await {
+        warn!(%error, "could not look for runs without a worker");
+    }
+    for (kind, cursor) in RegisterKind::ALL.into_iter().zip(&mut cursors.attempts) {
+        match shared.write_ahead.sweep(kind, cursor.as_deref()).await {
+            Ok(next) => *cursor = next,
+            Err(error) => warn!(%error, "could not remove the registers of lost attempts"),
+        }
+    }
+    if shared.registry.has_once() {
+        match sweep_claims(shared, cursors.claim.as_deref()).await {
+            Ok(next) => cursors.claim = next,
+            Err(error) => warn!(%error, "could not remove the `once` claims that have ended"),
+        }
+    }
+    // A worker without exclusive keys or limits sweeps them too, because a deploy may have removed the last one.
+    match sweep_keys(shared, cursors.exclusive_key.as_deref()).await {
+        Ok(next) => cursors.exclusive_key = next,
+        Err(error) => warn!(%error, "could not check the queues of `exclusive` keys"),
+    }
+    if let Err(error) = breakers::sweep(shared).await {
+        warn!(%error, "could not check the queues of circuit breakers");
+    }
+    if let Err(error) = cursors.limits.run(shared).await {
+        warn!(%error, "could not check the queues of limits");
+    }
+    if shared.reports_failing_steps()
+        && let Err(error) = incidents::forget_unreported(shared, failures).await
+    {
+        warn!(%error, "could not remove the incidents that have ended");
+    }
+    if let Err(error) = saga_store::start_keys::sweep(&*shared.store).await {
+        warn!(%error, "could not remove the expired keys of purged runs");
+    }
+}
+
+/// Opens a review for each run whose saga no worker has registered. The store opens it once, whichever worker sweeps.
+async fn quarantine_orphans(shared: &Shared) -> Result<(), StoreError> {
+    let grace = shared.settings.missing_after + longest_absence(shared).await?;
+    for run in shared.store.sweep(grace, limits::LONGEST_BATCH).await? {
+        shared.report_quarantine(run, Reason::DefinitionMissing);
+    }
+    Ok(())
+}
