@@ -36,8 +36,8 @@ pub(crate) struct Profile {
     /// Whether the worker looks out for a runtime with paused time, and for steps that block their threads. Both need
     /// the system clock, which a simulation must not read.
     pub(crate) watches_real_time: bool,
-    /// Whether the worker runs its sweeps, gauges and schedules at intervals. The simulator runs those that it needs as
-    /// events.
+    /// Whether the worker runs the jobs of `worker::housekeeping` at their intervals. Otherwise it does what each job
+    /// declares for a simulation.
     pub(crate) schedules_housekeeping: bool,
     /// Whether a step that keeps failing starts an incident, given `Defaults::V1`. A simulation notifies nobody.
     pub(crate) reports_failing_steps: bool,

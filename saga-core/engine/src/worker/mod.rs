@@ -50,7 +50,11 @@ impl Worker {
     }
 
     /// Spawns all loops of a permanent worker.
-    pub(super) fn spawn_permanent_loops(&self, client: &Client, notifier: Option<Notifications>) -> Vec<JoinHandle<()>> {
+    pub(super) fn spawn_permanent_loops(
+        &self,
+        client: &Client,
+        notifier: Option<Notifications>,
+    ) -> Vec<JoinHandle<()>> {
         let mut loops = self.spawn_loops(client, Lifetime::Permanent);
         if let Some(notifier) = notifier {
             let notify_loop = notify::notify_loop(self.shared.clone(), client.clone(), notifier);

@@ -57,7 +57,10 @@ const JOBS: &[Job] = &[
         task: "open_reviews",
         start: open_reviews::start,
         timing: Timing::every(|_| figures::MIN_PAUSE),
-        in_invocation: Role::Passes(&[Pass { stage: Stage::Start, run: |cx| Box::pin(open_reviews::reassign_all(cx)) }]),
+        in_invocation: Role::Passes(&[Pass {
+            stage: Stage::Start,
+            run: |cx| Box::pin(open_reviews::reassign_all(cx)),
+        }]),
         in_simulation: Role::None,
     },
     Job {
@@ -103,14 +106,20 @@ const JOBS: &[Job] = &[
         task: "notify",
         start: failing_steps::start,
         timing: Timing::every(poll_interval).on_stop(OnStop::FinishPass),
-        in_invocation: Role::Passes(&[Pass { stage: Stage::BeforeNotices, run: |cx| Box::pin(failing_steps::store(cx)) }]),
+        in_invocation: Role::Passes(&[Pass {
+            stage: Stage::BeforeNotices,
+            run: |cx| Box::pin(failing_steps::store(cx)),
+        }]),
         in_simulation: Role::None,
     },
     Job {
         task: "sweep",
         start: sweep::start,
         timing: Timing::every(sweep::interval).on_stop(OnStop::FinishPass),
-        in_invocation: Role::Passes(&[Pass { stage: Stage::Sweep, run: |cx| Box::pin(sweep::from_stored_cursors(cx)) }]),
+        in_invocation: Role::Passes(&[Pass {
+            stage: Stage::Sweep,
+            run: |cx| Box::pin(sweep::from_stored_cursors(cx)),
+        }]),
         in_simulation: Role::Passes(&[Pass { stage: Stage::Sweep, run: |cx| Box::pin(sweep::from_first_pages(cx)) }]),
     },
 ];

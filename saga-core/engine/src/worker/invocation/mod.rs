@@ -1,13 +1,13 @@
 //! One call of `run_due`: does the periodic tasks of a worker in rounds, and finds out when nothing is left to do.
 //!
-//! The loops that execute runs are those of a permanent worker. The periodic tasks have no loops here, because a short
-//! process would end before their first pause does, or in the middle of a notice.
+//! The loops that execute runs are those of a permanent worker. Housekeeping and notices have no loops here, because a
+//! short process would end before their first pause does, or in the middle of a notice.
 
-mod cleanup;
 mod next_due;
 
+use super::housekeeping::{self, Context, Lifetime, Stage, warn_if_failed};
 use super::notify::{self, Notifications};
-use super::{Worker, absences, breakers, claim, continued, drained, incidents, open_reviews, recovery};
+use super::{Worker, absences, breakers, claim, drained};
 use crate::client::Client;
 use crate::runtime::shared::Shared;
 use saga_store::{Budget, DueReport, StoreError};
@@ -30,13 +30,14 @@ const REPORT_TIME: Duration = Duration::from_millis(300);
 
 pub(crate) struct Invocation {
     worker: Worker,
-    client: Client,
+    jobs: Context,
     notifier: Option<Notifications>,
 }
 
 impl Invocation {
     pub(crate) fn new(worker: Worker, client: Client, notifier: Option<Notifications>) -> Invocation {
-        Invocation { worker, client, notifier }
+        let jobs = Context { shared: worker.shared.clone(), client };
+        Invocation { worker, jobs, notifier }
     }
 
     /// Works until nothing is due. Requests a stop if the budget has no room for further attempts.
@@ -56,12 +57,13 @@ impl Invocation {
 
     async fn work_until_idle(&self) {
         let shared = &self.worker.shared;
-        self.begin().await;
+        warn_if_failed("record the invocation", absences::record_invocation(shared).await);
+        self.run_jobs(Stage::Start).await;
         let mut next_sweep = Instant::now();
         while !shared.is_stopping() {
             if Instant::now() >= next_sweep {
                 next_sweep = Instant::now() + SWEEP_INTERVAL;
-                warn_if_failed("sweep", cleanup::sweep(shared).await);
+                self.run_jobs(Stage::Sweep).await;
             }
             // Only an executing run makes others due, such as its child, its parent or the next holder of its key. So
             // nothing is due if a claim finds nothing, and no run has executed since before that claim.
@@ -82,24 +84,15 @@ impl Invocation {
         }
     }
 
-    /// Does the tasks that are needed only once.
-    async fn begin(&self) {
-        let (shared, client) = (&self.worker.shared, &self.client);
-        warn_if_failed("record the invocation", absences::record_invocation(shared).await);
-        warn_if_failed("look for a recovery", recovery::check_once(shared, client).await);
-        warn_if_failed("move reviews to their owners", open_reviews::reassign_all(shared, client).await);
-        for (old, version) in shared.registry.to_wake() {
-            warn_if_failed("wake the runs of an earlier version", continued::wake_all(client, &old, version).await);
-        }
-        #[cfg(feature = "schedules")]
-        warn_if_failed("resume the schedules", super::schedules::prepare(shared).await);
+    async fn run_jobs(&self, stage: Stage) {
+        housekeeping::run_passes(&self.jobs, Lifetime::Invocation, stage).await;
     }
 
     async fn notify(&self) {
         let shared = &self.worker.shared;
-        incidents::store_failing_steps(shared).await;
+        self.run_jobs(Stage::BeforeNotices).await;
         if let Some(notifier) = &self.notifier {
-            warn_if_failed("send the notices", notify::notify_due(shared, &self.client, notifier).await);
+            warn_if_failed("send the notices", notify::notify_due(shared, &self.jobs.client, notifier).await);
         }
     }
 
@@ -107,10 +100,10 @@ impl Invocation {
     pub(crate) async fn finish(self, budget: Budget) -> Result<DueReport, StoreError> {
         let shared = self.worker.shared.clone();
         let last_tasks = async {
-            warn_if_failed("look for lost commits", shared.losses.verify().await);
+            self.run_jobs(Stage::AfterStop).await;
             warn_if_failed("store the circuit breakers", breakers::exchange_all(&shared).await);
             self.notify().await;
-            warn_if_failed("remove the blobs of purged runs", cleanup::clean_blobs(&shared).await);
+            self.run_jobs(Stage::End).await;
         };
         // An import that the budget interrupts leaves no time before `last_result`, in any invocation.
         if timeout_at(budget.end - REPORT_TIME, last_tasks).await.is_err() {
@@ -130,7 +123,7 @@ impl Invocation {
 /// Starts the runs of the due schedules, and returns whether any schedule was due.
 #[cfg(feature = "schedules")]
 async fn advance_schedules(shared: &Shared) -> bool {
-    let result = super::schedules::start_due(shared, Duration::ZERO).await;
+    let result = housekeeping::schedules::start_due(shared, Duration::ZERO).await;
     let was_due = matches!(result, Ok(Some(_)));
     warn_if_failed("start the runs of schedules", result.map(drop));
     was_due
@@ -139,11 +132,4 @@ async fn advance_schedules(shared: &Shared) -> bool {
 #[cfg(not(feature = "schedules"))]
 fn advance_schedules(_shared: &Shared) -> std::future::Ready<bool> {
     std::future::ready(false)
-}
-
-/// A periodic task that fails must not keep runs from executing.
-fn warn_if_failed(task: &str, result: Result<(), impl std::fmt::Display>) {
-    if let Err(error) = result {
-        warn!(%error, "could not {task}; a later invocation tries again");
-    }
 }
