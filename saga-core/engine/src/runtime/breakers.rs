@@ -8,6 +8,8 @@ use saga_model::outage::{Demand, Lane, Outage, Trigger};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::breakers::{StoredBreaker, queue_prefix};
+use saga_store::registers::Family;
+use saga_store::registers::families::BREAKER_QUEUE;
 use saga_store::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -158,6 +160,8 @@ fn section(tenant: &str) -> String {
 }
 
 impl QueuePlace for BreakerWaiter {
+    const FAMILY: &'static Family = &BREAKER_QUEUE;
+
     fn name(&self) -> String {
         let BreakerWaiter { breaker, demand, tenant, since, run, fence, inbox_seen } = self;
         let (prefix, section) = (BreakerWaiter::prefix(breaker, demand.lane), section(tenant));

@@ -3,10 +3,12 @@
 use super::limit_queue::{QueueId, Rank};
 use super::queue_place::QueuePlace;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::registers::Family;
+use saga_store::registers::families::LIMIT_QUEUE;
 use serde::{Deserialize, Serialize};
 
 /// The common prefix of the registers of all these queues.
-pub(crate) const PREFIX: &str = "limit-queue ";
+pub(crate) const PREFIX: &str = LIMIT_QUEUE.prefix;
 
 /// A run's place in the stored queue of one limit.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -15,7 +17,7 @@ pub(crate) struct Waiter {
     pub(crate) rank: Rank,
     pub(crate) since: Timestamp,
     pub(crate) run: RunId,
-    /// The fence of the lease that the run releases. After its next claim, the place is void.
+    /// The fence of the lease that the run releases. Once the run is leased again, the place is void.
     pub(crate) fence: u64,
     /// The last inbox item that the run has seen. With it, a run that was woken never reuses the name of its register.
     pub(crate) inbox_seen: u64,
@@ -37,6 +39,8 @@ pub(crate) fn prefix_of_rank(queue: &QueueId, rank: Rank) -> String {
 }
 
 impl QueuePlace for Waiter {
+    const FAMILY: &'static Family = &LIMIT_QUEUE;
+
     fn name(&self) -> String {
         let Waiter { queue, rank, since, run, fence, inbox_seen } = self;
         format!("{}{:020} {run} {fence} {inbox_seen}", prefix_of_rank(queue, *rank), since.0)

@@ -2,16 +2,19 @@
 
 use super::concurrent::try_join_all;
 use saga_model::run::{RunId, RunMap};
+use saga_store::registers::{Family, Listed};
 use saga_store::{RegisterStore, RunRow, Store, StoreError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// A run's place in a stored queue.
 pub(crate) trait QueuePlace: Serialize + DeserializeOwned + Send + Sync {
+    const FAMILY: &'static Family;
+
     /// Returns the name of its register. Names sort in the order in which the runs are served.
     fn name(&self) -> String;
 
-    /// Returns the run, and the fence of the lease that it releases. After its next claim, the place is void.
+    /// Returns the run, and the fence of the lease that it releases. Once the run is leased again, the place is void.
     fn lease(&self) -> (RunId, u64);
 
     fn value(&self) -> String {
@@ -19,12 +22,12 @@ pub(crate) trait QueuePlace: Serialize + DeserializeOwned + Send + Sync {
     }
 
     async fn join(&self, registers: &dyn RegisterStore) -> Result<(), StoreError> {
-        registers.swap_register(&self.name(), None, Some(self.value())).await.map(drop)
+        Self::FAMILY.named(registers, self.name()).swap(None, Some(self)).await.map(drop)
     }
 
     /// Removes the register, and returns whether it still existed.
     async fn leave(&self, registers: &dyn RegisterStore) -> Result<bool, StoreError> {
-        registers.swap_register(&self.name(), Some(self.value()), None).await
+        Self::FAMILY.named::<Self>(registers, self.name()).delete(self.value()).await
     }
 
     /// Returns the first waiters whose names start with `prefix`, from the name `from` on. Removes damaged registers:
@@ -35,19 +38,12 @@ pub(crate) trait QueuePlace: Serialize + DeserializeOwned + Send + Sync {
         from: &str,
         limit: u32,
     ) -> Result<Vec<Self>, StoreError> {
-        let mut waiters = Vec::new();
-        for (name, value) in
-            registers.registers_from(from, limit).await?.into_iter().filter(|(name, _)| name.starts_with(prefix))
-        {
-            match serde_json::from_str::<Self>(&value)
-                .ok()
-                .filter(|waiter| waiter.name() == name && waiter.value() == value)
-            {
-                Some(waiter) => waiters.push(waiter),
-                None => drop(registers.swap_register(&name, Some(value), None).await?),
-            }
-        }
-        Ok(waiters)
+        let mut entries = registers.registers_from(from, limit).await?;
+        entries.retain(|(name, _)| name.starts_with(prefix));
+        // `leave` computes the name and the text from the value, so it could never remove a place in which they differ.
+        let is_valid = |place: &Listed<Self>| place.value.name() == place.name && place.value.value() == place.text;
+        let places = Self::FAMILY.decode_valid(registers, entries, is_valid).await?;
+        Ok(places.into_iter().map(|place| place.value).collect())
     }
 }
 
@@ -56,14 +52,15 @@ pub(crate) async fn rows_of(store: &dyn Store, runs: Vec<RunId>) -> Result<RunMa
     Ok(rows.into_iter().map(|row| (row.run, row)).collect())
 }
 
-/// Returns the waiters whose runs have not been claimed since they joined the queue, and removes the others from it.
+/// Returns the waiters whose runs have not been leased since they joined the queue, and removes the others from it.
 pub(crate) async fn still_waiting<P: QueuePlace>(
     store: &dyn Store,
     registers: &dyn RegisterStore,
     waiters: Vec<P>,
 ) -> Result<Vec<(P, RunRow)>, StoreError> {
     let rows = rows_of(store, waiters.iter().map(|waiter| waiter.lease().0).collect()).await?;
-    let (mut waiting, mut void) = (Vec::new(), Vec::new());
+    let mut waiting = Vec::new();
+    let mut void = Vec::new();
     for waiter in waiters {
         let (run, fence) = waiter.lease();
         match rows.get(&run).filter(|row| row.fence == fence && !row.state.is_terminal()) {

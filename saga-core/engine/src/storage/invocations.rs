@@ -1,11 +1,10 @@
 //! The register with the time of each saga's last invocation of `run_due`.
 
 use saga_model::run::Timestamp;
-use saga_store::{Store, StoreError, registers};
+use saga_store::registers::{self, families::INVOCATION_SAGAS};
+use saga_store::{Store, StoreError};
 use std::collections::BTreeMap;
 use std::time::Duration;
-
-const REGISTER: &str = "invocation-sagas";
 
 /// After this time, no further invocation is expected. It allows for a daily job, also when the clocks change.
 const LONGEST_GAP: Duration = Duration::from_hours(25);
@@ -16,20 +15,17 @@ pub(crate) type LastInvocations = BTreeMap<String, Timestamp>;
 /// Records an invocation that has these sagas.
 pub(crate) async fn record(store: &dyn Store, sagas: &[String], now: Timestamp) -> Result<(), StoreError> {
     let Some(table) = registers::of(store).await? else { return Ok(()) };
-    loop {
-        let (text, mut last) = registers::read_json::<LastInvocations>(table, REGISTER).await?;
+    let add_sagas = |last: &mut LastInvocations| {
         last.retain(|_, time| now.since(*time) <= LONGEST_GAP);
         last.extend(sagas.iter().map(|saga| (saga.clone(), now)));
-        if table.swap_register(REGISTER, text, Some(serde_json::json!(last).to_string())).await? {
-            return Ok(());
-        }
-    }
+    };
+    INVOCATION_SAGAS.single(table).rewrite(add_sagas).await
 }
 
 /// Returns the sagas for which another invocation is expected.
 pub(crate) async fn recent(store: &dyn Store, now: Timestamp) -> Result<LastInvocations, StoreError> {
     let Some(table) = registers::of(store).await? else { return Ok(LastInvocations::new()) };
-    let (_, mut last) = registers::read_json::<LastInvocations>(table, REGISTER).await?;
+    let mut last = INVOCATION_SAGAS.single::<LastInvocations>(table).read().await?.value.unwrap_or_default();
     last.retain(|_, time| now.since(*time) <= LONGEST_GAP);
     Ok(last)
 }

@@ -47,12 +47,15 @@ impl ReportStore for ProgressRegisters {
 }
 
 async fn write_reports(run: RunId, register: AttemptRegister, reporter: Arc<Reporter>) {
-    let (mut last_write, mut written, mut is_failing) = (None, None, false);
+    let mut last_write = None;
+    let mut written = None;
+    let mut is_failing = false;
     while let Some((report, version)) = reporter.next_due(last_write).await {
         last_write = Some(Instant::now());
         match register.replace(written.as_ref(), serde_json::json!(report).to_string()).await {
             Ok(register) => {
-                (written, is_failing) = (register, false);
+                written = register;
+                is_failing = false;
                 reporter.note_stored(version, written.clone());
             }
             Err(error) => {
@@ -82,13 +85,17 @@ impl StoredReport {
 
 /// Reads the reports of the run's attempts that have no recorded end.
 pub async fn read_reports(store: &dyn Store, run: &Run) -> Result<Vec<StoredReport>, StoreError> {
-    let Some(registers) = store.registers().filter(|_| run.is_attempting()) else { return Ok(Vec::new()) };
+    if !run.is_attempting() {
+        return Ok(Vec::new());
+    }
+    let Some(registers) = store.registers() else { return Ok(Vec::new()) };
     let prefix = format!("{REGISTER_PREFIX}{} ", run.id);
     // Most runs have none, and the registers that sort after these can be large.
     if !registers::any_with_prefix(registers, &prefix).await? {
         return Ok(Vec::new());
     }
-    let (mut texts, mut from) = (BTreeMap::new(), Some(prefix.clone()));
+    let mut texts = BTreeMap::new();
+    let mut from = Some(prefix.clone());
     while let Some(name) = from {
         let page = RegisterPage::read(registers, &prefix, Some(&name)).await?;
         texts.extend(page.entries);

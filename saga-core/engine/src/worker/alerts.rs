@@ -7,13 +7,12 @@
 
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::registers::{self, RegisterPage};
+use saga_store::registers::families::ALERT;
+use saga_store::registers::{Register, Stored};
 use saga_store::{Notice, RegisterStore, Store, StoreError, rules};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
-
-pub(super) const PREFIX: &str = "alert ";
 
 /// How long a trigger may take to have its effect, because pagers process their events asynchronously.
 const TRIGGER_DELAY: Duration = Duration::from_secs(60);
@@ -81,16 +80,17 @@ fn registers(store: &dyn Store) -> Result<&dyn RegisterStore, StoreError> {
 pub(crate) async fn record(store: &dyn Store, notice: &Notice, hold: Duration) -> Result<(), StoreError> {
     let Resolution { run, review, opened, owner, reminder, .. } = Resolution::of(notice);
     let identity = Payload::written(&(run, review, opened, &owner, reminder)).map_err(failed)?;
-    let (registers, name) = (registers(store)?, format!("{PREFIX}{}", identity.digest()));
+    let register = ALERT.register::<State>(registers(store)?, identity.digest());
     let not_before = store.now().await?.plus(hold);
     let repeat_at = not_before.plus(TRIGGER_DELAY);
     let mut state = State { run, review, opened, owner, reminder, not_before, repeat_at, attempts: 0, revision: 0 };
     for _ in 0..8 {
-        let (text, earlier) = registers::read_json::<Option<State>>(registers, &name).await?;
+        let Stored { text, value: earlier } = register.read().await?;
         if let Some(earlier) = earlier {
-            (state.repeat_at, state.revision) = (repeat_at.max(earlier.repeat_at), earlier.revision.wrapping_add(1));
+            state.repeat_at = repeat_at.max(earlier.repeat_at);
+            state.revision = earlier.revision.wrapping_add(1);
         }
-        if registers.swap_register(&name, text, Some(serde_json::to_string(&state).map_err(failed)?)).await? {
+        if register.swap(text, Some(&state)).await? {
             return Ok(());
         }
     }
@@ -102,12 +102,13 @@ pub(crate) async fn record(store: &dyn Store, notice: &Notice, hold: Duration) -
 /// Also returns whether a later call may find more alerts even if no review ends meanwhile.
 pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Result<(Vec<Alert>, bool), StoreError> {
     let mut has_more = cursor.is_some();
-    let page = RegisterPage::read(registers(store)?, PREFIX, cursor.as_deref()).await?;
+    let page = ALERT.page(registers(store)?, cursor.as_deref()).await?;
     *cursor = page.next;
     if page.entries.is_empty() {
         return Ok((Vec::new(), has_more));
     }
-    let (now, mut alerts) = (store.now().await?, Vec::new());
+    let now = store.now().await?;
+    let mut alerts = Vec::new();
     for (name, text) in page.entries {
         match serde_json::from_str::<State>(&text) {
             Ok(state) if state.not_before <= now => alerts.push(Alert { name, text, state }),
@@ -131,26 +132,34 @@ impl Alert {
         wait: Duration,
         send: impl FnOnce(Resolution) -> F,
     ) -> Result<(), StoreError> {
-        let (started, attempt) = (store.now().await?, self.state.attempts.saturating_add(1));
-        (self.state.not_before, self.state.attempts) = (rules::notify_again(started, wait, attempt), attempt);
+        let started = store.now().await?;
+        let attempt = self.state.attempts.saturating_add(1);
+        self.state.not_before = rules::notify_again(started, wait, attempt);
+        self.state.attempts = attempt;
         let State { run, review, opened, owner, reminder, repeat_at, .. } = self.state.clone();
         if !self.save(store).await? || !send(Resolution { run, review, opened, owner, reminder, attempt }).await {
             return Ok(());
         }
         // If a trigger was sent meanwhile, the swap in either branch fails, and the alert is resolved again later.
         if started < repeat_at {
-            (self.state.not_before, self.state.attempts) = (repeat_at, 0);
+            self.state.not_before = repeat_at;
+            self.state.attempts = 0;
             self.save(store).await?;
         } else {
-            registers(store)?.swap_register(&self.name, Some(self.text), None).await?;
+            self.register(store)?.delete(self.text).await?;
         }
         Ok(())
     }
 
     /// Returns false if the register has changed since it was read.
     async fn save(&mut self, store: &dyn Store) -> Result<bool, StoreError> {
-        let text = serde_json::to_string(&self.state).map_err(failed)?;
+        let register = self.register(store)?;
+        let text = register.encode(&self.state)?;
         let expected = std::mem::replace(&mut self.text, text.clone());
-        registers(store)?.swap_register(&self.name, Some(expected), Some(text)).await
+        register.swap_text(Some(expected), Some(text)).await
+    }
+
+    fn register<'a>(&self, store: &'a dyn Store) -> Result<Register<'a, State>, StoreError> {
+        Ok(ALERT.named(registers(store)?, self.name.clone()))
     }
 }

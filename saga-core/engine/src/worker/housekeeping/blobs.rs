@@ -3,14 +3,13 @@
 use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
+use saga_store::StoreError;
 use saga_store::blobs::Blobs;
-use saga_store::{StoreError, registers};
+use saga_store::registers::{Stored, families};
 use std::time::Duration;
 
 /// The time between two cleanups. Chunks younger than this stay: their runs may be uncommitted.
 pub(super) const INTERVAL: Duration = Duration::from_secs(3_600);
-
-const CLEANED: &str = "invocation-blobs";
 
 pub(super) fn start(spawner: &mut Spawner<'_>) {
     if let Some(blobs) = spawner.cx.shared.encoding.blobs() {
@@ -35,10 +34,10 @@ pub(super) async fn clean_if_due(cx: &Context) {
 async fn try_clean_if_due(shared: &Shared) -> Result<(), StoreError> {
     let Some(blobs) = shared.encoding.blobs() else { return Ok(()) };
     let now = shared.clock.now();
-    let table = shared.incidents.registers();
-    let (text, cleaned) = registers::read_json::<Option<Timestamp>>(table, CLEANED).await?;
+    let register = families::INVOCATION_BLOBS.single::<Timestamp>(shared.incidents.registers());
+    let Stored { text, value: cleaned } = register.read().await?;
     let is_due = cleaned.is_none_or(|cleaned| now.since(cleaned) >= INTERVAL);
-    if is_due && table.swap_register(CLEANED, text, Some(serde_json::json!(now).to_string())).await? {
+    if is_due && register.swap(text, Some(&now)).await? {
         blobs.cleaner(&*shared.store).clean(INTERVAL).await?;
     }
     Ok(())

@@ -5,7 +5,8 @@
 
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
-use saga_store::{StoreError, registers};
+use saga_store::StoreError;
+use saga_store::registers::{Register, Stored, families};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -21,7 +22,7 @@ const PAUSE_FACTOR: u32 = 100;
 const HEAD_START: Duration = Duration::from_secs(1);
 
 #[derive(Default, Serialize, Deserialize)]
-struct Stored {
+struct State {
     /// The value, and the time at which it was computed.
     latest: Option<(Timestamp, serde_json::Value)>,
     /// The worker that computes the figure, and the time from which another may.
@@ -29,7 +30,7 @@ struct Stored {
 }
 
 pub(super) struct Figure {
-    register: String,
+    register_name: String,
     max_pause: Duration,
     /// The time of the value that [`Figure::update`] returned last.
     seen: Option<Timestamp>,
@@ -39,7 +40,7 @@ pub(super) struct Figure {
 
 impl Figure {
     pub(super) fn new(name: &str, max_pause: Duration) -> Figure {
-        Figure { register: format!("figure {name}"), max_pause, seen: None, pause: MIN_PAUSE }
+        Figure { register_name: families::FIGURE.name(name), max_pause, seen: None, pause: MIN_PAUSE }
     }
 
     /// Returns a new value if there is one. It comes from `compute` if it is this worker's turn, or if `is_own` is set.
@@ -49,40 +50,74 @@ impl Figure {
         is_own: bool,
         compute: impl Future<Output = Result<T, StoreError>>,
     ) -> Result<Option<T>, StoreError> {
-        let (me, now, longest) = (&shared.worker.0, shared.clock.now(), self.max_pause);
+        let now = shared.clock.now();
         let last_pause = std::mem::replace(&mut self.pause, MIN_PAUSE).max(MIN_PAUSE);
         // In paused time, the writes would keep the workers of a memory store from ever becoming idle.
-        let Some(store) = shared.store.registers().filter(|_| !is_own && !shared.paused_time.is_paused()) else {
-            return self.timed(compute).await.map(Some);
+        let is_shared = !is_own && !shared.paused_time.is_paused();
+        let register = match shared.store.registers() {
+            Some(registers) if is_shared => families::FIGURE.named::<State>(registers, self.register_name.clone()),
+            _ => return self.timed(compute).await.map(Some),
         };
-        let (text, mut stored) = registers::read_json::<Stored>(store, &self.register).await?;
-        // A time that is too far ahead was written before the clock was set back.
-        let is_taken =
-            |(owner, until): &(String, Timestamp)| owner != me && *until > now && until.since(now) <= longest;
-        let taken_for = stored.owner.take().filter(is_taken).map(|(_, until)| until.since(now));
-        stored.owner = Some((me.clone(), now.plus(last_pause)));
-        let claim = serde_json::json!(stored).to_string();
-        if taken_for.is_some() || !store.swap_register(&self.register, text, Some(claim.clone())).await? {
-            let wait = taken_for.filter(|_| stored.latest.is_some()).unwrap_or_default();
-            self.pause = wait + HEAD_START.mul_f64(1.0 + shared.random.jitter());
-            let new = stored.latest.filter(|(at, _)| self.seen.replace(*at) != Some(*at));
-            return Ok(new.and_then(|(_, value)| serde_json::from_value(value).ok()));
+        let Stored { text, value } = register.read().await?;
+        let mut state = value.unwrap_or_default();
+        if let Some(remaining) = self.turn_of_another(shared, &state, now) {
+            // The first value should arrive soon, so do not wait for the end of that turn.
+            let wait = if state.latest.is_some() { remaining } else { Duration::ZERO };
+            return Ok(self.follow(shared, state, wait));
         }
+        state.owner = Some((shared.worker.0.clone(), now.plus(last_pause)));
+        let own_text = register.encode(&state)?;
+        if !register.swap_text(text, Some(own_text.clone())).await? {
+            return Ok(self.follow(shared, state, Duration::ZERO));
+        }
+        self.compute_for_all(shared, &register, state, own_text, compute).await.map(Some)
+    }
+
+    /// Returns the time for which another worker still owns the figure, if one does.
+    fn turn_of_another(&self, shared: &Shared, state: &State, now: Timestamp) -> Option<Duration> {
+        let (owner, until) = state.owner.as_ref()?;
+        let remaining = until.since(now);
+        // A time that is too far ahead was written before the clock was set back.
+        let is_current = *until > now && remaining <= self.max_pause;
+        if *owner != shared.worker.0 && is_current { Some(remaining) } else { None }
+    }
+
+    /// Returns the value of another worker if it is new, and plans the next read for shortly after `wait`.
+    fn follow<T: DeserializeOwned>(&mut self, shared: &Shared, state: State, wait: Duration) -> Option<T> {
+        self.pause = wait + HEAD_START.mul_f64(1.0 + shared.random.jitter());
+        let (computed_at, value) = state.latest?;
+        if self.seen.replace(computed_at) == Some(computed_at) {
+            return None;
+        }
+        serde_json::from_value(value).ok()
+    }
+
+    /// Computes and stores the value, after this worker has taken its turn by writing `own_text`.
+    async fn compute_for_all<T: Serialize>(
+        &mut self,
+        shared: &Shared,
+        register: &Register<'_, State>,
+        state: State,
+        own_text: String,
+        compute: impl Future<Output = Result<T, StoreError>>,
+    ) -> Result<T, StoreError> {
         let value = match self.timed(compute).await {
             Ok(value) => value,
             Err(error) => {
                 // Another worker may succeed, for example because it has the codec's key.
-                stored.owner = None;
-                store.swap_register(&self.register, Some(claim), Some(serde_json::json!(stored).to_string())).await?;
+                register.swap(Some(own_text), Some(&State { owner: None, ..state })).await?;
                 return Err(error);
             }
         };
-        let now = *self.seen.insert(shared.clock.now());
-        let stored =
-            Stored { latest: Some((now, serde_json::json!(value))), owner: Some((me.clone(), now.plus(self.pause))) };
+        let now = shared.clock.now();
+        self.seen = Some(now);
+        let state = State {
+            latest: Some((now, serde_json::json!(value))),
+            owner: Some((shared.worker.0.clone(), now.plus(self.pause))),
+        };
         // If another worker has taken over meanwhile, its value follows.
-        store.swap_register(&self.register, Some(claim), Some(serde_json::json!(stored).to_string())).await?;
-        Ok(Some(value))
+        register.swap(Some(own_text), Some(&state)).await?;
+        Ok(value)
     }
 
     async fn timed<T>(&mut self, compute: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {

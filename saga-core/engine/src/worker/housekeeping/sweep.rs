@@ -9,14 +9,13 @@ use crate::worker::absences::longest_absence;
 use crate::worker::limits::LimitSweep;
 use crate::worker::{breakers, incidents};
 use saga_model::journal::Reason;
-use saga_store::{FailureReader, StoreError, limits, registers};
+use saga_store::registers::{Stored, families};
+use saga_store::{FailureReader, StoreError, limits};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// The maximum time between two sweeps, unless `Settings::missing_after` is much longer.
 const MAX_INTERVAL: Duration = Duration::from_secs(30);
-
-const CURSORS: &str = "invocation-sweep";
 
 /// The registers at which the next sweep continues.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -52,13 +51,14 @@ pub(super) async fn from_stored_cursors(cx: &Context) {
 }
 
 async fn sweep_and_store_cursors(shared: &Shared) -> Result<(), StoreError> {
-    let table = shared.incidents.registers();
-    let (text, before) = registers::read_json::<Cursors>(table, CURSORS).await?;
+    let register = families::INVOCATION_SWEEP.single::<Cursors>(shared.incidents.registers());
+    let Stored { text, value } = register.read().await?;
+    let before = value.unwrap_or_default();
     let mut cursors = before.clone();
     sweep_once(shared, &mut cursors, &FailureReader::default()).await;
     if cursors != before {
         // If another invocation has moved them meanwhile, its positions are as good.
-        table.swap_register(CURSORS, text, Some(serde_json::json!(cursors).to_string())).await?;
+        register.swap(text, Some(&cursors)).await?;
     }
     Ok(())
 }

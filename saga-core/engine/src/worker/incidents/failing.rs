@@ -3,14 +3,14 @@
 //! A driver notes such a call each time that it fails, so nothing looks for them in a healthy store. If the worker dies
 //! before it has stored the note, the call's next failure repeats it.
 
-use super::record::{Extent, PREFIX, QUIET, Record, RetriedCall, modify};
+use super::record::{Extent, QUIET, Record, RetriedCall};
 use crate::runtime::incidents::FailingStep;
 use crate::runtime::shared::Shared;
 use crate::telemetry::terminal;
 use crate::worker::notifier::IncidentCause;
 use saga_model::journal::FailingCall;
 use saga_model::run::RunId;
-use saga_store::registers::{self, RegisterPage};
+use saga_store::registers::families::INCIDENT;
 use saga_store::{FailureReader, ListedState, RunQuery, RunRow, StoreError};
 
 /// A count stops at this number of runs, so that its cost does not grow with a long outage.
@@ -34,7 +34,7 @@ async fn start_incident(shared: &Shared, failing: FailingStep, code: Option<Stri
         state.get_or_insert_with(|| new.clone()).confirm();
         is_new
     };
-    if modify(shared.incidents.registers(), &new.register(), start).await? {
+    if new.register(shared.incidents.registers()).update(start).await? {
         warn!(saga, step, phase = phase.name(), code, owner, "a step keeps failing: the engine goes on retrying it");
         terminal::print_failing_step(saga, step);
     }
@@ -44,21 +44,14 @@ async fn start_incident(shared: &Shared, failing: FailingStep, code: Option<Stri
 /// Removes the incidents that no notifier has picked up, once their calls have stopped failing. The next outage is then
 /// logged again.
 pub(crate) async fn forget_unreported(shared: &Shared, reader: &FailureReader) -> Result<(), StoreError> {
-    let table = shared.incidents.registers();
-    if !registers::any_with_prefix(table, PREFIX).await? {
-        return Ok(());
-    }
-    for (name, text) in RegisterPage::read(table, PREFIX, None).await?.entries {
-        let Ok(record) = serde_json::from_str::<Record>(&text) else { continue };
+    let is_obsolete = |record: Record| async move {
         let is_abandoned = !record.is_reported() && record.due.plus(QUIET) <= shared.clock.now();
         if !is_abandoned || !matches!(record.cause, IncidentCause::KeepsFailing { .. }) {
-            continue;
+            return Ok(false);
         }
-        if count(shared, reader, &record.cause, 0).await?.is_none() {
-            table.swap_register(&name, Some(text), None).await?;
-        }
-    }
-    Ok(())
+        Ok(count(shared, reader, &record.cause, 0).await?.is_none())
+    };
+    INCIDENT.sweep(shared.incidents.registers(), None, is_obsolete).await.map(drop)
 }
 
 /// Returns whether the call is one of those that the cause is about.
@@ -119,7 +112,8 @@ async fn count(
     if let IncidentCause::KeepsFailing { saga, .. } = cause {
         query.filter.saga = Some(saga.clone());
     }
-    let (mut scan, mut extent) = (reader.scan(query), Extent::default());
+    let mut scan = reader.scan(query);
+    let mut extent = Extent::default();
     while extent.retried.is_none() || extent.runs < wanted {
         let Some((RunRow { run, definition, .. }, failures)) = scan.next(&*shared.store).await? else { break };
         if extent.runs < wanted && failures.calls.iter().any(|call| belongs_to(cause, call)) {
@@ -129,5 +123,5 @@ async fn count(
             extent.retried = Some(RetriedCall { run, saga: definition.saga, call: *call, step: step.clone() });
         }
     }
-    Ok(extent.retried.is_some().then_some(extent))
+    if extent.retried.is_some() { Ok(Some(extent)) } else { Ok(None) }
 }

@@ -11,9 +11,8 @@ mod sample;
 
 pub(super) use self::failing::{forget_unreported, store_failing_steps};
 pub(crate) use self::grouping::Grouping;
-pub(super) use self::record::PREFIX;
 
-use self::record::{Extent, Record, ReviewId, modify};
+use self::record::{Extent, Record, ReviewId};
 use super::notifier::{CONCURRENCY, IncidentCause, poll_interval};
 use crate::runtime::breakers::BreakerWaiter;
 use crate::runtime::concurrent::try_join_all;
@@ -22,7 +21,8 @@ use saga_model::journal::Reason;
 use saga_model::outage::Trigger;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::breakers::{self, OUTAGE_PREFIX, StoredBreaker};
-use saga_store::registers::{self, RegisterPage};
+use saga_store::registers::families::INCIDENT;
+use saga_store::registers::{Register, RegisterPage};
 use saga_store::{FailureReader, Notice, Page, RegisterStore, StoreError, known_server, limits, rules};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,38 +31,38 @@ pub(super) async fn absorb(shared: &Shared, notice: &Notice) -> bool {
     if notice.reason == Reason::AnswerWanted {
         return false;
     }
-    let registers = shared.incidents.registers();
     let new = Record::of(notice.clone(), shared.clock.now());
-    let added =
-        match modify(registers, &new.register(), |state| state.get_or_insert_with(|| new.clone()).add(notice)).await {
-            Ok(true) => shared.store.notified(notice).await,
-            added => added.map(drop),
-        };
+    let register = new.register(shared.incidents.registers());
+    let added = match register.update(|state| state.get_or_insert_with(|| new.clone()).add(notice)).await {
+        Ok(true) => shared.store.notified(notice).await,
+        added => added.map(drop),
+    };
     let added = added.inspect_err(|error| warn!(run = %notice.run, %error, "could not add a review to its incident"));
     // One notice too many is better than an owner who is never notified.
     added.is_ok() || notice.attempt <= 2
 }
 
 pub(super) async fn incidents_loop(shared: &Shared, grouping: &Grouping) {
-    let (registers, failures) = (shared.incidents.registers(), FailureReader::default());
-    let (incidents, mut cursor) = (Incidents { shared, registers, grouping, failures }, None);
+    let incidents = Incidents::new(shared, grouping);
+    let mut cursor = None;
     loop {
         let is_busy = incidents.advance_page(&mut cursor).await.unwrap_or_else(|error| {
             warn!(%error, "could not read or write the incidents; the worker tries again");
             true
         });
-        // The store does not know when an incident is due, so keep polling even if the worker is idle.
-        match is_busy {
-            true => tokio::time::sleep(poll_interval(shared)).await,
-            false => shared.paused_time.sleep(poll_interval(shared)).await,
+        if is_busy {
+            // The store does not know when an incident is due, so keep polling even if the worker is idle.
+            tokio::time::sleep(poll_interval(shared)).await;
+        } else {
+            shared.paused_time.sleep(poll_interval(shared)).await;
         }
     }
 }
 
 /// Advances all incidents once.
 pub(super) async fn advance_all(shared: &Shared, grouping: &Grouping) -> Result<(), StoreError> {
-    let (registers, failures) = (shared.incidents.registers(), FailureReader::default());
-    let (incidents, mut cursor) = (Incidents { shared, registers, grouping, failures }, None);
+    let incidents = Incidents::new(shared, grouping);
+    let mut cursor = None;
     while incidents.advance_page(&mut cursor).await? && cursor.is_some() {}
     Ok(())
 }
@@ -74,7 +74,11 @@ struct Incidents<'a> {
     failures: FailureReader,
 }
 
-impl Incidents<'_> {
+impl<'a> Incidents<'a> {
+    fn new(shared: &'a Shared, grouping: &'a Grouping) -> Self {
+        Incidents { shared, registers: shared.incidents.registers(), grouping, failures: FailureReader::default() }
+    }
+
     /// Advances one page of incidents, and returns whether there were any.
     async fn advance_page(&self, cursor: &mut Option<String>) -> Result<bool, StoreError> {
         let open_breakers = self.record_outages().await?;
@@ -82,15 +86,16 @@ impl Incidents<'_> {
         // A loss of commits concerns no single run.
         let skips_losses = recipient.needs_a_run();
         let losses = if skips_losses { Vec::new() } else { self.record_losses().await? };
-        if !registers::any_with_prefix(self.registers, PREFIX).await? {
+        if !INCIDENT.has_any(self.registers).await? {
             return Ok(false);
         }
-        let page = RegisterPage::read(self.registers, PREFIX, cursor.as_deref()).await?;
+        let page = INCIDENT.page(self.registers, cursor.as_deref()).await?;
         *cursor = page.next;
         let now = self.shared.clock.now();
-        // A later release may have written a cause that this one does not know.
-        let due = page.entries.iter().filter_map(|(_, text)| serde_json::from_str::<Record>(text).ok());
-        let mut due = Vec::from_iter(due.filter(|record| record.due <= now));
+        let has_entries = !page.entries.is_empty();
+        // This leaves out a cause that a later release has written, and that this one does not know.
+        let listed = INCIDENT.decode_all::<Record>(self.registers, page.entries).await?;
+        let mut due = Vec::from_iter(listed.into_iter().map(|listed| listed.value).filter(|record| record.due <= now));
         if skips_losses {
             due.retain(|record| !matches!(record.cause, IncidentCause::Recovery { .. } | IncidentCause::ServerChange));
         }
@@ -103,32 +108,35 @@ impl Incidents<'_> {
             }
         }
         for records in records.chunks(CONCURRENCY) {
-            let (mut counted, mut reviews) = (Vec::new(), None);
+            let mut counted = Vec::new();
+            let mut reviews = None;
             for record in records {
-                let (register, now) = (record.register(), self.shared.clock.now());
-                let claim = |state: &mut Option<Record>| {
-                    state.as_mut().and_then(|record| record.claim(now).then(|| record.progress()))
+                let register = record.register(self.registers);
+                let now = self.shared.clock.now();
+                let reserve = |state: &mut Option<Record>| {
+                    let record = state.as_mut()?;
+                    if record.reserve_count(now) { Some(record.progress()) } else { None }
                 };
-                let Some(claim) = modify(self.registers, &register, claim).await? else { continue };
+                let Some(progress) = register.update(reserve).await? else { continue };
                 let extent = match (&record.cause, &mut reviews) {
                     (IncidentCause::Breaker { name }, _) if open_breakers.contains(name) => {
                         Some(self.count_waiting(record, name).await?)
                     }
                     (IncidentCause::Breaker { .. }, _) => None,
                     (cause @ (IncidentCause::Recovery { .. } | IncidentCause::ServerChange), _) => {
-                        losses.contains(cause).then(Extent::default)
+                        if losses.contains(cause) { Some(Extent::default()) } else { None }
                     }
                     (cause @ IncidentCause::KeepsFailing { .. }, _) => {
                         failing::extent(self.shared, &self.failures, cause).await?
                     }
-                    (_, Some(reviews)) => BTreeMap::remove(reviews, &register),
-                    (_, reviews) => reviews.insert(self.count_reviews().await?).remove(&register),
+                    (_, Some(reviews)) => BTreeMap::remove(reviews, register.name()),
+                    (_, reviews) => reviews.insert(self.count_reviews().await?).remove(register.name()),
                 };
-                counted.push(self.advance(register, claim, extent, &ended));
+                counted.push(self.advance(register, progress, extent, &ended));
             }
             try_join_all(counted).await?;
         }
-        Ok(!page.entries.is_empty())
+        Ok(has_entries)
     }
 
     /// Returns `false` if no notice is due, and a witness shows that the cause still exists.
@@ -145,14 +153,14 @@ impl Incidents<'_> {
 
     /// Starts an incident for each breaker that failures have opened. Returns all breakers that are not closed.
     async fn record_outages(&self) -> Result<Vec<String>, StoreError> {
-        let (names, now) = (breakers::with_registers(self.registers, OUTAGE_PREFIX).await?, self.shared.clock.now());
+        let names = breakers::with_registers(self.registers, OUTAGE_PREFIX).await?;
+        let now = self.shared.clock.now();
         for name in &names {
             let outage = StoredBreaker::read(self.registers, name, now).await?.outage;
             let Some(Trigger { code, owner, at }) = outage.and_then(|outage| outage.failure(now).cloned()) else {
                 continue;
             };
-            let new = Record::new(IncidentCause::Breaker { name: name.clone() }, code, owner, at);
-            modify(self.registers, &new.register(), |state| state.get_or_insert_with(|| new.clone()).confirm()).await?;
+            self.confirm(Record::new(IncidentCause::Breaker { name: name.clone() }, code, owner, at)).await?;
         }
         Ok(names)
     }
@@ -165,23 +173,31 @@ impl Incidents<'_> {
         causes.extend(change.map(|_| IncidentCause::ServerChange));
         for cause in &causes {
             let new = Record::new(cause.clone(), None, rules::OPERATORS.to_owned(), self.shared.clock.now());
-            modify(self.registers, &new.register(), |state| state.get_or_insert_with(|| new.clone()).confirm()).await?;
+            self.confirm(new).await?;
         }
         Ok(causes)
     }
 
+    /// Records that a cause exists, and starts its incident as `new` unless it has one.
+    async fn confirm(&self, new: Record) -> Result<(), StoreError> {
+        new.register(self.registers).update(|state| state.get_or_insert_with(|| new.clone()).confirm()).await
+    }
+
+    /// Applies a count, and sends the notice that is then due. `progress` is that of the record before the count.
     async fn advance(
         &self,
-        register: String,
-        claim: (u32, u32),
+        register: Register<'_, Record>,
+        progress: (u32, u32),
         extent: Option<Extent>,
         ended: &[ReviewId],
     ) -> Result<(), StoreError> {
-        let (timeout, now, extent) = (self.shared.settings.notify_within, self.shared.clock.now(), extent.as_ref());
+        let timeout = self.shared.settings.notify_within;
+        let now = self.shared.clock.now();
+        let extent = extent.as_ref();
         let recipient = &self.grouping.recipient;
         let advance = |state: &mut Option<Record>| {
             // After a slow count, another worker may have sent the notice.
-            let record = state.as_mut().filter(|record| record.progress() == claim)?;
+            let record = state.as_mut().filter(|record| record.progress() == progress)?;
             if !recipient.prepare(record, extent, ended) {
                 return None;
             }
@@ -189,7 +205,7 @@ impl Incidents<'_> {
             let delivery = recipient.delivery(state.as_mut()?, extent, &notice);
             Some((notice, delivery))
         };
-        let Some((mut notice, delivery)) = modify(self.registers, &register, advance).await? else { return Ok(()) };
+        let Some((mut notice, delivery)) = register.update(advance).await? else { return Ok(()) };
         notice.link = self.grouping.link(&notice.cause, notice.code.as_deref(), &notice.owner);
         if let Some(error) = delivery.make(self.shared, &notice).await? {
             warn!(
@@ -200,7 +216,7 @@ impl Incidents<'_> {
             );
             return Ok(());
         }
-        modify(self.registers, &register, |state| Record::acknowledge(state, &notice, now)).await
+        register.update(|state| Record::acknowledge(state, &notice, now)).await
     }
 
     async fn count_waiting(&self, record: &Record, breaker: &str) -> Result<Extent, StoreError> {
@@ -218,14 +234,16 @@ impl Incidents<'_> {
     /// Returns the extent of each cause that has open reviews, by the name of its register.
     async fn count_reviews(&self) -> Result<BTreeMap<String, Extent>, StoreError> {
         let mut causes = BTreeMap::<String, (BTreeSet<RunId>, Extent)>::new();
-        let (mut page, mut is_full) = (Page::first(limits::LONGEST_BATCH), true);
+        let mut page = Page::first(limits::LONGEST_BATCH);
+        let mut is_full = true;
         while is_full {
             let reviews = self.shared.store.reviews(true, page).await?;
-            (is_full, page.skip) = (reviews.len() == page.limit as usize, page.skip + u64::from(page.limit));
+            is_full = reviews.len() == page.limit as usize;
+            page.skip += u64::from(page.limit);
             for row in reviews.into_iter().filter(|row| row.reason != Reason::AnswerWanted) {
                 let id @ (run, _, opened) = (row.run, row.review, row.opened);
                 let notice = Notice::of(row, 1);
-                let (runs, extent) = causes.entry(Record::of(notice.clone(), opened).register()).or_default();
+                let (runs, extent) = causes.entry(Record::of(notice.clone(), opened).register_name()).or_default();
                 runs.insert(run);
                 extent.witness.get_or_insert(id);
                 extent.newest_review = Some(notice);

@@ -3,11 +3,11 @@
 use crate::worker::notifier::{Incident, IncidentCause};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_store::{Notice, RegisterStore, StoreError, registers, rules};
+use saga_store::registers::Register;
+use saga_store::registers::families::INCIDENT;
+use saga_store::{Notice, RegisterStore, rules};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-
-pub(crate) const PREFIX: &str = "incident ";
 
 /// The first notice waits this long, so that its count means something. It is also the time between two counts.
 const GATHER: Duration = Duration::from_secs(15);
@@ -48,24 +48,6 @@ pub(super) struct RetriedCall {
 pub(super) enum Sample {
     Review(ReviewId),
     Call(RetriedCall),
-}
-
-/// Applies `change` to a register, again if another worker changes it first.
-pub(super) async fn modify<T>(
-    store: &dyn RegisterStore,
-    name: &str,
-    change: impl Fn(&mut Option<Record>) -> T,
-) -> Result<T, StoreError> {
-    loop {
-        let (text, before) = registers::read_json::<Option<Record>>(store, name).await?;
-        let mut state = before.clone();
-        let result = change(&mut state);
-        if state == before
-            || store.swap_register(name, text, state.map(|record| serde_json::json!(record).to_string())).await?
-        {
-            return Ok(result);
-        }
-    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -125,8 +107,12 @@ impl Record {
         Record::new(IncidentCause::Reviews { saga, step, reason }, code, owner, since)
     }
 
-    pub(super) fn register(&self) -> String {
-        format!("{PREFIX}{}", self.digest())
+    pub(super) fn register<'a>(&self, registers: &'a dyn RegisterStore) -> Register<'a, Record> {
+        INCIDENT.named(registers, self.register_name())
+    }
+
+    pub(super) fn register_name(&self) -> String {
+        INCIDENT.name(self.digest())
     }
 
     fn digest(&self) -> String {
@@ -160,15 +146,15 @@ impl Record {
     pub(super) fn needs_notice(&self, now: Timestamp) -> bool {
         // An owner who has settled all reported reviews would not look for more.
         let are_all_new = |at| self.witness.is_some_and(|(.., opened)| opened > at);
-        self.attempts > 0
-            || self.delivered.is_none_or(|at| are_all_new(at) || self.has_grown && now.since(at) >= UPDATE)
+        let is_update_due = |at| self.has_grown && now.since(at) >= UPDATE;
+        self.attempts > 0 || self.delivered.is_none_or(|at| are_all_new(at) || is_update_due(at))
     }
 
     /// Returns the run that makes a count unnecessary while it keeps failing. Nothing reports the runs that join such
     /// an incident, so they are counted again when an update may be sent.
     pub(super) fn failing_witness(&self, now: Timestamp) -> Option<RunId> {
         let (run, counted) = self.failing_witness?;
-        (now.since(counted) < UPDATE).then_some(run)
+        if now.since(counted) < UPDATE { Some(run) } else { None }
     }
 
     /// Returns the review whose notice has stood for the incident.
@@ -190,7 +176,7 @@ impl Record {
     }
 
     /// Reserves the next count for the caller, and returns whether one was due.
-    pub(super) fn claim(&mut self, now: Timestamp) -> bool {
+    pub(super) fn reserve_count(&mut self, now: Timestamp) -> bool {
         let is_due = self.due <= now;
         if is_due {
             self.due = now.plus(GATHER);
@@ -220,13 +206,16 @@ impl Record {
             record.due = record.cleared?.plus(QUIET);
             return None;
         } else if !record.is_ending {
-            (record.is_ending, record.attempts, record.delivered) = (true, 0, None);
+            record.is_ending = true;
+            record.attempts = 0;
+            record.delivered = None;
         }
         if !record.needs_notice(now) {
             return None;
         }
         record.number += u32::from(record.attempts == 0);
-        (record.attempts, record.has_grown) = (record.attempts + 1, false);
+        record.attempts += 1;
+        record.has_grown = false;
         record.due = rules::notify_again(now, timeout, record.attempts);
         let Record { cause, code, owner, since, number, cleared: ended, most_runs, .. } = record.clone();
         let id = format!("incident-{:.16}-{}", record.digest(), since.0);
@@ -250,7 +239,11 @@ impl Record {
         };
         match state.as_mut().filter(is_latest) {
             Some(record) if record.is_ending => *state = None,
-            Some(record) => (record.attempts, record.delivered, record.due) = (0, Some(started), started.plus(GATHER)),
+            Some(record) => {
+                record.attempts = 0;
+                record.delivered = Some(started);
+                record.due = started.plus(GATHER);
+            }
             None => {}
         }
     }

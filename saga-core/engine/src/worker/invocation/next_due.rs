@@ -2,8 +2,8 @@
 
 use crate::runtime::limit_waiters;
 use crate::runtime::shared::Shared;
-use crate::worker::{alerts, incidents};
 use saga_model::decide::State;
+use saga_store::registers::families::{ALERT, INCIDENT};
 use saga_store::{DueReport, Page, RunFilter, StoreError, breakers, limits, registers};
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ async fn may_have_notices(shared: &Shared) -> Result<bool, StoreError> {
     if !shared.store.reviews(true, Page::first(1)).await?.is_empty() {
         return Ok(true);
     }
-    has_registers(shared, vec![incidents::PREFIX.to_owned(), alerts::PREFIX.to_owned()]).await
+    has_registers(shared, vec![INCIDENT.prefix.to_owned(), ALERT.prefix.to_owned()]).await
 }
 
 async fn has_registers(shared: &Shared, prefixes: Vec<String>) -> Result<bool, StoreError> {

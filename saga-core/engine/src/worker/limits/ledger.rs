@@ -4,6 +4,9 @@
 use crate::runtime::limit_queue::{QueueId, Usage};
 use saga_model::contract::Limit;
 use saga_model::run::Timestamp;
+use saga_store::RegisterStore;
+use saga_store::registers::Register;
+use saga_store::registers::families::{LIMIT, LIMIT_KEY};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,19 +17,22 @@ pub(super) const REPEAT: Duration = Duration::from_millis(400);
 /// Another worker's attempt counts against the rate for this much longer, because clock estimates differ a little.
 const CLOCK_MARGIN: Duration = Duration::from_millis(100);
 
-/// Returns the name of the register with a queue's ledger.
-pub(super) fn register_of(QueueId { limit, key }: &QueueId) -> String {
-    key.as_ref().map_or_else(|| format!("limit {limit}"), |key| prefix_of_keys(limit) + key)
+/// Returns the register with a queue's ledger.
+pub(super) fn register_of<'a>(registers: &'a dyn RegisterStore, queue: &QueueId) -> Register<'a, Ledger> {
+    match &queue.key {
+        Some(limit_key) => LIMIT_KEY.named(registers, prefix_of_keys(&queue.limit) + limit_key),
+        None => LIMIT.register(registers, &queue.limit),
+    }
 }
 
 /// Returns the prefix of the registers of a limit's keys. The length keeps it from being a prefix of another limit's.
 pub(super) fn prefix_of_keys(limit: &str) -> String {
-    format!("limit-key {} {limit} ", limit.len())
+    LIMIT_KEY.name(format_args!("{} {limit} ", limit.len()))
 }
 
 /// Returns the queue of a register whose name has the prefix of a limit's keys.
-pub(super) fn key_of(limit: &str, register: &str) -> QueueId {
-    QueueId { limit: limit.to_owned(), key: register.strip_prefix(&prefix_of_keys(limit)).map(str::to_owned) }
+pub(super) fn queue_of(limit: &str, register_name: &str) -> QueueId {
+    QueueId { limit: limit.to_owned(), key: register_name.strip_prefix(&prefix_of_keys(limit)).map(str::to_owned) }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

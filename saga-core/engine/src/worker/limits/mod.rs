@@ -9,13 +9,14 @@ mod sweep;
 
 pub(super) use self::sweep::LimitSweep;
 
-use self::ledger::{Ledger, REPEAT, register_of};
+use self::ledger::{REPEAT, register_of};
 use self::stored_queue::{Head, REFRESH};
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
-use saga_store::{GaugeShare, RegisterStore, StoreError, registers};
+use saga_store::registers::Stored;
+use saga_store::{GaugeShare, RegisterStore, StoreError};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -193,9 +194,11 @@ async fn exchange(
     Request { usage, wanted_spares, checks_liveness }: Request<'_>,
     is_restored: &mut bool,
 ) -> Result<Option<Reply>, StoreError> {
-    let (name, limit, me) = (register_of(&queue.id), queue.limit(), &shared.worker.0);
-    // Reset an unreadable ledger. Each worker records its share again with its next change.
-    let (text, before) = registers::read_json::<Ledger>(registers, &name).await?;
+    let register = register_of(registers, &queue.id);
+    let limit = queue.limit();
+    let me = &shared.worker.0;
+    let Stored { text, value } = register.read().await?;
+    let before = value.unwrap_or_default();
     if !std::mem::replace(is_restored, true)
         && let Some((_, earlier)) = before.usages().find(|(worker, _)| worker == me)
     {
@@ -222,6 +225,6 @@ async fn exchange(
     if ledger == before {
         return Ok(Some(reply));
     }
-    let value = serde_json::to_string(&ledger).map_err(|error| StoreError::Unavailable(error.to_string()))?;
-    Ok(registers.swap_register(&name, text, (!ledger.is_empty()).then_some(value)).await?.then_some(reply))
+    let value = if ledger.is_empty() { None } else { Some(&ledger) };
+    if register.swap(text, value).await? { Ok(Some(reply)) } else { Ok(None) }
 }

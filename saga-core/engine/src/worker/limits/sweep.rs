@@ -1,13 +1,14 @@
 //! Finds the stored queues that no worker serves, and removes the registers of keys that are no longer in use.
 
-use super::ledger::{Ledger, key_of, prefix_of_keys, register_of};
+use super::ledger::{Ledger, prefix_of_keys, queue_of, register_of};
 use super::stored_queue::wake_all;
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_queue::QueueId;
 use crate::runtime::limit_waiters::{PREFIX, Waiter, prefix_of};
 use crate::runtime::queue_place::{QueuePlace, still_waiting};
 use crate::runtime::shared::Shared;
-use saga_store::registers::{self, RegisterPage};
+use saga_store::registers::families::LIMIT_KEY;
+use saga_store::registers::{Register, RegisterPage};
 use saga_store::{RegisterStore, StoreError, limits};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,18 +66,23 @@ impl Context<'_> {
 
     /// Serves the queues on one page that no live worker uses. Returns whether there were any, and the next page.
     async fn adopt_queues(&mut self, from: Option<&str>) -> Result<(bool, Option<String>), StoreError> {
-        let (shared, registers, mut has_orphans) = (self.shared, self.registers, false);
+        let Context { shared, registers, .. } = *self;
         let waiters = Waiter::read(registers, PREFIX, from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;
-        // The names in a queue continue with a digit.
-        let last = waiters.last().filter(|_| waiters.len() == limits::LONGEST_BATCH as usize);
-        let next = last.map(|last| format!("{}~", prefix_of(&last.queue)));
+        let is_full = waiters.len() == limits::LONGEST_BATCH as usize;
+        let next = match waiters.last() {
+            // Skip the rest of the last queue. Its names continue with a digit, which sorts before `~`.
+            Some(last) if is_full => Some(format!("{}~", prefix_of(&last.queue))),
+            _ => None,
+        };
         let mut queues = BTreeSet::from_iter(waiters.into_iter().map(|waiter| waiter.queue));
         for open in queues.extract_if(.., |id| shared.limits.is_open(id)) {
             shared.limits.open(&open).inspect(|queue| queue.stored.notify_one());
         }
-        let names = Vec::from_iter(queues.iter().map(register_of));
-        let ledgers = try_join_all(names.iter().map(|name| registers::read_json::<Ledger>(registers, name)).collect());
-        for (id, (_, ledger)) in queues.iter().zip(ledgers.await?) {
+        let ledgers = Vec::from_iter(queues.iter().map(|id| register_of(registers, id)));
+        let ledgers = try_join_all(ledgers.iter().map(Register::read).collect()).await?;
+        let mut has_orphans = false;
+        for (id, stored) in queues.iter().zip(ledgers) {
+            let ledger = stored.value.unwrap_or_default();
             let workers = self.workers().await?;
             let mut shares = ledger.usages().filter(|(worker, _)| workers.contains(*worker));
             let is_known = shared.limits.effective(id).is_some();
@@ -98,7 +104,8 @@ impl Context<'_> {
     /// Wakes the runs that this worker can execute, but that wait in a queue that it does not have. A deploy has removed
     /// or renamed that limit, or has added or removed its keys.
     async fn release(&self, id: &QueueId) -> Result<(), StoreError> {
-        let (shared, registers, prefix) = (self.shared, self.registers, prefix_of(id));
+        let Context { shared, registers, .. } = *self;
+        let prefix = prefix_of(id);
         let waiters = Waiter::read(registers, &prefix, &prefix, limits::LONGEST_BATCH).await?;
         let waiting = still_waiting(&*shared.store, registers, waiters).await?.into_iter();
         let own = waiting.filter(|(_, row)| shared.registry.get(&row.definition).is_some()).map(|(waiter, _)| waiter);
@@ -108,14 +115,18 @@ impl Context<'_> {
     /// Removes the registers on one page in which nothing counts any more. Returns whether there were any, and the next
     /// page.
     async fn remove_keys(&mut self, limit: &str, from: Option<String>) -> Result<(bool, Option<String>), StoreError> {
-        let (shared, registers) = (self.shared, self.registers);
-        let (page, mut removals) =
-            (RegisterPage::read(registers, &prefix_of_keys(limit), from.as_deref()).await?, vec![]);
-        for (name, text) in &page.entries {
-            let id = key_of(limit, name);
-            let Some(limit) = shared.limits.effective(&id).filter(|_| !shared.limits.is_open(&id)) else { continue };
-            let (mut ledger, workers) =
-                (serde_json::from_str::<Ledger>(text).unwrap_or_default(), self.workers().await?);
+        let Context { shared, registers, .. } = *self;
+        let page = RegisterPage::read(registers, &prefix_of_keys(limit), from.as_deref()).await?;
+        let mut removals = Vec::new();
+        for (name, text) in page.entries {
+            let id = queue_of(limit, &name);
+            let Some(limit) = shared.limits.effective(&id) else { continue };
+            if shared.limits.is_open(&id) {
+                continue;
+            }
+            // An unreadable ledger counts as empty, so it is removed.
+            let mut ledger = serde_json::from_str::<Ledger>(&text).unwrap_or_default();
+            let workers = self.workers().await?;
             let now = shared.clock.now();
             // A worker may have started since the list was read. Its report is recent.
             if !ledger.has_recent_report(shared.settings.lease, now) {
@@ -123,7 +134,7 @@ impl Context<'_> {
             }
             ledger.expire(&limit, None, now);
             if ledger.is_empty() {
-                removals.push(registers.swap_register(name, Some(text.clone()), None));
+                removals.push(LIMIT_KEY.named::<Ledger>(registers, name).delete(text));
             }
         }
         Ok((!try_join_all(removals).await?.is_empty(), page.next))
