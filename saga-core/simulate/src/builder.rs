@@ -363,6 +363,16 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
+    /// Adds the event `sweep`, in which an idle worker runs its real sweeps once. It tests the engine, not the saga.
+    /// Implies [`Explore::everything`].
+    ///
+    /// It is not among the default events, because it would change the counts and the random schedules of users' tests.
+    #[doc(hidden)]
+    pub fn sweeps(mut self) -> Self {
+        self.setup.has_sweeps = true;
+        self.everything()
+    }
+
     /// Accepts the reviews `once_conflict` and `effect_left_over`, to test the engine with sagas that have mistakes.
     #[doc(hidden)]
     pub fn allow_violation_reviews(mut self) -> Self {

@@ -6,7 +6,7 @@ use super::choice::{Budget, Choice, Schedule};
 use super::chooser::{Chooser, Strategy};
 use super::context::{Context, FIXED_ID};
 use super::events::adoption::Adoptable;
-use super::events::{self, handovers, pauses, restores};
+use super::events::{self, handovers, pauses, restores, sweeps};
 use super::fleet::Fleet;
 use super::invariants;
 use super::invariants::base::{self, End};
@@ -178,7 +178,7 @@ impl<'a> Driver<'a> {
         let Mode { version, has_restore } = chooser.mode;
         // The first version lacked direct claims only where they would have moved its choice points.
         let has_direct_claims = version >= Version::V2 || has_restore || !sagas.can_use_direct_claims();
-        let record = Record { has_direct_claims, ..Record::default() };
+        let record = Record { has_direct_claims, has_sweeps: setup.has_sweeps, ..Record::default() };
         let world = World::with(setup.form.clone());
         if let Some(env) = &real_env {
             world.state::<EnvironmentSlot>().get_or_init(|| env.environment.clone());
@@ -365,7 +365,14 @@ impl<'a> Driver<'a> {
             }
             events::forget_closed_topics(context, &runs).await;
             let options = [Choice::Go].into_iter().chain(events::when_idle(context, &runs).await).collect();
-            match context.choose(None, "the workers are idle".to_owned(), options).await {
+            // The label is part of the state hash, and these registers are not. Without it, the search would take an end
+            // with a leftover for one that it has explored.
+            let label = if sweeps::has_leftovers(context, &runs).await {
+                "the workers are idle, and an ended run has left a register"
+            } else {
+                "the workers are idle"
+            };
+            match context.choose(None, label.to_owned(), options).await {
                 Some(Choice::Go) => {}
                 Some(Choice::Event(event)) => {
                     events::perform(context, event).await;

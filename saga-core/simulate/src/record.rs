@@ -85,6 +85,8 @@ pub(crate) struct Record {
     /// Whether workers claim runs and take keys as part of their writes. Otherwise they behave as they do when they are
     /// full, or on a store without that support.
     pub(crate) has_direct_claims: bool,
+    /// Whether a sweep is among the events.
+    pub(crate) has_sweeps: bool,
 }
 
 /// The shortest delay that must follow a failed attempt.

@@ -48,6 +48,7 @@ pub(crate) struct Setup {
     pub(crate) max_schedules: usize,
     pub(crate) only_walks: bool,
     pub(crate) has_restores: bool,
+    pub(crate) has_sweeps: bool,
     pub(crate) allows_violation_reviews: bool,
     pub(crate) other_store: Option<OtherStore>,
     pub(crate) real_env: Option<RealEnvTest>,

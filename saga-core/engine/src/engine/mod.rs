@@ -164,6 +164,12 @@ impl<P> Engine<P> {
         self.worker.shared.leases.taken.notify_one();
     }
 
+    /// Runs the jobs that a simulation has as its event `sweep`.
+    pub async fn sweep_now(&self) {
+        use crate::worker::housekeeping::{Lifetime, Stage, run_passes};
+        run_passes(&self.worker.job_context(&self.client), Lifetime::Permanent, Stage::Sweep).await;
+    }
+
     /// Starts the runs of the schedules that are due now.
     #[cfg(feature = "schedules")]
     pub async fn start_scheduled(&self) -> bool {

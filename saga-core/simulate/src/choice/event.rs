@@ -71,6 +71,7 @@ pub(crate) enum Kind {
     LateRecovery,
     UnawareWorker,
     ReadRecovery,
+    Sweep,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -130,6 +131,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::LateRecovery, "late-recovery", 0, FREE),
     (Kind::UnawareWorker, "unaware-worker", 0, FREE),
     (Kind::ReadRecovery, "read-recovery", 0, FREE),
+    (Kind::Sweep, "sweep", 0, COUNTED),
 ];
 
 impl Kind {

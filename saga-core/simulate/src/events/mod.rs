@@ -16,6 +16,7 @@ pub(super) mod restores;
 mod retries;
 mod reviews;
 mod rewinds;
+pub(super) mod sweeps;
 
 use super::choice::Choice;
 use super::choice::event::{Event, Kind};
@@ -77,6 +78,7 @@ pub(super) async fn when_idle(context: &Context, runs: &Runs) -> Vec<Choice> {
         events.extend(at_any_time(context, runs));
         events.extend(deploys::options(context, runs));
         events.extend(archive::options(context, runs));
+        events.extend(sweeps::option(context, runs));
         let reviews = context.open_reviews().await;
         for run in runs.iter().filter(|run| is_explored(context, run.id)) {
             events.extend(reports::discrepancies(context, runs, run));
@@ -146,6 +148,7 @@ pub(super) async fn perform(context: &Context, event: Event) {
 async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), ClientError> {
     match event.kind {
         Kind::Restore => return restores::perform(context, event).await,
+        Kind::Sweep => return sweeps::perform(context, runs).await,
         Kind::Compete => return competitors::start(context).await,
         Kind::Outage | Kind::LongOutage | Kind::LostReplies | Kind::Maintenance => {
             return outages::perform(context, event).await;

@@ -17,6 +17,7 @@ mod rewinds;
 mod shared_inputs;
 mod shortcuts;
 mod signals;
+mod sweeps;
 mod takeovers;
 
 use saga_core::simulate::{End, Explore, Summary, World};
