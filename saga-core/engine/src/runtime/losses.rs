@@ -1,7 +1,7 @@
 //! Notices that the store has lost commits, and caches its [`Recovery`].
 //!
 //! A store loses its latest commits, and accepts none while it fails over. If this worker has lost any commit, it has
-//! therefore lost the last one before a pause. It looks for that one before it acts on what it has claimed. A busy
+//! therefore lost the last one before a pause. It looks for that one before it acts on the runs that it has taken. A busy
 //! worker has no pauses, and so makes no additional reads.
 
 use super::profile::Profile;
@@ -47,6 +47,13 @@ struct State {
     had_outage: bool,
 }
 
+impl State {
+    /// Returns whether the copy of the recovery is too old to rely on at this time.
+    fn is_overdue_at(&self, time: Instant) -> bool {
+        self.read + MAX_AGE <= time
+    }
+}
+
 /// One worker's knowledge of lost commits.
 pub(crate) struct Losses {
     /// `None` for a custom store without registers, and without [`Profile::detects_losses`].
@@ -60,13 +67,14 @@ pub(crate) struct Losses {
 
 impl Losses {
     pub(crate) async fn load(store: Arc<dyn Store>, worker: WorkerId, profile: &Profile) -> Result<Losses, StoreError> {
-        let (read, registers) = (Instant::now(), registers::of(&*store).await?);
+        let read = Instant::now();
+        let registers = registers::of(&*store).await?;
         let recovery = match registers {
             Some(registers) => recovery::read(registers).await?.map(Arc::new),
             None => None,
         };
         Ok(Losses {
-            store: (registers.is_some() && profile.detects_losses).then_some(store),
+            store: if registers.is_some() && profile.detects_losses { Some(store) } else { None },
             worker,
             has_recovery: recovery.is_some().into(),
             state: Mutex::new(State {
@@ -94,10 +102,13 @@ impl Losses {
     }
 
     pub(crate) fn note_commit(&self, commit: Commit) {
-        let (mut state, now) = (self.state.lock(), Instant::now());
+        let mut state = self.state.lock();
+        let now = Instant::now();
         let follows_pause = now.duration_since(std::mem::replace(&mut state.seen, now)) >= PAUSE;
-        let previous = state.latest.replace(commit).filter(|_| follows_pause && self.store.is_some());
-        state.suspects.extend(previous);
+        let previous = state.latest.replace(commit);
+        if follows_pause && self.store.is_some() {
+            state.suspects.extend(previous);
+        }
     }
 
     pub(crate) fn note_outage(&self) {
@@ -106,12 +117,14 @@ impl Losses {
 
     /// Has the next verification look for this commit.
     pub(crate) fn suspect(&self, commit: Commit) {
-        self.state.lock().suspects.extend(self.store.is_some().then_some(commit));
+        if self.store.is_some() {
+            self.state.lock().suspects.push(commit);
+        }
     }
 
     /// Returns whether the copy of the recovery is too old to rely on.
     pub(crate) fn is_overdue(&self) -> bool {
-        self.store.is_some() && self.state.lock().read.elapsed() >= MAX_AGE
+        self.store.is_some() && self.state.lock().is_overdue_at(Instant::now())
     }
 
     /// Calls [`Losses::verify`] if the store may have been replaced since the last commit, or if that is overdue.
@@ -119,22 +132,23 @@ impl Losses {
         let requested = Instant::now();
         let is_needed = || {
             let state = self.state.lock();
-            state.read + MAX_AGE <= requested || !state.suspects.is_empty() || state.seen + PAUSE <= requested
+            state.is_overdue_at(requested) || !state.suspects.is_empty() || state.seen + PAUSE <= requested
         };
-        if self.store.is_some() && is_needed() {
-            let _turn = self.verifying.lock().await;
-            if is_needed() {
-                Box::pin(self.verify()).await?;
-            }
+        if self.store.is_none() || !is_needed() {
+            return Ok(());
+        }
+        // After a pause, the worker loads many runs at once. One of them verifies, and the others find it done.
+        let _turn = self.verifying.lock().await;
+        if is_needed() {
+            Box::pin(self.verify()).await?;
         }
         Ok(())
     }
 
     /// Reads the store's recovery, and starts one if a commit is gone.
     pub(crate) async fn verify(&self) -> Result<(), StoreError> {
-        let Some((store, registers)) = self.store.as_deref().and_then(|store| Some((store, store.registers()?))) else {
-            return Ok(());
-        };
+        let Some(store) = self.store.as_deref() else { return Ok(()) };
+        let Some(registers) = store.registers() else { return Ok(()) };
         let (started, mut commits, had_outage) = {
             let state = self.state.lock();
             (Instant::now(), Vec::from_iter(state.suspects.iter().copied().chain(state.latest)), state.had_outage)
@@ -147,7 +161,8 @@ impl Losses {
             if current.as_ref().filter(covers).is_none()
                 && let Some(evidence) = evidence_of_loss(store, commit, had_outage).await?
             {
-                let (since, now) = (last_survivor(store, commit).await?, store.now().await?.max(commit.at));
+                let since = last_survivor(store, commit).await?;
+                let now = store.now().await?.max(commit.at);
                 let start = |earlier: Option<&Recovery>| match earlier.filter(covers) {
                     Some(started) => started.clone(),
                     None => Recovery::new(earlier, since, now, &self.worker.0, &evidence),
@@ -159,7 +174,8 @@ impl Losses {
         }
         let mut state = self.state.lock();
         state.suspects.retain(|suspect| !commits.contains(suspect));
-        (state.seen, state.read) = (state.seen.max(started), state.read.max(started));
+        state.seen = state.seen.max(started);
+        state.read = state.read.max(started);
         state.had_outage &= !had_outage;
         // A concurrent verification may have read a later value.
         let order = |recovery: &Recovery| (recovery.lost.until, recovery.finished, recovery.trusted_sagas.len());
@@ -181,7 +197,10 @@ async fn evidence_of_loss(store: &dyn Store, commit: &Commit, had_outage: bool) 
         _ => return Ok(None),
     };
     let is_removed = found == 0 && store.has_removed_runs(at).await?;
-    Ok((!is_removed).then(|| format!("run {run} had {length} journal entries at {at}, and now has {found}")))
+    if is_removed {
+        return Ok(None);
+    }
+    Ok(Some(format!("run {run} had {length} journal entries at {at}, and now has {found}")))
 }
 
 /// Returns a time before the first lost commit: that of an earlier commit which the store still has.
