@@ -9,7 +9,7 @@
 //! | --- | --- |
 //! | `engine` | [`Engine`] and its builder; starting runs on the local worker; adoption |
 //! | [`replay`] | replays exported journals against a saga's body, for tests |
-//! | `worker` | background loops: claims, lease renewal, limits, schedules, notifications |
+//! | `worker` | background loops: leases, limits, breakers, notifications, and the periodic jobs of `housekeeping` |
 //! | `driver` | executes one leased run: decide, persist, attempt, record |
 //! | [`client`] | [`Client`] and [`Handle`]: starting, signalling and cancelling runs; decisions; status |
 //! | [`runtime`] | in-process state: registered sagas, leases, slots, queues |

@@ -66,13 +66,16 @@ impl<S: SagaType> Replay<'_, S> {
     /// # Errors
     /// Fails if a run does not match the body, a line cannot be parsed, or there is no run of this saga.
     pub fn run(self) -> Result<usize, ReplayError> {
-        let (saga, mut count, mut misfits) = (S::DEFINITION.name, 0, Vec::new());
+        let saga = S::DEFINITION.name;
+        let mut count = 0;
+        let mut misfits = Vec::new();
         for (number, line) in (1..).zip(self.journals.lines()).filter(|(_, line)| !line.trim().is_empty()) {
             match ExportedRun::from_line(line) {
                 Ok(run) if run.row.definition.saga != saga => {}
                 Ok(run) => {
                     count += 1;
-                    let (row, mismatch) = (&run.row, self.replay_run(&run).err());
+                    let row = &run.row;
+                    let mismatch = self.replay_run(&run).err();
                     misfits.extend(
                         mismatch.map(|reason| {
                             format!("run {} ({}, v{}): {reason}", row.run, row.key, row.definition.version)
@@ -175,6 +178,9 @@ fn since_numbers(body: &SinceCalls, part: &str, is_inside: bool) -> BTreeSet<u32
     if let Some((name, _, body)) = body.versioned {
         return since_numbers(body, part, name == part);
     }
-    let nested = body.parts.iter().flat_map(|nested| since_numbers(nested, part, is_inside));
-    body.own.iter().copied().filter(|_| is_inside).chain(nested).collect()
+    let mut numbers = BTreeSet::from_iter(body.parts.iter().flat_map(|nested| since_numbers(nested, part, is_inside)));
+    if is_inside {
+        numbers.extend(body.own.iter().copied());
+    }
+    numbers
 }

@@ -70,7 +70,8 @@ impl fmt::Display for Amounts {
 
 /// Sums the amounts of the runs that match `query`. Reads the journal of each open or abandoned run.
 pub async fn total(store: &dyn Store, encoding: &Encoding, mut query: RunQuery) -> Result<Amounts, StoreError> {
-    let (mut total, all) = (Amounts::default(), State::ALL.into_iter());
+    let mut total = Amounts::default();
+    let all = State::ALL.into_iter();
     let wanted = all.filter(|state| query.filter.states.is_empty() || query.filter.states.contains(state));
     // Two queries, so that each can use its index.
     let (abandoned, open): (Vec<State>, Vec<State>) =

@@ -31,8 +31,8 @@ impl Client {
             && !page.is_empty()
         {
             for row in page.into_iter().filter(&is_selected) {
-                let (item, once) =
-                    (self.directive_item(row.run, directive, by)?, Some(format!("run {} {cause}", row.run)));
+                let item = self.directive_item(row.run, directive, by)?;
+                let once = Some(format!("run {} {cause}", row.run));
                 match self.post(InboxPost { once, ..item }).await {
                     Ok(_) | Err(ClientError::Refused(_)) => {}
                     Err(error) => return Err(error),
@@ -54,7 +54,8 @@ impl Client {
     /// Returns the directives in a run's inbox, with their item numbers.
     #[doc(hidden)]
     pub async fn directives(&self, id: RunId) -> Result<Vec<(u64, Directive)>, ClientError> {
-        let (mut directives, mut after) = (Vec::new(), 0);
+        let mut directives = Vec::new();
+        let mut after = 0;
         loop {
             let page = self.store.inbox(id, after, limits::LONGEST_BATCH).await?;
             let items = page.iter().filter_map(|stored| codec::decode_item(stored, self.encoding()).ok());

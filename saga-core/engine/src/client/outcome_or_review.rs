@@ -47,7 +47,8 @@ impl UntypedHandle {
     }
 
     async fn review(&self) -> Result<Status, ClientError> {
-        let (definition, mut poller) = (self.saga, StorePoller::new(&*self.client.store));
+        let definition = self.saga;
+        let mut poller = StorePoller::new(&*self.client.store);
         // The review may belong to a child, so an update of any run may matter.
         let has_children = definition.children().next().is_some();
         loop {

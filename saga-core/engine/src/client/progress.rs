@@ -80,7 +80,8 @@ impl RunProgress {
     #[doc(alias = "shown_state")]
     pub fn published_state<S: Shows<Shown>, Shown: Journaled>(&self) -> Result<Option<Shown>, ClientError> {
         if !self.is::<S>() {
-            let (run, found) = (self.status.run, self.status.saga.clone());
+            let run = self.status.run;
+            let found = self.status.saga.clone();
             return Err(ClientError::OtherSaga { run, found, expected: S::DEFINITION.name });
         }
         Ok(self.published_state.as_ref().map(|state| state.read()).transpose()?)
@@ -108,7 +109,9 @@ impl UntypedHandle {
         Box::pin(async move {
             let client = &self.client;
             // Breadth first. `rows` and `parents` also hold the runs that have no node yet.
-            let (mut rows, mut parents, mut nodes) = (vec![self.row().await?], vec![0], Vec::new());
+            let mut rows = vec![self.row().await?];
+            let mut parents = vec![0];
+            let mut nodes = Vec::new();
             let mut context = None;
             while nodes.len() < rows.len() {
                 let batch: Vec<RunRow> = rows[nodes.len()..].iter().take(BATCH).cloned().collect();
@@ -117,7 +120,7 @@ impl UntypedHandle {
                 }
                 let runs = codec::load_many(&*client.store, client.encoding(), &batch).await?;
                 for (row, run) in batch.into_iter().zip(runs) {
-                    let context = context.as_ref().filter(|_| StatusContext::is_needed_for(&row));
+                    let context = if StatusContext::is_needed_for(&row) { context.as_ref() } else { None };
                     let mut node = client.progress_of(row, run.as_ref(), context).await?;
                     for child in run.as_ref().map(children).unwrap_or_default() {
                         let has_room = rows.len() < RunProgress::MAX_RUNS;
@@ -182,7 +185,8 @@ impl Client {
 
     /// Returns whether an open review asks for a signal of the run. Only the store knows: the journal has no entry.
     async fn asks_a_person(&self, status: &Status) -> Result<bool, ClientError> {
-        let (tenant, key) = (Some(status.tenant.clone()), Some(status.key.clone()));
+        let tenant = Some(status.tenant.clone());
+        let key = Some(status.key.clone());
         let filter = RunFilter { tenant, key, reason: Some(Reason::AnswerWanted), ..RunFilter::default() };
         Ok(!self.store.list(filter, Page::first(1)).await?.is_empty())
     }
@@ -215,8 +219,10 @@ fn children(run: &Run) -> Vec<RunId> {
 }
 
 fn awaited_signals(run: &Run) -> Vec<String> {
-    let waits = run.open_waits().filter(|_| run.phase == RunPhase::Forward);
-    let names = waits.filter_map(|(_, wait)| match &wait.kind {
+    if run.phase != RunPhase::Forward {
+        return Vec::new();
+    }
+    let names = run.open_waits().filter_map(|(_, wait)| match &wait.kind {
         // The stored name ends with the value that the wait matches, in brackets.
         WaitKind::Signal { name, .. } => name.split('[').next(),
         WaitKind::Sleep { .. } => None,

@@ -27,7 +27,8 @@ pub(crate) async fn decide(
     let mut attempts = 1;
     loop {
         let (row, prepared) = prepare(client, run, &decision, by, note).await?;
-        let (review, decided) = (QUARANTINE_REVIEW, decision.clone());
+        let review = QUARANTINE_REVIEW;
+        let decided = decision.clone();
         let command = Command::Decide { review, decision: decided, by: by.to_owned(), note: note.to_owned() };
         match client.post(client.item(run, InboxKind::Aside(prepared), command, by, note)?).await {
             Ok(_) if decision == Decision::Abandon => {
@@ -102,7 +103,8 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
 
 /// Returns the calls whose effects may remain, using only the kind and call number that are stored with each entry.
 async fn possibly_left(store: &dyn Store, run: RunId) -> Result<Vec<CallNumber>, StoreError> {
-    let (mut left, mut after) = (BTreeSet::new(), 0);
+    let mut left = BTreeSet::new();
+    let mut after = 0;
     loop {
         let page = store.journal(run, after, limits::LONGEST_BATCH).await?;
         for entry in &page {

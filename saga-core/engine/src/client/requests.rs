@@ -91,7 +91,8 @@ impl UntypedHandle {
         mut may_be_old: bool,
     ) -> ClientFuture<'_, Payload> {
         Box::pin(async move {
-            let (client, mut poller) = (&self.client, StorePoller::new(&*self.client.store));
+            let client = &self.client;
+            let mut poller = StorePoller::new(&*self.client.store);
             if may_be_old && client.store.deduplication().is_none() {
                 run = client.find_receiving_turn(run, number).await?;
             }
@@ -135,7 +136,8 @@ impl Client {
         number: u64,
         deadline: Instant,
     ) -> Result<Option<Result<Payload, &'static str>>, ClientError> {
-        let (mut tracker, mut poller) = (RequestTracker::at(run, number, true), StorePoller::new(&*self.store));
+        let mut tracker = RequestTracker::at(run, number, true);
+        let mut poller = StorePoller::new(&*self.store);
         loop {
             match tracker.catch_up(self).await? {
                 Some(RequestResult::Answered(answer)) => return Ok(Some(Ok(answer))),
@@ -218,8 +220,11 @@ impl RequestTracker {
             }
             if is_last {
                 let is_lost = was_taken && self.received.is_none();
-                let lost =
-                    is_lost.then_some(RequestResult::Unanswered("the turn that received it has ended and was removed"));
+                let lost = if is_lost {
+                    Some(RequestResult::Unanswered("the turn that received it has ended and was removed"))
+                } else {
+                    None
+                };
                 let answered = self.answer.take().map(|(_, answer)| RequestResult::Answered(answer));
                 return Ok(answered.or(self.end.take()).or(lost));
             }

@@ -202,7 +202,8 @@ impl UntypedStart {
 
     /// Takes the owner from the client's engine. Fails if it would execute this start with the code of a namesake.
     pub(crate) fn on(mut self, client: &Client) -> Result<UntypedStart, ClientError> {
-        let (sagas, wanted) = (&client.local_sagas, (&self.row.saga, self.row.version));
+        let sagas = &client.local_sagas;
+        let wanted = (&self.row.saga, self.row.version);
         // They are sorted by name and version.
         let later = sagas[sagas.partition_point(|(row, ..)| (&row.saga, row.version) < wanted)..].iter();
         let mut candidates = later.take_while(|(row, ..)| (&row.saga, row.version) == wanted);
@@ -266,7 +267,7 @@ pub(crate) struct StartCopy(Box<(UntypedStart, StartOptions)>);
 
 impl StartCopy {
     pub(crate) fn of(start: &UntypedStart, options: &StartOptions) -> Option<StartCopy> {
-        options.key.is_some().then(|| StartCopy(Box::new((start.clone(), options.clone()))))
+        if options.key.is_some() { Some(StartCopy(Box::new((start.clone(), options.clone())))) } else { None }
     }
 }
 
@@ -286,8 +287,12 @@ impl Client {
     }
 
     fn enqueue(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
-        let (copy, used_seed) = (StartCopy::of(&start, &options), start.seed);
-        let (saga, reader, delay, or_existing) = (start.saga, start.reader, options.delay, start.or_existing);
+        let copy = StartCopy::of(&start, &options);
+        let used_seed = start.seed;
+        let saga = start.saga;
+        let reader = start.reader;
+        let delay = options.delay;
+        let or_existing = start.or_existing;
         let prepared = start.prepare_for(&self, options).map(|(PreparedRun { new, run, .. }, owner_lookup)| {
             (new, owner_lookup, StartRequest { inputs: run.inputs, reader, delay, or_existing })
         });

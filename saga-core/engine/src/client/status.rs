@@ -84,13 +84,15 @@ impl StatusContext {
 
     /// Reads the store's clock, any problem that blocks writes, the live workers and the paused sagas.
     pub async fn of(store: &dyn Store) -> Result<StatusContext, StoreError> {
-        let (now, trouble) = (store.now().await?, store.trouble().await?);
+        let now = store.now().await?;
+        let trouble = store.trouble().await?;
         let mut invocations = LastInvocations::new();
         if trouble.is_some() {
             // The other queries may fail on an unhealthy store.
             return Ok(StatusContext { now, workers: Vec::new(), paused: Vec::new(), trouble, invocations });
         }
-        let (workers, paused) = (store.workers().await?, store.paused().await?);
+        let workers = store.workers().await?;
+        let paused = store.paused().await?;
         if workers.is_empty() {
             // A database role that cannot read registers still gets a status.
             invocations = invocations::recent(store, now).await.unwrap_or_default();
@@ -125,11 +127,12 @@ impl Status {
     #[doc(hidden)]
     pub fn from_row(row: RunRow, context: Option<&StatusContext>) -> Status {
         let external_reason = external_reason(&row, context);
-        let is_sleeping = external_reason.is_none() && row.worker.is_none() && !row.state.is_terminal();
-        let why = external_reason.or_else(|| row.why.clone().filter(|_| !row.state.is_terminal()));
+        let is_open = !row.state.is_terminal();
+        let is_sleeping = external_reason.is_none() && row.worker.is_none() && is_open;
+        let why = if external_reason.is_none() && is_open { row.why.clone() } else { external_reason };
         let cancellable = may_be_cancellable(&row);
         let paused = ListedState::of(&row) == ListedState::Paused;
-        let quarantined = row.quarantined.filter(|_| !row.state.is_terminal());
+        let quarantined = if is_open { row.quarantined } else { None };
         Status {
             run: row.run,
             tenant: row.tenant,
@@ -143,7 +146,7 @@ impl Status {
             paused,
             retrying: Vec::new(),
             error: row.error,
-            until: row.due.filter(|_| is_sleeping),
+            until: if is_sleeping { row.due } else { None },
             cancellable,
             past_pivot: row.past_pivot,
             cancel_requested: row.cancel_requested,

@@ -139,8 +139,10 @@ impl Client {
         if definition.saga != saga.name {
             return Err(ClientError::OtherSaga { run, found: definition.saga, expected: saga.name });
         }
-        let (client, key) = (self.clone(), rules::original_key(&key, run).to_owned());
-        let (origin, ignored) = (Origin::Existing, Ignored::default());
+        let client = self.clone();
+        let key = rules::original_key(&key, run).to_owned();
+        let origin = Origin::Existing;
+        let ignored = Ignored::default();
         Ok(UntypedHandle { client, saga, run, definition, tenant, key, origin, ignored, first_turn: None })
     }
 }
@@ -168,7 +170,8 @@ impl UntypedHandle {
             let is_local = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
             // The shared poll is cheaper than reading the row, but needs a runtime and cannot follow a saga's turns.
             let mut needs_row = self.saga.is_endless() || tokio::runtime::Handle::try_current().is_err();
-            let (mut run, mut was_local) = (self.run, false);
+            let mut run = self.run;
+            let mut was_local = false;
             loop {
                 let ending = completions.subscribe(run);
                 // A local driver announces the end. For any other run, poll the store.
@@ -232,8 +235,12 @@ impl UntypedHandle {
             _ => store.find(&self.tenant, &self.key).await?.filter(|row| row.definition.saga == self.definition.saga),
         };
         let row = row.ok_or(Refused::NoSuchRun(self.run))?;
+        let first_turn = match self.first_turn {
+            None if needs_proof || self.origin == Origin::Created => Some(self.run),
+            known => known,
+        };
         if row.run != self.run
-            && let Some(ours) = self.first_turn.or((needs_proof || self.origin == Origin::Created).then_some(self.run))
+            && let Some(ours) = first_turn
             && self.client.first_turn_of(row.run).await?.map_or(needs_proof, |theirs| theirs != ours)
         {
             // The key belongs to an unrelated run: this handle's saga has ended and was purged.

@@ -168,7 +168,8 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
 
     /// Refuses the adoption if the saga calls another step with the name of `T`.
     fn check_step<T: Step>(&mut self) {
-        let (given, mut table) = (Identity::of::<T>(T::CONTRACT.name), StepTable::new());
+        let given = Identity::of::<T>(T::CONTRACT.name);
+        let mut table = StepTable::new();
         S::register(&mut table);
         if let Err(clash) = table.types.steps.iter().try_for_each(|called| given.check_apart(*called, "step")) {
             self.untyped.known = Err(clash.into());
@@ -268,8 +269,10 @@ impl UntypedAdoption {
         let known = known?;
         let has_once = engine.worker.shared.registry.serving(start.saga).is_some_and(|saga| !saga.once.is_empty());
         let prepared = start.on(engine.client)?.prepare(options, &Encoding::default(), Timestamp(0))?;
-        let (new, mut inputs) = (prepared.new, prepared.run.inputs);
-        let (id, store) = (new.run, Arc::new(MemoryStore::new()));
+        let new = prepared.new;
+        let mut inputs = prepared.run.inputs;
+        let id = new.run;
+        let store = Arc::new(MemoryStore::new());
         let remaining = Arc::new(Mutex::new(VecDeque::from(known.clone())));
         let sandbox =
             engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, remaining: remaining.clone() }));
@@ -283,7 +286,8 @@ impl UntypedAdoption {
         let encoding = engine.client.encoding();
         let mut adopted: Option<Run> = None;
         let mut encoded = Vec::new();
-        let (mut remaining, mut received) = (known.iter(), 0);
+        let mut remaining = known.iter();
+        let mut received = 0;
         // Whether the body has reached a call that the workers have to make.
         let mut is_past_evidence = false;
         for (at, mut entry) in entries? {
@@ -301,7 +305,8 @@ impl UntypedAdoption {
                 _ if is_past_evidence => continue,
                 Entry::StepIntended { step, key, worker, .. } if let Some(known) = remaining.next() => {
                     debug_assert_eq!(known.step, step.as_str());
-                    (*key, *worker) = (Some(known.key.clone()), None);
+                    *key = Some(known.key.clone());
+                    *worker = None;
                 }
                 // Drop the attempts that the sandbox made for a step with an unknown outcome.
                 Entry::AttemptStarted { .. } | Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => continue,
@@ -351,7 +356,8 @@ async fn await_replay(
     signals: usize,
 ) -> Result<Vec<(Timestamp, Entry)>, ClientError> {
     let deadline = Instant::now() + REPLAY_TIMEOUT;
-    let (mut previous_len, applied) = (0, known.iter().filter(|known| known.output.is_some()).count());
+    let mut previous_len = 0;
+    let applied = known.iter().filter(|known| known.output.is_some()).count();
     loop {
         let row = store.run(id).await?;
         let stored = store.journal(id, 0, limits::LONGEST_BATCH).await?;

@@ -293,7 +293,8 @@ impl EngineBuilder<()> {
                 inherit_timeouts(saga, &row.machine, now);
             }
         }
-        let (worker, rows) = (WorkerId::fresh(&self.settings.name), self.registry.rows());
+        let worker = WorkerId::fresh(&self.settings.name);
+        let rows = self.registry.rows();
         let other_fingerprints = self.store.enroll(&worker, rows, self.settings.lease).await?;
         if other_fingerprints.iter().any(|open| *open > 0)
             && let Some(conflict) = others.conflict(reader, &self.registry).await?

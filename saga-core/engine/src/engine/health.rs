@@ -64,7 +64,8 @@ pub enum HealthProblem {
 
 impl EngineHealth {
     pub(super) fn of(shared: &Shared) -> EngineHealth {
-        let (observed, settings) = (shared.vitals.snapshot(), &shared.settings);
+        let observed = shared.vitals.snapshot();
+        let settings = &shared.settings;
         let mut problems = Vec::new();
         if shared.is_stopping() {
             problems.push(HealthProblem::Stopped);
@@ -78,9 +79,11 @@ impl EngineHealth {
             }
             let timeout = STORE_TIMEOUT.min(settings.lease / 2);
             let hangs = observed.waiting_since.is_some_and(|since| since.elapsed() >= timeout);
-            let error = observed.store_errors.into_values().next();
-            let error = error.or_else(|| hangs.then(|| format!("no response within {timeout:?}")));
-            problems.extend(error.map(|error| HealthProblem::StoreUnavailable { error }));
+            if let Some(error) = observed.store_errors.into_values().next() {
+                problems.push(HealthProblem::StoreUnavailable { error });
+            } else if hangs {
+                problems.push(HealthProblem::StoreUnavailable { error: format!("no response within {timeout:?}") });
+            }
             let without_worker = observed.without_worker.into_iter();
             problems.extend(without_worker.map(|((saga, version), runs)| HealthProblem::RunsWithoutWorker {
                 saga,

@@ -140,8 +140,12 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
 
 impl<'a> UntypedEngine<'a> {
     fn start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'a, UntypedHandle> {
-        let (shared, client) = (&self.worker.shared, self.client.clone());
-        let (saga, reader, definition, or_existing) = (start.saga, start.reader, &start.row, start.or_existing);
+        let shared = &self.worker.shared;
+        let client = self.client.clone();
+        let saga = start.saga;
+        let reader = start.reader;
+        let definition = &start.row;
+        let or_existing = start.or_existing;
         // If the tenant has a limit, enqueue the run: only the store knows how many runs of the tenant are in flight.
         let tenant = options.tenant.as_deref().unwrap_or_default();
         let is_limited = shared.settings.tenants.of(tenant).is_some();
@@ -171,8 +175,8 @@ impl<'a> UntypedEngine<'a> {
             // The block keeps the prepared run out of the future's state.
             let (handle, inputs, created) = {
                 let prepared = start.on(&client)?.prepare(options, client.encoding(), shared.clock.now())?;
-                let (handle, inputs) =
-                    (UntypedHandle::of_new_run(client, saga, &prepared.new), prepared.run.inputs.clone());
+                let handle = UntypedHandle::of_new_run(client, saga, &prepared.new);
+                let inputs = prepared.run.inputs.clone();
                 (handle, inputs, spawn_driver(self.worker, prepared, registered, slot))
             };
             let existing = match created.await? {
@@ -198,7 +202,8 @@ fn spawn_driver(
     slot: Slot,
 ) -> impl Future<Output = Result<CreateResult, StoreError>> + use<> {
     let PreparedRun { new, first, run } = prepared;
-    let (leases, length) = (&worker.shared.leases, worker.shared.settings.lease);
+    let leases = &worker.shared.leases;
+    let length = worker.shared.settings.lease;
     let lease = leases.add(run.id, 1, 0, Instant::now(), length);
     lease.hold_slot(slot);
     let guard = leases.guard(run.id, &lease);

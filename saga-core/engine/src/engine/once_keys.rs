@@ -56,7 +56,8 @@ pub(crate) async fn find_changes(shared: &Shared) {
 }
 
 async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError> {
-    let (mut unchanged, mut unclaimed) = (BTreeSet::from_iter(saga.once.iter().copied()), None);
+    let mut unchanged = BTreeSet::from_iter(saga.once.iter().copied());
+    let mut unclaimed = None;
     let current = current_steps(saga);
     for id in latest_runs(shared, saga).await? {
         let run = match codec::load(&*shared.store, &shared.encoding, id).await {
@@ -93,16 +94,16 @@ async fn search(shared: &Shared, saga: &RegisteredSaga) -> Result<(), StoreError
 /// Returns the step of the run's first effect without a claim, unless another run has claimed that key since.
 async fn unprotected_step(shared: &Shared, saga: &RegisteredSaga, run: &Run) -> Result<Option<String>, StoreError> {
     let Some((_, step)) = once::unclaimed(run, &saga.once).next() else { return Ok(None) };
-    let is_protected = match key_of(saga, &step.step, run, step) {
-        Some(key) => is_claimed(shared, &key).await?,
+    let is_protected = match once_key_of(saga, &step.step, run, step) {
+        Some(once_key) => is_claimed(shared, &once_key).await?,
         None => false,
     };
-    Ok((!is_protected).then(|| step.step.clone()))
+    if is_protected { Ok(None) } else { Ok(Some(step.step.clone())) }
 }
 
-async fn is_claimed(shared: &Shared, key: &str) -> Result<bool, StoreError> {
+async fn is_claimed(shared: &Shared, once_key: &str) -> Result<bool, StoreError> {
     let Some(store) = shared.store.registers() else { return Ok(false) };
-    Ok(registers::read(store, &once::register_name(key)).await?.is_some())
+    Ok(registers::read(store, &once::register_name(once_key)).await?.is_some())
 }
 
 /// Returns the steps with which a new run makes a call like this one: its own step, or those that have replaced it.
@@ -165,11 +166,11 @@ async fn is_reported(
 
 /// Returns `None` if the step `name` cannot read the call's inputs.
 fn has_same_key(saga: &RegisteredSaga, name: &str, run: &Run, call: CallNumber, step: &StepState) -> Option<bool> {
-    Some(key_of(saga, name, run, step)? == run.claim(call)?.key)
+    Some(once_key_of(saga, name, run, step)? == run.claim(call)?.key)
 }
 
 /// Returns the key that the step `name` computes from the inputs of a call, if it can read them.
-fn key_of(saga: &RegisteredSaga, name: &str, run: &Run, step: &StepState) -> Option<String> {
+fn once_key_of(saga: &RegisteredSaga, name: &str, run: &Run, step: &StepState) -> Option<String> {
     let once = saga.steps.extras.get(name)?.once?;
     let evidence = run.outputs(step.needs.iter().chain(&step.consumes));
     let inputs = InputReader::new(run.id, &step.inputs, &evidence).ok()?;

@@ -94,7 +94,8 @@ impl LocalBreaker {
         // Probes are too rare to reach the threshold, so the first one that fails after a maintenance window is enough.
         let overruns_window = open.is_some_and(|outage| outage.trigger.is_none() && outage.is_current(started));
         if overruns_window || state.failures >= self.declared.failure_threshold {
-            (state.failures, state.unsaved.trigger) = (0, Some(trigger()));
+            state.failures = 0;
+            state.unsaved.trigger = Some(trigger());
             state.set_outage(state.outage.as_deref().cloned());
             self.changed.notify_one();
         }
@@ -164,7 +165,8 @@ impl QueuePlace for BreakerWaiter {
 
     fn name(&self) -> String {
         let BreakerWaiter { breaker, demand, tenant, since, run, fence, inbox_seen } = self;
-        let (prefix, section) = (BreakerWaiter::prefix(breaker, demand.lane), section(tenant));
+        let prefix = BreakerWaiter::prefix(breaker, demand.lane);
+        let section = section(tenant);
         format!("{prefix}{section}{:020} {run} {fence} {inbox_seen}", since.0)
     }
 

@@ -87,7 +87,8 @@ impl Awaited {
             None => {
                 let pause = PAUSE_PER_RUN.saturating_mul(u32::try_from(self.runs.len()).unwrap_or(u32::MAX));
                 // A timer would round a shorter pause up to a millisecond.
-                let rested = self.polled.filter(|_| pause >= Duration::from_millis(1)).map(|polled| polled + pause);
+                let rested =
+                    if pause >= Duration::from_millis(1) { self.polled.map(|polled| polled + pause) } else { None };
                 let at = rested.into_iter().chain(self.wakeups.not_before()).fold(now, Instant::max);
                 self.runs.values_mut().for_each(|subscription| subscription.next = subscription.next.min(at));
             }
@@ -228,7 +229,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn long_waits_are_polled_in_batches() {
-        let (waiters, mut polls) = (CompletionWaiters::default(), 0);
+        let waiters = CompletionWaiters::default();
+        let mut polls = 0;
         let mut waiting = Vec::new();
         for _ in 0..300 {
             waiting.push(waiters.subscribe(RunId::fresh()));

@@ -27,6 +27,7 @@ impl<T: Clone> Finding<T> {
     pub(crate) fn report(&self, call: (RunId, CallNumber)) -> Option<T> {
         let mut found = self.0.lock();
         let found = found.as_mut()?;
-        (*found.reported_by.get_or_insert(call) == call).then(|| found.value.clone())
+        let first = *found.reported_by.get_or_insert(call);
+        if first == call { Some(found.value.clone()) } else { None }
     }
 }

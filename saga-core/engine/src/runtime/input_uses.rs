@@ -21,9 +21,13 @@ impl InputUses {
             }
             _ => false,
         };
-        let parameters = self.parameters.iter().filter(|_| definition.redacts());
-        let shown =
-            parameters.filter(|(name, uses)| uses.iter().all(is_shown) && definition.redactor_of(&[name]).is_none());
+        if !definition.redacts() {
+            return Default::default();
+        }
+        let shown = self
+            .parameters
+            .iter()
+            .filter(|(name, uses)| uses.iter().all(is_shown) && definition.redactor_of(&[name]).is_none());
         shown.map(|(name, _)| (*name).to_owned()).collect()
     }
 }

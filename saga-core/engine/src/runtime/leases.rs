@@ -293,7 +293,9 @@ mod tests {
 
     #[test]
     fn guard_frees_its_slot_after_the_run_is_reclaimed() {
-        let (leases, slots, run) = (Arc::new(HeldLeases::default()), Slots::new(2, 1), RunId::fresh());
+        let leases = Arc::new(HeldLeases::default());
+        let slots = Slots::new(2, 1);
+        let run = RunId::fresh();
         let claimed = |fence| {
             let lease = leases.add(run, fence, 0, Instant::now(), Duration::from_secs(9));
             lease.hold_slot(slots.try_unassigned().unwrap());
@@ -309,9 +311,11 @@ mod tests {
 
     #[test]
     fn creator_does_not_remove_the_lease_of_the_first_claim() {
-        let (leases, run) = (Arc::new(HeldLeases::default()), RunId::fresh());
+        let leases = Arc::new(HeldLeases::default());
+        let run = RunId::fresh();
         let held = || leases.guard(run, &leases.add(run, 1, 0, Instant::now(), Duration::from_secs(9)));
-        let (creator, _claim) = (held(), held());
+        let creator = held();
+        let _claim = held();
         drop(creator);
         assert!(leases.has(run));
     }

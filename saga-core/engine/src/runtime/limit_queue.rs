@@ -239,7 +239,8 @@ impl Queue {
 
     /// Returns how many attempts the queue can be expected to admit within [`RECENT`].
     pub(crate) fn pace(&self) -> usize {
-        let (mut state, now) = (self.state.lock(), Instant::now());
+        let mut state = self.state.lock();
+        let now = Instant::now();
         while state.admitted.pop_front_if(|at| *at + RECENT <= now).is_some() {}
         // A rate with a long period admits a burst, and then nothing.
         if self.limit().rate.is_some_and(|(_, period)| period > RECENT) { 0 } else { state.admitted.len() }
@@ -293,7 +294,8 @@ impl Queue {
     }
 
     pub(crate) fn snapshot(&self) -> Snapshot {
-        let (mut state, now) = (self.state.lock(), Instant::now());
+        let mut state = self.state.lock();
+        let now = Instant::now();
         let is_busy = state.streak(now) >= BUSY_AFTER;
         if !is_busy || !state.are_spares_valid(now) {
             state.spares = 0;
@@ -302,7 +304,8 @@ impl Queue {
         let wanted_spares = if needs_spares { self.max_spares() - state.spares } else { 0 };
         while state.sent.pop_front_if(|(until, _)| *until <= now).is_some() {}
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-        let (sent, group) = (state.sent.len(), state.sent.len().div_ceil(MAX_EXPIRIES).max(1));
+        let sent = state.sent.len();
+        let group = state.sent.len().div_ceil(MAX_EXPIRIES).max(1);
         let expiry = |first: usize| {
             let size = group.min(sent - first);
             (state.sent[first + size - 1].1, count(size))
@@ -328,7 +331,8 @@ impl Queue {
     /// keep waiting.
     pub(crate) fn admit(&self, attempts: u32, spares: u32, snapshot: &Snapshot) {
         let state = &mut *self.state.lock();
-        (state.spares, state.confirmed) = (state.spares + spares, Some(snapshot.taken_at));
+        state.spares += spares;
+        state.confirmed = Some(snapshot.taken_at);
         for admitted in 0..attempts + state.spares {
             let Some(run) = state.pop_next() else { break };
             state.spares -= u32::from(admitted >= attempts);
@@ -461,7 +465,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_a_busy_queue_of_a_large_limit_with_a_short_period_reserves_permits() {
-        let (bank, second) = (Limit::named("bank"), Duration::from_secs(1));
+        let bank = Limit::named("bank");
+        let second = Duration::from_secs(1);
         let reserved = |limit, attempts| after(limit, attempts).snapshot().usage.under_way;
         assert_eq!(reserved(bank.rate(1_000, second), BUSY_AFTER), 62);
         assert_eq!(reserved(bank.rate(1_000, second), BUSY_AFTER - 1), 0);

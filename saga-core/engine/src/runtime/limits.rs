@@ -66,7 +66,7 @@ impl Limits {
 
     fn declared(&self, id: &QueueId) -> Option<Limit> {
         let declared = self.declared.get(id.limit.as_str())?;
-        (declared.has_keys == id.key.is_some()).then_some(declared.limit)
+        if declared.has_keys == id.key.is_some() { Some(declared.limit) } else { None }
     }
 
     /// Returns the limit that applies to a queue, or `None` if this worker's steps cannot use that queue.
@@ -111,10 +111,14 @@ impl Limits {
 
     /// Reads the settings of operators, and applies them to the open queues.
     pub(crate) async fn read_settings(&self, store: &dyn Store) -> Result<(), StoreError> {
-        let Some(registers) = store.registers().filter(|_| !self.is_empty()) else { return Ok(()) };
+        if self.is_empty() {
+            return Ok(());
+        }
+        let Some(registers) = store.registers() else { return Ok(()) };
         let settings = LimitSetting::read_all(registers).await?.into_iter();
         let settings = settings.map(|setting| (QueueId::new(&setting.limit, setting.key.as_deref()), setting.size));
-        let (settings, state) = (settings.collect(), &mut *self.state.lock());
+        let settings = settings.collect();
+        let state = &mut *self.state.lock();
         if state.settings != settings {
             state.settings = settings;
             for (id, queue) in &state.queues {

@@ -11,7 +11,8 @@ impl Registry {
     /// Logs at most one line for each saga name.
     pub(crate) fn warn_of_other_paths(&self, stored: &[DescriptionRow]) {
         for saga in self.latest_versions() {
-            let (name, path) = (saga.definition.name, saga.identity.path());
+            let name = saga.definition.name;
+            let path = saga.identity.path();
             if let Some(earlier) = self.other_path(name, stored) {
                 // Users' log filters match this message, so it must not change.
                 warn!(

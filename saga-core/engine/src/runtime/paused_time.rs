@@ -101,7 +101,8 @@ impl ClockMonitor {
             return;
         }
         let Ok(now) = store.now().await else { return };
-        (self.real, self.runtime) = (Instant::now(), tokio::time::Instant::now());
+        self.real = Instant::now();
+        self.runtime = tokio::time::Instant::now();
         let Some(before) = self.store.replace(now) else { return };
         let follows = now.since(before) >= skipped / 2;
         paused_time.is_paused.store(follows, Ordering::Relaxed);
@@ -116,6 +117,7 @@ impl ClockMonitor {
         }
         // The runtime does not skip time while a blocking task runs.
         let _ = tokio::task::spawn_blocking(move || std::thread::sleep(poll)).await;
-        (self.real, self.runtime) = (Instant::now(), tokio::time::Instant::now());
+        self.real = Instant::now();
+        self.runtime = tokio::time::Instant::now();
     }
 }

@@ -81,7 +81,7 @@ impl WakeupPacer {
     /// Records whether the poll after a wakeup found anything.
     pub(crate) fn record(&mut self, was_useful: bool) {
         let recent = self.misses.filter(|(_, last)| last.elapsed() < 2 * MAX_PAUSE).map_or(0, |(count, _)| count);
-        self.misses = (!was_useful).then(|| (recent.saturating_add(1), Instant::now()));
+        self.misses = if was_useful { None } else { Some((recent.saturating_add(1), Instant::now())) };
     }
 
     /// Returns the earliest time for the next poll, if there is a pause.
@@ -105,7 +105,8 @@ mod tests {
     use super::*;
 
     async fn wakeups_in_a_second(pacer: &mut WakeupPacer, are_useful: bool) -> u32 {
-        let (end, mut count) = (Instant::now() + Duration::from_secs(1), 0);
+        let end = Instant::now() + Duration::from_secs(1);
+        let mut count = 0;
         while Instant::now() < end {
             pacer.pace(tokio::time::sleep(Duration::from_millis(1))).await;
             pacer.record(are_useful);

@@ -84,7 +84,8 @@ impl RegisteredSaga {
         S::register(&mut steps);
         let types = std::mem::take(&mut steps.types);
         let steps = steps.bind(environment);
-        let (signals, once) = (signals_of::<S>(), steps.names_with(|extras| extras.once.is_some()));
+        let signals = signals_of::<S>();
+        let once = steps.names_with(|extras| extras.once.is_some());
         RegisteredSaga {
             definition: definition_of::<S>(),
             raised_timeouts: BTreeMap::new(),
@@ -178,7 +179,8 @@ impl RegisteredSaga {
 /// Returns whether a body of this version needs the run's history. Without one, `since` is always true, and the journal
 /// of a run with earlier rules may rely on that.
 pub(crate) fn needs_history(run: &Run, version: u32, has_parts: bool) -> bool {
-    has_parts && run.rules >= RulesVersion::SINCE_IN_PARTS || run.version != version || !run.withdrawn().is_empty()
+    let has_since_in_parts = has_parts && run.rules >= RulesVersion::SINCE_IN_PARTS;
+    has_since_in_parts || run.version != version || !run.withdrawn().is_empty()
 }
 
 /// Stores the descriptions from `Registry::described`, merged with those already in the store.
@@ -260,7 +262,8 @@ impl Registry {
             if let Some(saga) = self.sagas.get_mut(&row).and_then(Arc::get_mut)
                 && (saga.exclusive.is_none() || saga.inherits_exclusive)
             {
-                (saga.exclusive, saga.inherits_exclusive) = (later, later.is_some());
+                saga.exclusive = later;
+                saga.inherits_exclusive = later.is_some();
             }
         }
     }
@@ -408,7 +411,8 @@ impl Registry {
             )
         };
         let step_notes = |(name, extras): (&&str, &Extras)| {
-            let (has_worth, link) = (extras.amount.is_some(), extras.link.map(str::to_owned));
+            let has_worth = extras.amount.is_some();
+            let link = extras.link.map(str::to_owned);
             ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
         };
         let limit_notes =
@@ -421,7 +425,7 @@ impl Registry {
             priority: saga.priority,
             is_coded: false,
             origin: Some(Origin::new(saga.identity.path())),
-            configured_owner: saga.has_configured_owner.then(|| saga.definition.owner.to_owned()),
+            configured_owner: if saga.has_configured_owner { Some(saga.definition.owner.to_owned()) } else { None },
             revision: Some(saga.revision()),
             is_exclusive: Some(saga.exclusive.is_some()),
             success_edges: (0..)
@@ -436,7 +440,7 @@ impl Registry {
                 saga.input_uses.unredacted(saga.definition)
             },
             revealed: saga.revealed.clone(),
-            continued_by: saga.is_continued().then_some(saga.definition.version),
+            continued_by: if saga.is_continued() { Some(saga.definition.version) } else { None },
             signal_notes: saga.signals.iter().map(signal_notes).collect(),
             step_notes: saga.steps.extras.iter().map(step_notes).collect(),
             limits: saga.limits().map(limit_notes).collect(),
@@ -465,14 +469,24 @@ impl Registry {
 
     /// Returns the limits of all steps by name, or `None` if two different limits share a name.
     pub(crate) fn limits(&self) -> Option<BTreeMap<&'static str, Declared>> {
-        let (mut limits, mut all) = (BTreeMap::new(), self.sagas.values().flat_map(|saga| saga.limits()));
-        all.all(|declared| *limits.entry(declared.limit.name).or_insert(declared) == declared).then_some(limits)
+        let mut limits = BTreeMap::new();
+        for declared in self.sagas.values().flat_map(|saga| saga.limits()) {
+            if *limits.entry(declared.limit.name).or_insert(declared) != declared {
+                return None;
+            }
+        }
+        Some(limits)
     }
 
     /// Returns the breakers of all steps by name, or `None` if two different breakers share a name.
     pub(crate) fn breakers(&self) -> Option<BTreeMap<&'static str, Breaker>> {
-        let (mut breakers, mut all) = (BTreeMap::new(), self.sagas.values().flat_map(|saga| saga.breakers()));
-        all.all(|(_, breaker)| *breakers.entry(breaker.name).or_insert(breaker) == breaker).then_some(breakers)
+        let mut breakers = BTreeMap::new();
+        for (_, breaker) in self.sagas.values().flat_map(|saga| saga.breakers()) {
+            if *breakers.entry(breaker.name).or_insert(breaker) != breaker {
+                return None;
+            }
+        }
+        Some(breakers)
     }
 
     pub(crate) fn has_once(&self) -> bool {

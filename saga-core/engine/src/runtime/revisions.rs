@@ -47,7 +47,8 @@ impl Registry {
 
     /// Returns an entry that executes the runs of `row`, or `None` if there is nothing to compare.
     fn continuing(&self, row: &DefinitionRow, description: &str) -> Option<Result<Arc<RegisteredSaga>, Unserved>> {
-        let (saga, stored) = (self.with_other_fingerprint(row)?, Values::read(description)?);
+        let saga = self.with_other_fingerprint(row)?;
+        let stored = Values::read(description)?;
         let revision = stored.revision?;
         Some(match compare(saga, &revision) {
             Some(unserved) => Err(unserved),
@@ -68,7 +69,8 @@ impl Registry {
 
 /// Lets a running worker execute the runs of a revision that has lost its workers. Returns whether it can.
 pub(crate) async fn take_over(shared: &Shared, row: &DefinitionRow) -> Result<bool, StoreError> {
-    let (registry, store) = (&shared.registry, &*shared.store);
+    let registry = &shared.registry;
+    let store = &*shared.store;
     if registry.with_other_fingerprint(row).is_none() {
         return Ok(false);
     }
@@ -124,7 +126,8 @@ impl OtherRevisions {
                 None => None,
             };
             let (open, reason) = stranded.entry((group.definition.saga, group.definition.version)).or_default();
-            (*open, *reason) = (*open + group.open, change.or(*reason));
+            *open += group.open;
+            *reason = change.or(*reason);
         }
         Ok(stranded.pop_first().map(|((saga, version), (open, reason))| Conflict {
             saga,

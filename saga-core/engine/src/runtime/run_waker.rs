@@ -20,7 +20,9 @@ pub(crate) struct RunWaker {
 
 impl RunWaker {
     pub(crate) fn of(shared: &Shared) -> RunWaker {
-        let (writer, encoding, due) = (shared.writer.clone(), shared.encoding.clone(), shared.due.clone());
+        let writer = shared.writer.clone();
+        let encoding = shared.encoding.clone();
+        let due = shared.due.clone();
         RunWaker { writer, encoding, due, worker: shared.worker.0.clone() }
     }
 

@@ -88,7 +88,7 @@ pub(crate) struct Shared {
     pub(crate) vitals: Vitals,
 }
 
-/// A recent copy of the store's list of paused sagas, whose runs must not be claimed.
+/// A recent copy of the store's list of paused sagas, whose runs a worker must not take.
 #[derive(Debug, Default)]
 pub(crate) struct PausedSagas(Mutex<Vec<PausedRow>>);
 
@@ -114,7 +114,10 @@ impl Shared {
     /// Returns the ID of the store, and creates it if it is missing. Returns `None` in a simulation, and for a custom
     /// store without registers.
     pub(crate) async fn load_store_id(&self) -> Result<Option<Uuid>, StoreError> {
-        let Some(store) = self.store.registers().filter(|_| self.random.derives_ids()) else { return Ok(None) };
+        if !self.random.derives_ids() {
+            return Ok(None);
+        }
+        let Some(store) = self.store.registers() else { return Ok(None) };
         if !self.store_id.initialized() && !self.store.supports(Capability::Registers).await? {
             return Ok(None);
         }
@@ -126,7 +129,8 @@ impl Shared {
         &self,
         matches: impl Fn(&DefinitionRow) -> bool,
     ) -> Result<Vec<String>, StoreError> {
-        let (workers, now) = (self.store.workers().await?, self.clock.now());
+        let workers = self.store.workers().await?;
+        let now = self.clock.now();
         let mut names = Vec::new();
         for row in workers {
             if row.worker != self.worker && row.until > now && row.definitions.iter().any(&matches) {
@@ -180,7 +184,7 @@ impl Shared {
         info!(run = %run.id, saga = run.saga, state = state.name(), parent, cause, reason, "run ended");
         // Remove the lease first, so that a later waiter reads the store instead of waiting for a past announcement.
         self.leases.remove(run.id, lease);
-        let end = run.ended().filter(|_| run.next_turn.is_none());
+        let end = if run.next_turn.is_none() { run.ended() } else { None };
         self.completions.ended(run.id, end.map(|end| Ending::Local(Completion { end: end.clone(), error })));
     }
 

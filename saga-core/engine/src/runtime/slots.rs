@@ -86,7 +86,7 @@ impl State {
     }
 
     fn saga_allowance(&self, saga: &str, is_local: bool) -> usize {
-        let has_rival = self.is_shared || self.has_local_starts && !is_local;
+        let has_rival = self.is_shared || (self.has_local_starts && !is_local);
         if !has_rival {
             return self.free;
         }
@@ -135,7 +135,9 @@ pub(crate) struct Opening {
 
 impl Slots {
     pub(crate) fn new(size: usize, sagas: usize) -> Arc<Slots> {
-        let (reserve, held, waiting) = (size / RESERVE_ONE_IN, BTreeMap::new(), VecDeque::new());
+        let reserve = size / RESERVE_ONE_IN;
+        let held = BTreeMap::new();
+        let waiting = VecDeque::new();
         Arc::new(Slots {
             state: Mutex::new(State {
                 free: size,
@@ -159,9 +161,10 @@ impl Slots {
 
     /// Tries to acquire a slot for a run that is started on this worker.
     pub(crate) fn acquire_for_start(self: &Arc<Self>, saga: &str, tenant: &str) -> Option<Slot> {
-        let (holder, mut state) = (Holder { is_local: true, ..Holder::claimed(saga, tenant) }, self.state.lock());
+        let holder = Holder { is_local: true, ..Holder::claimed(saga, tenant) };
+        let mut state = self.state.lock();
         state.observe(&holder);
-        let slot = state.admits(&holder).then(|| self.grant(&mut state, Some(holder)));
+        let slot = if state.admits(&holder) { Some(self.grant(&mut state, Some(holder))) } else { None };
         // A new run that gets no slot has to be claimed. Small claims would only delay it.
         self.small_claims_left.store(if slot.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
         slot
@@ -170,7 +173,7 @@ impl Slots {
     /// Tries to acquire an open slot for a run that is not known yet.
     pub(crate) fn try_unassigned(self: &Arc<Self>) -> Option<Slot> {
         let mut state = self.state.lock();
-        (state.free > state.reserve).then(|| self.grant(&mut state, None))
+        if state.free > state.reserve { Some(self.grant(&mut state, None)) } else { None }
     }
 
     /// Acquires a slot for a leased run, or queues the run for one.
@@ -222,7 +225,8 @@ impl Slots {
         // A store may ignore the skipped tenants. Their runs then wait for a slot, and must not pile up.
         let has_waiting = |saga: &str| state.waiting.iter().any(|(holder, _)| holder.saga == saga);
         definitions.retain(|row| state.saga_allowance(&row.saga, false) == 0 && !has_waiting(&row.saga));
-        let (free, mut skipped_tenants) = (state.free_for_tenants(), BTreeSet::new());
+        let free = state.free_for_tenants();
+        let mut skipped_tenants = BTreeSet::new();
         let mut limit = allowance(0, free);
         for (tenant, [claimed, _]) in
             definitions.iter().filter_map(|row| state.held.get(&row.saga)).flat_map(|held| &held.by_tenant)
@@ -232,7 +236,10 @@ impl Slots {
                 more => limit = limit.min(more),
             }
         }
-        (limit > 0 && !definitions.is_empty()).then_some(Opening { definitions, skipped_tenants, limit })
+        if limit == 0 || definitions.is_empty() {
+            return None;
+        }
+        Some(Opening { definitions, skipped_tenants, limit })
     }
 }
 
@@ -360,7 +367,8 @@ mod tests {
     #[tokio::test]
     async fn waiting_run_gets_the_next_slot_that_it_may_take() {
         let slots = Slots::new(16, 2);
-        let (mut mail, other) = (claim_all(&slots, "mail", ""), slots.acquire_for_start("checkout", ""));
+        let mut mail = claim_all(&slots, "mail", "");
+        let other = slots.acquire_for_start("checkout", "");
         let waiting = slots.acquire(Holder::claimed("mail", ""));
         assert_eq!(slots.opening_for_tenants(vec![row("mail")]), None);
         drop(other);
@@ -371,7 +379,8 @@ mod tests {
 
     #[test]
     fn claims_for_the_reserve_leave_out_what_fills_the_worker() {
-        let (slots, rows) = (Slots::new(128, 2), || vec![row("checkout"), row("mail")]);
+        let slots = Slots::new(128, 2);
+        let rows = || vec![row("checkout"), row("mail")];
         let _held = Vec::from_iter((0..112).map(|_| slots.acquire(Holder::claimed("mail", "a"))));
         let opening = |saga, skipped: &[&str], limit| {
             let skipped_tenants = skipped.iter().map(|tenant| (*tenant).to_owned()).collect();

@@ -51,7 +51,9 @@ impl Snapshot {
             &saga.steps.extras,
             &saga.signals,
         );
-        let (inputs, output, error) = ((saga.input_shapes)(), saga.output_shape, saga.error_shape);
+        let inputs = (saga.input_shapes)();
+        let output = saga.output_shape;
+        let error = saga.error_shape;
         snapshot.add("the saga", PayloadShapes { inputs, output, error });
         if let Some((name, value)) = saga.exclusive {
             let title = "the `exclusive` key";
@@ -92,7 +94,7 @@ impl Snapshot {
         let current = Vec::from_iter(extras.iter().filter(|(step, _)| !revision.is_retired(step, saga_version)));
         let consumed = |step: &StepContract| {
             let steps = Vec::from_iter((0..).map_while(|index| step.consumed(index)).map(str::to_owned));
-            (!steps.is_empty()).then(|| (step.name.to_owned(), steps))
+            if steps.is_empty() { None } else { Some((step.name.to_owned(), steps)) }
         };
         let mut snapshot = Snapshot {
             name: definition.name,

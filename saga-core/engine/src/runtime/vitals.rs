@@ -88,7 +88,8 @@ mod tests {
 
     #[test]
     fn a_task_without_a_recent_heartbeat_is_stalled() {
-        let (vitals, limit) = (Vitals::default(), Duration::from_secs(60));
+        let vitals = Vitals::default();
+        let limit = Duration::from_secs(60);
         vitals.beat("claim");
         vitals.beat("renew");
         vitals.task_died("renew");

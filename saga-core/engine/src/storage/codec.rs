@@ -123,7 +123,8 @@ pub async fn load_many(
     encoding: &Encoding,
     rows: &[RunRow],
 ) -> Result<Vec<Option<Run>>, StoreError> {
-    let (journals, encoding) = (journals(store, rows).await?, encoding.clone().lenient());
+    let journals = journals(store, rows).await?;
+    let encoding = encoding.clone().lenient();
     let load = |(row, journal): (&RunRow, Vec<_>)| fold(None, row.run, &journal, &encoding).ok().flatten();
     Ok(rows.iter().zip(journals).map(load).collect())
 }

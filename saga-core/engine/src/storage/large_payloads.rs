@@ -55,7 +55,8 @@ impl Encoding {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         let marker = marker();
         for entry in page.iter_mut().filter(|entry| find_value(marker.as_bytes(), &entry.body).is_some()) {
-            let (sequence, kind) = (entry.sequence, "with a large payload");
+            let sequence = entry.sequence;
+            let kind = "with a large payload";
             let broken = |why| Broken::Undecodable { sequence, kind, source: PayloadError::Undecodable { why } }.into();
             Box::pin(restore(blobs, run, &mut entry.body)).await.map_err(|error| load_error(error, broken))?;
         }
@@ -130,7 +131,8 @@ async fn restore(blobs: &Blobs, run: RunId, body: &mut Vec<u8>) -> Result<(), Bl
     let (Some(Ok(blob)), Some((b'}', rest))) = (values.next(), reference[values.byte_offset()..].split_first()) else {
         return Ok(());
     };
-    let (mut reader, mut restored) = (BlobReader::open(Some(access(blobs, run)), &blob).await?, body[..at].to_vec());
+    let mut reader = BlobReader::open(Some(access(blobs, run)), &blob).await?;
+    let mut restored = body[..at].to_vec();
     while let Some(chunk) = reader.next().await? {
         restored.extend(chunk);
     }

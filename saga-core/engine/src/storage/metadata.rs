@@ -14,14 +14,18 @@ use std::collections::BTreeSet;
 /// Returns the metadata entries that the run lacks. The trace comes from the current span.
 pub(crate) fn missing(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
     let mut entries = from_inputs(run, labels);
-    entries.extend(run.trace.is_none().then(crate::telemetry::trace::current).flatten());
+    if run.trace.is_none() {
+        entries.extend(crate::telemetry::trace::current());
+    }
     entries
 }
 
 /// Returns the missing metadata entries that derive from the run's inputs and shown state.
 pub(crate) fn from_inputs(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
-    let mut entries =
-        labels.filter(|_| run.labels.is_empty()).map_or_else(Vec::new, |labels| label_entries(run, labels));
+    let mut entries = match labels {
+        Some(labels) if run.labels.is_empty() => label_entries(run, labels),
+        _ => Vec::new(),
+    };
     entries.extend(foreign_blobs(run, std::iter::once(&run.inputs).chain(run.published_state())));
     entries
 }
@@ -32,7 +36,10 @@ pub(crate) fn blobs_in(run: &Run, entry: &mut Entry) -> Option<Entry> {
         entry,
         Entry::ChildReported { .. } | Entry::SignalReceived { .. } | Entry::StepDone { .. } | Entry::StepFailed { .. }
     );
-    foreign_blobs(run, entry.payload_mut().filter(|_| arrives).map(|payload| &*payload))
+    if !arrives {
+        return None;
+    }
+    foreign_blobs(run, entry.payload_mut().map(|payload| &*payload))
 }
 
 fn foreign_blobs<'a>(run: &Run, values: impl IntoIterator<Item = &'a Payload>) -> Option<Entry> {
@@ -40,7 +47,7 @@ fn foreign_blobs<'a>(run: &Run, values: impl IntoIterator<Item = &'a Payload>) -
     for value in values {
         new.extend(Blob::owners_in(value.bytes()).filter(|owner| *owner != run.id && !run.uses_blobs_of(*owner)));
     }
-    (!new.is_empty()).then(|| Entry::UsesBlobs { owners: new.into_iter().collect() })
+    if new.is_empty() { None } else { Some(Entry::UsesBlobs { owners: new.into_iter().collect() }) }
 }
 
 fn label_entries(run: &Run, labels: Labels) -> Vec<Entry> {

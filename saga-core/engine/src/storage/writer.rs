@@ -117,7 +117,7 @@ impl Writer {
             Write::Append(append) => append.relatives.len(),
             Write::Post(_) => 1,
         };
-        let claimant = self.claimant.get().filter(|_| recipients > 0).and_then(Weak::upgrade);
+        let claimant = if recipients > 0 { self.claimant.get().and_then(Weak::upgrade) } else { None };
         let request = claimant.and_then(|claimant| claimant.claim_with(&write));
         let (direct, claim) = request.map(|request| (request.claim, (request.receive, recipients))).unzip();
         let operation = Operation::with_extras(write, Extras { claim: direct, register });
@@ -229,7 +229,8 @@ mod tests {
 
     /// Returns a post to a run that does not exist, which the store refuses.
     fn post() -> Write {
-        let (kind, by) = (InboxKind::Signal { name: "call".to_owned() }, "a test".to_owned());
+        let kind = InboxKind::Signal { name: "call".to_owned() };
+        let by = "a test".to_owned();
         Write::Post(InboxPost { run: RunId::fresh(), kind, body: Vec::new(), by, note: String::new(), once: None })
     }
 

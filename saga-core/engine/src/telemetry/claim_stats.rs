@@ -25,7 +25,8 @@ struct Counters {
 
 impl ClaimStats {
     pub(crate) fn new() -> ClaimStats {
-        let (waited, waited_before) = (Duration::ZERO, Duration::ZERO);
+        let waited = Duration::ZERO;
+        let waited_before = Duration::ZERO;
         let reported = Some(ClaimFigures::default());
         ClaimStats(Mutex::new(Counters { taken_over: 0, since: Instant::now(), waited, waited_before, reported }))
     }
@@ -56,7 +57,7 @@ impl ClaimStats {
         let figures =
             ClaimFigures { taken_over: counters.taken_over, waited: counters.waited.max(counters.waited_before) };
         let is_new = counters.reported.replace(figures) != Some(figures);
-        is_new.then_some(figures)
+        if is_new { Some(figures) } else { None }
     }
 
     /// Makes the next call of [`ClaimStats::changed_figures`] report again.

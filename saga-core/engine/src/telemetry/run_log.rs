@@ -151,9 +151,15 @@ impl Attempt<'_> {
 
     /// `is_internal` means that the message is the engine's own, and so quotes no value.
     fn log_failure(&self, report: &FailureReport, again_in: Option<Duration>, is_internal: bool) {
-        let (run, saga, step, call) = (self.run.id, &self.run.saga, self.step(), self.call.0);
-        let (phase, attempt, code) = (self.phase.name(), self.number(), report.code.as_deref().map(one_line));
-        let (next, retry_in_ms) = self.next(again_in.filter(|_| self.may_be_retried()));
+        let run = self.run.id;
+        let saga = &self.run.saga;
+        let step = self.step();
+        let call = self.call.0;
+        let phase = self.phase.name();
+        let attempt = self.number();
+        let code = report.code.as_deref().map(one_line);
+        let again_in = if again_in.is_some() && self.may_be_retried() { again_in } else { None };
+        let (next, retry_in_ms) = self.next(again_in);
         let is_hidden = !is_internal && redacts(self.definition, step);
         let reason = if is_hidden { REDACTED.to_owned() } else { one_line(&report.message) };
         let class = match report.class {
@@ -171,7 +177,11 @@ impl Attempt<'_> {
     }
 
     fn log_check(&self, found: &Look, again_in: Option<Duration>) {
-        let (run, saga, step, call, attempt) = (self.run.id, &self.run.saga, self.step(), self.call.0, self.number());
+        let run = self.run.id;
+        let saga = &self.run.saga;
+        let step = self.step();
+        let call = self.call.0;
+        let attempt = self.number();
         let (next, retry_in_ms) = self.next(again_in);
         let found = match found {
             Look::NotApplied => "not_applied",
@@ -183,8 +193,11 @@ impl Attempt<'_> {
     }
 
     fn log_undo(&self, by: By) {
-        let (run, saga, step, call) = (self.run.id, &self.run.saga, self.step(), self.call.0);
-        let attempt = (by != By::Person).then(|| self.number());
+        let run = self.run.id;
+        let saga = &self.run.saga;
+        let step = self.step();
+        let call = self.call.0;
+        let attempt = if by == By::Person { None } else { Some(self.number()) };
         let Explanation { cause, reason } = Explanation::of(self.run, self.definition);
         info!(%run, saga, step, call, attempt, cause, reason, "undo completed");
     }

@@ -43,15 +43,15 @@ impl Fields {
 
     /// Returns the value of a field that a lean span has only if it is not the usual one.
     fn unless_usual<T>(self, is_usual: bool, value: T) -> Option<T> {
-        (self == Fields::All || !is_usual).then_some(value)
+        if self == Fields::All || !is_usual { Some(value) } else { None }
     }
 }
 
-/// Returns the span that covers a run while one worker drives it. `key` is the run's idempotency key.
+/// Returns the span that covers a run while one worker drives it. `key` is the run's start key.
 pub(crate) fn of_run(run: &Run, key: &str, fields: Fields) -> Span {
     let Run { id, saga, version, tenant, .. } = run;
-    let context = (!run.context().is_empty()).then(|| display(run.context()));
-    // The key of a run defaults to its ID.
+    let context = if run.context().is_empty() { None } else { Some(display(run.context())) };
+    // The start key of a run defaults to its ID.
     let has_default_key = fields == Fields::Lean && key.parse::<RunId>().ok() == Some(*id);
     info_span!(
         "run",

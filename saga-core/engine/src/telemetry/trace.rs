@@ -51,7 +51,7 @@ pub fn use_short_span_names() {
 
 /// Returns the value of `otel.name`. Without one, exporters use the name of the `tracing` span.
 pub(super) fn exported_name(operation: &str, subject: &str) -> Option<String> {
-    (!SHORT_SPAN_NAMES.load(Ordering::Relaxed)).then(|| [operation, " ", subject].concat())
+    if SHORT_SPAN_NAMES.load(Ordering::Relaxed) { None } else { Some([operation, " ", subject].concat()) }
 }
 
 /// Returns the trace context of the current span, if there is a propagator.

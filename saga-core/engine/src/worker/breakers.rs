@@ -76,7 +76,9 @@ async fn exchange(
     registers: &dyn RegisterStore,
     local: &LocalBreaker,
 ) -> Result<Option<Timestamp>, StoreError> {
-    let (mut breaker, now, observed) = (local.declared, shared.clock.now(), local.unsaved());
+    let mut breaker = local.declared;
+    let now = shared.clock.now();
+    let observed = local.unsaved();
     let mut stored = StoredBreaker::read(registers, breaker.name, now).await?;
     observed.apply(&mut stored.outage);
     if shared.profile.backs_off_probes
@@ -85,15 +87,21 @@ async fn exchange(
         breaker.probe_interval = outage.growing_interval(breaker);
     }
     let is_due = |outage: &Outage| outage.next_round(breaker, &[]).is_some_and(|due| due <= now);
-    let count =
-        stored.outage.as_ref().map_or(MAX_PASSES, |outage| if is_due(outage) { outage.max_passes() } else { 1 });
+    let count = match &stored.outage {
+        None => MAX_PASSES,
+        Some(outage) if is_due(outage) => outage.max_passes(),
+        Some(_) => 1,
+    };
     let cursor = stored.outage.as_ref().map(BreakerWaiter::cursor).unwrap_or_default();
     let waiters = head(shared, registers, breaker.name, &cursor, count).await?;
     let queue = Vec::from_iter(waiters.iter().map(|waiter| waiter.demand));
     let is_probe = stored.outage.as_ref().is_some_and(Outage::is_probing);
     let passes = Outage::issue(&mut stored.outage, breaker, &queue, now);
     let admitted = Vec::from_iter(waiters.into_iter().zip(passes).filter(|(_, calls)| *calls > 0));
-    if is_probe && let Some((outage, (probe, _))) = stored.outage.as_mut().zip(admitted.first()) {
+    if is_probe
+        && let Some(outage) = &mut stored.outage
+        && let Some((probe, _)) = admitted.first()
+    {
         outage.probed.clone_from(&probe.tenant);
     }
     if !stored.save(registers).await? {
@@ -101,7 +109,8 @@ async fn exchange(
     }
     let next = match &stored.outage {
         Some(outage) => outage.next_round(breaker, &queue),
-        None => (!queue.is_empty()).then(|| now.plus(ROUND)),
+        None if queue.is_empty() => None,
+        None => Some(now.plus(ROUND)),
     };
     local.update(stored.outage, &observed);
     wake(shared, registers, admitted, now).await?;
@@ -121,10 +130,18 @@ async fn head(
         return Ok(head);
     }
     for prefix in Lane::ALL.map(|lane| BreakerWaiter::prefix(breaker, lane)) {
-        let (wanted, first, mut limit) = (head.len() + count as usize, format!("{prefix}{cursor}"), count);
-        let mut ranges = Vec::from_iter((!cursor.is_empty()).then(|| (prefix.clone(), Some(&first))));
+        let wanted = head.len() + count as usize;
+        let first = format!("{prefix}{cursor}");
+        let mut limit = count;
+        // A stack of the ranges of names that are still to be read, each with its start and its end.
+        let mut ranges = Vec::new();
+        if !cursor.is_empty() {
+            ranges.push((prefix.clone(), Some(&first)));
+        }
         ranges.push((first.clone(), None));
-        while let Some((start, end)) = ranges.pop().filter(|_| head.len() < wanted) {
+        while head.len() < wanted
+            && let Some((start, end)) = ranges.pop()
+        {
             let mut page = BreakerWaiter::read(registers, &prefix, &start, limit).await?;
             page.retain(|waiter| end.is_none_or(|end| waiter.name() < *end));
             let Some(last) = page.last() else { continue };

@@ -1,6 +1,6 @@
-//! The loop that claims due runs.
+//! The loop that leases due runs. In this file, a *claim* is one call of `Store::claim`, and never a `once` claim.
 
-use super::resume::{ClaimedRun, resume_claimed};
+use super::resume::{LeasedRun, resume_leased};
 use super::{Worker, with_lease_timeout};
 use crate::runtime::paused_time::ClockMonitor;
 use crate::runtime::polling::WakeupPacer;
@@ -51,12 +51,19 @@ struct Rota {
 
 impl Rota {
     fn is_on_call(&mut self, shared: &Shared) -> bool {
-        let (peers, now) = (shared.peers.load(Ordering::Relaxed) as f64, Instant::now());
+        let peers = shared.peers.load(Ordering::Relaxed) as f64;
+        let now = Instant::now();
         if self.misses < IDLE_AFTER || peers <= ON_CALL {
             return true;
         }
-        let new = || (shared.random.jitter() * peers < ON_CALL, now + shared.settings.poll.min(LONGEST) / 2);
-        self.turn.insert(self.turn.filter(|(_, until)| *until > now).unwrap_or_else(new)).0
+        if let Some((is_on_call, until)) = self.turn
+            && until > now
+        {
+            return is_on_call;
+        }
+        let is_on_call = shared.random.jitter() * peers < ON_CALL;
+        self.turn = Some((is_on_call, now + shared.settings.poll.min(LONGEST) / 2));
+        is_on_call
     }
 }
 
@@ -65,7 +72,9 @@ pub(crate) async fn claim_loop(worker: Worker) {
     let shared = &worker.shared;
     let mut clocks = ClockMonitor::new();
     let mut claims = Claims { worker: &worker, after: String::new(), is_behind: false };
-    let (mut wakeups, mut rota, mut was_woken) = (WakeupPacer::default(), Rota::default(), false);
+    let mut wakeups = WakeupPacer::default();
+    let mut rota = Rota::default();
+    let mut was_woken = false;
     // This loop owns the claimant, so direct claims end with it.
     let claimant: Arc<dyn Claimant> = Arc::new(worker.clone());
     shared.writer.offer_to(&claimant);
@@ -150,7 +159,9 @@ impl Claims<'_> {
 
     /// Claims any runs for the `open` slots.
     async fn fill_open(&mut self, open: usize) -> Taken {
-        let (shared, free, started) = (&self.worker.shared, open.min(MAX_CLAIM), Instant::now());
+        let shared = &self.worker.shared;
+        let free = open.min(MAX_CLAIM);
+        let started = Instant::now();
         let limit = if self.is_behind { free } else { shared.slots.claim_size(free) };
         let taken = self.claim(self.definitions(), limit, shared.settings.tenants.clone()).await;
         if taken == Taken::All && limit < free {
@@ -161,7 +172,8 @@ impl Claims<'_> {
 
     /// Claims runs of the sagas and tenants that may use the reserve. Returns `None` if there are none.
     async fn fill_reserve(&mut self) -> Option<Taken> {
-        let (shared, mut taken) = (&self.worker.shared, None);
+        let shared = &self.worker.shared;
+        let mut taken = None;
         for opening in [Slots::opening_for_sagas, Slots::opening_for_tenants] {
             if let Some(Opening { definitions, skipped_tenants, limit }) = opening(&shared.slots, self.definitions()) {
                 let limits =
@@ -173,7 +185,8 @@ impl Claims<'_> {
     }
 
     async fn claim(&mut self, definitions: Vec<DefinitionRow>, limit: usize, limits: TenantLimits) -> Taken {
-        let (worker, shared) = (self.worker, &self.worker.shared);
+        let worker = self.worker;
+        let shared = &self.worker.shared;
         // Taken before the check, so that a stop either is seen here or waits for the claim.
         let pending = shared.leases.expect_claim();
         if shared.is_stopping() {
@@ -199,8 +212,8 @@ impl Claims<'_> {
         let Some(last) = last_served(&claimed) else { return Taken::None };
         self.after = last;
         let taken = if claimed.len() == limit { Taken::All } else { Taken::Some };
-        let claimed_runs = claimed.into_iter().map(|claimed| ClaimedRun::of(worker, claimed, requested_at, None));
-        tokio::spawn(resume_claimed(worker.clone(), claimed_runs.collect()));
+        let leased_runs = claimed.into_iter().map(|claimed| LeasedRun::of(worker, claimed, requested_at, None));
+        tokio::spawn(resume_leased(worker.clone(), leased_runs.collect()));
         drop(pending);
         taken
     }

@@ -44,8 +44,14 @@ fn register_saga(saga: &RegisteredSaga) {
     for contract in saga.steps.contracts() {
         let step = contract.name;
         counter!("saga_threads_blocked_total", "step" => step).increment(0);
-        let undo = matches!(contract.reversibility, Reversibility::Compensable { .. }).then_some(Phase::Undo);
-        for phase in [Some(Phase::Forward), contract.verification.map(|_| Phase::Check), undo].into_iter().flatten() {
+        let mut phases = vec![Phase::Forward];
+        if contract.verification.is_some() {
+            phases.push(Phase::Check);
+        }
+        if matches!(contract.reversibility, Reversibility::Compensable { .. }) {
+            phases.push(Phase::Undo);
+        }
+        for phase in phases {
             for outcome in ["answered", "transient", "refused", "unknown", "unreadable"] {
                 counter!("saga_attempts_total", "step" => step, "phase" => phase.name(), "outcome" => outcome)
                     .increment(0);

@@ -4,7 +4,7 @@
 //! loop finds every run that is left out. If a commit's response is lost, the renewal loop releases its leases.
 
 use super::Worker;
-use super::resume::{ClaimedRun, load_and_drive};
+use super::resume::{LeasedRun, load_and_drive};
 use crate::runtime::slots::Slot;
 use crate::storage::writer::{ClaimRequest, Claimant};
 use saga_model::run::RunId;
@@ -29,21 +29,24 @@ impl Claimant for Worker {
         if capacity == 0 {
             runs.retain(|run| shared.leases.has(*run));
         }
-        let (worker, lease, limits) = (shared.worker.clone(), shared.settings.lease, shared.settings.tenants.clone());
+        let worker = shared.worker.clone();
+        let lease = shared.settings.lease;
+        let limits = shared.settings.tenants.clone();
         let claim = DirectClaim { worker, lease, runs, capacity, limits, paused: shared.paused.rows() };
-        let (worker, requested_at) = (self.clone(), Instant::now());
+        let worker = self.clone();
+        let requested_at = Instant::now();
         let receive = Box::new(move |deliveries| {
             worker.receive(deliveries, slots, requested_at);
             drop(pending);
         });
-        (!claim.runs.is_empty()).then_some(ClaimRequest { claim, receive })
+        if claim.runs.is_empty() { None } else { Some(ClaimRequest { claim, receive }) }
     }
 }
 
 impl Worker {
     /// Returns the runs that the write starts or sends a message to, if this worker can resume them without a read.
     fn recipients_in_memory(&self, write: &Write) -> Vec<RunId> {
-        let resident = |run| (self.shared.leases.has(run) || self.parked.has(run)).then_some(run);
+        let resident = |run| if self.shared.leases.has(run) || self.parked.has(run) { Some(run) } else { None };
         let recipient = |related: &RelatedWrite| match related {
             RelatedWrite::Begin(new) => self.shared.registry.get(&new.definition).map(|_| new.run),
             RelatedWrite::Tell(post) => resident(post.run),
@@ -71,7 +74,7 @@ impl Worker {
     fn receive(&self, deliveries: Vec<Delivery>, mut slots: Vec<Slot>, requested_at: Instant) {
         let leases = &self.shared.leases;
         for Delivery { run, claimed, journal, items } in deliveries {
-            let claimed = claimed.map(|claimed| ClaimedRun::of(self, claimed, requested_at, slots.pop()));
+            let claimed = claimed.map(|claimed| LeasedRun::of(self, claimed, requested_at, slots.pop()));
             leases.deliver(run, items);
             if let Some(claimed) = claimed {
                 tokio::spawn(load_and_drive(self.clone(), claimed.with_prefix(journal)));

@@ -90,9 +90,9 @@ impl Worker {
 }
 
 /// Drives a run, and caches its driver if the run is suspended.
-pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, key: String) {
-    let span = driver.span(&worker.shared, &key);
-    drop(key);
+pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, start_key: String) {
+    let span = driver.span(&worker.shared, &start_key);
+    drop(start_key);
     if let Some(driver) = driver.drive(&worker.shared).instrument(span).await {
         worker.parked.keep(driver);
     }

@@ -42,8 +42,10 @@ pub(super) async fn notify_due(
     client: &Client,
     notifications: &Notifications,
 ) -> Result<(), StoreError> {
-    let (groups, resolves) = (notifications.groups(shared), notifications.resolves(shared));
-    let (notifier, timeout) = (&notifications.notifier, shared.settings.notify_within);
+    let groups = notifications.groups(shared);
+    let resolves = notifications.resolves(shared);
+    let notifier = &notifications.notifier;
+    let timeout = shared.settings.notify_within;
     loop {
         let notices = shared.store.notices(timeout, u32::try_from(CONCURRENCY).unwrap_or(1)).await?;
         let is_last = notices.len() < CONCURRENCY;
@@ -75,7 +77,8 @@ pub(super) async fn notify_due(
 
 /// Notifies owners and resolves their alerts until a stop is requested.
 pub(crate) async fn notify_loop(shared: Arc<Shared>, client: Client, notifications: Notifications) {
-    let (groups, resolves) = (notifications.groups(&shared), notifications.resolves(&shared));
+    let groups = notifications.groups(&shared);
+    let resolves = notifications.resolves(&shared);
     let Notifications { notifier, grouping, .. } = notifications;
     if notifier.resolves() && !resolves {
         warn!("the store has no registers, so the notifier's alerts are not resolved");
@@ -156,7 +159,10 @@ async fn send_loop(shared: Arc<Shared>, client: Client, notifier: Arc<dyn AnyNot
         });
         let full = notices.len() == limit;
         for notice in notices {
-            let (shared, client, notifier, permit) = (shared.clone(), client.clone(), notifier.clone(), permits.pop());
+            let shared = shared.clone();
+            let client = client.clone();
+            let notifier = notifier.clone();
+            let permit = permits.pop();
             tokio::spawn(async move {
                 handle_notice(shared, client, notifier, notice, resolves, groups).await;
                 drop(permit);
@@ -195,7 +201,10 @@ async fn handle_notice(
 /// Returns the reminder interval of the signal that the review asks for, if any. The interval is read from the store,
 /// because this worker may not have registered the saga.
 async fn reminder_interval(store: &dyn Store, notice: &Notice) -> Result<Option<Duration>, StoreError> {
-    let Some(signal) = notice.step.as_ref().filter(|_| notice.reason == Reason::AnswerWanted) else { return Ok(None) };
+    if notice.reason != Reason::AnswerWanted {
+        return Ok(None);
+    }
+    let Some(signal) = &notice.step else { return Ok(None) };
     let Some(row) = store.run(notice.run).await? else { return Ok(None) };
     let values = store.described(&row.definition).await?.and_then(|text| Values::read(&text));
     Ok(values.and_then(|values| values.signal_notes.get(signal)?.remind))
@@ -220,7 +229,10 @@ async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: No
         record_alert(shared, notice, if failure.is_none() { Duration::ZERO } else { timeout }).await;
     }
     count_notification(failure.is_none());
-    let (run, review, owner, attempt) = (notice.run, notice.review, &notice.owner, notice.attempt);
+    let run = notice.run;
+    let review = notice.review;
+    let owner = &notice.owner;
+    let attempt = notice.attempt;
     if let Some(error) = failure {
         return warn!(%run, review, owner, attempt, error, "could not notify the owner; the engine tries again");
     }

@@ -38,7 +38,8 @@ impl ParkedRuns {
     }
 
     pub(super) fn keep(&self, driver: Box<RunDriver>) {
-        let (run, size) = (driver.id(), driver.size());
+        let run = driver.id();
+        let size = driver.size();
         if size > self.max_bytes {
             return;
         }

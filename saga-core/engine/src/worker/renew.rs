@@ -39,7 +39,8 @@ async fn renew(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
 
 /// Renews all leases periodically, until a stop is requested and no lease is left.
 pub(crate) async fn renew_loop(shared: Arc<Shared>) {
-    let (mut unheld_before, mut warned) = (BTreeSet::new(), None::<Instant>);
+    let mut unheld_before = BTreeSet::new();
+    let mut warned = None::<Instant>;
     loop {
         let requested_at = Instant::now();
         shared.vitals.beat(TASK);
@@ -51,7 +52,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
                     shared.slots.freed.notify_one();
                 }
                 shared.leases.renewed(&leases, requested_at, shared.settings.lease);
-                // A run that was just claimed has no driver yet, so release only leases that two renewals find unheld.
+                // A run that was just taken has no driver yet, so release only leases that two renewals find unheld.
                 let unheld = shared.leases.unheld(&leases);
                 for (run, fence) in unheld.intersection(&unheld_before) {
                     tokio::spawn(release_unheld(shared.clone(), *run, *fence));
@@ -75,7 +76,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             let has_unheld = shared.can_renew() && !unheld_before.is_empty();
             if shared.leases.count() == 0 && !has_unheld {
                 shared.leases.taken.notified().await;
-                // A worker that has reconnected claims nothing until it has renewed.
+                // A worker that has reconnected takes no run until it has renewed.
                 if !shared.can_renew() {
                     continue;
                 }
@@ -110,10 +111,11 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
 /// If time is paused and the store is a quiet memory store, suspends all polling until the store has work. Returns
 /// whether it did.
 async fn idle_in_paused_time(shared: &Shared) -> bool {
-    let store: &dyn Any = &*shared.store;
-    let Some(store) = store.downcast_ref::<MemoryStore>().filter(|_| shared.paused_time.is_paused()) else {
+    if !shared.paused_time.is_paused() {
         return false;
-    };
+    }
+    let store: &dyn Any = &*shared.store;
+    let Some(store) = store.downcast_ref::<MemoryStore>() else { return false };
     // Within this time after a change, every task has polled, and a sweep has found the runs that have no worker.
     let settings = &shared.settings;
     let quiet = settings.lease + settings.missing_after.max(MIN_QUIET) * 2 + settings.poll * 2;

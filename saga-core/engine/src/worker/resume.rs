@@ -1,4 +1,4 @@
-//! Loads claimed runs, and spawns their drivers.
+//! Loads the runs that the worker has leased, and spawns their drivers.
 
 use super::parked::ParkedRuns;
 use super::{Worker, drive_run, with_lease_timeout};
@@ -17,11 +17,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long a claimed run waits for its previous driver to park, before it reads its journal instead.
+/// How long a newly leased run waits for its previous driver to park, before it reads its journal instead.
 const PARKING_TIME: Duration = Duration::from_millis(500);
 
-/// A claimed run, with the resources to resume it.
-pub(super) struct ClaimedRun {
+/// A newly leased run, with the resources to resume it.
+pub(super) struct LeasedRun {
     row: RunRow,
     lease: Arc<HeldLease>,
     /// The worker that has lost the run, and the end of its lease.
@@ -30,25 +30,25 @@ pub(super) struct ClaimedRun {
     slot: SlotRequest,
     /// The parked driver, if it is still cached.
     cached: Option<Box<RunDriver>>,
-    /// Completes when the run's previous driver has parked, if that driver was still active at the claim.
+    /// Completes when the run's previous driver has parked, if that driver was still active when the run was leased again.
     parking: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
     /// The first entries of the journal, if they are known.
     prefix: Vec<StoredEntry>,
 }
 
-impl ClaimedRun {
+impl LeasedRun {
     /// Registers the lease. `slot` is a slot that was reserved for the run.
     pub(super) fn of(
         Worker { shared, parked }: &Worker,
         claimed: Claimed,
         requested_at: Instant,
         slot: Option<Slot>,
-    ) -> ClaimedRun {
+    ) -> LeasedRun {
         shared.claims.record(&claimed);
         shared.clock.observe(claimed.at);
         let previous_lease = claimed.lost_by.map(|worker| (worker, claimed.due));
         let row = claimed.row;
-        // A run can be claimed before its driver has seen the result of its release.
+        // A run can be leased again before its driver has seen the result of its release.
         let parking = if shared.profile.awaits_parking_drivers { shared.leases.released(row.run) } else { None };
         let parking = parking.map(|parking| Box::pin(parking) as _);
         let lease = shared.leases.add(row.run, row.fence, row.inbox_last, requested_at, shared.settings.lease);
@@ -60,11 +60,11 @@ impl ClaimedRun {
             None => shared.slots.acquire(holder),
         };
         let cached = take_parked(shared, parked, &row);
-        ClaimedRun { row, lease, previous_lease, guard, slot, cached, parking, prefix: Vec::new() }
+        LeasedRun { row, lease, previous_lease, guard, slot, cached, parking, prefix: Vec::new() }
     }
 
-    pub(super) fn with_prefix(self, prefix: Vec<StoredEntry>) -> ClaimedRun {
-        ClaimedRun { prefix, ..self }
+    pub(super) fn with_prefix(self, prefix: Vec<StoredEntry>) -> LeasedRun {
+        LeasedRun { prefix, ..self }
     }
 }
 
@@ -74,7 +74,7 @@ fn take_parked(shared: &Shared, parked: &ParkedRuns, row: &RunRow) -> Option<Box
     if cached.last_commit().length > row.length {
         shared.losses.suspect(cached.last_commit());
     }
-    cached.is_prefix_of(row).then_some(cached)
+    if cached.is_prefix_of(row) { Some(cached) } else { None }
 }
 
 /// The maximum number of journals in one batched read. `PREFIX_LEN` limits the entries per journal.
@@ -89,14 +89,14 @@ fn is_stuck(row: &RunRow) -> bool {
     row.claims > 1 && !was_with_creator
 }
 
-/// Resumes the runs of a claim. Their journals are read in batches, because there are many after a restart.
-pub(super) async fn resume_claimed(worker: Worker, mut claimed_runs: Vec<ClaimedRun>) {
+/// Resumes the runs of one [`Store::claim`](saga_store::Store::claim). Their journals are read in batches, because there are many after a restart.
+pub(super) async fn resume_leased(worker: Worker, mut leased_runs: Vec<LeasedRun>) {
     let shared = &worker.shared;
     let spawn = |run| drop(tokio::spawn(load_and_drive(worker.clone(), run)));
-    let mut stuck: Vec<ClaimedRun> = claimed_runs.extract_if(.., |run| is_stuck(&run.row)).collect();
-    claimed_runs.extract_if(.., |run| run.cached.is_some() || run.parking.is_some()).for_each(spawn);
-    while !claimed_runs.is_empty() {
-        let mut next: Vec<ClaimedRun> = claimed_runs.drain(..claimed_runs.len().min(READ_BATCH)).collect();
+    let mut stuck: Vec<LeasedRun> = leased_runs.extract_if(.., |run| is_stuck(&run.row)).collect();
+    leased_runs.extract_if(.., |run| run.cached.is_some() || run.parking.is_some()).for_each(spawn);
+    while !leased_runs.is_empty() {
+        let mut next: Vec<LeasedRun> = leased_runs.drain(..leased_runs.len().min(READ_BATCH)).collect();
         if next.len() > 1 {
             let journals = shared.store.journals(next.iter().map(|run| run.row.run).collect(), PREFIX_LEN);
             // If the batch is slow or fails, each driver reads its own journal.
@@ -121,13 +121,13 @@ pub(super) async fn resume_claimed(worker: Worker, mut claimed_runs: Vec<Claimed
     }
 }
 
-pub(super) async fn load_and_drive(worker: Worker, run: ClaimedRun) {
+pub(super) async fn load_and_drive(worker: Worker, run: LeasedRun) {
     let shared = &worker.shared;
     let is_limited = shared.settings.tenants.of(&run.row.tenant).is_some();
-    let key = run.row.key.clone();
+    let start_key = run.row.key.clone();
     // Boxed, so that the state of loading is freed while the run executes.
     if let Some((driver, guard)) = Box::pin(load(&worker, run)).await {
-        drive_run(&worker, driver, key).await;
+        drive_run(&worker, driver, start_key).await;
         drop(guard);
     }
     if is_limited {
@@ -137,9 +137,10 @@ pub(super) async fn load_and_drive(worker: Worker, run: ClaimedRun) {
 }
 
 /// Acquires a slot and loads the run. Returns `None` if the run was quarantined or could not be read.
-async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Box<RunDriver>, LeaseGuard)> {
-    let ClaimedRun { row, lease, previous_lease, guard, slot, mut cached, parking, prefix } = run;
-    if let Some(parking) = parking.filter(|_| cached.is_none())
+async fn load(Worker { shared, parked }: &Worker, run: LeasedRun) -> Option<(Box<RunDriver>, LeaseGuard)> {
+    let LeasedRun { row, lease, previous_lease, guard, slot, mut cached, parking, prefix } = run;
+    if cached.is_none()
+        && let Some(parking) = parking
         && tokio::time::timeout(PARKING_TIME, parking).await.is_ok()
     {
         cached = take_parked(shared, parked, &row);

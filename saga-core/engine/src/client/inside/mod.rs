@@ -44,10 +44,8 @@ impl<S: SagaType> StartRun<S> {
         let delay = options.delay;
         let prepared = UntypedStart::of(start).or_existing(or_existing).prepare_for(&client, options);
         let operation = prepared.map(|(PreparedRun { new, run, .. }, owner_lookup)| {
-            let (encoding, request) = (
-                client.encoding().clone(),
-                StartRequest { inputs: run.inputs, reader: saga_reader::<S>(), delay, or_existing },
-            );
+            let encoding = client.encoding().clone();
+            let request = StartRequest { inputs: run.inputs, reader: saga_reader::<S>(), delay, or_existing };
             let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
             Operation::Start { new: Box::new(new), owner_lookup, request, encoding, then }
         });
@@ -113,7 +111,9 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         tenant: &str,
         key: &str,
     ) -> impl FnOnce(Located) -> Result<Self, ClientError> + use<S, D> {
-        let (store, tenant, key) = (store.clone(), tenant.to_owned(), key.to_owned());
+        let store = store.clone();
+        let tenant = tenant.to_owned();
+        let key = key.to_owned();
         move |((run, definition), origin, ignored)| {
             let found = client.handle_of(definition_of::<S>(), run, definition, tenant, key)?;
             Ok(Uncommitted { handle: Handle::new(UntypedHandle { origin, ignored, ..found }), store })

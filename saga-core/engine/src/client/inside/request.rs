@@ -61,7 +61,8 @@ pub trait OpenTransaction {
     /// have another ID than `new`.
     #[doc(hidden)]
     fn find_or_create(&mut self, new: NewRun) -> impl Future<Output = Result<(KnownRun, bool), ClientError>> {
-        let (ours, created) = (new.run, self.create(new));
+        let ours = new.run;
+        let created = self.create(new);
         async move { created.await.map(|(run, definition)| ((run, definition), run == ours)) }
     }
 
@@ -161,7 +162,8 @@ async fn start(
     encoding: &Encoding,
 ) -> Result<Located, ClientError> {
     limits::new(&new)?;
-    let (saga, key) = (new.definition.saga.clone(), new.key.clone());
+    let saga = new.definition.saga.clone();
+    let key = new.key.clone();
     let ((run, definition), is_new) = open.find_or_create(new).await?;
     if is_new {
         return Ok(((run, definition), Origin::Created, Ignored::default()));
@@ -169,7 +171,8 @@ async fn start(
     if definition.saga != saga {
         return Err(Refused::KeyTaken { key, run, other: "saga" }.into());
     }
-    let (origin, entries) = (origin(open, run).await?, open.first_entries(run).await?);
+    let origin = origin(open, run).await?;
+    let entries = open.first_entries(run).await?;
     let ignored = request.check(&key, run, origin, &entries, None, encoding)?;
     Ok(((run, definition), origin, ignored))
 }
@@ -185,7 +188,8 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
         let values = descriptions::parse(open.described(&definition).await?);
         descriptions::check_signal(&values, &definition, name, payload)?;
     }
-    let (run, once) = (post.run, post.once.clone());
+    let run = post.run;
+    let once = post.once.clone();
     open.post(&tenant, &key, post).await?;
     // It is safe to compare after posting: if the deduplication ID was taken, the store wrote nothing.
     if let (Some(message), Some(once)) = (message, once)

@@ -170,7 +170,9 @@ impl NewSchedule {
     }
 
     async fn store(self) -> Result<Schedule, ClientError> {
-        let (store, name, declared) = (&*self.schedule.client.store, &self.schedule.name, self.declared?);
+        let store = &*self.schedule.client.store;
+        let name = &self.schedule.name;
+        let declared = self.declared?;
         if declared.from > declared.until {
             return Err(refusal(name, "`not_before` is later than `not_after`"));
         }
@@ -183,7 +185,8 @@ impl NewSchedule {
             warn!(schedule = name, %error, "could not read or create the ID of the store; a worker does that later");
         }
         loop {
-            let (before, now) = (find(store, name).await?, store.now().await?);
+            let before = find(store, name).await?;
+            let now = store.now().await?;
             let mut loaded = match &before {
                 Some(row) => LoadedSchedule::of(store, row, now).await?,
                 None => LoadedSchedule { plan: Plan::new(declared.clone(), now), open: None, has_skipped: false },
@@ -197,7 +200,8 @@ impl NewSchedule {
             }
             let running = running_versions(store, &declared.saga).await?.into_iter().max();
             if !self.is_rollback && loaded.plan.outranks(declared.version, running) {
-                let (kept, ignored) = (loaded.plan.declared.version, declared.version);
+                let kept = loaded.plan.declared.version;
+                let ignored = declared.version;
                 warn!(schedule = name, kept, ignored, "the schedule keeps the declaration of a newer version");
                 return Ok(self.schedule);
             }

@@ -60,7 +60,8 @@ impl ScheduleStatus {
         let overdue = |due: Timestamp| {
             format!("no worker has processed it since {due}: start one with `{saga}` and the feature `schedules`")
         };
-        let (next, backlog) = (plan.upcoming().take(5).collect(), plan.backlog().take(Self::LONGEST_COUNT).count());
+        let next = plan.upcoming().take(5).collect();
+        let backlog = plan.backlog().take(Self::LONGEST_COUNT).count();
         Ok(ScheduleStatus {
             problem: due.filter(|due| due.plus(OVERDUE) <= now).map(overdue).or(plan.problem),
             name,

@@ -81,8 +81,9 @@ impl LoadedSchedule {
 
     pub(crate) fn row(&self, name: &str, now: Timestamp) -> Result<ScheduleRow, ClientError> {
         let LoadedSchedule { plan, open, .. } = self;
-        let waits_for = open.filter(|_| plan.has_work() && plan.declared.overlap != Overlap::SideBySide);
-        let next = plan.upcoming().next().filter(|_| plan.paused.is_none());
+        let must_wait = plan.has_work() && plan.declared.overlap != Overlap::SideBySide;
+        let waits_for = if must_wait { *open } else { None };
+        let next = if plan.paused.is_none() { plan.upcoming().next() } else { None };
         let next_check = next.map(|time| time.instant().min(now.plus(MAX_CHECK_INTERVAL)));
         Ok(ScheduleRow {
             name: name.to_owned(),

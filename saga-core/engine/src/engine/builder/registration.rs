@@ -67,7 +67,8 @@ impl<P> EngineBuilder<P> {
     }
 
     pub(super) fn add(&mut self, saga: RegisteredSaga) {
-        let (definition, path) = (saga.definition, saga.identity.path());
+        let definition = saga.definition;
+        let path = saga.identity.path();
         if let Some(other) = self.registry.add(saga) {
             self.duplicate = Some((definition, [other.path(), path]));
         }

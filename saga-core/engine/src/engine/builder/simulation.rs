@@ -52,7 +52,7 @@ impl Declarations {
         Declarations {
             definition: saga.definition,
             continues: saga.earlier.iter().map(|(old, ..)| old.version).collect(),
-            exclusive: saga.exclusive.filter(|_| !saga.inherits_exclusive),
+            exclusive: if saga.inherits_exclusive { None } else { saga.exclusive },
             part_versions: saga.since.part_versions(),
             keeps: saga.keeps,
             once: steps().filter_map(|(step, extras)| Some((*step, extras.once?))).collect(),
@@ -61,7 +61,7 @@ impl Declarations {
             breakers: saga.breakers().collect(),
             two_people_above: steps().filter_map(|(step, extras)| Some((*step, extras.two_people_above?))).collect(),
             asked: saga.asked.iter().map(|signal| signal.name).collect(),
-            body_with_compounds: (saga.has_parts || saga.definition.has_branches()).then_some(saga.build),
+            body_with_compounds: if saga.has_parts || saga.definition.has_branches() { Some(saga.build) } else { None },
         }
     }
 

@@ -84,9 +84,12 @@ impl Overrides {
                 }
                 if let Some(limit) = self.limit_of(saga, step) {
                     let extras = saga.steps.extras.entry(step.name).or_default();
-                    // The key belongs to the declared limit. It must not divide another one.
+                    // The `limit_key` belongs to the declared limit. It must not divide another one.
                     let is_same = extras.limit.is_some_and(|declared| declared.name == limit.name);
-                    (extras.limit, extras.limit_key) = (Some(limit), extras.limit_key.filter(|_| is_same));
+                    if !is_same {
+                        extras.limit_key = None;
+                    }
+                    extras.limit = Some(limit);
                 }
             }
             saga.limited = saga.steps.names_with(|extras| extras.limit.is_some());

@@ -19,7 +19,7 @@ use std::time::Duration;
 /// The maximum time between two counts, and the timeout of one.
 const MAX_PAUSE: Duration = Duration::from_secs(900);
 
-/// A run is overdue if no worker has claimed it this long after it became due.
+/// A run is overdue if no worker has taken it this long after it became due.
 const OVERDUE_AFTER: Duration = Duration::from_secs(30);
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -128,7 +128,8 @@ fn without_worker(counts: &HashMap<Series, u64>) -> BTreeMap<(String, u32), u64>
 
 async fn count(shared: &Shared, groups: Vec<Group>) -> Result<HashMap<Series, u64>, StoreError> {
     let is_foreign = |definition: &DefinitionRow| shared.registry.get(definition).is_none();
-    let (workers, own) = (shared.store.workers().await?, shared.registry.rows());
+    let workers = shared.store.workers().await?;
+    let own = shared.registry.rows();
     let peers = workers.iter().filter(|worker| own.iter().all(|definition| worker.definitions.contains(definition)));
     shared.peers.store(peers.count(), Ordering::Relaxed);
     let mut counts = HashMap::new();

@@ -52,7 +52,8 @@ async fn wake_runs_and_record_server(shared: &Shared, client: &Client) -> Result
 
 fn warn_if_changed(server: &KnownServer) {
     if let Some(change) = &server.change {
-        let (from, to) = (change.from.as_str(), server.identity.as_str());
+        let from = change.from.as_str();
+        let to = server.identity.as_str();
         warn!(from, to, "the store's server has changed, so commits may be lost: see `saga recovery show`");
     }
 }

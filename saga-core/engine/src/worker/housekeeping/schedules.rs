@@ -93,7 +93,8 @@ pub(crate) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option
     let Some(table) = shared.store.schedules() else { return Ok(None) };
     let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
     let now = shared.store.now().await?;
-    let (mut again, mut failure) = (None, None);
+    let mut again = None;
+    let mut failure = None;
     for row in table.due_schedules(Some(sagas), now.plus(ahead), BATCH).await? {
         let mut remaining = row.due.map_or(Duration::MAX, |due| due.since(now));
         if !remaining.is_zero()
@@ -149,7 +150,8 @@ async fn advance(
     }
     loaded.plan.awaits_rollout &= starts.is_empty();
     let row = loaded.row(name, now)?;
-    let (count, row) = (starts.len() as u64, if loaded.plan.problem.is_some() { later(row) } else { row });
+    let count = starts.len() as u64;
+    let row = if loaded.plan.problem.is_some() { later(row) } else { row };
     if table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await? {
         loaded.report(name);
         metrics::counter!("saga_runs_started_total", "saga" => loaded.plan.declared.saga).increment(count);
@@ -182,7 +184,8 @@ fn take_runs(
         match new_run(shared, run, name, &plan.declared, time, backfilled.unwrap_or(time.instant()), now) {
             Ok(new) => {
                 plan.last_run = Some((new.tenant.clone(), new.key.clone()));
-                (loaded.plan, loaded.open) = (plan, Some(new.run));
+                loaded.plan = plan;
+                loaded.open = Some(new.run);
                 starts.push(new);
             }
             Err(why) => {

@@ -45,7 +45,10 @@ pub(super) fn choose(record: &mut Record, extent: Option<&Extent>, incident: &In
     let Some(Sample::Call(RetriedCall { run, saga, call, step })) = record.sample.clone() else { return None };
     let number = ReviewKind::number_without_review(&incident.id);
     let mut notice = Notice::keeps_failing(run, saga, number, incident.owner.clone(), incident.since);
-    (notice.call, notice.step, notice.code, notice.attempt) = (call, step, incident.code.clone(), record.attempts);
+    notice.call = call;
+    notice.step = step;
+    notice.code = incident.code.clone();
+    notice.attempt = record.attempts;
     if incident.ended.is_some() {
         Some(SampleCall::Resolve(Resolution { attempt: record.attempts, ..Resolution::of(&notice) }))
     } else if record.delivered.is_none() {

@@ -90,15 +90,17 @@ impl Ledger {
     pub(super) fn exhausted_until(&self, limit: &Limit) -> Option<Timestamp> {
         let expiries = || self.shares.values().flat_map(|share| &share.usage.expiries);
         let is_exhausted = expiries().map(|(_, count)| *count).fold(0, u32::saturating_add) >= limit.rate?.0;
-        expiries().map(|(until, _)| *until).min().filter(|_| is_exhausted)
+        if is_exhausted { expiries().map(|(until, _)| *until).min() } else { None }
     }
 
     /// Frees the capacity that dead workers used for attempts in flight. A worker keeps reporting while it has an
     /// unsent attempt, so it cannot have sent that attempt more than one `lease` after its last report.
     pub(super) fn reclaim_lost(&mut self, is_alive: impl Fn(&str) -> bool, lease: Duration, now: Timestamp) {
         for (_, share) in self.shares.iter_mut().filter(|(worker, share)| !share.is_lost && !is_alive(worker)) {
-            (share.usage.under_way, share.usage.waiting) = (0, [0, 0]);
-            (share.at, share.is_lost) = (share.at.plus(lease).min(now), true);
+            share.usage.under_way = 0;
+            share.usage.waiting = [0, 0];
+            share.at = share.at.plus(lease).min(now);
+            share.is_lost = true;
         }
     }
 
@@ -119,7 +121,8 @@ impl Ledger {
         // theirs at their next exchange.
         let mut dealt = self.shares.clone();
         dealt.retain(|_, share| !share.is_silent(now));
-        let (mut turn, mut granted) = (self.turn + 1, 0);
+        let mut turn = self.turn + 1;
+        let mut granted = 0;
         for _ in 0..free {
             let waiting = dealt.iter_mut().filter(|(_, share)| share.usage.waiting != [0, 0]);
             let Some((worker, share)) = waiting.min_by_key(|(_, share)| (share.usage.waiting[0] == 0, share.served))
@@ -219,7 +222,8 @@ mod tests {
 
     #[test]
     fn spare_permits_count_against_the_limit_and_leave_half_of_it() {
-        let (limit, mut ledger) = (Limit::named("bank").max_concurrent(32), Ledger::default());
+        let limit = Limit::named("bank").max_concurrent(32);
+        let mut ledger = Ledger::default();
         assert_eq!(ledger.grant(&limit, "a", usage(0, 0, 14), NOW), 14);
         assert_eq!([2, 1].map(|wanted| ledger.reserve(&limit, "a", wanted, NOW)), [2, 0]);
         assert_eq!(ledger.grant(&limit, "b", usage(0, 0, 99), NOW), 16);
@@ -239,7 +243,8 @@ mod tests {
 
     #[test]
     fn attempts_of_a_lost_worker_count_for_one_more_period() {
-        let (limit, mut ledger) = (ONE.rate(1, Duration::from_secs(1)), Ledger::default());
+        let limit = ONE.rate(1, Duration::from_secs(1));
+        let mut ledger = Ledger::default();
         assert_eq!(ledger.grant(&limit, "a", usage(0, 0, 1), NOW), 1);
         ledger.reclaim_lost(|worker| worker == "b", Duration::from_secs(15), NOW);
         assert_eq!(ledger.grant(&limit, "b", usage(0, 0, 1), Timestamp(999_999)), 0);
@@ -250,7 +255,8 @@ mod tests {
     fn old_format_share_counts_for_a_lease_plus_a_period() {
         let stored = r#"{"shares":{"a":{"usage":{"under_way":0,"recent":1,"waiting":[0,0]},"at":0,"served":2,"is_lost":false}},"turn":2}"#;
         let granted_at = |seconds: i64| {
-            let (mut ledger, now) = (serde_json::from_str::<Ledger>(stored).ok()?, Timestamp(seconds * 1_000_000));
+            let mut ledger = serde_json::from_str::<Ledger>(stored).ok()?;
+            let now = Timestamp(seconds * 1_000_000);
             ledger.reclaim_lost(|worker| worker == "b", Duration::from_secs(15), now);
             Some(ledger.grant(&ONE.rate(1, Duration::from_secs(60)), "b", usage(0, 0, 1), now))
         };

@@ -73,8 +73,10 @@ async fn serve(shared: Arc<Shared>, queue: Arc<Queue>) {
 }
 
 async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &Arc<Queue>) {
-    let (name, mut checked) = (queue.limit().name, None::<Instant>);
-    let (mut is_restored, mut refreshed) = (queue.id.key.is_none(), Instant::now());
+    let name = queue.limit().name;
+    let mut checked = None::<Instant>;
+    let mut is_restored = queue.id.key.is_none();
+    let mut refreshed = Instant::now();
     // A write that reported failure may still take effect later, and record permits that no attempt holds. After any
     // failed write, the worker therefore keeps synchronizing even when it is idle.
     let mut failed_at = None::<Instant>;
@@ -136,7 +138,7 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
 fn next_exchange(shared: &Shared, queue: &Queue, usage: &Usage, reply: &Reply) -> Option<Duration> {
     if !usage.is_waiting() || reply.is_only_user {
         // Keep reporting while an attempt is unsent: if this worker is lost, its last report bounds the send time.
-        return usage.has_unsent().then_some(REPEAT);
+        return if usage.has_unsent() { Some(REPEAT) } else { None };
     }
     // The queues of keys can be many, so they share one budget. Each still has to report before it counts as silent.
     let queues = if queue.id.key.is_some() { shared.limits.open_queues() } else { 1 };

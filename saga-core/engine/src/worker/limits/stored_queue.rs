@@ -1,7 +1,7 @@
 //! Wakes the runs at the head of a limit's stored queue.
 //!
 //! Each worker with the limit holds a *proxy* ticket for each of the first few runs, and wakes a run when its ticket is
-//! granted or about to be. The ticket then stays reserved until the run is claimed. The cost therefore depends on how
+//! granted or about to be. The ticket then stays reserved until a worker takes the run. The cost therefore depends on how
 //! fast the queue moves, and not on its length.
 
 use crate::runtime::concurrent::try_join_all;
@@ -72,13 +72,16 @@ impl<'a> Head<'a> {
     }
 
     async fn serve(mut self) {
-        let (shared, queue, mut refreshed) = (self.shared, self.queue, Instant::now());
+        let shared = self.shared;
+        let queue = self.queue;
+        let mut refreshed = Instant::now();
         let is_refreshed = shared.profile.polls_store && queue.id.key.is_none();
         loop {
             // Keeps the queue of a key from closing.
             let in_use = Arc::clone(queue);
             if is_refreshed && refreshed.elapsed() >= REFRESH {
-                (self.is_outdated, refreshed) = (true, Instant::now());
+                self.is_outdated = true;
+                refreshed = Instant::now();
             }
             if let Err(error) = self.advance().await {
                 warn!(limit = queue.id.limit, %error, "could not wake the runs that wait at a limit; the worker tries again");
@@ -89,7 +92,7 @@ impl<'a> Head<'a> {
                 continue;
             }
             drop(in_use);
-            let is_moving = !self.reserved.is_empty() || !self.proxies.is_empty() && queue.pace() > 0;
+            let is_moving = !self.reserved.is_empty() || (!self.proxies.is_empty() && queue.pace() > 0);
             tokio::select! {
                 biased;
                 () = queue.stored.notified() => self.is_outdated = true,
@@ -118,15 +121,19 @@ impl<'a> Head<'a> {
 
     /// Makes the proxies match the start of the stored queue.
     async fn read(&mut self) -> Result<(), StoreError> {
-        let (id, registers, window) = (&self.queue.id, self.registers, self.window());
+        let id = &self.queue.id;
+        let registers = self.registers;
+        let window = self.window();
         let limit = u32::try_from(window).unwrap_or(limits::LONGEST_BATCH);
         let read = |prefix: String| async move { Waiter::read(registers, &prefix, &prefix, limit).await };
         let mut found = read(prefix_of(id)).await?;
         // A long rank must not hide the later ones, whose oldest run gets a share of the permits.
-        if let Some(last) = found.last().map(|last| last.rank).filter(|_| found.len() >= limit as usize) {
+        if found.len() >= limit as usize
+            && let Some(last) = found.last().map(|last| last.rank)
+        {
             let is_whole = found.first().is_some_and(|first| first.rank == last);
             found.retain(|waiter| is_whole || waiter.rank < last);
-            let unread = Rank::all().filter(|rank| *rank > last || *rank == last && !is_whole);
+            let unread = Rank::all().filter(|rank| *rank > last || (*rank == last && !is_whole));
             found.extend(try_join_all(unread.map(|rank| read(prefix_of_rank(id, rank))).collect()).await?.concat());
         }
         let ranks = || found.chunk_by(|one, other| one.rank == other.rank);
@@ -149,20 +156,21 @@ impl<'a> Head<'a> {
         wake_all(self.shared, self.registers, &paused).await.map(drop)
     }
 
-    /// Wakes the runs that have a permit, and those that will have one by the time they are claimed.
+    /// Wakes the runs that have a permit, and those that will have one by the time a worker takes them.
     async fn wake_ready(&mut self) -> Result<(), StoreError> {
-        let (soon, mut is_near) = (self.queue.pace() / 2, true);
+        let soon = self.queue.pace() / 2;
+        let mut is_near = true;
         let is_ready = |_: &String, proxy: &mut Proxy| {
             let is_granted = proxy.ticket.is_granted();
             is_near = is_near && (is_granted || !proxy.ticket.is_preceded_by(soon));
-            is_granted || is_near && proxy.may_wake_early
+            is_granted || (is_near && proxy.may_wake_early)
         };
         let mut ready = BTreeMap::from_iter(self.proxies.extract_if(.., is_ready));
         let waiters = ready.values().map(|proxy| proxy.waiter.clone()).collect();
         let waiters = Vec::from_iter(
             still_waiting(&*self.shared.store, self.registers, waiters).await?.into_iter().map(|(waiter, _)| waiter),
         );
-        // Reserve first, because the claim can follow the wakeup immediately.
+        // Reserve first, because this worker may take the run right after the wakeup.
         for waiter in &waiters {
             if let Some(proxy) = ready.remove(&waiter.name()) {
                 self.shared.limits.reserved.reserve(reservation(waiter), proxy.ticket);
@@ -178,9 +186,10 @@ impl<'a> Head<'a> {
         Ok(())
     }
 
-    /// Frees the tickets of the runs that another worker has claimed, or that none has claimed in time.
+    /// Frees the tickets of the runs that another worker has taken, or that none has taken in time.
     async fn end_reservations(&mut self) -> Result<(), StoreError> {
-        let (shared, now) = (self.shared, Instant::now());
+        let shared = self.shared;
+        let now = Instant::now();
         self.reserved.retain(|(waiter, _)| shared.limits.reserved.has(reservation(waiter)));
         let rows = rows_of(&*shared.store, self.reserved.iter().map(|(waiter, _)| waiter.run).collect()).await?;
         let is_over = |(waiter, until): &mut (Waiter, Instant)| {
