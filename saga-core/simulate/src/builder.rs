@@ -73,14 +73,18 @@ impl<S: SagaType> Explore<S> {
 
     fn with_environment<P>(self, environment: Environment<P>) -> Explore<S, P> {
         let Explore { start, saga, others, setup, config_error, .. } = self;
-        let twice = "`.real_environment(..)` has already set the environment";
-        let config_error = config_error.or_else(|| setup.real_env.is_some().then(|| twice.to_owned()));
-        let before_child = "call `.environment(..)` before `.child(..)`: children use the same environment";
-        let config_error = config_error.or_else(|| (!others.new.is_empty()).then(|| before_child.to_owned()));
-        let old = "call `.environment(..)` before `.deploy_from(..)` and `.old_child(..)`: old workers use it too";
-        let config_error = config_error.or_else(|| (!others.old.is_empty()).then(|| old.to_owned()));
-        let early = "call `.environment(..)` before registering or configuring sagas";
-        let config_error = config_error.or_else(|| (!others.configured.is_empty()).then(|| early.to_owned()));
+        let misplaced = if setup.real_env.is_some() {
+            Some("`.real_environment(..)` has already set the environment")
+        } else if !others.new.is_empty() {
+            Some("call `.environment(..)` before `.child(..)`: children use the same environment")
+        } else if !others.old.is_empty() {
+            Some("call `.environment(..)` before `.deploy_from(..)` and `.old_child(..)`: old workers use it too")
+        } else if !others.configured.is_empty() {
+            Some("call `.environment(..)` before registering or configuring sagas")
+        } else {
+            None
+        };
+        let config_error = config_error.or(misplaced.map(str::to_owned));
         Explore { start, saga, environment, others: Registrations::default(), old_start: None, setup, config_error }
     }
 }
@@ -205,7 +209,8 @@ impl<S: SagaType, P> Explore<S, P> {
     where
         P: Send + Sync + 'static,
     {
-        let (old, new) = (Old::DEFINITION.name, S::DEFINITION.name);
+        let old = Old::DEFINITION.name;
+        let new = S::DEFINITION.name;
         if old != new {
             self.config_error =
                 Some(format!("`.deploy_from(..)` expects an earlier version of `{new}`, but got `{old}`"));
@@ -346,13 +351,15 @@ impl<S: SagaType, P> Explore<S, P> {
     /// undo. That search has no [events](Explore::events), and does not count against [`Explore::at_most`]. Larger
     /// numbers include its schedules. With `0`, nothing is refused or cancelled.
     pub fn faults(mut self, faults: usize) -> Self {
-        (self.setup.faults, self.setup.has_chosen_faults) = (faults, true);
+        self.setup.faults = faults;
+        self.setup.has_chosen_faults = true;
         self
     }
 
     /// Adds this many random schedules, with any number of faults and events. The same seed gives the same schedules.
     pub fn walks(mut self, walks: u64, seed: u64) -> Self {
-        (self.setup.walks, self.setup.seed) = (walks, seed);
+        self.setup.walks = walks;
+        self.setup.seed = seed;
         self
     }
 

@@ -57,7 +57,8 @@ pub(crate) fn list_untested(sagas: &SagaSet, setup: &Setup, summary: &mut Summar
     let steps = family.values().copied().flat_map(Definition::steps).filter(|step| !family.contains_key(step.name));
     let steps = BTreeMap::from_iter(steps.map(|step| ((step.name, step.function()), step)));
     for phase in [Phase::Forward, Phase::Undo, Phase::Check] {
-        let (mut untested, mut modelled) = (BTreeSet::new(), BTreeSet::new());
+        let mut untested = BTreeSet::new();
+        let mut modelled = BTreeSet::new();
         for step in steps.values() {
             let exists = match phase {
                 Phase::Forward => true,

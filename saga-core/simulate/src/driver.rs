@@ -112,7 +112,7 @@ impl Simulation {
         let drive = async || {
             let clock = VirtualClock::start();
             let memory = MemoryStore::with_clock(clock.clone());
-            let backups = chooser.mode.has_restore.then(|| Backups::of(memory.clone()));
+            let backups = if chooser.mode.has_restore { Some(Backups::of(memory.clone())) } else { None };
             let store: Arc<dyn OperatorStore> = match other {
                 Some(other) => {
                     other.open(clock.clone()).map_err(|error| format!("the store cannot be opened: {error}"))?
@@ -122,7 +122,8 @@ impl Simulation {
             Driver::new(self, store, backups, clock, chooser.clone(), threads.clone(), real_env.clone()).drive().await
         };
         let execute = || {
-            let (mut builder, threads) = (tokio::runtime::Builder::new_current_thread(), threads.clone());
+            let mut builder = tokio::runtime::Builder::new_current_thread();
+            let threads = threads.clone();
             let runtime =
                 builder.enable_time().start_paused(true).on_thread_start(move || threads.note_start()).build();
             let runtime = runtime.map_err(|error| format!("the simulator cannot run: {error}"));
@@ -253,7 +254,8 @@ impl<'a> Driver<'a> {
 
     /// In an execution with a restore, continues when the runs are idle. Returns `false` if nothing is left to do.
     async fn restore_or_recover(&self) -> Result<bool, String> {
-        let (context, mut options) = (&*self.context, restores::options(&self.context));
+        let context = &*self.context;
+        let mut options = restores::options(&self.context);
         if restores::start_late(context).await {
             return Ok(true);
         }
@@ -274,7 +276,9 @@ impl<'a> Driver<'a> {
     async fn prepare(&self) -> Result<(), String> {
         let (context, Simulation { setup, adoptable, .. }) = (&*self.context, self.simulation);
         // The IDs of scheduled runs follow from the store's, and must sort in the same order in every execution.
-        if let Some(store) = context.store.registers().filter(|_| context.chooser.mode.has_restore) {
+        if context.chooser.mode.has_restore
+            && let Some(store) = context.store.registers()
+        {
             let (name, _) = registers::new_store_id();
             let fix = async {
                 store.swap_register(name, registers::read(store, name).await?, Some(FIXED_ID.to_string())).await
@@ -312,7 +316,10 @@ impl<'a> Driver<'a> {
     /// external input can advance the run, or if a healthy worker already holds it, for example.
     async fn due(&self, row: &RunRow) -> Option<Timestamp> {
         let context = &self.context;
-        let due = row.due.filter(|_| !context.has_healthy_worker(row) && context.record().can_be_claimed(row))?;
+        let due = row.due?;
+        if context.has_healthy_worker(row) || !context.record().can_be_claimed(row) {
+            return None;
+        }
         if context.record().killed_at(context.now()).iter().any(|killed| row.worker.as_ref() == Some(&killed.worker)) {
             return Some(context.now());
         }
@@ -355,7 +362,7 @@ impl<'a> Driver<'a> {
             self.fleet.poll_now();
             return Ok(Next::Again);
         }
-        if !self.fleet.has_started || due.is_some() && handovers::is_under_way(context, &runs) {
+        if !self.fleet.has_started || (due.is_some() && handovers::is_under_way(context, &runs)) {
             return Ok(self.sleep_until(due));
         }
         let changes = context.pace().changes;
@@ -467,8 +474,10 @@ impl<'a> Driver<'a> {
     async fn check_end(&self) -> Result<ScheduleEnd, String> {
         let last_arrival = self.context.record().faults.in_progress().map(|(_, until)| until).max();
         tokio::time::sleep_until(last_arrival.unwrap_or_else(tokio::time::Instant::now) + DRAIN_TIME).await;
-        let (context, setup) = (&*self.context, &self.simulation.setup);
-        let (runs, reviews) = (context.runs().await, context.open_reviews().await);
+        let context = &*self.context;
+        let setup = &self.simulation.setup;
+        let runs = context.runs().await;
+        let reviews = context.open_reviews().await;
         let end = base::build_end(context, &runs, &reviews)?;
         if let Some(loss) = context.loss() {
             context

@@ -70,7 +70,7 @@ impl Simulation {
             let executions = in_parallel(self.batch_size().min(random - offset), |number| {
                 let strategy = Strategy::Random(self.setup.seed.wrapping_add((offset + number) as u64));
                 // An empty set of explored states prunes nothing, but enables the hashing that the state count needs.
-                let known = (!self.setup.only_walks).then(Default::default);
+                let known = if self.setup.only_walks { None } else { Some(Default::default()) };
                 self.compare_stores(self.execute(&Schedule::default(), strategy, known), Mode::CURRENT)
             });
             for execution in executions {
@@ -111,7 +111,8 @@ impl Simulation {
         summary: &mut Summary,
         tried: &mut BTreeSet<StepPath>,
     ) -> Result<Search, Box<Counterexample>> {
-        let (mut search, has_free_fault) = (Search::new(budget), budget.faults > self.setup.faults);
+        let mut search = Search::new(budget);
+        let has_free_fault = budget.faults > self.setup.faults;
         // Execute the happy path alone first. If it fails, the rest is irrelevant.
         let mut batch_size = usize::from(!self.setup.only_walks);
         loop {
@@ -158,7 +159,8 @@ impl Simulation {
     ) -> Result<(), Box<Counterexample>> {
         let mut own = Summary { excused: std::mem::take(&mut summary.excused), ..Summary::default() };
         self.search(Budget::WITH_FREE_FAULT, &mut own, tried)?;
-        (summary.played_with_free_fault, summary.excused) = (own.played, own.excused);
+        summary.played_with_free_fault = own.played;
+        summary.excused = own.excused;
         Ok(())
     }
 
@@ -172,7 +174,10 @@ impl Simulation {
     }
 
     fn search_restores(&self, summary: &mut Summary) -> Result<(), Box<Counterexample>> {
-        let mut queue = VecDeque::from_iter((!self.setup.only_walks).then(Schedule::default));
+        let mut queue = VecDeque::new();
+        if !self.setup.only_walks {
+            queue.push_back(Schedule::default());
+        }
         let before = summary.played;
         while let batch = Vec::from_iter(queue.drain(..queue.len().min(BATCH)))
             && !batch.is_empty()
@@ -283,7 +288,8 @@ impl Simulation {
         for (number, message) in self.setup.messages.iter().enumerate().filter(|(_, message)| message.times.is_none()) {
             let execution = self.execute(&Schedule::default(), Strategy::Always(number), None);
             if matches!(execution.end, ScheduleEnd::Endless) {
-                let (name, number) = (message.name, number + 1);
+                let name = message.name;
+                let number = number + 1;
                 return Err(Counterexample::without_schedule(format!(
                     "`{name}`, message {number}, may arrive any number of times, and the saga waits for it each time: \
                      set a bound, such as `.times(2)`, after that `.signal(..)`"
@@ -317,7 +323,8 @@ fn count_schedule(
     execution: &Execution,
     schedule: impl FnOnce() -> String,
 ) -> Result<(), Box<Counterexample>> {
-    (summary.schedules, summary.played) = (summary.schedules.saturating_add(1), summary.played + 1);
+    summary.schedules = summary.schedules.saturating_add(1);
+    summary.played += 1;
     count_events(summary, execution);
     if let Some(end) = evaluate(execution, schedule)? {
         *summary.ends.entry(end).or_default() += 1;

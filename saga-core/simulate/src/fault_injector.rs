@@ -81,7 +81,10 @@ impl AnyStep for FaultInjector {
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
         let injector = self.clone();
         Box::pin(async move {
-            let (context, worker, run, call) = (injector.context.clone(), injector.worker, cx.run, cx.call);
+            let context = injector.context.clone();
+            let worker = injector.worker;
+            let run = cx.run;
+            let call = cx.call;
             let policy = injector.retries.policy(injector.contract(), phase);
             context.record().attempt_starts.insert((run, call), Instant::now());
             context.chooser.start_attempt(injector.contract().function(), run, call);
@@ -95,7 +98,9 @@ impl AnyStep for FaultInjector {
 
 impl FaultInjector {
     async fn perform(self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
-        let (context, worker, contract) = (self.context.clone(), self.worker, self.contract());
+        let context = self.context.clone();
+        let worker = self.worker;
+        let contract = self.contract();
         context.chooser.gate(worker).await;
         let verb = match phase {
             Phase::Forward => "runs",
@@ -116,7 +121,8 @@ impl FaultInjector {
         let outages::Arrival { failure, loses_reply, is_probe } = outages::arrive(&context, call).await;
         let rejection = failure.or_else(|| context.record().faults.rejection(contract, phase, &cx));
         let is_polling = phase == Phase::Check && cx.attempt > 1 && context.record().faults.is_in_progress(call);
-        let is_waiting = is_polling || loses_reply || rejection.is_some() || is_probe && cx.attempt > EXPLORED_ATTEMPTS;
+        let is_waiting =
+            is_polling || loses_reply || rejection.is_some() || (is_probe && cx.attempt > EXPLORED_ATTEMPTS);
         let is_skipped = context.record().long_retries.skips_attempt(&self.retries, contract, phase, &cx, is_waiting);
         if let Some(report) = rejection {
             return Ok(Outcome::Failed(report, None).into());
@@ -133,7 +139,9 @@ impl FaultInjector {
         }
         let state = context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await;
         let mut options = options(contract, phase);
-        options.extend(self.may_lag(phase, &cx).await.then_some(Choice::Lags));
+        if self.may_lag(phase, &cx).await {
+            options.push(Choice::Lags);
+        }
         if context.has_concurrent_attempt(cx.run, cx.call).await {
             options.insert(1, Choice::Slow);
         }
@@ -272,16 +280,23 @@ impl FaultInjector {
         };
         // A service stores the response to the first request with a key.
         if self.context.has_events && contract.idempotency == Idempotency::ByKey && cx.attempt == 1 {
-            faults.extend((self.retries.policy(contract, phase).times <= MAX_ATTEMPTS).then_some(Choice::StoredError));
-            faults.extend((phase == Phase::Forward && contract.retriable).then_some(Choice::StoredRefusal));
+            if self.retries.policy(contract, phase).times <= MAX_ATTEMPTS {
+                faults.push(Choice::StoredError);
+            }
+            if phase == Phase::Forward && contract.retriable {
+                faults.push(Choice::StoredRefusal);
+            }
             // A cron schedule would miss its times in so long an outage.
-            faults.extend((!self.context.is_scheduled).then_some(Choice::KeyForgotten));
+            if !self.context.is_scheduled {
+                faults.push(Choice::KeyForgotten);
+            }
         }
         faults
     }
 
     async fn keep_in_progress(&self, cx: AttemptCx, input: AttemptInput) {
-        let (injector, late_cx) = (self.clone(), cx.clone());
+        let injector = self.clone();
+        let late_cx = cx.clone();
         let arrival = async move {
             let late_cx = late_cx.with_timeout(injector.contract().timeout);
             drop(injector.deliver(Phase::Forward, late_cx, input, false).await);
@@ -291,7 +306,8 @@ impl FaultInjector {
 
     /// Sends the request, and has the driver stop the worker. Never completes, so the engine interrupts the attempt.
     async fn stop(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
-        let (call, is_resumable) = ((cx.run, cx.call), can_resume(self.contract(), cx.reporter.has_checkpoints));
+        let call = (cx.run, cx.call);
+        let is_resumable = can_resume(self.contract(), cx.reporter.has_checkpoints);
         if phase == Phase::Forward {
             self.keep_in_progress(cx, input).await;
         } else {
@@ -319,7 +335,8 @@ impl FaultInjector {
         let row = context.store.run(cx.run).await.ok().flatten();
         let Some((worker, lease_end)) = row.and_then(|row| row.worker.zip(row.due)) else { return };
         context.record().killed.push(Killed { worker, call: (cx.run, cx.call), lease_end });
-        let (key, is_late) = (context.world.sent_as(&cx.effect_key), !self.contract().may_be_sent_again());
+        let key = context.world.sent_as(&cx.effect_key);
+        let is_late = !self.contract().may_be_sent_again();
         let arrival = async move { drop(self.deliver(Phase::Forward, cx, input, false).await) };
         if is_late {
             let delay = lease_end.since(context.now()).saturating_sub(Duration::from_secs(1));
@@ -331,10 +348,11 @@ impl FaultInjector {
 
     /// Simulates the request's latency. Returns a guard that occupies the step's limit, if it has one.
     async fn send_request(&self, phase: Phase, cx: &AttemptCx) -> Option<limits::InFlight> {
-        let (context, contract) = (&self.context, self.contract());
+        let context = &self.context;
+        let contract = self.contract();
         let limit = context.with_run(cx.run, |run| context.keyed_limit_of(run, cx.call)).await.ok().flatten();
         // Old workers may not know the limit.
-        let limit = limit.filter(|_| self.generation == Generation::New);
+        let limit = if self.generation == Generation::New { limit } else { None };
         let in_flight = limit.map(|limit| limits::begin(context, limit, self.worker));
         let is_congested = in_flight.is_some() && phase == Phase::Forward && !context.record().competitors.is_empty();
         tokio::time::sleep(if is_congested { CONGESTED.min(contract.timeout / 2) } else { reports::LATENCY }).await;
@@ -350,7 +368,8 @@ impl FaultInjector {
     /// Whether a check may miss an existing effect. That is allowed for the time of `settle`. If the step is
     /// `not_idempotent` and declares none, it is allowed at any time.
     async fn may_lag(&self, phase: Phase, cx: &AttemptCx) -> bool {
-        let (contract, context) = (self.contract(), &self.context);
+        let contract = self.contract();
+        let context = &self.context;
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
         let since = context.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
         // Ignore an unknown outcome recorded at or before the last clock jump: its timestamp may be the time after the
@@ -369,7 +388,8 @@ impl FaultInjector {
         input: AttemptInput,
         has_faults: bool,
     ) -> Result<AttemptResult, DecodeError> {
-        let (call, key) = ((cx.run, cx.call), cx.effect_key.clone());
+        let call = (cx.run, cx.call);
+        let key = cx.effect_key.clone();
         let attempted = self.take_effect(phase, cx, input, has_faults).await?;
         self.note_request(phase, call, &key, Some(&attempted.outcome));
         once::after_effect(&self.context).await;
@@ -384,7 +404,8 @@ impl FaultInjector {
         input: AttemptInput,
         has_faults: bool,
     ) -> Result<AttemptResult, DecodeError> {
-        let (contract, world) = (self.contract(), &self.context.world);
+        let contract = self.contract();
+        let world = &self.context.world;
         let key = world.sent_as(&cx.effect_key);
         if let Some(attempt) = self.real_env_attempt(phase) {
             return RealEnvAttempt { has_faults, ..attempt }.run(cx, input).await;
@@ -430,12 +451,13 @@ impl FaultInjector {
 
     /// Returns the real environment, if the step's code runs in one.
     fn real_env(&self) -> Option<&Arc<RealEnv>> {
-        self.context.real_env.as_ref().filter(|_| self.declared.is_none())
+        if self.declared.is_none() { self.context.real_env.as_ref() } else { None }
     }
 
     fn real_env_attempt(&self, phase: Phase) -> Option<RealEnvAttempt<'_>> {
         let FaultInjector { step, context, hooks, .. } = self;
-        let (env, worker) = (self.real_env()?, self.worker);
+        let env = self.real_env()?;
+        let worker = self.worker;
         Some(RealEnvAttempt { step, context, env, hooks, worker, phase, has_faults: false, stops_at_checkpoint: false })
     }
 
@@ -455,12 +477,13 @@ impl FaultInjector {
         cx: AttemptCx,
         input: AttemptInput,
     ) -> Result<AttemptResult, DecodeError> {
-        let (contract, chooser) = (self.contract(), &self.context.chooser);
+        let contract = self.contract();
+        let chooser = &self.context.chooser;
         let is_real = self.declared.is_none() && !contract.is_transactional();
         let is_first = phase == Phase::Forward && cx.attempt == 1 && !contract.is_read_only();
-        let Some(verification) = contract.verification.filter(|_| is_real && is_first && chooser.is_happy_path())
-        else {
-            return self.deliver(phase, cx, input, true).await;
+        let verification = match contract.verification {
+            Some(verification) if is_real && is_first && chooser.is_happy_path() => verification,
+            _ => return self.deliver(phase, cx, input, true).await,
         };
         let has_mocks = self.outside.traffic.has_mocks();
         if has_mocks {
@@ -509,15 +532,21 @@ fn options(contract: &StepContract, phase: Phase) -> Vec<Choice> {
     if contract.is_transactional() {
         // The remaining faults are injected when the transaction commits.
         let mut options = vec![Choice::Go, Choice::Transient, Choice::DieBefore];
-        options.extend((phase == Phase::Undo || !contract.retriable).then_some(Choice::Refused));
+        if phase == Phase::Undo || !contract.retriable {
+            options.push(Choice::Refused);
+        }
         return options;
     }
     let mut options = vec![Choice::Go, Choice::Transient, Choice::DieBefore, Choice::DieAfter];
     match phase {
         Phase::Forward => {
             options.extend([Choice::RequestLost, Choice::ReplyLost]);
-            options.extend((!contract.retriable).then_some(Choice::Refused));
-            options.extend(may_be_late(contract).then_some(Choice::Late));
+            if !contract.retriable {
+                options.push(Choice::Refused);
+            }
+            if may_be_late(contract) {
+                options.push(Choice::Late);
+            }
         }
         Phase::Check => options.extend([Choice::Pending, Choice::CannotTell]),
         Phase::Undo => options.extend([Choice::RequestLost, Choice::ReplyLost, Choice::Refused]),

@@ -105,7 +105,8 @@ impl<'a> Fleet<'a> {
     }
 
     async fn start_worker(&mut self, generation: Generation) -> Result<(), String> {
-        let (context, worker) = (&self.context, u32::try_from(self.workers.len() + 1).unwrap_or(u32::MAX));
+        let context = &self.context;
+        let worker = u32::try_from(self.workers.len() + 1).unwrap_or(u32::MAX);
         let store = Arc::new(SimulatedStore::new(context.clone(), worker, generation));
         let mut settings = Settings::default();
         settings.name = format!("worker-{worker}");

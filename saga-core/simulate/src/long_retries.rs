@@ -45,7 +45,7 @@ impl LongRetries {
         let policy = defaults.policy(contract, phase);
         let is_reduced = policy == Retry::PATIENT || policy != RetryDefaults::BUILT_IN.policy(contract, phase);
         // Attempts beyond `times`, as after `retry_after`, are choice points, so that an endless series is reported.
-        let skips = is_waiting || is_reduced && cx.attempt > EXPLORED_ATTEMPTS && cx.attempt < policy.times;
+        let skips = is_waiting || (is_reduced && cx.attempt > EXPLORED_ATTEMPTS && cx.attempt < policy.times);
         if skips {
             self.calls.insert((cx.run, cx.call));
         } else {
@@ -60,13 +60,14 @@ impl LongRetries {
             let Some(call) = entry.call.map(|call| (append.run, call)) else { return false };
             // The first wait at a breaker is explored, because it leaves the run without a timer for its retry.
             let repeats =
-                RETRY_ENTRIES.contains(&entry.kind) || entry.kind == "breaker_awaited" && !self.awaited.insert(call);
+                RETRY_ENTRIES.contains(&entry.kind) || (entry.kind == "breaker_awaited" && !self.awaited.insert(call));
             repeats && self.calls.contains(&call)
         };
-        self.skipped_last_commit = match append.entries.is_empty() {
+        self.skipped_last_commit = if append.entries.is_empty() {
             // A run joins the queue of a breaker between its entries and its release.
-            true => self.skipped_last_commit && self.awaited.iter().any(|(run, _)| *run == append.run),
-            false => append.entries.iter().all(&mut is_retry),
+            self.skipped_last_commit && self.awaited.iter().any(|(run, _)| *run == append.run)
+        } else {
+            append.entries.iter().all(&mut is_retry)
         };
         self.skipped_last_commit
     }

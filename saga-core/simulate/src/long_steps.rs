@@ -17,7 +17,8 @@ use std::time::Duration;
 pub(crate) fn faults(phase: Phase, cx: &AttemptCx, is_model: bool) -> impl Iterator<Item = Choice> {
     let saves_checkpoints = phase == Phase::Forward && cx.reporter.has_checkpoints && !is_model;
     let stall = cx.reporter.heartbeat.map(|_| Choice::Stall);
-    saves_checkpoints.then_some(Choice::DieAfterCheckpoint).into_iter().chain(stall)
+    let death = if saves_checkpoints { Some(Choice::DieAfterCheckpoint) } else { None };
+    death.into_iter().chain(stall)
 }
 
 /// Runs the attempt until it has saved a checkpoint, or has ended.

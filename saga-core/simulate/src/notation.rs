@@ -64,7 +64,8 @@ impl Mode {
 
     pub(crate) fn format(self, schedule: &Schedule) -> String {
         let choices = schedule.to_string();
-        let words = [self.has_restore.then_some(RESTORED), self.version.word(), Some(&choices)];
+        let restored = if self.has_restore { Some(RESTORED) } else { None };
+        let words = [restored, self.version.word(), Some(&choices)];
         Vec::from_iter(words.into_iter().flatten()).join(" ").trim_end().to_owned()
     }
 }

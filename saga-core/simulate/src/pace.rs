@@ -95,11 +95,13 @@ impl Pace {
 
     /// Returns when to claim a run, given its stored due time and its timers, or `None` if it would poll forever.
     pub(crate) fn due(&self, run: RunId, due: Timestamp, timers: impl Iterator<Item = Timestamp>) -> Option<Timestamp> {
-        let Some(&polled) = self.polled.get(&run).filter(|_| self.released.get(&run) == Some(&due)) else {
+        let Some(&polled) = self.polled.get(&run) else { return Some(due) };
+        // A message may have made the run due since its last poll. That time must be kept.
+        if self.released.get(&run) != Some(&due) {
             return Some(due);
-        };
+        }
         let quiet = self.quiet_for(polled);
-        let later = (quiet < HORIZON).then(|| polled.plus(quiet * POLL_BACKOFF));
+        let later = if quiet < HORIZON { Some(polled.plus(quiet * POLL_BACKOFF)) } else { None };
         let events = timers.chain(self.rates.iter().copied()).filter(|at| *at > polled);
         let next = events.map(|at| at.minus(LEAD)).chain(later).min();
         next.map(|next| next.max(due))
@@ -109,6 +111,6 @@ impl Pace {
     pub(crate) fn throttle(&self, now: Timestamp) -> Option<Duration> {
         let quiet = self.idle_for(now);
         let next_rate = self.rates.iter().filter(|at| **at > now).min().map(|at| at.since(now));
-        (quiet > UNTHROTTLED).then(|| next_rate.map_or(quiet, |next| next.min(quiet)))
+        if quiet > UNTHROTTLED { Some(next_rate.map_or(quiet, |next| next.min(quiet))) } else { None }
     }
 }

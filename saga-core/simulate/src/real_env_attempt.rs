@@ -49,7 +49,8 @@ pub(crate) struct RealEnvAttempt<'a> {
 impl RealEnvAttempt<'_> {
     pub(crate) async fn run(self, mut cx: AttemptCx, input: AttemptInput) -> AttemptEnd {
         let RealEnvAttempt { step, context, env, phase, has_faults, .. } = self;
-        let (contract, chooser) = (step.contract(), &context.chooser);
+        let contract = step.contract();
+        let chooser = &context.chooser;
         let link = Arc::new(Link::new(context.clone(), contract, phase, cx.clone(), has_faults));
         let call = (context.run_rows().await.iter().position(|row| row.run == cx.run), cx.call, phase);
         env.transaction.until_closed(|worker| chooser.is_healthy(worker)).await;
@@ -93,7 +94,9 @@ impl RealEnvAttempt<'_> {
         {
             return self.fail(format!("{} cannot use its database: {}", link.subject(), report.message)).await;
         }
-        if let Some(mistake) = unreadable_error(&link, &result.outcome).filter(|_| result.returned_class.is_some()) {
+        if let Some(mistake) = unreadable_error(&link, &result.outcome)
+            && result.returned_class.is_some()
+        {
             return self.fail(mistake).await;
         }
         for (number, (choice, delivery)) in delayed.into_iter().enumerate() {
@@ -121,10 +124,13 @@ impl RealEnvAttempt<'_> {
         cx: AttemptCx,
         input: AttemptInput,
     ) -> Result<Result<(AttemptResult, Option<Uncommitted>), DecodeError>, String> {
-        let (step, contract, phase) = (self.step.clone(), self.step.contract(), self.phase);
+        let step = self.step.clone();
+        let contract = self.step.contract();
+        let phase = self.phase;
         let limit = contract.timeout.clamp(SHORTEST_WAIT, LONGEST_WAIT);
         let run = if contract.is_transactional() { Some(TransactionRun::new(limit)?) } else { None };
-        let (span, hooks) = (tracing::Span::current(), self.hooks.clone());
+        let span = tracing::Span::current();
+        let hooks = self.hooks.clone();
         let attempt = move || async move {
             // The deadline was in virtual time.
             let mut cx = cx.with_timeout(limit);
@@ -149,10 +155,13 @@ impl RealEnvAttempt<'_> {
 
     /// Returns the function that commits the transaction exactly if the simulated store accepts the step's outcome.
     fn commit_with_journal(&self, uncommitted: Uncommitted, link: &Link, call: u64) -> Commit {
-        let (context, env, worker) = (self.context.clone(), self.env.clone(), self.worker);
+        let context = self.context.clone();
+        let env = self.env.clone();
+        let worker = self.worker;
         let transaction = Some(env.transaction.hold(worker, uncommitted));
         let store = SimulatedStore { context, worker, generation: Generation::New, transaction };
-        let (phase, key) = (self.phase, link.effect_name());
+        let phase = self.phase;
+        let key = link.effect_name();
         Box::new(move |append| {
             Box::pin(async move {
                 let effect = || {
@@ -237,7 +246,8 @@ async fn deliver_late(context: Arc<Context>, env: Arc<RealEnv>, delivery: Delive
 
 /// Makes the world agree with what the code has reported.
 fn note_outcome(link: &Link, outcome: &Outcome) {
-    let (world, key) = (&link.context.world, link.effect_name());
+    let world = &link.context.world;
+    let key = link.effect_name();
     match outcome {
         _ if link.contract.is_read_only() => {}
         // Two reports may be about one effect, such as a payment that the customer has made before the run.

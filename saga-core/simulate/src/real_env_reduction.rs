@@ -51,7 +51,8 @@ pub(crate) async fn filter_commit(context: &Context, run: RunId, has_transaction
     if context.real_env.is_none() {
         return;
     }
-    let (chooser, has_free_fault) = (&context.chooser, context.chooser.has_free_fault);
+    let chooser = &context.chooser;
+    let has_free_fault = context.chooser.has_free_fault;
     let has_disturbed_step = |run: &Run| {
         let mut open = run.steps().filter(|(_, step)| step.status == StepStatus::Open);
         open.any(|(call, _)| chooser.has_disturbed((run.id, call, Phase::Forward)))

@@ -31,15 +31,20 @@ impl RealEnvTest {
         create: impl AsyncFn(Network) -> (P, M) + Send + Sync + 'static,
         check: impl AsyncFn(&P, &M, &End) + Send + Sync + 'static,
     ) -> RealEnvTest {
-        let (create, check) = (Arc::new(create), Arc::new(check));
+        let create = Arc::new(create);
+        let check = Arc::new(check);
         let create = move |network: Network| -> LocalFuture<Created> {
-            let (create, check) = (create.clone(), check.clone());
+            let create = create.clone();
+            let check = check.clone();
             Box::pin(async move {
                 let (environment, mocks) = (*create)(network).await;
-                let (environment, mocks) = (Arc::new(environment), Arc::new(mocks));
+                let environment = Arc::new(environment);
+                let mocks = Arc::new(mocks);
                 let checked = environment.clone();
                 let check = move |end: Arc<End>| -> LocalFuture<()> {
-                    let (check, environment, mocks) = (check.clone(), checked.clone(), mocks.clone());
+                    let check = check.clone();
+                    let environment = checked.clone();
+                    let mocks = mocks.clone();
                     Box::pin(async move { (*check)(&environment, &mocks, &end).await })
                 };
                 Created { environment, check: Arc::new(check) }
@@ -52,7 +57,8 @@ impl RealEnvTest {
     pub(crate) fn start(&self, max_effects: Option<usize>) -> Result<Fixture, String> {
         let describe = |stopped: Stopped| format!("the closure that creates the environment {stopped}");
         let runtime = new_runtime().map_err(|error| describe(Stopped::NotStarted(error.to_string())))?;
-        let (create, network) = (self.create.clone(), Network::new(runtime.handle().clone()));
+        let create = self.create.clone();
+        let network = Network::new(runtime.handle().clone());
         let own_network = network.clone();
         // The reset of the tables may add a connection to a pool that all schedules share. It would break with the
         // schedule's runtime, so `create` runs on the shared one.

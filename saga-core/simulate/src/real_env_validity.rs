@@ -48,7 +48,7 @@ impl Simulation {
                  creates the environment must reset the tables and the mocks, and no other test may use them"
             ));
         }
-        Ok((effects > 0).then(|| HappyPath { end: end.duplicate(), effects }))
+        Ok(if effects > 0 { Some(HappyPath { end: end.duplicate(), effects }) } else { None })
     }
 
     /// Fails if the test's check accepts the end of the happy path together with the books of every earlier moment.
@@ -130,6 +130,7 @@ fn difference(first: &Execution, second: &Execution) -> Option<String> {
     if let Some((before, now)) = points.find(|(before, now)| before.options != now.options) {
         return Some(format!("\"{}\" instead of \"{}\"", now.label.trim(), before.label.trim()));
     }
-    let (before, now) = (first.visited.len(), second.visited.len());
-    (before != now).then(|| format!("{now} commits, attempts and requests instead of {before}"))
+    let before = first.visited.len();
+    let now = second.visited.len();
+    if before != now { Some(format!("{now} commits, attempts and requests instead of {before}")) } else { None }
 }

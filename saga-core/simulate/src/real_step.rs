@@ -40,10 +40,13 @@ pub(crate) struct RealAttempt<'a> {
 
 impl RealAttempt<'_> {
     pub(crate) async fn run(self, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
-        let (contract, world, phase) = (self.step.contract(), &self.context.world, self.phase);
+        let contract = self.step.contract();
+        let world = &self.context.world;
+        let phase = self.phase;
         let link = Arc::new(Link::new(self.context.clone(), contract, phase, cx.clone(), self.has_faults));
         let http = HttpAttempt::new(link.clone(), self.outside.traffic.clone(), self.step.clone(), &input);
-        let (key, has_output) = (link.effect_name(), input.made.is_some());
+        let key = link.effect_name();
+        let has_output = input.made.is_some();
         // A late request may find that a later step has deleted its record.
         let existed = world.has_effect(&key) && !world.resources(|resources| resources.was_superseded(&key));
         world.announce(&cx.effect_key, cx.effect_target());
@@ -119,7 +122,10 @@ impl RealAttempt<'_> {
 
     /// Compares an outcome with the world. `existed` is whether the effect existed before the attempt.
     fn mistake(&self, link: &Link, outcome: &Outcome, existed: bool, has_output: bool) -> Option<String> {
-        let (world, contract, key, subject) = (&self.context.world, link.contract, link.effect_name(), link.subject());
+        let world = &self.context.world;
+        let contract = link.contract;
+        let key = link.effect_name();
+        let subject = link.subject();
         if let Some(mistake) = unreadable_error(link, outcome) {
             return Some(mistake);
         }
@@ -171,9 +177,10 @@ impl RealAttempt<'_> {
             (Outcome::Found(CheckResult::Applied(_)), Phase::Check)
                 if !existed && world.was_reverted(&key) && self.context.loss().is_some() =>
             {
-                return contract
-                    .detects_undo()
-                    .then(|| format!("{subject} declares `detects_undo`, but finds an effect that was undone"));
+                if !contract.detects_undo() {
+                    return None;
+                }
+                return Some(format!("{subject} declares `detects_undo`, but finds an effect that was undone"));
             }
             (Outcome::Found(CheckResult::Applied(_)), Phase::Check)
                 if !existed && !world.has_effect(&key) && !contract.is_read_only() =>

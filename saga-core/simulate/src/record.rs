@@ -260,9 +260,13 @@ impl Record {
         let mut parts: Vec<u64> = Vec::new();
         for ((run, call), requests) in &self.provider {
             let failures = (position(run), call, requests.failed.len());
-            parts.extend((!requests.failed.is_empty()).then(|| hash(("failed", failures))));
+            if !requests.failed.is_empty() {
+                parts.push(hash(("failed", failures)));
+            }
             // Reports matter in an endless saga, because their deduplication IDs carry over to later turns.
-            parts.extend((has_turns && requests.has_settled).then(|| hash(("settled", failures))));
+            if has_turns && requests.has_settled {
+                parts.push(hash(("settled", failures)));
+            }
         }
         for missing @ (run, call) in &self.missing {
             parts.push(hash(("missing", position(run), call, self.only_disputed.contains(missing))));

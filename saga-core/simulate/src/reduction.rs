@@ -37,9 +37,11 @@ pub(crate) fn filter_secondary_faults(context: &Context, attempt: u32, options: 
         return;
     }
     let is_allowed = attempt <= 2 && !context.chooser.has_taken(Choice::is_secondary);
-    let (has_had_event, has_competitors) = (context.chooser.has_had_event(), !context.record().competitors.is_empty());
+    let has_had_event = context.chooser.has_had_event();
+    let has_competitors = !context.record().competitors.is_empty();
     options.retain(|option| {
-        !option.is_secondary() || is_allowed && (!has_had_event || has_competitors && *option == Choice::InProgress)
+        let may_follow_event = has_competitors && *option == Choice::InProgress;
+        !option.is_secondary() || (is_allowed && (!has_had_event || may_follow_event))
     });
 }
 

@@ -110,7 +110,10 @@ impl Resources {
         };
         let is_repeated = self.of(call).any(is_same);
         if !is_repeated || kind == Kind::Added {
-            let delivery = by.delivery.filter(|_| !is_repeated).unwrap_or_else(|| self.next_delivery());
+            let delivery = match by.delivery {
+                Some(delivery) if !is_repeated => delivery,
+                _ => self.next_delivery(),
+            };
             self.writes.push(Write { call: call.to_owned(), id: id.to_owned(), delivery, kind, state });
         }
     }
@@ -146,7 +149,8 @@ impl Resources {
 
     /// Deletes a record, and returns whether it existed. For a step, the deletion is its effect.
     pub(crate) fn revert(&mut self, by: &Writer, id: &str) -> bool {
-        let (existed, is_step) = (self.times(id) > 0, by.phase == Phase::Forward);
+        let existed = self.times(id) > 0;
+        let is_step = by.phase == Phase::Forward;
         self.delete(&by.step, id, if is_step { State::Superseded } else { State::Removed });
         self.push(by, &by.step, id, Kind::Deleted, if is_step { State::Live } else { State::Undone });
         existed
@@ -235,10 +239,12 @@ impl Resources {
     pub(crate) fn restore(&mut self, call: &str) -> bool {
         let is_undone = self.was_undone(call);
         for write in self.writes.iter_mut().filter(|write| write.call == call && write.state == State::Lost) {
-            write.state = match self.tombstones.contains(&write.id) {
-                _ if is_undone => State::Undone,
-                true => State::Superseded,
-                false => State::Live,
+            write.state = if is_undone {
+                State::Undone
+            } else if self.tombstones.contains(&write.id) {
+                State::Superseded
+            } else {
+                State::Live
             };
         }
         self.of(call).next().is_some()

@@ -80,7 +80,8 @@ impl SagaSet {
     }
 
     fn options(&self, key: &str, delay: Option<Duration>) -> StartOptions {
-        let (key, delay) = (Some(key.to_owned()), delay.map(Delay::After));
+        let key = Some(key.to_owned());
+        let delay = delay.map(Delay::After);
         StartOptions { key, delay, context: self.context.clone(), ..StartOptions::default() }
     }
 
@@ -123,7 +124,10 @@ impl SagaSet {
         now: Timestamp,
         delay: Option<Duration>,
     ) -> Result<PreparedRun, ClientError> {
-        let start = self.old_start.as_ref().filter(|_| generation == Generation::Old).unwrap_or(&self.make_start);
+        let start = match &self.old_start {
+            Some(old_start) if generation == Generation::Old => old_start,
+            _ => &self.make_start,
+        };
         start().prepare(self.options(KEY, delay), &Encoding::default(), now)
     }
 

@@ -13,7 +13,8 @@ use std::time::Duration;
 
 pub(crate) async fn declare(context: &Context, overlap: Overlap) -> Result<(), String> {
     let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
-    let (client, start) = (Client::new(context.store.clone()), (context.sagas.make_start)());
+    let client = Client::new(context.store.clone());
+    let start = (context.sagas.make_start)();
     let schedule = client
         .untyped_schedule(KEY.to_owned(), each_minute, start)
         .overlap(overlap)

@@ -91,7 +91,8 @@ impl Search {
         pruned_at: Option<u64>,
         describe_end: impl FnOnce() -> Result<Option<String>, E>,
     ) -> Result<(), E> {
-        let (left, mut explored) = (self.left(candidate), pruned_at);
+        let left = self.left(candidate);
+        let mut explored = pruned_at;
         let mut path = Vec::from_iter(candidate.new);
         for (index, point) in visited.iter().enumerate().skip(candidate.schedule.first_new()) {
             if self.known.has(point.state, left) {

@@ -87,7 +87,11 @@ impl Ledger {
     fn send(&mut self, text: &str) -> Option<Writer> {
         let writer = self.writer_of(text).filter(|writer| writer.phase != Phase::Check);
         match &writer {
-            Some(writer) => self.sent.extend(self.resources.starts_request(writer).then(|| writer.own.clone())),
+            Some(writer) => {
+                if self.resources.starts_request(writer) {
+                    self.sent.push(writer.own.clone());
+                }
+            }
             None => self.sent.push(text.to_owned()),
         }
         writer
@@ -260,7 +264,7 @@ impl World {
     }
 
     pub(crate) fn effect_keys(&self) -> Vec<String> {
-        let existing = |(key, effect): (&String, &Effect)| (effect.count > 0).then(|| key.clone());
+        let existing = |(key, effect): (&String, &Effect)| if effect.count > 0 { Some(key.clone()) } else { None };
         self.ledger().effects.iter().filter_map(existing).collect()
     }
 
@@ -356,7 +360,8 @@ impl World {
         let all = self.0.locked();
         let mut effects = all.effects.clone();
         effects.retain(|text, _| keys.iter().all(|key| key != all.name_of(text)));
-        let (aliases, in_any_form) = (all.aliases.clone(), all.in_any_form.clone());
+        let aliases = all.aliases.clone();
+        let in_any_form = all.in_any_form.clone();
         let resources = all.resources.without(keys);
         let ledger = Mutex::new(Ledger { effects, resources, aliases, in_any_form, ..Ledger::default() });
         World(Arc::new(Shared { ledger, form: self.0.form.clone(), states: self.0.states.clone() }))

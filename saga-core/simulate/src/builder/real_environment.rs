@@ -104,7 +104,7 @@ async fn on_another_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 
 pub(super) fn config_error(setup: &Setup) -> Option<&'static str> {
     if setup.real_env.is_none() {
         let message = "`.expect_failure(..)` needs `.real_environment(..)`: elsewhere, assert the end in `.check(..)`";
-        return setup.expected_failure.is_some().then_some(message);
+        return setup.expected_failure.as_ref().map(|_| message);
     }
     if setup.events.is_some() || setup.has_restores || setup.other_store.is_some() {
         return Some(
@@ -119,7 +119,10 @@ pub(super) fn config_error(setup: &Setup) -> Option<&'static str> {
         );
     }
     let blocks_runtime = Handle::try_current().is_ok_and(|test| test.runtime_flavor() == RuntimeFlavor::CurrentThread);
-    blocks_runtime.then_some(
+    if !blocks_runtime {
+        return None;
+    }
+    Some(
         "this call would block the only thread of the test's runtime, and so its pools and mocks: await \
          `.prove_async()`, `.run_async()` or `.replay_async(..)` instead",
     )

@@ -29,12 +29,15 @@ impl Adoptable {
 
     pub(super) fn options(&self) -> Vec<Event> {
         let step_events = |(call, contract, _): &(CallNumber, &StepContract, Payload)| {
-            let in_doubt =
-                (!contract.writes_in_a_transaction() && !contract.is_read_only()).then_some(Kind::AdoptInDoubt);
+            let in_doubt = if !contract.writes_in_a_transaction() && !contract.is_read_only() {
+                Some(Kind::AdoptInDoubt)
+            } else {
+                None
+            };
             [Kind::Adopt].into_iter().chain(in_doubt).map(|kind| kind.event().at(*call)).collect::<Vec<_>>()
         };
         // If the saga starts with a wait or a child, adopt the run with no completed steps.
-        let without_evidence = self.0.is_empty().then(|| Kind::Adopt.event());
+        let without_evidence = if self.0.is_empty() { Some(Kind::Adopt.event()) } else { None };
         self.0.iter().flat_map(step_events).chain(without_evidence).collect()
     }
 
@@ -43,15 +46,18 @@ impl Adoptable {
         let steps = || self.0.iter().filter(|(call, ..)| *call <= event.call());
         let key = |call: CallNumber| format!("adopted-{call}");
         let is_known = |call| event.kind == Kind::Adopt || call < event.call();
-        let evidence =
-            steps().map(|(call, step, output)| (step.name, key(*call), is_known(*call).then(|| output.clone())));
+        let evidence = steps().map(|(call, step, output)| {
+            (step.name, key(*call), if is_known(*call) { Some(output.clone()) } else { None })
+        });
         if !context.sagas.adopt(&context.world, evidence.collect(), &context.person()).await {
             return;
         }
         let Ok(Some(row)) = context.store.find("", KEY).await else { return };
         let may_claim_later = context.sagas.has_once() && !row.state.is_terminal();
         for (call, _, output) in steps().filter(|(_, step, _)| !step.is_read_only()) {
-            context.record().unclaimed.extend(may_claim_later.then_some((row.run, *call)));
+            if may_claim_later {
+                context.record().unclaimed.insert((row.run, *call));
+            }
             context.world.apply(&context.world.sent_as(&key(*call)));
             context.record().provider.entry((row.run, *call)).or_default().applied =
                 Some((context.now(), output.clone()));

@@ -11,7 +11,8 @@ fn ended<'a>(context: &'a Context, runs: &'a Runs) -> impl Iterator<Item = &'a R
 }
 
 pub(super) fn options(context: &Context, runs: &Runs) -> Option<Event> {
-    (runs.iter().any(RunSnapshot::is_open) && ended(context, runs).next().is_some()).then(|| Kind::Archive.event())
+    let has_open_run = runs.iter().any(RunSnapshot::is_open);
+    if has_open_run && ended(context, runs).next().is_some() { Some(Kind::Archive.event()) } else { None }
 }
 
 pub(super) async fn perform(context: &Context, runs: &Runs) -> Result<(), ClientError> {

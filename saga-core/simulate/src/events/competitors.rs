@@ -13,7 +13,11 @@ const MAX_COMPETITORS: u32 = 2;
 pub(super) fn options(context: &Context) -> Option<Event> {
     let record = context.record();
     let is_new = record.rollout.generations() == [Generation::New] || record.rollout == Rollout::Overlap;
-    (context.sagas.is_contested() && is_new && record.competitors.is_empty()).then(|| Kind::Compete.event())
+    if context.sagas.is_contested() && is_new && record.competitors.is_empty() {
+        Some(Kind::Compete.event())
+    } else {
+        None
+    }
 }
 
 /// Returns how many attempts a limit admits before one has to wait.

@@ -11,13 +11,14 @@ use saga_engine::ClientError;
 use saga_store::Append;
 
 pub(super) fn before_start(context: &Context) -> Option<Event> {
-    (!context.sagas.old_declarations.is_empty()).then(|| Kind::StartOld.event())
+    if context.sagas.old_declarations.is_empty() { None } else { Some(Kind::StartOld.event()) }
 }
 
 /// Lets an old worker make the first claim of a run that a caller with the new code starts.
 pub(super) fn overlap_at_start(context: &Context) -> Option<Event> {
     let new = context.sagas.definition();
-    context.sagas.old_declarations.iter().any(|old| old.runs(new.name, new.version)).then(|| Kind::Overlap.event())
+    let is_known_to_old = context.sagas.old_declarations.iter().any(|old| old.runs(new.name, new.version));
+    if is_known_to_old { Some(Kind::Overlap.event()) } else { None }
 }
 
 /// Lets an old worker claim the child, the parent or the next turn that this commit makes due. The workers are not idle
@@ -26,14 +27,14 @@ pub(super) fn overlap_at_commit(context: &Context, runs: &Runs, append: &Append)
     let is_endless = |run: &RunSnapshot| context.declarations(run).is_some_and(|saga| saga.definition.is_endless());
     let may_start_turn = append.head.state.is_terminal() && runs.by_id(append.run).is_some_and(is_endless);
     let wakes_a_run = !append.relatives.is_empty() || may_start_turn;
-    (wakes_a_run && can_overlap(context)).then(|| Kind::Overlap.event())
+    if wakes_a_run && can_overlap(context) { Some(Kind::Overlap.event()) } else { None }
 }
 
 /// Whether new workers serve all runs, while old ones could still be up or come back.
 fn is_deployed(context: &Context) -> bool {
     let rollout = context.record().rollout;
     let has_old_code = !context.sagas.old_declarations.is_empty() && !context.is_scheduled;
-    rollout == Rollout::Deployed || rollout == Rollout::None && has_old_code
+    rollout == Rollout::Deployed || (rollout == Rollout::None && has_old_code)
 }
 
 fn can_overlap(context: &Context) -> bool {
@@ -41,7 +42,7 @@ fn can_overlap(context: &Context) -> bool {
 }
 
 pub(super) fn next_step(context: &Context, runs: &Runs) -> Option<Event> {
-    (context.record().rollout == Rollout::Before && !runs.is_empty()).then(|| Kind::Deploy.event())
+    if context.record().rollout == Rollout::Before && !runs.is_empty() { Some(Kind::Deploy.event()) } else { None }
 }
 
 pub(super) fn options(context: &Context, runs: &Runs) -> Vec<Event> {
@@ -49,11 +50,17 @@ pub(super) fn options(context: &Context, runs: &Runs) -> Vec<Event> {
     if runs.iter().any(|run| run.is_open()) {
         let can_stop = runs.iter().all(|run| run.row.worker.is_none());
         if is_deployed(context) {
-            kinds.extend(can_overlap(context).then_some(Kind::Overlap));
-            kinds.extend(can_stop.then_some(Kind::Rollback));
+            if can_overlap(context) {
+                kinds.push(Kind::Overlap);
+            }
+            if can_stop {
+                kinds.push(Kind::Rollback);
+            }
         }
         // Restarting an idle worker can only affect rate limits.
-        kinds.extend((can_stop && context.sagas.limits().any(|limit| limit.rate.is_some())).then_some(Kind::Restart));
+        if can_stop && context.sagas.limits().any(|limit| limit.rate.is_some()) {
+            kinds.push(Kind::Restart);
+        }
     }
     kinds.into_iter().map(Kind::event).collect()
 }

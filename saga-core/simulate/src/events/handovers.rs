@@ -63,10 +63,10 @@ pub(crate) fn is_under_way(context: &Context, runs: &Runs) -> bool {
 
 /// Shows an old worker that a new one is live during an overlap. An idle simulated worker does not renew by itself.
 pub(crate) async fn announce_new_worker(context: &Context, claimant: Generation) -> Result<(), StoreError> {
-    let new_worker = {
-        let record = context.record();
-        record.new_worker.clone().filter(|_| (claimant, record.rollout) == (Generation::Old, Rollout::Overlap))
-    };
+    if claimant != Generation::Old || context.record().rollout != Rollout::Overlap {
+        return Ok(());
+    }
+    let new_worker = context.record().new_worker.clone();
     if let Some(worker) = new_worker {
         context.store.renew(&worker, context.lease).await?;
     }

@@ -49,7 +49,7 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews
         events.push(run.event(Kind::Resend));
     }
     events.extend(awaited(run).next().map(|(call, _)| run.event(Kind::UnreadableSignal).at(call)));
-    let first_wait = awaited(run).next().filter(|_| !context.is_past_last_turn(run));
+    let first_wait = if context.is_past_last_turn(run) { None } else { awaited(run).next() };
     events.extend(first_wait.map(|(call, _)| run.event(Kind::UnreadableFromProgram).at(call)));
     // A late answer needs all workers to be down until the timer expires. They can be down only if they hold no run.
     let can_be_down = !context.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
@@ -64,7 +64,8 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews
 
 /// Sends a message with this deduplication ID. Returns whether it reached the inbox, or `None` if it was refused.
 async fn deliver(context: &Context, run: RunId, message: usize, id: &str) -> Result<Option<bool>, ClientError> {
-    let (before, known) = (context.inbox_last(run).await, &context.messages[message]);
+    let before = context.inbox_last(run).await;
+    let known = &context.messages[message];
     let saga = context.with_run(run, |run| context.declarations(run).map(|saga| saga.definition)).await?;
     let Some(saga) = saga else { return Ok(None) };
     let client = &context.operators.client;
@@ -164,7 +165,9 @@ pub(super) async fn close_unreadable(context: &Context, review: &ReviewRow) -> R
 }
 
 pub(super) async fn answer(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
-    if let Some(timer) = first_timer(run).filter(|_| event.kind == Kind::AnswerLate) {
+    if event.kind == Kind::AnswerLate
+        && let Some(timer) = first_timer(run)
+    {
         // No worker claims the run meanwhile, because only the driver triggers claims and it is blocked here.
         tokio::time::sleep(timer.since(context.now()) + Duration::from_secs(1)).await;
         let mut record = context.record();

@@ -40,7 +40,9 @@ pub(super) fn before_start(context: &Context, adoptable: &adoption::Adoptable) -
         events.extend(competitors::options(context).into_iter().chain(adoptable.options()));
         events.extend(outages::options(context));
         let other_path = if context.record().has_direct_claims { Kind::SeparateClaims } else { Kind::DirectClaims };
-        events.extend(context.sagas.can_use_direct_claims().then(|| other_path.event()));
+        if context.sagas.can_use_direct_claims() {
+            events.push(other_path.event());
+        }
         events.extend(deploys::overlap_at_start(context));
     }
     events.into_iter().map(Choice::Event).collect()

@@ -16,7 +16,7 @@ pub(super) fn options(context: &Context) -> Vec<Event> {
         return Vec::new();
     }
     // Operators know a breaker only after a worker has described it.
-    let maintenance = (!context.workers().is_empty()).then_some(Kind::Maintenance);
+    let maintenance = if context.workers().is_empty() { None } else { Some(Kind::Maintenance) };
     let kinds = [Kind::Outage, Kind::LongOutage, Kind::LostReplies].into_iter().chain(maintenance);
     let breakers = context.sagas.breakers().len();
     kinds.flat_map(|kind| (0..breakers).map(move |index| kind.of(index))).collect()
@@ -24,7 +24,8 @@ pub(super) fn options(context: &Context) -> Vec<Event> {
 
 pub(super) async fn perform(context: &Context, event: Event) -> Result<(), ClientError> {
     let Some(breaker) = context.sagas.breakers().get(usize::from(event.run)).copied() else { return Ok(()) };
-    let (since, kind) = (context.now(), event.kind);
+    let since = context.now();
+    let kind = event.kind;
     let duration = match kind {
         Kind::Outage | Kind::LostReplies => breaker.max_wait / 12,
         _ => breaker.max_wait * 3 / 2,
@@ -58,11 +59,12 @@ pub(crate) async fn arrive(context: &Context, (run, call): Call) -> Arrival {
     }
     let read = |run: &Run| Some((context.breaker_of(run, call)?, run.delayed_since(call).is_some()));
     let Ok(Some((breaker, is_probe))) = context.with_run(run, read).await else { return Arrival::default() };
-    let (mut record, now) = (context.record(), context.now());
+    let mut record = context.record();
+    let now = context.now();
     record.breaker_attempts.insert(breaker.name, now);
     let downtime = record.downtime_at(now).filter(|downtime| downtime.breaker == breaker.name);
     let loses_reply = downtime.is_some_and(|downtime| downtime.kind == Kind::LostReplies);
-    let rejecting = downtime.filter(|_| !loses_reply);
+    let rejecting = if loses_reply { None } else { downtime };
     Arrival {
         loses_reply,
         failure: rejecting.map(|_| FailureReport::internal(Class::Transient, "simulated", "the service is down")),

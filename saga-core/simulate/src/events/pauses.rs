@@ -39,7 +39,8 @@ pub(super) fn prompt(context: &Context, runs: &Runs) -> Option<(RunId, String, V
 }
 
 pub(super) async fn perform(context: &Context, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {
-    let (person, now) = (context.person(), context.now());
+    let person = context.person();
+    let now = context.now();
     match kind {
         Kind::Pause => {
             if person.pause_run(run.id, "simulated").await?.is_accepted() {

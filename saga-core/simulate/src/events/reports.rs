@@ -26,7 +26,8 @@ const REPORTED_FAILURES: usize = 2;
 /// Records a request that has just arrived or was lost. `outcome` is the provider's response.
 pub(crate) fn note_request(context: &Context, call: Call, key: &str, outcome: Option<&Outcome>) {
     let at = context.now().minus(LATENCY / 2);
-    let (exists, is_in_flight) = (context.world.has_effect(key), context.world.is_in_flight(key));
+    let exists = context.world.has_effect(key);
+    let is_in_flight = context.world.is_in_flight(key);
     let mut record = context.record();
     let requests = record.provider.entry(call).or_default();
     match outcome {
@@ -61,7 +62,7 @@ pub(super) fn truthful(
     failed: Kind,
 ) -> Vec<Event> {
     let record = context.record();
-    let requests = record.provider.get(&(run.id, call)).filter(|_| !record.missing.contains(&(run.id, call)));
+    let requests = if record.missing.contains(&(run.id, call)) { None } else { record.provider.get(&(run.id, call)) };
     let Some(requests) = requests else { return Vec::new() };
     let failures = (0..requests.failed.len()).rev().take(REPORTED_FAILURES);
     let failures = failures.map(|index| run.event(failed).at(call).with(index));
@@ -98,13 +99,16 @@ pub(super) fn discrepancies(context: &Context, runs: &Runs, run: &RunSnapshot) -
         let other = step.output().and_then(altered_output).map(|_| Kind::ReportOtherOutput);
         // A second dispute counts as a duplicate of the first, so only a report can reveal a second loss.
         let was_lost = context.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.losses > 0);
-        let kinds = (!was_lost).then_some(Kind::Dispute).into_iter().chain([Kind::DisputeAndReport]).chain(other);
+        let dispute = if was_lost { None } else { Some(Kind::Dispute) };
+        let kinds = dispute.into_iter().chain([Kind::DisputeAndReport]).chain(other);
         events.extend(kinds.map(|kind| run.event(kind).at(call)));
     }
     for (call, _) in calls(context, run).filter(|(_, step)| step.undone.is_some() && step.undo.started > 0) {
         let can_fail = |requests: &Requests| requests.applied.is_some() && !requests.has_failed_undo;
         let can_fail = context.record().provider.get(&(run.id, call)).is_some_and(can_fail);
-        events.extend(can_fail.then(|| run.event(Kind::ReportUndoFailed).at(call)));
+        if can_fail {
+            events.push(run.event(Kind::ReportUndoFailed).at(call));
+        }
     }
     events
 }
@@ -126,7 +130,7 @@ fn altered_output(output: &Payload) -> Option<Payload> {
         }
     }
     let mut value: Value = output.read().ok()?;
-    change(&mut value).then(|| Payload::written(&value).ok())?
+    if change(&mut value) { Payload::written(&value).ok() } else { None }
 }
 
 pub(super) async fn perform(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {

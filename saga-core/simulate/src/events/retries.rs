@@ -11,7 +11,8 @@ use saga_operator::OperatorAction;
 pub(super) fn option(context: &Context, run: &RunSnapshot) -> Option<Event> {
     let mut planned =
         run.unsettled_steps().flat_map(|(_, step)| [step.forward.again, step.check.again, step.undo.again]);
-    (run.is_open() && planned.any(|time| time > Some(context.now()))).then(|| run.event(Kind::RetryNow))
+    let awaits_attempt = run.is_open() && planned.any(|time| time > Some(context.now()));
+    if awaits_attempt { Some(run.event(Kind::RetryNow)) } else { None }
 }
 
 pub(super) async fn perform(context: &Context, run: &RunSnapshot) -> Result<(), ClientError> {
@@ -20,7 +21,7 @@ pub(super) async fn perform(context: &Context, run: &RunSnapshot) -> Result<(), 
 
 pub(super) fn review_option(run: &RunSnapshot) -> Option<Event> {
     let is_retrying = run.is_open() && run.open_review().is_none() && !retrying_calls(run).is_empty();
-    is_retrying.then(|| run.event(Kind::RequestReview))
+    if is_retrying { Some(run.event(Kind::RequestReview)) } else { None }
 }
 
 pub(super) async fn request_review(context: &Context, run: &RunSnapshot) -> Result<(), ClientError> {

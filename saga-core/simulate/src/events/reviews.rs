@@ -60,12 +60,17 @@ fn decision(context: &Context, runs: &Runs, run: &RunSnapshot, review: &ReviewRo
         Kind::Abandon => Decision::Abandon,
         Kind::Keep if run.reviews_a_leftover() => Decision::MarkApplied { output: Payload::from_bytes(*b"null") },
         Kind::Keep => {
-            let (other, call) = (runs.by_id(holder?.run)?, holder?.call);
+            let other = runs.by_id(holder?.run)?;
+            let call = holder?.call;
             let exists = context.has_effect(other, call) && !context.record().uncounted.contains(&(other.id, call));
-            Decision::MarkApplied { output: other.step(call)?.output().filter(|_| exists)?.clone() }
+            if !exists {
+                return None;
+            }
+            Decision::MarkApplied { output: other.step(call)?.output()?.clone() }
         }
         // The operator cannot reverse an effect in a mock.
-        Kind::ReleaseClaim => holder.filter(|_| !context.has_mocks).map(|_| Decision::MarkUndone)?,
+        Kind::ReleaseClaim if holder.is_none() || context.has_mocks => return None,
+        Kind::ReleaseClaim => Decision::MarkUndone,
         _ => {
             // Marks are tried only for steps, because no single mark describes an abandoned child correctly.
             let call = review.call.filter(|call| context.contract(run, *call).is_some())?;
@@ -79,7 +84,7 @@ fn decision(context: &Context, runs: &Runs, run: &RunSnapshot, review: &ReviewRo
             }
         }
     };
-    review.actions.contains(&decision.action()).then_some(decision)
+    if review.actions.contains(&decision.action()) { Some(decision) } else { None }
 }
 
 pub(super) async fn decide(context: &Context, runs: &Runs, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {

@@ -12,7 +12,8 @@ use saga_model::journal::Phase;
 
 /// Returns a description of the mistake, if there is one. A wrong class counts even if the engine has corrected it.
 pub(crate) fn check(link: &Link, outcome: &Outcome, returned_class: Option<Class>) -> Option<String> {
-    let (sent, subject) = (link.sent().clone(), link.subject());
+    let sent = link.sent().clone();
+    let subject = link.subject();
     let swallowed = |failed: &Sent, result: &str, consequence: &str| {
         let fault = describe(failed);
         format!("{subject} returned `{result}` although {fault}, so {consequence}: return the request's error")
@@ -66,19 +67,22 @@ fn wrong_class(phase: Phase, sent: &[Sent], class: Class) -> Option<String> {
     };
     let opening = format!("returned a `{name}` error when {}", describe(last));
     let possible_effect = sent.iter().rev().find(|sent| sent.has_effect && !sent.was_turned_away());
-    if let Some(effect) = possible_effect.filter(|_| phase == Phase::Forward) {
+    if phase == Phase::Forward
+        && let Some(effect) = possible_effect
+    {
         return Some(format!(
             "{opening}. That class means that there is no effect, but {} may have taken effect: return an `unknown` \
              error",
             effect.request
         ));
     }
-    (class == Class::Refused).then(|| {
-        format!(
-            "{opening}. A refusal is final, but a retry may succeed: return a `transient` error, and limit the retries \
+    if class != Class::Refused {
+        return None;
+    }
+    Some(format!(
+        "{opening}. A refusal is final, but a retry may succeed: return a `transient` error, and limit the retries \
              with `retry(..)`"
-        )
-    })
+    ))
 }
 
 fn describe(failed: &Sent) -> String {

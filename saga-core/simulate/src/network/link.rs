@@ -39,7 +39,7 @@ impl Sent {
     /// Whether the step has seen proof that the request was not processed.
     pub(crate) fn was_turned_away(&self) -> bool {
         matches!(self.choice, Choice::Unreachable | Choice::Throttled | Choice::ProxyNotFound)
-            || self.was_rejected && !self.has_failed()
+            || (self.was_rejected && !self.has_failed())
     }
 }
 
@@ -93,7 +93,8 @@ impl Link {
     }
 
     pub(crate) fn writer(&self) -> Writer {
-        let (step, phase) = (self.effect_name(), self.phase);
+        let step = self.effect_name();
+        let phase = self.phase;
         let own = if phase == Phase::Undo { self.context.world.sent_as(&self.cx.key) } else { step.clone() };
         Writer { step, own, phase, is_keyed: self.contract.idempotency == Idempotency::ByKey, delivery: None }
     }
@@ -106,7 +107,8 @@ impl Link {
     /// Chooses what happens to a request. Returns its index in [`Link::sent`] too. `extra` lists the faults that only
     /// the caller's protocol has.
     pub(crate) async fn choose(&self, request: String, has_effect: bool, extra: &[Choice]) -> (usize, Choice) {
-        let (context, cx) = (&self.context, &self.cx);
+        let context = &self.context;
+        let cx = &self.cx;
         let mut choice = Choice::Go;
         if self.has_faults {
             let earlier: Vec<Choice> = self.sent().iter().map(|sent| sent.choice).collect();
@@ -135,9 +137,15 @@ impl Link {
         if has_effect {
             let is_undo = self.phase == Phase::Undo;
             // No code can protect a step that must not be sent twice from a network that repeats it.
-            options.extend((is_undo || self.contract.idempotency != Idempotency::NotIdempotent).then_some(Duplicated));
-            options.extend((!is_undo && may_be_late(self.contract)).then_some(Late));
-            options.extend((!is_undo).then_some(Choice::InProgress));
+            if is_undo || self.contract.idempotency != Idempotency::NotIdempotent {
+                options.push(Duplicated);
+            }
+            if !is_undo && may_be_late(self.contract) {
+                options.push(Late);
+            }
+            if !is_undo {
+                options.push(Choice::InProgress);
+            }
         }
         options
     }
@@ -181,7 +189,8 @@ pub(crate) fn arrive_before_next_attempt(
     delay: Duration,
     arrival: impl Future<Output = ()> + Send + 'static,
 ) {
-    let (running, timeout) = (Arc::<tokio::sync::Mutex<()>>::default(), contract.timeout.min(LONGEST));
+    let running = Arc::<tokio::sync::Mutex<()>>::default();
+    let timeout = contract.timeout.min(LONGEST);
     context.record().faults.arrivals.push(((cx.run, cx.call), running.clone()));
     arrive_late(context.clone(), delay, context.world.sent_as(&cx.effect_key), async move {
         let _running = running.lock().await;

@@ -20,7 +20,7 @@ impl BlockingThreads {
 
 /// Explains a panic of tokio, whose own advice is to change a runtime that the user does not own.
 pub(crate) fn explain_panic(subject: &str, message: &str) -> Option<String> {
-    message.contains("IO is disabled").then(|| format!("{subject} {ADVICE}"))
+    if message.contains("IO is disabled") { Some(format!("{subject} {ADVICE}")) } else { None }
 }
 
 /// Explains an error that real I/O has caused. Resolving a host name fails before any socket is opened, so tokio does
@@ -33,6 +33,8 @@ pub(crate) fn explain_failure(subject: &str, outcome: &Outcome, threads: &Blocki
     }
     let symptoms = ["dns error", "failed to lookup address", "No such host is known", "error sending request"];
     let is_lookup = symptoms.iter().any(|symptom| report.message.contains(symptom));
-    (is_lookup && threads.0.load(Ordering::Relaxed))
-        .then(|| format!("{subject} {ADVICE}. Its error was: {}", report.message))
+    if !is_lookup || !threads.0.load(Ordering::Relaxed) {
+        return None;
+    }
+    Some(format!("{subject} {ADVICE}. Its error was: {}", report.message))
 }

@@ -65,7 +65,8 @@ impl RealEnv {
 
     /// Records an attempt of a `read_only` step. Only the latest one matters, because it determines the output.
     pub(crate) fn note_read(&self, call: impl Hash, attempt: impl Hash) {
-        let (mut history, call) = (self.history(), Some(hash(call)));
+        let mut history = self.history();
+        let call = Some(hash(call));
         history.operations.retain(|(_, other)| *other != call);
         history.operations.push((hash(attempt), call));
     }

@@ -45,7 +45,9 @@ impl Network {
         let _entered = self.runtime.enter();
         let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;
-        let (address, listener, network) = (listener.local_addr()?, TcpListener::from_std(listener)?, self.clone());
+        let address = listener.local_addr()?;
+        let listener = TcpListener::from_std(listener)?;
+        let network = self.clone();
         tokio::spawn(async move {
             loop {
                 match listener.accept().await {

@@ -50,8 +50,9 @@ impl Interceptor for HttpAttempt {
 
     fn withheld(&self, outgoing: Outgoing, failure: &HttpFailure) {
         let exchange = Exchange { outgoing, attempt: self.link.cx.attempt, response: None };
-        let (subject, request) = (self.link.subject(), exchange.describe());
-        let mistake = exchange.outgoing.has_effect.then(|| self.compare_write(&exchange)).flatten();
+        let subject = self.link.subject();
+        let request = exchange.describe();
+        let mistake = if exchange.outgoing.has_effect { self.compare_write(&exchange) } else { None };
         self.report(Some(mistake.unwrap_or_else(|| match failure.code() {
             Some(KEY_MISMATCH) => format!("{subject} sends {request} with {}", effects::UNSENT_KEY),
             _ => format!("{subject} fails: {failure}"),
@@ -73,7 +74,9 @@ impl HttpAttempt {
         if has_ticked {
             wall_clock::wait_for_tick();
         }
-        let (input, exchanges, before_delete) = (input.clone(), Mutex::default(), OnceLock::new());
+        let input = input.clone();
+        let exchanges = Mutex::default();
+        let before_delete = OnceLock::new();
         Arc::new(HttpAttempt {
             link,
             traffic,
@@ -119,7 +122,8 @@ impl HttpAttempt {
 
     /// Compares a write with the earlier ones of its call, and describes its mistake.
     fn compare_write(&self, write: &Exchange) -> Option<String> {
-        let (link, answered) = (&self.link, self.exchanges().clone());
+        let link = &self.link;
+        let answered = self.exchanges().clone();
         self.traffic.with_history(&link.cx.key, |history| {
             repeats::check_shared_key(link, &history.sent, &answered, write)
                 .or_else(|| repeats::check_retry(link, &history.sent, write))
@@ -127,7 +131,8 @@ impl HttpAttempt {
     }
 
     async fn carry(self: Arc<Self>, outgoing: Outgoing) -> Reply {
-        let (link, has_effect) = (&self.link, outgoing.has_effect);
+        let link = &self.link;
+        let has_effect = outgoing.has_effect;
         let exchange = Exchange { outgoing, attempt: link.cx.attempt, response: None };
         let uri = exchange.request().uri();
         let Some(service) = self.traffic.service(uri) else {
@@ -155,7 +160,9 @@ impl HttpAttempt {
             }
         }
         let mut extra = vec![Choice::Garbled, Choice::ProxyNotFound, Choice::BadGateway];
-        extra.extend(has_effect.then_some(Choice::GatewayTimeout));
+        if has_effect {
+            extra.push(Choice::GatewayTimeout);
+        }
         let (index, choice) = link.choose(exchange.describe(), has_effect, &extra).await;
         let is_lost =
             matches!(choice, Choice::Unreachable | Choice::Throttled | Choice::RequestLost | Choice::ProxyNotFound);
@@ -228,7 +235,8 @@ impl HttpAttempt {
 
     /// Delivers a request after its attempt has ended.
     async fn arrive(self: Arc<Self>, service: Transport, exchange: Exchange) {
-        let (world, accesses) = (&self.link.context.world, self.link.context.world.accesses());
+        let world = &self.link.context.world;
+        let accesses = self.link.context.world.accesses();
         let Ok(response) = self.deliver(&service, exchange.clone()).await else { return };
         if world.accesses() == accesses && !world.is_used_by(self.link.contract.function()) {
             self.record_unseen(&Exchange { response: Some(response), ..exchange }).await;
@@ -253,7 +261,8 @@ impl HttpAttempt {
 
     /// Checks the requests of the finished attempt.
     pub(crate) async fn check_requests(&self, outcome: &Outcome) {
-        let (link, sent) = (&*self.link, self.exchanges().clone());
+        let link = &*self.link;
+        let sent = self.exchanges().clone();
         let has_written = self.traffic.with_history(&link.cx.key, |history| !history.sent.is_empty());
         let claims_effect = matches!(outcome, Outcome::Done(_)) && !has_written && !link.is_disturbed();
         self.report(repeats::check_key(link, &sent, claims_effect));
@@ -286,7 +295,9 @@ impl HttpAttempt {
     /// Reports an undo that deletes something else. A mock must accept that, as it accepts the undo of nothing.
     async fn check_deletion(&self) {
         let is_pending = self.exchanges().iter().any(|sent| sent.status() == Some(StatusCode::ACCEPTED));
-        if let Some((request, before)) = self.before_delete.get().filter(|_| !is_pending && !self.link.is_disturbed())
+        if let Some((request, before)) = self.before_delete.get()
+            && !is_pending
+            && !self.link.is_disturbed()
             && self.sighting().await.as_ref() == Some(before)
         {
             self.report(Some(format!(
@@ -300,7 +311,8 @@ impl HttpAttempt {
 
     /// Tells a router's own 404 or 405 from that of a handler. A router answers 405 if only the method is unknown.
     async fn lacks_route(&self, exchange: &Exchange) -> bool {
-        let service = self.traffic.service(exchange.request().uri()).filter(|_| exchange.response_body().is_empty());
+        let service =
+            if exchange.response_body().is_empty() { self.traffic.service(exchange.request().uri()) } else { None };
         match (service, exchange.status()) {
             (Some(_), Some(StatusCode::METHOD_NOT_ALLOWED)) => true,
             (Some(service), Some(StatusCode::NOT_FOUND)) => {
@@ -315,7 +327,8 @@ impl HttpAttempt {
     /// Records the effects of the finished attempt. Returns `false` if the step has never sent a request with an
     /// effect, so that its effect is still to be modelled.
     pub(crate) async fn record_effects(&self, outcome: &Outcome) -> bool {
-        let (link, sent) = (&*self.link, self.exchanges().clone());
+        let link = &*self.link;
+        let sent = self.exchanges().clone();
         if self.traffic.with_history(&link.cx.effect_key, |history| history.sent.is_empty()) {
             return false;
         }

@@ -28,7 +28,9 @@ pub(super) fn record_step(
     exchange: &Exchange,
     reading: Option<&Outcome>,
 ) -> Option<String> {
-    let (world, name, key) = (&link.context.world, link.effect_name(), &link.cx.key);
+    let world = &link.context.world;
+    let name = link.effect_name();
+    let key = &link.cx.key;
     let output = match reading {
         Some(Outcome::Done(output)) => output,
         Some(Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) if report.class != Class::Unknown => {
@@ -73,7 +75,8 @@ pub(super) fn record_step(
 
 /// Believes a step or a check that finds the effect, if the mock's earlier response left open whether it exists.
 pub(super) fn resolve_uncertainty(link: &Link, traffic: &Traffic, outcome: &Outcome) {
-    let (world, name) = (&link.context.world, link.effect_name());
+    let world = &link.context.world;
+    let name = link.effect_name();
     let is_found = matches!(outcome, Outcome::Done(_) | Outcome::Found(CheckResult::Applied(_)));
     let is_uncertain = traffic.with_history(&link.cx.effect_key, |history| history.is_uncertain());
     // A late request gets the stored response, even if the effect has been undone since.
@@ -91,7 +94,8 @@ pub(super) async fn record_undo(
     sent: &[Exchange],
     outcome: &Outcome,
 ) -> Option<String> {
-    let (world, name) = (&link.context.world, link.effect_name());
+    let world = &link.context.world;
+    let name = link.effect_name();
     // The undo has read its responses, and knows better than their status: some services decline with `200 OK`.
     if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome
         && report.class != Class::Unknown
@@ -102,7 +106,11 @@ pub(super) async fn record_undo(
     let accepted: Vec<_> =
         sent.iter().filter(|exchange| exchange.outgoing.has_effect && exchange.was_accepted()).collect();
     let claims_success = matches!(outcome, Outcome::Undone) && !link.is_disturbed();
-    let request = accepted.first().copied().or(sent.last().filter(|_| claims_success))?;
+    let request = match accepted.first() {
+        Some(request) => *request,
+        None if claims_success => sent.last()?,
+        None => return None,
+    };
     for exchange in &accepted {
         let first = first_applied(link, traffic, exchange, None).map(|(first, _)| first);
         let is_repeat = |first: &Exchange| {
@@ -117,7 +125,8 @@ pub(super) async fn record_undo(
     if world.has_effect(&name)
         && let Some(mistake) = wrong_key(link, traffic, sent).await
     {
-        let (subject, request) = (link.subject(), request.describe());
+        let subject = link.subject();
+        let request = request.describe();
         return Some(format!("{subject} sends {request} with {mistake}, so the effect is left behind"));
     }
     if !accepted.is_empty() {
@@ -156,7 +165,8 @@ async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<
     // A lookup may have found the effect's ID.
     let lookups = sent.iter().filter(|exchange| !exchange.outgoing.has_effect && exchange.was_accepted());
     let found: Vec<Value> = lookups.map(|lookup| message(lookup.response_body())).collect::<Option<_>>()?;
-    let (world, cx) = (&link.context.world, &link.cx);
+    let world = &link.context.world;
+    let cx = &link.cx;
     let mut content = sent.iter().map(Exchange::content).collect::<Vec<_>>().join(" ");
     let mut mistake = None;
     // The undo's long key starts with the effect's, so remove it first.
@@ -184,13 +194,14 @@ async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<
     let known = link.context.with_run(cx.run, payloads).await.ok()?;
     let has_other_id =
         content.contains(&cx.run.to_string()) || known.iter().chain(&found).any(|value| occurs_in(value, &content));
-    mistake.filter(|_| !has_other_id)
+    if has_other_id { None } else { mistake }
 }
 
 /// Whether an undo is about to delete something that neither a key nor the step's output identifies, and a check can
 /// tell whether that is the effect.
 pub(super) fn is_unconfirmed_delete(link: &Link, traffic: &Traffic, request: &Exchange) -> bool {
-    let (world, cx) = (&link.context.world, &link.cx);
+    let world = &link.context.world;
+    let cx = &link.cx;
     let is_checkable = link.contract.verification.is_some() && !world.is_used_by(link.contract.function());
     if link.phase != Phase::Undo || request.request().method() != Method::DELETE || !is_checkable {
         return false;

@@ -53,7 +53,8 @@ impl Exchange {
 
     /// Ignores the order of JSON fields, which is random for a `HashMap`.
     pub(super) fn has_same_body(&self, other: &Exchange) -> bool {
-        let (own, other) = (self.request().body(), other.request().body());
+        let own = self.request().body();
+        let other = other.request().body();
         own == other || message(own).is_some_and(|own| Some(own) == message(other))
     }
 

@@ -41,19 +41,20 @@ pub(super) fn is_another(first: &Exchange, second: &Exchange, evidence: Evidence
     let Some((first, second)) = bodies else {
         return evidence.outputs_differ && first.response_body() != second.response_body();
     };
-    let (first, second) = (stable_fields(&first, ""), stable_fields(&second, ""));
+    let first = stable_fields(&first, "");
+    let second = stable_fields(&second, "");
     // A creation that returns a single value with digits, as in `{"job": 7}`, returns an identifier.
     let has_digit = |value: &&Value| value.to_string().contains(|character: char| character.is_ascii_digit());
     let is_sole_id = are_creations && first.len() == 1 && first.values().all(has_digit);
     let is_identifier = |path: &str| is_sole_id || IDENTIFIERS.iter().any(|ending| path.ends_with(ending));
     let mut changed = first.iter().filter(|(path, value)| second.get(*path).is_some_and(|other| other != *value));
-    changed.any(|(path, _)| evidence.outputs_differ || evidence.is_replayed && is_identifier(path))
+    changed.any(|(path, _)| evidence.outputs_differ || (evidence.is_replayed && is_identifier(path)))
 }
 
 /// Returns the `id` of the object that a response describes.
 fn id(body: &Value) -> Option<&Value> {
     let fields = body.as_object()?;
-    let only = || fields.values().next().filter(|_| fields.len() == 1);
+    let only = || if fields.len() == 1 { fields.values().next() } else { None };
     fields.get("id").or_else(|| id(WRAPPERS.iter().find_map(|name| fields.get(*name)).or_else(only)?))
 }
 

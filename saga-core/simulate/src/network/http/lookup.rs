@@ -37,5 +37,5 @@ pub(super) async fn sighting(check: AttemptFuture, traffic: Arc<Traffic>) -> Opt
     let ended = tokio::time::timeout(PATIENCE, intercept::scope(lookup.clone(), catch_async_panic(check))).await;
     let is_found = matches!(ended.ok()?.ok()?.ok()?.outcome, Outcome::Found(CheckResult::Applied(_)));
     let responses = std::mem::take(&mut *lookup.responses.lock().unwrap_or_else(PoisonError::into_inner));
-    (is_found && !responses.is_empty()).then_some(responses)
+    if is_found && !responses.is_empty() { Some(responses) } else { None }
 }

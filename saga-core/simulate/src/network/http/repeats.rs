@@ -49,21 +49,25 @@ pub(super) fn check_retry(link: &Link, history: &[Exchange], new: &Exchange) -> 
     let other = *others.iter().min_by_key(|other| (!other.has_same_target(new), !other.has_same_body(new)))?;
     // A late request arrives after its retry.
     let (earlier, new) = if other.attempt <= new.attempt { (other, new) } else { (new, other) };
-    let (subject, request, is_forward) = (link.subject(), new.describe(), link.phase == Phase::Forward);
+    let subject = link.subject();
+    let request = new.describe();
+    let is_forward = link.phase == Phase::Forward;
     if !earlier.has_same_target(new) {
         // Another method or a longer path is another operation, which a retry may choose after a lookup.
         let shape =
             |write: &Exchange| (write.request().method().clone(), write.request().uri().path().split('/').count());
         let is_same_operation = is_forward && shape(earlier) == shape(new);
-        return (is_same_operation || shares_key(earlier, new) && !is_naturally_idempotent(link)).then(|| {
-            format!(
-                "{subject} sends a request that changes between attempts, from `{} {}` to `{} {}`. {SAME_REQUEST}",
-                earlier.request().method(),
-                earlier.request().uri(),
-                new.request().method(),
-                new.request().uri()
-            )
-        });
+        let is_repeat = is_same_operation || (shares_key(earlier, new) && !is_naturally_idempotent(link));
+        if !is_repeat {
+            return None;
+        }
+        return Some(format!(
+            "{subject} sends a request that changes between attempts, from `{} {}` to `{} {}`. {SAME_REQUEST}",
+            earlier.request().method(),
+            earlier.request().uri(),
+            new.request().method(),
+            new.request().uri()
+        ));
     }
     // An undo may name its next item in the body of a `DELETE`.
     let is_next_item = !is_forward && new.request().method() == http::Method::DELETE && earlier.key() != new.key();
@@ -75,15 +79,16 @@ pub(super) fn check_retry(link: &Link, history: &[Exchange], new: &Exchange) -> 
         ));
     }
     // An undo may send several requests to one URL, each with its own key.
-    (is_forward || earlier.has_same_body(new)).then(|| {
-        let key = |exchange: &Exchange| exchange.key().map(|key| excerpt(key.as_bytes())).unwrap_or_default();
-        format!(
-            "{subject} retries {request} with another idempotency key, `{}` after `{}`, so the remote service would \
+    if !is_forward && !earlier.has_same_body(new) {
+        return None;
+    }
+    let key = |exchange: &Exchange| exchange.key().map(|key| excerpt(key.as_bytes())).unwrap_or_default();
+    Some(format!(
+        "{subject} retries {request} with another idempotency key, `{}` after `{}`, so the remote service would \
              execute it twice: send the same key with every attempt",
-            key(new),
-            key(earlier)
-        )
-    })
+        key(new),
+        key(earlier)
+    ))
 }
 
 /// Returns the writes that a service could confuse with `new`, or must recognize in it.
@@ -118,15 +123,21 @@ pub(super) fn check_key(link: &Link, sent: &[Exchange], claims_effect: bool) -> 
     let has_key =
         |exchange: &&Exchange| spellings.iter().any(|key| exchange.mentions(key)) || has_item_key(link, exchange);
     let writes = || sent.iter().filter(|exchange| !exchange.request().method().is_safe());
-    let request = writes().next_back().filter(|_| !writes().any(|exchange| has_key(&exchange)))?;
+    let request = writes().next_back()?;
+    if writes().any(|exchange| has_key(&exchange)) {
+        return None;
+    }
     // The attempt may have failed at a request for a token, before the request that matters.
-    (request.outgoing.has_effect || claims_effect && sent.last().is_some_and(|last| is_same(last, request))).then(|| {
-        format!(
-            "{} is declared `idempotent(key)`, but {} does not contain its key, so a retry would repeat the effect: \
+    let is_last = || sent.last().is_some_and(|last| is_same(last, request));
+    let matters = request.outgoing.has_effect || (claims_effect && is_last());
+    if !matters {
+        return None;
+    }
+    Some(format!(
+        "{} is declared `idempotent(key)`, but {} does not contain its key, so a retry would repeat the effect: \
              send `cx.key()`, or declare the step `not_idempotent`. If you transform the key, declare that with \
              `.keys(..)`",
-            link.subject(),
-            request.describe()
-        )
-    })
+        link.subject(),
+        request.describe()
+    ))
 }
