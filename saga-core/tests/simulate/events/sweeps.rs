@@ -12,7 +12,9 @@ fn sweeps_are_simulated_only_on_request() {
 
 #[test]
 fn a_sweep_removes_the_exclusive_key_of_a_run_whose_worker_died_after_its_end() {
-    assert_simulated(&explore(|| deposit(7)).sweeps().faults(1).prove(), &["sweep"]);
+    // A run that is started on a worker deletes the register in the commit of its end, and so never leaves it.
+    let started_elsewhere = explore(|| deposit(7)).in_a_transaction();
+    assert_simulated(&started_elsewhere.sweeps().faults(1).prove(), &["sweep"]);
 }
 
 #[test]
