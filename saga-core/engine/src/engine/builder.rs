@@ -258,7 +258,7 @@ impl EngineBuilder<()> {
         let builder = self.resolved();
         Box::pin(async move {
             let (worker, client, notifier) = builder.check_and_build().await?;
-            let loops = worker.spawn_loops(&client, notifier);
+            let loops = worker.spawn_permanent_loops(&client, notifier);
             Ok((worker, client, loops))
         })
     }
@@ -293,7 +293,8 @@ impl EngineBuilder<()> {
                 inherit_timeouts(saga, &row.machine, now);
             }
         }
-        let (worker, rows) = (WorkerId::fresh(&self.settings.name), self.registry.rows());
+        let worker = WorkerId::fresh(&self.settings.name);
+        let rows = self.registry.rows();
         let other_fingerprints = self.store.enroll(&worker, rows, self.settings.lease).await?;
         if other_fingerprints.iter().any(|open| *open > 0)
             && let Some(conflict) = others.conflict(reader, &self.registry).await?

@@ -16,6 +16,7 @@ pub(super) mod restores;
 mod retries;
 mod reviews;
 mod rewinds;
+pub(super) mod sweeps;
 
 use super::choice::Choice;
 use super::choice::event::{Event, Kind};
@@ -39,7 +40,9 @@ pub(super) fn before_start(context: &Context, adoptable: &adoption::Adoptable) -
         events.extend(competitors::options(context).into_iter().chain(adoptable.options()));
         events.extend(outages::options(context));
         let other_path = if context.record().has_direct_claims { Kind::SeparateClaims } else { Kind::DirectClaims };
-        events.extend(context.sagas.can_use_direct_claims().then(|| other_path.event()));
+        if context.sagas.can_use_direct_claims() {
+            events.push(other_path.event());
+        }
         events.extend(deploys::overlap_at_start(context));
     }
     events.into_iter().map(Choice::Event).collect()
@@ -77,6 +80,7 @@ pub(super) async fn when_idle(context: &Context, runs: &Runs) -> Vec<Choice> {
         events.extend(at_any_time(context, runs));
         events.extend(deploys::options(context, runs));
         events.extend(archive::options(context, runs));
+        events.extend(sweeps::option(context, runs));
         let reviews = context.open_reviews().await;
         for run in runs.iter().filter(|run| is_explored(context, run.id)) {
             events.extend(reports::discrepancies(context, runs, run));
@@ -146,6 +150,7 @@ pub(super) async fn perform(context: &Context, event: Event) {
 async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), ClientError> {
     match event.kind {
         Kind::Restore => return restores::perform(context, event).await,
+        Kind::Sweep => return sweeps::perform(context, runs).await,
         Kind::Compete => return competitors::start(context).await,
         Kind::Outage | Kind::LongOutage | Kind::LostReplies | Kind::Maintenance => {
             return outages::perform(context, event).await;

@@ -2,8 +2,8 @@
 
 use crate::runtime::limit_waiters;
 use crate::runtime::shared::Shared;
-use crate::worker::{alerts, incidents};
 use saga_model::decide::State;
+use saga_store::registers::families::{ALERT, INCIDENT};
 use saga_store::{DueReport, Page, RunFilter, StoreError, breakers, limits, registers};
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub(super) async fn next_due_in(shared: &Shared, has_notifier: bool) -> Result<O
         times.extend(first.into_iter().map(|row| row.due.unwrap_or_else(|| shared.clock.now())));
     }
     // A recovery wakes its runs only some seconds after it has started.
-    let is_recovering = shared.losses.recovery().is_some_and(|recovery| recovery.finished.is_none());
+    let is_recovering = shared.losses.open_recovery().is_some();
     let awaits_notices = has_notifier && may_have_notices(shared).await?;
     if has_unread_runs || is_recovering || awaits_notices || has_queues(shared).await? {
         times.push(shared.clock.now().plus(DueReport::RECHECK));
@@ -49,7 +49,7 @@ async fn may_have_notices(shared: &Shared) -> Result<bool, StoreError> {
     if !shared.store.reviews(true, Page::first(1)).await?.is_empty() {
         return Ok(true);
     }
-    has_registers(shared, vec![incidents::PREFIX.to_owned(), alerts::PREFIX.to_owned()]).await
+    has_registers(shared, vec![INCIDENT.prefix.to_owned(), ALERT.prefix.to_owned()]).await
 }
 
 async fn has_registers(shared: &Shared, prefixes: Vec<String>) -> Result<bool, StoreError> {

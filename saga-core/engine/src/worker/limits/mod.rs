@@ -3,22 +3,20 @@
 //! Each worker has one [`Queue`] per limit or key, and one task that *exchanges* it with the limit's register: a single write
 //! reports all of the worker's changes and takes free capacity. A worker's share of a limit lasts as long as its lease.
 
-mod gauge;
 mod ledger;
 mod stored_queue;
 mod sweep;
 
-pub(super) use self::gauge::stored_gauge_loop;
 pub(super) use self::sweep::LimitSweep;
 
-use self::gauge::waiting_gauge;
-use self::ledger::{Ledger, REPEAT, register_of};
+use self::ledger::{REPEAT, register_of};
 use self::stored_queue::{Head, REFRESH};
 use crate::runtime::concurrent::try_join_all;
 use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
-use saga_store::{RegisterStore, StoreError, registers};
+use saga_store::registers::Stored;
+use saga_store::{GaugeShare, RegisterStore, StoreError};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -35,9 +33,6 @@ const KEY_LINGER: Duration = Duration::from_secs(2);
 
 /// After a failed write, the queue of a key stays open for this long.
 const KEY_RESYNC: Duration = Duration::from_secs(600);
-
-/// How often a worker reads the settings of operators.
-const SETTINGS_POLL: Duration = Duration::from_secs(5);
 
 /// Serves each queue that opens, for as long as the engine runs.
 pub(crate) async fn queues_loop(shared: Arc<Shared>) {
@@ -56,14 +51,9 @@ pub(crate) async fn queues_loop(shared: Arc<Shared>) {
     }
 }
 
-/// Applies the settings of operators.
-pub(crate) async fn settings_loop(shared: Arc<Shared>) {
-    loop {
-        shared.paused_time.sleep(SETTINGS_POLL).await;
-        if let Err(error) = shared.limits.read_settings(&*shared.store).await {
-            warn!(%error, "could not read the settings of limits; the worker keeps the previous ones");
-        }
-    }
+/// Returns this task's share of the gauge of the attempts and runs that wait at a limit.
+pub(super) fn waiting_gauge(limit: &'static str) -> GaugeShare {
+    GaugeShare::of(metrics::gauge!("saga_limit_waiting", "limit" => limit))
 }
 
 /// Serves a queue until it closes.
@@ -83,8 +73,10 @@ async fn serve(shared: Arc<Shared>, queue: Arc<Queue>) {
 }
 
 async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &Arc<Queue>) {
-    let (name, mut checked) = (queue.limit().name, None::<Instant>);
-    let (mut is_restored, mut refreshed) = (queue.id.key.is_none(), Instant::now());
+    let name = queue.limit().name;
+    let mut checked = None::<Instant>;
+    let mut is_restored = queue.id.key.is_none();
+    let mut refreshed = Instant::now();
     // A write that reported failure may still take effect later, and record permits that no attempt holds. After any
     // failed write, the worker therefore keeps synchronizing even when it is idle.
     let mut failed_at = None::<Instant>;
@@ -146,7 +138,7 @@ async fn exchange_loop(shared: &Shared, registers: &dyn RegisterStore, queue: &A
 fn next_exchange(shared: &Shared, queue: &Queue, usage: &Usage, reply: &Reply) -> Option<Duration> {
     if !usage.is_waiting() || reply.is_only_user {
         // Keep reporting while an attempt is unsent: if this worker is lost, its last report bounds the send time.
-        return usage.has_unsent().then_some(REPEAT);
+        return if usage.has_unsent() { Some(REPEAT) } else { None };
     }
     // The queues of keys can be many, so they share one budget. Each still has to report before it counts as silent.
     let queues = if queue.id.key.is_some() { shared.limits.open_queues() } else { 1 };
@@ -204,9 +196,11 @@ async fn exchange(
     Request { usage, wanted_spares, checks_liveness }: Request<'_>,
     is_restored: &mut bool,
 ) -> Result<Option<Reply>, StoreError> {
-    let (name, limit, me) = (register_of(&queue.id), queue.limit(), &shared.worker.0);
-    // Reset an unreadable ledger. Each worker records its share again with its next change.
-    let (text, before) = registers::read_json::<Ledger>(registers, &name).await?;
+    let register = register_of(registers, &queue.id);
+    let limit = queue.limit();
+    let me = &shared.worker.0;
+    let Stored { text, value } = register.read().await?;
+    let before = value.unwrap_or_default();
     if !std::mem::replace(is_restored, true)
         && let Some((_, earlier)) = before.usages().find(|(worker, _)| worker == me)
     {
@@ -233,6 +227,6 @@ async fn exchange(
     if ledger == before {
         return Ok(Some(reply));
     }
-    let value = serde_json::to_string(&ledger).map_err(|error| StoreError::Unavailable(error.to_string()))?;
-    Ok(registers.swap_register(&name, text, (!ledger.is_empty()).then_some(value)).await?.then_some(reply))
+    let value = if ledger.is_empty() { None } else { Some(&ledger) };
+    if register.swap(text, value).await? { Ok(Some(reply)) } else { Ok(None) }
 }

@@ -1,5 +1,6 @@
 //! Starts the runs of due schedules. Every worker that has registered the saga tries, and the store accepts one write.
 
+use super::scheduler::{Context, Spawner, Ticker, warn_if_failed};
 use crate::client::error::ClientError;
 use crate::client::schedules::stored::{LoadedSchedule, replace};
 use crate::runtime::shared::Shared;
@@ -10,7 +11,6 @@ use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::ScheduledTime;
 use saga_model::schedule::plan::{Declaration, Plan, key};
 use saga_store::{DefinitionRow, NewRun, ScheduleRow, ScheduleStore, ScheduleWrite, limits};
-use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -23,15 +23,18 @@ const POLLS: u32 = 5;
 /// The delay before retrying a schedule whose run cannot start.
 const RETRY: Duration = Duration::from_secs(30);
 
-pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
-    let (mut pause, mut is_failing, mut is_new) = (shared.settings.poll, false, true);
-    while shared.store.schedules().is_some() {
-        tokio::select! {
-            biased;
-            () = shared.stop_requested() => return,
-            () = shared.paused_time.sleep(pause) => {}
+pub(super) fn start(spawner: &mut Spawner<'_>) {
+    spawner.spawn(run);
+}
+
+async fn run(Context { shared, .. }: Context, mut ticker: Ticker) {
+    let mut pause = shared.settings.poll;
+    let mut is_failing = false;
+    let mut is_prepared = false;
+    while shared.store.schedules().is_some() && ticker.tick().await {
+        if !is_prepared {
+            is_prepared = prepare(&shared).await.is_ok();
         }
-        is_new = is_new && prepare(&shared).await.is_err();
         let longest = shared.paused_time.adjust(shared.settings.poll * POLLS, shared.clock.now());
         let result = start_due(&shared, longest).await;
         if let Err(error) = &result
@@ -40,13 +43,24 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
             warn!(%error, "could not start the runs of schedules; the worker keeps trying");
         }
         is_failing = result.is_err();
-        // Check again soon after starting a run: the next occurrence in a backlog may be waiting for that run to end.
-        pause = result.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
+        let wanted = match result {
+            Ok(Some(until_due)) => until_due,
+            // After a start, the pause grows from zero, because the next occurrence in a backlog may be waiting for that
+            // run to end.
+            Ok(None) | Err(_) => (pause * 2).max(Duration::from_millis(10)),
+        };
+        pause = wanted.min(longest);
+        ticker.reset_after(pause);
     }
 }
 
+/// Does the first pass of an invocation.
+pub(super) async fn prepare_once(cx: &Context) {
+    warn_if_failed("resume the schedules", prepare(&cx.shared).await);
+}
+
 /// Does what a new worker has to do once.
-pub(super) async fn prepare(shared: &Shared) -> Result<(), ClientError> {
+async fn prepare(shared: &Shared) -> Result<(), ClientError> {
     resume_stuck(shared).await.and(create_store_id(shared).await)
 }
 
@@ -79,7 +93,8 @@ pub(crate) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option
     let Some(table) = shared.store.schedules() else { return Ok(None) };
     let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
     let now = shared.store.now().await?;
-    let (mut again, mut failure) = (None, None);
+    let mut again = None;
+    let mut failure = None;
     for row in table.due_schedules(Some(sagas), now.plus(ahead), BATCH).await? {
         let mut remaining = row.due.map_or(Duration::MAX, |due| due.since(now));
         if !remaining.is_zero()
@@ -135,7 +150,8 @@ async fn advance(
     }
     loaded.plan.awaits_rollout &= starts.is_empty();
     let row = loaded.row(name, now)?;
-    let (count, row) = (starts.len() as u64, if loaded.plan.problem.is_some() { later(row) } else { row });
+    let count = starts.len() as u64;
+    let row = if loaded.plan.problem.is_some() { later(row) } else { row };
     if table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await? {
         loaded.report(name);
         metrics::counter!("saga_runs_started_total", "saga" => loaded.plan.declared.saga).increment(count);
@@ -168,7 +184,8 @@ fn take_runs(
         match new_run(shared, run, name, &plan.declared, time, backfilled.unwrap_or(time.instant()), now) {
             Ok(new) => {
                 plan.last_run = Some((new.tenant.clone(), new.key.clone()));
-                (loaded.plan, loaded.open) = (plan, Some(new.run));
+                loaded.plan = plan;
+                loaded.open = Some(new.run);
                 starts.push(new);
             }
             Err(why) => {
