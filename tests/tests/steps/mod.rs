@@ -2,6 +2,7 @@
 
 pub mod branches;
 pub mod consumed_evidence;
+pub mod error_codes;
 pub mod explicit_undo;
 pub mod journaled_values;
 pub mod long_steps;
