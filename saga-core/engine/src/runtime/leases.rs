@@ -216,7 +216,12 @@ impl HeldLeases {
 
     /// Wakes all drivers, so that they notice a stop or a lost lease.
     pub(crate) fn wake_all(&self) {
-        self.with(|runs| runs.values().for_each(|lease| lease.changed.notify_one()));
+        let mut held: Vec<_> = self.with(|runs| runs.iter().map(|(run, lease)| (*run, lease.clone())).collect());
+        // The map's order differs between processes, and a simulated schedule must repeat itself exactly.
+        held.sort_unstable_by_key(|(run, _)| *run);
+        for (_, lease) in held {
+            lease.changed.notify_one();
+        }
     }
 
     #[cfg(feature = "simulate")]
