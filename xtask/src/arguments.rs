@@ -44,7 +44,7 @@ usage: cargo xtask <task>
   book                   update the code snippets in the book and the README from their source files
   tutorial               follow the book's tutorial in an empty folder, and compare the output
   install-check          install the library outside the checkout, from packages and from git, and run the README's program
-  bless                  update the goldens (compiler messages and macro expansions); review the diff before committing
+  bless                  update the goldens (compiler messages, macro expansions, the trace); review the diff before committing
   bench compile [..]     measure what #[step] and #[saga] add to `cargo check`, compared with plain async fns
       --rounds N         number of rounds; each checks all crates in random order (default 5)
       --sagas N          sagas per large crate (default 100)

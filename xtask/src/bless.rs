@@ -1,12 +1,14 @@
-//! Updates the goldens (expected outputs): compiler messages, macro expansions and the book's list of faults.
+//! Updates the goldens (expected outputs): compiler messages, macro expansions, the book's list of faults, and the
+//! trace of the engine's decisions.
 
-use crate::Result;
 use crate::command::run_command;
 use crate::workspace::Workspace;
+use crate::{Result, bodies};
 use std::process::Command;
 
 /// A nextest filter for the tests that have goldens.
-const GOLDEN_TESTS: &str = "package(saga-tests) | package(saga-macros) | test(the_book_shows_this_list)";
+const GOLDEN_TESTS: &str =
+    "package(saga-tests) | package(saga-macros) | test(the_book_shows_this_list) | test(golden_trace)";
 
 /// Records the goldens, then runs the same tests again to verify that the output is reproducible.
 pub(crate) fn run(workspace: &Workspace) -> Result<()> {
@@ -17,6 +19,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<()> {
     let mut verify = workspace.cargo(&arguments);
     verify.env_remove("TRYBUILD").env_remove("UPDATE_GOLDENS");
     run_command(verify)?;
+    bodies::record_trace(workspace)?;
     println!("\nthe goldens are updated; review the changes before you commit them:");
     let mut changed = Command::new("git");
     changed.current_dir(&workspace.root).args(["status", "--short"]);

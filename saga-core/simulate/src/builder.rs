@@ -363,6 +363,13 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
+    /// Records every write of every schedule in `Summary::trace`.
+    #[doc(hidden)]
+    pub fn record_trace(mut self) -> Self {
+        self.setup.records_trace = true;
+        self
+    }
+
     /// Accepts the reviews `once_conflict` and `effect_left_over`, to test the engine with sagas that have mistakes.
     #[doc(hidden)]
     pub fn allow_violation_reviews(mut self) -> Self {

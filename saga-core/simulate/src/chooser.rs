@@ -5,6 +5,7 @@ use super::choice::{Budget, Choice, Schedule};
 use super::names::StepPath;
 use super::notation::Mode;
 use super::search::{ChoicePoint, ExploredStates};
+use super::trace::Trace;
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId};
@@ -45,6 +46,8 @@ struct ChooserState {
     /// Attempt outcomes that may not be in the journal yet, each with its worker, in order of completion.
     ended: Vec<(u32, RunId, CallNumber, Outcome)>,
     tried: BTreeSet<StepPath>,
+    /// `None` unless the test has asked for a trace.
+    trace: Option<Trace>,
 }
 
 #[derive(Debug, Clone)]
@@ -238,6 +241,21 @@ impl Chooser {
 
     pub(crate) fn visited(&self) -> Vec<ChoicePoint> {
         self.inner().visited.clone()
+    }
+
+    pub(crate) fn start_trace(&self) {
+        self.inner().trace = Some(Trace::default());
+    }
+
+    /// Calls `add` if this execution records a trace.
+    pub(crate) fn trace(&self, add: impl FnOnce(&mut Trace)) {
+        if let Some(trace) = &mut self.inner().trace {
+            add(trace);
+        }
+    }
+
+    pub(crate) fn take_trace(&self) -> Option<Trace> {
+        self.inner().trace.take()
     }
 
     pub(crate) fn pruned_at(&self) -> Option<u64> {

@@ -22,6 +22,7 @@ use super::runs::{Runs, signal_waits, timers};
 use super::sagas::SagaSet;
 use super::search::{ChoicePoint, ExploredStates};
 use super::setup::{Setup, Starter};
+use super::trace::Trace;
 use super::transactional_start::start_in_a_transaction;
 use super::world::{KEY, World};
 use saga_engine::encoding::Encoding;
@@ -52,6 +53,7 @@ pub(crate) struct Execution {
     pub(crate) pruned_at: Option<u64>,
     pub(crate) end: ScheduleEnd,
     pub(crate) tried: BTreeSet<StepPath>,
+    pub(crate) trace: Option<Trace>,
 }
 
 pub(crate) enum ScheduleEnd {
@@ -86,7 +88,7 @@ impl Simulation {
             Some(Ok(fixture)) => self.execute_and_check(&fixture, chooser),
             Some(Err(error)) => {
                 let end = ScheduleEnd::Violation(error);
-                Execution { visited: Vec::new(), pruned_at: None, end, tried: BTreeSet::new() }
+                Execution { visited: Vec::new(), pruned_at: None, end, tried: BTreeSet::new(), trace: None }
             }
         }
     }
@@ -108,6 +110,9 @@ impl Simulation {
         other: Option<&OtherStore>,
         chooser: Chooser,
     ) -> Execution {
+        if self.setup.records_trace {
+            chooser.start_trace();
+        }
         let threads = BlockingThreads::default();
         let drive = async || {
             let clock = VirtualClock::start();
@@ -127,7 +132,13 @@ impl Simulation {
                 builder.enable_time().start_paused(true).on_thread_start(move || threads.note_start()).build();
             let runtime = runtime.map_err(|error| format!("the simulator cannot run: {error}"));
             let end = runtime.and_then(|runtime| runtime.block_on(drive())).unwrap_or_else(ScheduleEnd::Violation);
-            Execution { visited: chooser.visited(), pruned_at: chooser.pruned_at(), end, tried: chooser.tried() }
+            Execution {
+                visited: chooser.visited(),
+                pruned_at: chooser.pruned_at(),
+                end,
+                tried: chooser.tried(),
+                trace: chooser.take_trace(),
+            }
         };
         if Handle::try_current().is_err() {
             return execute();

@@ -319,6 +319,10 @@ fn count_schedule(
 ) -> Result<(), Box<Counterexample>> {
     (summary.schedules, summary.played) = (summary.schedules.saturating_add(1), summary.played + 1);
     count_events(summary, execution);
+    if let Some(trace) = &execution.trace {
+        summary.trace.push(format!("schedule {}", Mode::CURRENT.format(&schedule_of(execution))));
+        summary.trace.extend_from_slice(&trace.lines);
+    }
     if let Some(end) = evaluate(execution, schedule)? {
         *summary.ends.entry(end).or_default() += 1;
     }

@@ -58,6 +58,7 @@ mod setup;
 mod state_graph;
 mod state_hash;
 mod store;
+mod trace;
 mod transactional_start;
 mod world;
 

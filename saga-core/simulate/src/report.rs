@@ -39,6 +39,9 @@ pub struct Summary {
     pub events: BTreeMap<&'static str, usize>,
     /// The wall-clock duration of the simulation.
     pub took: Duration,
+    /// The writes and the choices of the random or replayed schedules, if `Explore::record_trace` was called.
+    #[doc(hidden)]
+    pub trace: Vec<String>,
 }
 
 impl fmt::Display for Summary {

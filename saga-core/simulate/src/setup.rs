@@ -47,6 +47,7 @@ pub(crate) struct Setup {
     pub(crate) seed: u64,
     pub(crate) max_schedules: usize,
     pub(crate) only_walks: bool,
+    pub(crate) records_trace: bool,
     pub(crate) has_restores: bool,
     pub(crate) allows_violation_reviews: bool,
     pub(crate) other_store: Option<OtherStore>,

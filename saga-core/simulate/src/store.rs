@@ -188,7 +188,11 @@ impl SimulatedStore {
         let outcome = |result: Result<Written, Refused>| result.map(Outcome::Written);
         let results = match (&writes[..], next_turn, with_extras) {
             ([Write::Append(append)], Some(next), _) => {
-                vec![outcome(context.store.begin_again(append.clone(), next).await?)]
+                let result = context.store.begin_again(append.clone(), next.clone()).await?;
+                if result.is_ok() {
+                    context.chooser.trace(|trace| trace.add_new_run(context.now(), &next));
+                }
+                vec![outcome(result)]
             }
             (_, _, Some(store)) => {
                 store.commit_operations(operations.into_iter().map(|write| self.limit_claim(write)).collect()).await?
@@ -199,6 +203,7 @@ impl SimulatedStore {
             }
         };
         for (write, _) in writes.iter().zip(&results).filter(|(_, result)| result.is_ok()) {
+            context.chooser.trace(|trace| trace.add_write(context.now(), write));
             match write {
                 Write::Append(append) => {
                     context.pace().appended(append, context.now());
@@ -504,6 +509,7 @@ impl Store for SimulatedStore {
                 context.chooser.wake_driver.notify_one();
             }
             if matches!(result, Ok(Ok(()))) {
+                context.chooser.trace(|trace| trace.add_quarantine(context.now(), &request));
                 context.record().handed_over.remove(&request.run);
                 // An old worker that meets a run in quarantine leaves it there, which tells nobody anything new.
                 let is_repeated = is_outdated && was_quarantined;

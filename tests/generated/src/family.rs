@@ -50,7 +50,7 @@ impl Request<'_> {
         if let Some(SecondStore { runtime, open }) = self.store.cloned() {
             exploration = exploration.also_on(runtime, move |clock| open(clock));
         } else {
-            exploration = exploration.restores();
+            exploration = exploration.restores().record_trace();
         }
         match self.schedules {
             Schedules::Random { count, seed } => exploration.walks(count, seed).run(),

@@ -2,6 +2,7 @@
 
 mod family;
 mod prelude;
+mod trace;
 
 #[allow(warnings, reason = "generated code has unused evidence and inputs, and the macros warn about its style")]
 mod generated {
@@ -13,3 +14,4 @@ mod generated {
 
 pub use family::{Family, Finding, SecondStore};
 pub use generated::FAMILIES;
+pub use trace::{Traces, trace_text};

@@ -1,11 +1,11 @@
-//! Tests of the quick sample of generated sagas: it contains every construct, and no random schedule breaks an
-//! invariant.
+//! Tests of the quick sample of generated sagas: it contains every construct, no random schedule breaks an
+//! invariant, and the engine decides as in the golden trace.
 #![allow(clippy::unwrap_used, reason = "test helpers may panic")]
 
 use saga_cluster::Cluster;
 use saga_core::definition::Definition;
 use saga_core::store::{ManualClock, OperatorStore, StoreFuture};
-use saga_generated::{FAMILIES, Family, SecondStore};
+use saga_generated::{FAMILIES, Family, SecondStore, Traces};
 use saga_postgres::PgOptions;
 use saga_programs::skip_without;
 use saga_sqlite::SqliteOptions;
@@ -46,18 +46,18 @@ fn the_sample_contains_every_construct() {
     assert!(FAMILIES.iter().any(|family| has_grandchild(&family.root)), "the sample has no grandchild");
 }
 
-/// Searches the families, and returns the names of the events that occurred.
-fn search<'a>(
-    families: impl IntoIterator<Item = &'a Family>,
-    walks: u64,
-    store: Option<&SecondStore>,
-) -> BTreeSet<&'static str> {
-    families.into_iter().flat_map(|family| family.search(walks, store).unwrap().events.into_keys()).collect()
-}
-
 #[test]
-fn no_random_schedule_breaks_an_invariant() {
-    let events = search(FAMILIES, 25, None);
+fn random_schedules_keep_the_invariants_and_match_the_golden_trace() {
+    const WALKS: u64 = 25;
+    let mut events = BTreeSet::new();
+    let mut traces = Traces::default();
+    for family in FAMILIES {
+        let summary = family.search(WALKS, None).unwrap();
+        traces.add(family.number, WALKS, &summary);
+        events.extend(summary.events.into_keys());
+    }
+    assert_eq!(traces.check().unwrap(), FAMILIES.len(), "the golden trace lacks a family: run `cargo xtask bless`");
+
     let expected = [
         "report-failed",
         "report-missing",
@@ -87,7 +87,10 @@ fn compare<'a>(
 ) {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let store = SecondStore { runtime: runtime.handle().clone(), open: Arc::new(open) };
-    let events = search(families, 1, Some(&store));
+    let mut events = BTreeSet::new();
+    for family in families {
+        events.extend(family.search(1, Some(&store)).unwrap().events.into_keys());
+    }
     assert!(events.len() >= 3, "only these events occurred: {events:?}");
 }
 

@@ -62,6 +62,12 @@ pub(crate) fn check(workspace: &Workspace, options: &Options) -> Result<u64> {
     Ok(bodies + options.families)
 }
 
+/// Records the golden trace of the families that the default options search.
+pub(crate) fn record_trace(workspace: &Workspace) -> Result<()> {
+    let Options { seed, families, walks, .. } = Options::default();
+    families::record_trace(workspace, seed, families, walks)
+}
+
 /// Generates, compiles and simulates the small bodies. Returns the number that compiled.
 fn check_order(workspace: &Workspace, options: &Options) -> Result<u64> {
     let folder = workspace.target.join("bodies");
