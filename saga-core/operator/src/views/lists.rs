@@ -29,7 +29,7 @@ impl UndeliveredPlace {
     }
 
     fn key(self) -> (Timestamp, Timestamp, Uuid) {
-        (self.dead_since.unwrap_or(Timestamp::LATEST), self.written, self.message)
+        UndeliveredRow::sort_key_of(self.dead_since, self.written, self.message)
     }
 }
 

@@ -469,6 +469,24 @@ pub struct BatchRow {
     pub stopped: Option<(String, Timestamp)>,
 }
 
+impl UndeliveredRow {
+    /// Returns the key that sorts dead letters before the messages that are being retried, each oldest first.
+    #[doc(hidden)]
+    pub fn sort_key(&self) -> (Timestamp, Timestamp, Uuid) {
+        UndeliveredRow::sort_key_of(self.dead_since, self.written, self.message)
+    }
+
+    /// Like [`UndeliveredRow::sort_key`], for a pagination cursor whose row may be gone.
+    #[doc(hidden)]
+    pub fn sort_key_of(
+        dead_since: Option<Timestamp>,
+        written: Timestamp,
+        message: Uuid,
+    ) -> (Timestamp, Timestamp, Uuid) {
+        (dead_since.unwrap_or(Timestamp::LATEST), written, message)
+    }
+}
+
 impl BatchRow {
     /// Returns the key that sorts batches newest first.
     #[doc(hidden)]
