@@ -1,10 +1,10 @@
-//! The writes that a backend with a capable fast path can commit in one statement, and their outcomes.
+//! The writes that a backend can commit in one statement, and their outcomes.
 //!
-//! Beyond [`Operation::fast_path_with_register`], an append may release its run, and start one child or send one message.
-//! The statement only has to store those changes. Their outcome comes from the same rules as in a transaction.
+//! [`FastWrite::of`] has the rules. PostgreSQL takes all such writes. A simpler statement takes the subset of
+//! [`Operation::fast_path`], in which an append neither releases an open run nor writes to another run.
 
-use super::operations::{Operation, Outcome, duplicates, independent, is_rewind};
-use crate::working::{LoadedRun, WorkingSet};
+use super::operations::{Operation, Outcome, is_rewind};
+use crate::working::{LoadedRun, Touched, WorkingSet};
 use crate::{
     Append, DirectClaim, Due, InboxKind, InboxPost, LeaseAction, NewRun, RegisterChange, RelatedWrite, Write, Written,
     limits, rules,
@@ -12,7 +12,7 @@ use crate::{
 use saga_model::run::Timestamp;
 use std::borrow::Borrow;
 
-/// A write for the fast path.
+/// A write for the fast path. The statement only stores it: its outcome comes from the same rules as in a transaction.
 ///
 /// An append that releases an open run also needs an inbox with no unconsumed item other than signals and children's
 /// messages. One that sends a message needs an open recipient. If the ID or the key of a child is taken, write nothing.
@@ -33,30 +33,26 @@ pub struct FastWrite<'a> {
 impl<'a> FastWrite<'a> {
     /// Returns the write, if the operation has a fast path.
     pub fn of(operation: &'a Operation) -> Option<FastWrite<'a>> {
-        if let Some((write, register)) = operation.fast_path_with_register() {
-            return Some(FastWrite { write, register, related: None, claim: None, requested: None });
-        }
-        let write @ Write::Append(append) = operation.as_write()? else { return None };
-        let (requested, register) =
-            operation.extras().map_or((None, None), |extras| (extras.claim.as_ref(), extras.register.as_ref()));
-        let related = append.relatives.first();
-        let other = match related {
-            Some(RelatedWrite::Begin(child)) => Some(is_plain_child(child).then_some(child.run)?),
-            Some(RelatedWrite::Tell(post)) => Some(is_plain_message(post).then_some(post.run)?),
-            None => None,
+        let write = operation.as_write()?;
+        let register = operation.register_change();
+        let requested = operation.extras().and_then(|extras| extras.claim.as_ref());
+        let related = match write {
+            Write::Create(new) if is_plain_start(new) && requested.is_none() => None,
+            Write::Append(append) if is_plain_append(append) && !is_rewind(write) => append.relatives.first(),
+            _ => return None,
         };
-        let is_unconditional =
-            |claim: &DirectClaim| claim.limits.is_none() && claim.paused.is_empty() && claim.runs == other.as_slice();
-        let is_simple = append.reviews.is_empty()
-            && append.relatives.len() <= 1
-            && !append.entries.is_empty()
-            && !is_rewind(write)
-            && (release_of(append).is_none() || append.inbox_seen.is_some())
-            && requested.is_none_or(is_unconditional)
-            && !matches!(register, Some(RegisterChange::Add { .. }))
-            && limits::check(write).is_ok();
+        let is_register_supported = matches!(
+            (write, register),
+            (_, None)
+                | (Write::Create(_), Some(RegisterChange::Add { .. }))
+                | (Write::Append(_), Some(RegisterChange::Delete { .. }))
+        );
+        let is_claim_supported = requested.is_none_or(|claim| is_unconditional(claim, related));
+        if !is_register_supported || !is_claim_supported || limits::check(write).is_err() {
+            return None;
+        }
         let claim = requested.filter(|claim| claim.capacity > 0);
-        is_simple.then_some(FastWrite { write, register, related, claim, requested })
+        Some(FastWrite { write, register, related, claim, requested })
     }
 
     /// Returns the indexes of the operations that have a fast path, and share no run, key or register with another.
@@ -65,7 +61,8 @@ impl<'a> FastWrite<'a> {
         let contested = duplicates(names.map(RegisterChange::name));
         independent(operations, |operation| {
             let FastWrite { write, register, .. } = FastWrite::of(operation)?;
-            register.is_none_or(|change| !contested.contains(&change.name())).then_some(write)
+            let is_contested = register.is_some_and(|change| contested.contains(&change.name()));
+            if is_contested { None } else { Some(write) }
         })
     }
 
@@ -79,7 +76,8 @@ impl<'a> FastWrite<'a> {
     /// due and unleased. `recipient` is the run that got its message, as it was before.
     pub fn outcome(&self, at: Timestamp, recipient: Option<LoadedRun>) -> (Outcome, Option<Timestamp>) {
         if let Write::Create(new) = self.write {
-            return (Outcome::Written(Written::Created { at }), new.claim.is_none().then_some(at));
+            let due = if new.claim.is_none() { Some(at) } else { None };
+            return (Outcome::Written(Written::Created { at }), due);
         }
         let due = self.release().and_then(|due| rules::instant(due, at)).filter(|due| *due <= at);
         let (run, related) = match self.related {
@@ -104,14 +102,112 @@ impl<'a> FastWrite<'a> {
     }
 }
 
+impl Operation {
+    /// Returns the write if a backend may try it as one conditional statement, without loading its run.
+    ///
+    /// - A [`Write::Create`] inserts the run, unless its ID or key exists. With a claim, the run is leased, and `fence`
+    ///   and `claims` are 1. Without one, the run is due now, and both are 0.
+    /// - A [`Write::Append`] sets the run's summary, `length` and `updated`, and resets `claims`. A terminal state also
+    ///   clears `worker` and `due`. The run must be open, leased and not quarantined. Its fence and length must match
+    ///   the append, its inbox must have no item above `inbox_seen`, and `updated` must not be in the future. It
+    ///   also marks the items in `inbox_taken` as consumed.
+    ///
+    /// Both also insert their entries. If the condition fails, write nothing and pass the operation to
+    /// [`execute`](super::execute).
+    pub fn fast_path(&self) -> Option<&Write> {
+        let (write, None) = self.fast_path_with_register()? else { return None };
+        Some(write)
+    }
+
+    /// Like [`Operation::fast_path`], for a backend whose statement can also add a register with a new run, and delete
+    /// one with an append. If the register cannot be added, the condition fails.
+    #[doc(hidden)]
+    pub fn fast_path_with_register(&self) -> Option<(&Write, Option<&RegisterChange>)> {
+        let fast = FastWrite::of(self)?;
+        // The due time of a released run depends on its inbox, which such a statement does not examine.
+        if fast.related.is_some() || fast.requested.is_some() || fast.release().is_some() {
+            return None;
+        }
+        Some((fast.write, fast.register))
+    }
+
+    /// Returns whether the [fast path](Operation::fast_path) leaves a run due and unleased. If so, wake idle workers.
+    pub fn leaves_a_run_due(&self) -> bool {
+        matches!(self.as_write(), Some(Write::Create(new)) if new.claim.is_none())
+    }
+}
+
+/// Returns the indexes of the operations that have a [fast path](Operation::fast_path) and share no run or key with
+/// another operation. A backend may write these first, in any order.
+pub fn fast_path_candidates(operations: &[impl Borrow<Operation>]) -> Vec<usize> {
+    independent(operations, Operation::fast_path)
+}
+
+/// Returns the indexes of the operations for which `fast_path` has a write that shares no run or key with another one.
+fn independent(operations: &[impl Borrow<Operation>], fast_path: impl Fn(&Operation) -> Option<&Write>) -> Vec<usize> {
+    let mut simple = Vec::with_capacity(operations.len());
+    let mut others = Touched::default();
+    for (index, operation) in operations.iter().map(Borrow::borrow).enumerate() {
+        match fast_path(operation) {
+            Some(Write::Create(new)) => simple.push((index, new.run, Some((&new.tenant, &new.key)))),
+            Some(Write::Append(append)) => {
+                simple.push((index, append.run, None));
+                simple.extend(append.relatives.iter().map(|related| match related {
+                    RelatedWrite::Begin(child) => (index, child.run, Some((&child.tenant, &child.key))),
+                    RelatedWrite::Tell(post) => (index, post.run, None),
+                }));
+            }
+            _ => operation.touch(&mut others),
+        }
+    }
+    let runs = duplicates(simple.iter().map(|(_, run, _)| *run).chain(others.runs.iter().copied()));
+    let other_keys = others.keys.iter().map(|(tenant, key)| (tenant, key));
+    let keys = duplicates(simple.iter().filter_map(|(.., key)| *key).chain(other_keys));
+    let is_free = |(_, run, key): &(_, _, Option<_>)| !runs.contains(run) && key.is_none_or(|key| !keys.contains(&key));
+    let writes = simple.chunk_by(|(one, ..), (other, ..)| one == other);
+    writes.filter(|parts| parts.iter().all(is_free)).map(|parts| parts[0].0).collect()
+}
+
+fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
+    let mut values: Vec<T> = values.collect();
+    values.sort_unstable();
+    values.chunk_by(T::eq).filter_map(|equal| equal.get(1).copied()).collect()
+}
+
 fn release_of(append: &Append) -> Option<Due> {
-    let LeaseAction::Release(due) = append.then else { return None };
-    (!append.head.state.is_terminal()).then_some(due)
+    match append.then {
+        LeaseAction::Release(due) if !append.head.state.is_terminal() => Some(due),
+        _ => None,
+    }
+}
+
+fn is_plain_start(new: &NewRun) -> bool {
+    let is_leased_or_due = new.claim.is_some() || new.then == LeaseAction::Release(Due::Now);
+    is_leased_or_due && !new.head.state.is_terminal() && !new.entries.is_empty()
+}
+
+fn is_plain_append(append: &Append) -> bool {
+    let has_plain_relatives = match append.relatives.as_slice() {
+        [] => true,
+        [RelatedWrite::Begin(child)] => is_plain_child(child),
+        [RelatedWrite::Tell(post)] => is_plain_message(post),
+        _ => false,
+    };
+    let releases_with_unread_inbox = release_of(append).is_some() && append.inbox_seen.is_none();
+    has_plain_relatives && append.reviews.is_empty() && !append.entries.is_empty() && !releases_with_unread_inbox
+}
+
+/// Returns whether the claim is for exactly the run of the related write, with no tenant limit or pause to check.
+fn is_unconditional(claim: &DirectClaim, related: Option<&RelatedWrite>) -> bool {
+    let other = related.map(|related| match related {
+        RelatedWrite::Begin(child) => child.run,
+        RelatedWrite::Tell(post) => post.run,
+    });
+    claim.limits.is_none() && claim.paused.is_empty() && claim.runs == other.as_slice()
 }
 
 fn is_plain_child(child: &NewRun) -> bool {
-    let is_due = child.claim.is_none() && child.then == LeaseAction::Release(Due::Now);
-    is_due && !child.head.state.is_terminal() && !child.entries.is_empty()
+    child.claim.is_none() && is_plain_start(child)
 }
 
 fn is_plain_message(post: &InboxPost) -> bool {

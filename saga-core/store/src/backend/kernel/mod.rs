@@ -10,10 +10,10 @@ mod register_changes;
 mod retention;
 mod store;
 
-pub use fast_writes::FastWrite;
+pub use fast_writes::{FastWrite, fast_path_candidates};
 pub(super) use jobs::commit_in_transactions;
 pub use jobs::{Job, JobOutput};
-pub use operations::{Operation, OperationStore, Outcome, execute, execute_write, fast_path_candidates};
+pub use operations::{Operation, OperationStore, Outcome, execute, execute_write};
 
 use super::{Backend, Load, Query, Transaction};
 use crate::StoreError;

@@ -5,8 +5,8 @@ use super::{Reader, key_registers, load};
 use crate::backend::{Handover, Load, Mutation, Query, Transaction};
 use crate::working::{Changes, LoadedItem, LoadedRun, ToTell, Touched, WorkingSet};
 use crate::{
-    Append, Delivery, Due, Extras, LeaseAction, NewRun, QuarantineRequest, Refused, RegisterChange, RelatedWrite,
-    ReviewRow, StoreFuture, StoredEntry, WorkerRow, Write, Written, limits, rules,
+    Append, Delivery, Extras, NewRun, QuarantineRequest, Refused, RegisterChange, ReviewRow, StoreFuture, StoredEntry,
+    WorkerRow, Write, Written, rules,
 };
 use saga_model::run::{RunId, Timestamp};
 use std::borrow::Borrow;
@@ -104,57 +104,6 @@ impl Operation {
         Some(write)
     }
 
-    /// Returns the write if a backend may try it as one conditional statement, without loading its run.
-    ///
-    /// - A [`Write::Create`] inserts the run, unless its ID or key exists. With a claim, the run is leased, and `fence`
-    ///   and `claims` are 1. Without one, the run is due now, and both are 0.
-    /// - A [`Write::Append`] sets the run's summary, `length` and `updated`, and resets `claims`. A terminal state also
-    ///   clears `worker` and `due`. The run must be open, leased and not quarantined. Its fence and length must match
-    ///   the append, its inbox must have no item above `inbox_seen`, and `updated` must not be in the future. It
-    ///   also marks the items in `inbox_taken` as consumed.
-    ///
-    /// Both also insert their entries. If the condition fails, write nothing and pass the operation to [`execute`].
-    pub fn fast_path(&self) -> Option<&Write> {
-        self.fast_path_with_register().filter(|(_, register)| register.is_none()).map(|(write, _)| write)
-    }
-
-    /// Like [`Operation::fast_path`], for a backend whose statement can also add a register with a new run, and delete
-    /// one with an append. If the register cannot be added, the condition fails.
-    #[doc(hidden)]
-    pub fn fast_path_with_register(&self) -> Option<(&Write, Option<&RegisterChange>)> {
-        let is_simple = |write: &&Write| match write {
-            Write::Create(new) => {
-                (new.claim.is_some() || new.then == LeaseAction::Release(Due::Now))
-                    && !new.head.state.is_terminal()
-                    && !new.entries.is_empty()
-            }
-            Write::Append(append) => {
-                append.reviews.is_empty()
-                    && append.relatives.is_empty()
-                    && !append.entries.is_empty()
-                    && !is_rewind(write)
-                    // The due time of a released run depends on its inbox.
-                    && (append.then == LeaseAction::Keep || append.head.state.is_terminal())
-            }
-            Write::Post(_) => false,
-        };
-        let write = self.as_write().filter(is_simple).filter(|write| limits::check(write).is_ok())?;
-        match (write, self.extras()) {
-            (_, None) => Some((write, None)),
-            (Write::Create(_), Some(Extras { claim: None, register: Some(change @ RegisterChange::Add { .. }) }))
-            | (
-                Write::Append(_),
-                Some(Extras { claim: None, register: Some(change @ RegisterChange::Delete { .. }) }),
-            ) => Some((write, Some(change))),
-            _ => None,
-        }
-    }
-
-    /// Returns whether the [fast path](Operation::fast_path) leaves a run due and unleased. If so, wake idle workers.
-    pub fn leaves_a_run_due(&self) -> bool {
-        matches!(self.as_write(), Some(Write::Create(new)) if new.claim.is_none())
-    }
-
     /// Returns the write if applying it needs only a working set. Otherwise returns the operation unchanged.
     #[allow(clippy::result_large_err, reason = "the error returns the argument to the caller")]
     pub(crate) fn into_self_contained_write(self) -> Result<Write, Operation> {
@@ -164,7 +113,7 @@ impl Operation {
         }
     }
 
-    fn touch(&self, touched: &mut Touched) {
+    pub(super) fn touch(&self, touched: &mut Touched) {
         match &self.0 {
             Kind::Write(write) => touched.add(write),
             Kind::Extended(extended) => {
@@ -182,44 +131,6 @@ impl Operation {
 
 pub(super) fn is_rewind(write: &Write) -> bool {
     matches!(write, Write::Append(append) if append.entries.iter().any(|entry| entry.kind == REWIND))
-}
-
-/// Returns the indexes of the operations that have a [fast path](Operation::fast_path) and share no run or key with
-/// another operation. A backend may write these first, in any order.
-pub fn fast_path_candidates(operations: &[impl Borrow<Operation>]) -> Vec<usize> {
-    independent(operations, Operation::fast_path)
-}
-
-pub(super) fn independent(
-    operations: &[impl Borrow<Operation>],
-    fast_path: impl Fn(&Operation) -> Option<&Write>,
-) -> Vec<usize> {
-    let (mut simple, mut others) = (Vec::with_capacity(operations.len()), Touched::default());
-    for (index, operation) in operations.iter().map(Borrow::borrow).enumerate() {
-        match fast_path(operation) {
-            Some(Write::Create(new)) => simple.push((index, new.run, Some((&new.tenant, &new.key)))),
-            Some(Write::Append(append)) => {
-                simple.push((index, append.run, None));
-                simple.extend(append.relatives.iter().map(|related| match related {
-                    RelatedWrite::Begin(child) => (index, child.run, Some((&child.tenant, &child.key))),
-                    RelatedWrite::Tell(post) => (index, post.run, None),
-                }));
-            }
-            _ => operation.touch(&mut others),
-        }
-    }
-    let runs = duplicates(simple.iter().map(|(_, run, _)| *run).chain(others.runs.iter().copied()));
-    let other_keys = others.keys.iter().map(|(tenant, key)| (tenant, key));
-    let keys = duplicates(simple.iter().filter_map(|(.., key)| *key).chain(other_keys));
-    let is_free = |(_, run, key): &(_, _, Option<_>)| !runs.contains(run) && key.is_none_or(|key| !keys.contains(&key));
-    let writes = simple.chunk_by(|(one, ..), (other, ..)| one == other);
-    writes.filter(|parts| parts.iter().all(is_free)).map(|parts| parts[0].0).collect()
-}
-
-pub(super) fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
-    let mut values: Vec<T> = values.collect();
-    values.sort_unstable();
-    values.chunk_by(T::eq).filter_map(|equal| equal.get(1).copied()).collect()
 }
 
 /// Applies operations in a transaction, and returns their results in order. The number of statements hardly depends on
