@@ -4,24 +4,10 @@
 //! they occur. The database must therefore appear to respond instantly, like the memory store. Each request sets the
 //! database's clock, runs on another runtime, and blocks the simulator's thread until it completes.
 
-use saga_model::decide::State;
-use saga_model::run::{RunId, Timestamp};
-use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
-use saga_store::backend::{Operation, OperationStore, Outcome};
-use saga_store::{
-    Append, BatchRow, Capability, Change, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow,
-    DescriptionRow, Health, InboxItem, Lease, ListedReview, ManualClock, MessageAction, NewRun, Notice,
-    OperatorStateStore, OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore,
-    ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunQuery, RunRow, ScheduleRow, ScheduleStore, ScheduleWrite,
-    StateChange, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write,
-    Written,
-};
+use saga_store::backend::{Operation, Outcome};
+use saga_store::wrappers::signatures::*;
 use std::convert::Infallible;
-use std::pin::Pin;
-use std::sync::Arc;
-use std::time::Duration;
 use tokio::runtime::Handle;
-use uuid::Uuid;
 
 type Open = Box<dyn Fn(ManualClock) -> StoreFuture<'static, Arc<dyn OperatorStore>> + Send + Sync>;
 
@@ -76,6 +62,15 @@ impl Blocking {
         let store = self.store.clone().ok_or_else(|| missing("connection"));
         Box::pin(std::future::ready(store.and_then(|store| wait_for(&self.runtime, request(store)))))
     }
+
+    /// Like [`Blocking::call`], for a request that borrows the store.
+    fn blocking<T: Send + 'static>(
+        &self,
+        _method: &str,
+        request: impl for<'a> FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T> + Send + 'static,
+    ) -> StoreFuture<'_, T> {
+        self.call(move |store| async move { request(&*store).await })
+    }
 }
 
 impl Drop for Blocking {
@@ -90,141 +85,152 @@ fn missing(part: &str) -> StoreError {
     StoreError::Unavailable(format!("the store has no {part}"))
 }
 
-/// Forwards methods to the store. The first form takes borrowed arguments, and optionally the accessor of a sub-store
-/// in brackets.
-macro_rules! blocking {
-    ($([$part:ident])? $name:ident($($argument:ident: $type:ty),*) -> $output:ty, $forwarded:tt) => {
-        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $output> {
-            $(let $argument = $argument.to_owned();)*
+wrap_store!(
+    #[policies(
+        through(blocking):
+            now, commit, begin_again, journal, inbox, run, ended, has_removed_runs, recent_open_runs, runs_matching,
+            list, reviews, notices, quarantine, sweep, quarantined, descriptions, describe, paused, workers, health,
+            journals, query_runs, ended_reviews, trouble, supports, renew, notified, enroll, leave, described,
+            remind, report;
+        trait_default("forwarding it could renumber saved schedules"): runs_by_id, last_entries, open_runs;
+        trait_default("it would fire in real time, and make schedules nondeterministic"): changed, news;
+        trait_default("the simulator models early takeovers itself"): takes_over_early;
+        trait_default("it reads through `registers`"): key_registers;
+        trait_default("simulations use no step transactions, shards or failovers"):
+            has_one_writer, transaction_warning, shards, shard_of_tenant, server_identity;
+    )]
+    impl Store for Blocking {
+        fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
+            let tenant = tenant.to_owned();
+            let key = key.to_owned();
+            self.call(move |store| async move { store.find(&tenant, &key).await })
+        }
+
+        fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
             self.call(move |store| async move {
-                $(let store = store.$part().ok_or_else(|| missing(stringify!($part)))?;)?
-                store.$name $forwarded.await
+                let mut claimed = store.claim(claim).await?;
+                // The order of runs with the same due time is unspecified, but the simulator must be deterministic.
+                claimed.sort_by_key(|claimed| (claimed.due, claimed.row.run));
+                Ok(claimed)
             })
         }
-    };
-    ($($name:ident($($argument:ident: $type:ty),*) -> $output:ty;)*) => {$(
-        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $output> {
-            self.call(move |store| async move { store.$name($($argument),*).await })
+
+        fn schedules(&self) -> Option<&dyn ScheduleStore> {
+            Some(self)
         }
-    )*};
-}
 
-/// Forwards all methods that a simulation needs. `changed` and `news` would fire in real time and make schedules
-/// nondeterministic. Simulations use neither step transactions nor shards, and model early takeovers themselves.
-impl Store for Blocking {
-    blocking! {
-        now() -> Timestamp;
-        commit(writes: Vec<Write>) -> Vec<Result<Written, Refused>>;
-        begin_again(append: Append, next: NewRun) -> Result<Written, Refused>;
-        journal(run: RunId, after: u64, limit: u32) -> Vec<StoredEntry>;
-        inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
-        run(run: RunId) -> Option<RunRow>;
-        ended(runs: Vec<RunId>) -> Vec<RunId>;
-        has_removed_runs(since: Timestamp) -> bool;
-        recent_open_runs(saga: String, from: Timestamp) -> Vec<RunRow>;
-        runs_matching(pattern: saga_store::RunIdPattern) -> Vec<RunId>;
-        list(filter: RunFilter, page: Page) -> Vec<RunRow>;
-        reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
-        notices(wait: Duration, limit: u32) -> Vec<Notice>;
-        quarantine(request: QuarantineRequest, retry_in: Duration) -> Result<(), Refused>;
-        sweep(grace: Duration, limit: u32) -> Vec<RunId>;
-        quarantined(page: Page) -> Vec<Quarantined>;
-        descriptions() -> Vec<DescriptionRow>;
-        describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
-        paused() -> Vec<PausedRow>;
-        workers() -> Vec<WorkerRow>;
-        health() -> Health;
-        journals(runs: Vec<RunId>, limit: u32) -> Vec<Vec<StoredEntry>>;
-        query_runs(query: RunQuery, page: Page) -> Vec<RunRow>;
-        ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> Vec<(RunId, u32, Timestamp)>;
-        trouble() -> Option<String>;
-        supports(capability: Capability) -> bool;
+        fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+            Some(self)
+        }
+
+        fn operations(&self) -> Option<&dyn OperationStore> {
+            self.store.as_ref()?.operations().and(Some(self))
+        }
+
+        fn registers(&self) -> Option<&dyn RegisterStore> {
+            self.store.as_ref()?.registers().and(Some(self))
+        }
     }
-    blocking!(renew(worker: &WorkerId, lease: Duration) -> Vec<Lease>, (&worker, lease));
-    blocking!(find(tenant: &str, key: &str) -> Option<RunRow>, (&tenant, &key));
-    blocking!(notified(notice: &Notice) -> (), (&notice));
-    blocking!(enroll(worker: &WorkerId, sagas: Vec<DefinitionRow>, lease: Duration) -> Vec<u64>, (&worker, sagas, lease));
-    blocking!(leave(worker: &WorkerId) -> (), (&worker));
-    blocking!(described(definition: &DefinitionRow) -> Option<String>, (&definition));
-    blocking!(remind(notice: &Notice, at: Timestamp) -> (), (&notice, at));
-    blocking!(report(worker: &WorkerId, claims: ClaimFigures) -> (), (&worker, claims));
+);
 
-    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        self.call(move |store| async move {
-            let mut claimed = store.claim(claim).await?;
-            // The order of runs with the same due time is unspecified, but the simulator must be deterministic.
-            claimed.sort_by_key(|claimed| (claimed.due, claimed.row.run));
-            Ok(claimed)
-        })
+wrap_store!(
+    #[policies(
+        through(blocking):
+            act, audit, count, count_runs, questions, machines, batches, removable, batch, change_review, remove,
+            warnings, undelivered_messages, undelivered_message, settle_message;
+        trait_default("it reads through the forwarded methods"): query_reviews, known_workers;
+        trait_default("simulations use no shards"): named_shards;
+        trait_default("unsupported in a simulation on a database"): message_contents;
+    )]
+    impl OperatorStore for Blocking {
+        fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
+            self.store.as_ref()?.operator_state().and(Some(self))
+        }
     }
+);
 
-    fn schedules(&self) -> Option<&dyn ScheduleStore> {
-        Some(self)
+wrap_store!(
+    #[policies(
+        trait_default("it reads through `states_from`"): run_state_from;
+        trait_default("unsupported in a simulation on a database"): last_audit_number, change_review_with_state;
+    )]
+    impl OperatorStateStore for Blocking {
+        fn states_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+            let from = from.to_owned();
+            self.call(move |store| async move {
+                store.operator_state().ok_or_else(|| missing("operator_state"))?.states_from(&from, limit).await
+            })
+        }
+
+        fn act_with_state(
+            &self,
+            change: Change,
+            state: StateChange,
+            record: AuditRecord,
+        ) -> StoreFuture<'_, Result<Changed, Refused>> {
+            self.call(move |store| async move {
+                let states = store.operator_state().ok_or_else(|| missing("operator_state"))?;
+                states.act_with_state(change, state, record).await
+            })
+        }
     }
-
-    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
-        Some(self)
-    }
-
-    fn operations(&self) -> Option<&dyn OperationStore> {
-        self.store.as_ref()?.operations().and(Some(self))
-    }
-
-    fn registers(&self) -> Option<&dyn RegisterStore> {
-        self.store.as_ref()?.registers().and(Some(self))
-    }
-}
-
-impl OperatorStore for Blocking {
-    blocking! {
-        act(change: Change, record: AuditRecord) -> Result<Changed, Refused>;
-        audit(filter: AuditFilter, after: u64, limit: u32) -> Vec<AuditEntry>;
-        count(filter: RunFilter) -> Vec<(State, u64)>;
-        count_runs(query: RunQuery) -> Vec<(State, u64)>;
-        questions(filter: ReviewFilter, page: Page) -> Vec<ListedReview>;
-        machines() -> Vec<DescriptionRow>;
-        batches(page: Page) -> Vec<BatchRow>;
-        removable(runs: Vec<RunId>) -> Vec<RunId>;
-        batch(batch: Uuid) -> Option<BatchRow>;
-        change_review(run: RunId, change: ReviewChange, record: AuditRecord) -> Result<Changed, Refused>;
-        remove(runs: Vec<RunId>, record: AuditRecord) -> Result<Changed, Refused>;
-        warnings() -> Vec<String>;
-        undelivered_messages(page: Page) -> Vec<UndeliveredRow>;
-        undelivered_message(message: Uuid) -> Option<UndeliveredRow>;
-        settle_message(message: Uuid, action: MessageAction, record: AuditRecord) -> Result<Changed, Refused>;
-    }
-
-    fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
-        self.store.as_ref()?.operator_state().and(Some(self))
-    }
-}
-
-impl OperatorStateStore for Blocking {
-    blocking!([operator_state] states_from(from: &str, limit: u32) -> Vec<(String, String)>, (&from, limit));
-    blocking!(
-        [operator_state] act_with_state(change: Change, state: StateChange, record: AuditRecord) -> Result<Changed, Refused>,
-        (change, state, record)
-    );
-}
+);
 
 impl OperationStore for Blocking {
-    blocking!([operations] commit_operations(operations: Vec<Operation>) -> Vec<Result<Outcome, Refused>>, (operations));
+    fn commit_operations(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        self.call(move |store| async move {
+            store.operations().ok_or_else(|| missing("operations"))?.commit_operations(operations).await
+        })
+    }
 }
 
 impl RegisterStore for Blocking {
-    blocking!([registers] registers_from(from: &str, limit: u32) -> Vec<(String, String)>, (&from, limit));
-    blocking!([registers] swap_register(name: &str, old: Option<String>, new: Option<String>) -> bool, (&name, old, new));
+    fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+        let from = from.to_owned();
+        self.call(move |store| async move {
+            store.registers().ok_or_else(|| missing("registers"))?.registers_from(&from, limit).await
+        })
+    }
+
+    fn swap_register(&self, name: &str, old: Option<String>, new: Option<String>) -> StoreFuture<'_, bool> {
+        let name = name.to_owned();
+        self.call(move |store| async move {
+            store.registers().ok_or_else(|| missing("registers"))?.swap_register(&name, old, new).await
+        })
+    }
 }
 
 impl DeduplicationStore for Blocking {
-    blocking!([deduplication] sent_once(run: RunId, once: &str) -> Option<(RunId, InboxItem)>, (run, &once));
+    fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
+        let once = once.to_owned();
+        self.call(move |store| async move {
+            store.deduplication().ok_or_else(|| missing("deduplication"))?.sent_once(run, &once).await
+        })
+    }
 }
 
 impl ScheduleStore for Blocking {
-    blocking!([schedules] schedules_from(from: &str, limit: u32) -> Vec<ScheduleRow>, (&from, limit));
-    blocking!([schedules] write_schedule(write: ScheduleWrite) -> bool, (write));
-    blocking!(
-        [schedules] due_schedules(sagas: Option<Vec<String>>, at: Timestamp, limit: u32) -> Vec<ScheduleRow>,
-        (sagas, at, limit)
-    );
+    fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>> {
+        let from = from.to_owned();
+        self.call(move |store| async move {
+            store.schedules().ok_or_else(|| missing("schedules"))?.schedules_from(&from, limit).await
+        })
+    }
+
+    fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool> {
+        self.call(move |store| async move {
+            store.schedules().ok_or_else(|| missing("schedules"))?.write_schedule(write).await
+        })
+    }
+
+    fn due_schedules(
+        &self,
+        sagas: Option<Vec<String>>,
+        at: Timestamp,
+        limit: u32,
+    ) -> StoreFuture<'_, Vec<ScheduleRow>> {
+        self.call(move |store| async move {
+            store.schedules().ok_or_else(|| missing("schedules"))?.due_schedules(sagas, at, limit).await
+        })
+    }
 }

@@ -20,7 +20,7 @@ use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::breakers::StoredBreaker;
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::registers::RegisterPage;
-use saga_store::{InboxItem, NewEntry};
+use saga_store::{InboxItem, LeaseAction, NewEntry, RunRow};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
 
@@ -34,6 +34,23 @@ impl Context {
         self.hash_state(run, label, pending).await
     }
 
+    /// Like [`Context::state_hash`], before the commit of `pending`. `then` is the lease action of an append.
+    pub(crate) async fn state_hash_before_commit(
+        &self,
+        run: RunId,
+        description: &str,
+        pending: &[NewEntry],
+        then: Option<LeaseAction>,
+    ) -> u64 {
+        // A run that queues at a limit commits twice without entries: it keeps its lease, and then releases it. Only
+        // the lease action differs, and two equal hashes would look like a loop.
+        let label = match then {
+            Some(LeaseAction::Release(_)) if pending.is_empty() => "a release",
+            _ => description,
+        };
+        self.state_hash(run, label, pending).await
+    }
+
     /// Like [`Context::state_hash`], even if the next choice point needs no hash.
     pub(crate) async fn hash_state(&self, run: RunId, label: &str, pending: &[NewEntry]) -> u64 {
         let rows = self.run_rows().await;
@@ -43,51 +60,31 @@ impl Context {
         if let Some(env) = &self.real_env {
             state.add((env.digest(), self.chooser.has_taken(|choice| choice == Choice::Slow)));
         }
-        if let Some(schedules) = self.store.schedules().filter(|_| self.is_scheduled) {
+        if self.is_scheduled
+            && let Some(schedules) = self.store.schedules()
+        {
             for schedule in schedules.schedules_from("", 1).await.unwrap_or_default() {
                 state.until(schedule.due);
                 state.add(schedule.waits_for.is_some());
             }
         }
         if self.has_events {
-            let ids: Vec<RunId> = rows.iter().map(|row| row.run).collect();
-            state.add(self.record().digest(&ids, self.definitions.values().any(|definition| definition.is_endless())));
-            let killed = self.record().killed_at(self.now());
-            for Killed { call: (run, call), lease_end, .. } in killed {
-                state.add((ids.iter().position(|id| *id == run), call));
-                state.until(Some(lease_end));
-            }
-            let downtime = self.record().downtime_at(self.now());
-            state.add(downtime.map(|downtime| (downtime.breaker, downtime.kind)));
-            state.until(downtime.map(|downtime| downtime.until));
-            for (breaker, registers) in
-                self.sagas.breakers().into_iter().filter_map(|it| Some((it, self.store.registers()?)))
-            {
-                let outage = StoredBreaker::read(registers, breaker.name, self.now())
-                    .await
-                    .ok()
-                    .and_then(|stored| stored.outage);
-                state.add(outage.map(|outage| outage.is_recovering));
-            }
-            // Non-blocking reviews are not in any journal.
-            let non_blocking =
-                self.open_reviews().await.into_iter().filter(|review| ReviewKind::of(review.review).is_non_blocking());
-            let mut non_blocking: Vec<_> =
-                non_blocking.map(|review| (ids.iter().position(|id| *id == review.run), review.review)).collect();
-            non_blocking.sort_unstable();
-            state.add(non_blocking);
+            self.hash_events(&mut state, &rows).await;
         }
-        if let Some(registers) = self.store.registers().filter(|_| self.sagas.has_once()) {
-            state.claim_registers(
-                &registers.registers_from(once::REGISTER_PREFIX, LONGEST_BATCH).await.unwrap_or_default(),
-            );
+        if let Some(registers) = self.store.registers()
+            && self.sagas.has_once()
+        {
+            let claims = registers.registers_from(once::REGISTER_PREFIX, LONGEST_BATCH).await.unwrap_or_default();
+            state.claim_registers(&claims);
         }
         // An import that skips a row when it resumes ends with the same journal and effects as any other. Only the
         // test's checks see the rows, so such an execution must not be pruned before its end.
         let partial_attempt = self.chooser.position_of(Choice::DieAfterCheckpoint);
         state.add(partial_attempt);
         // Until another worker has claimed the run, only its register shows how far a dead worker's attempt had come.
-        if let Some(registers) = self.store.registers().filter(|_| partial_attempt.is_some()) {
+        if partial_attempt.is_some()
+            && let Some(registers) = self.store.registers()
+        {
             let page = RegisterPage::read(registers, progress::REGISTER_PREFIX, None).await;
             page.iter().flat_map(|page| &page.entries).for_each(|(_, text)| state.text(text.as_bytes()));
         }
@@ -111,6 +108,34 @@ impl Context {
             pending.iter().for_each(|entry| state.add(entry.kind));
         }
         state.hasher.finish()
+    }
+
+    /// Hashes the state that only events change: killed workers, outages, breakers and non-blocking reviews.
+    async fn hash_events(&self, state: &mut StateHasher<'_>, rows: &[RunRow]) {
+        let ids: Vec<RunId> = rows.iter().map(|row| row.run).collect();
+        let position = |run: RunId| ids.iter().position(|id| *id == run);
+        state.add(self.record().digest(&ids, self.definitions.values().any(|definition| definition.is_endless())));
+        let killed = self.record().killed_at(self.now());
+        for Killed { call: (run, call), lease_end, .. } in killed {
+            state.add((position(run), call));
+            state.until(Some(lease_end));
+        }
+        let downtime = self.record().downtime_at(self.now());
+        state.add(downtime.map(|downtime| (downtime.breaker, downtime.kind)));
+        state.until(downtime.map(|downtime| downtime.until));
+        if let Some(registers) = self.store.registers() {
+            for breaker in self.sagas.breakers() {
+                let stored = StoredBreaker::read(registers, breaker.name, self.now()).await;
+                let outage = stored.ok().and_then(|stored| stored.outage);
+                state.add(outage.map(|outage| outage.is_recovering));
+            }
+        }
+        // Non-blocking reviews are not in any journal.
+        let reviews = self.open_reviews().await.into_iter();
+        let non_blocking = reviews.filter(|review| ReviewKind::of(review.review).is_non_blocking());
+        let mut non_blocking: Vec<_> = non_blocking.map(|review| (position(review.run), review.review)).collect();
+        non_blocking.sort_unstable();
+        state.add(non_blocking);
     }
 }
 
@@ -138,7 +163,8 @@ impl StateHasher<'_> {
     }
 
     fn provider_faults(&mut self) {
-        let (record, run_ids) = (self.context.record(), self.run_ids);
+        let record = self.context.record();
+        let run_ids = self.run_ids;
         let position = |(run, call): Call| (run_ids.iter().position(|id| *id == run.to_string()), call);
         record.faults.in_progress().for_each(|(call, _)| self.add(("in progress", position(call))));
         for stored in &record.faults.stored {
@@ -314,7 +340,9 @@ impl StateHasher<'_> {
         self.add(step.child.map(|child| (child.recalled, child.gone)));
         self.add((run.has_lost(call), run.is_kept_by_operator(call)));
         self.claim(run, call, step);
-        run.checkpoint(call).filter(|_| !is_settled).into_iter().for_each(|checkpoint| self.payload(checkpoint));
+        if !is_settled && let Some(checkpoint) = run.checkpoint(call) {
+            self.payload(checkpoint);
+        }
         if self.context.has_events && self.context.breaker_of(run, call).is_some() {
             self.add(run.breaker_wait(call).map(|wait| wait.pass.is_some()));
             // Excused failures change nothing else, and would look like a loop.

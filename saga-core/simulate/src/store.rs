@@ -14,21 +14,11 @@ use super::real_env::transaction::Transaction;
 use super::real_env_reduction;
 use super::record::{Generation, Killed, Rollout};
 use super::reduction;
-use saga_model::decide::State;
 use saga_model::decide::once::{self, ClaimRecord};
 use saga_model::definition::Definition;
 use saga_model::journal::Holder;
-use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::{Operation, OperationStore, Outcome};
-use saga_store::{
-    Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Due, Extras, Health,
-    InboxItem, Lease, LeaseAction, NewEntry, NewRun, Notice, Page, PausedRow, QuarantineRequest, Quarantined, Refused,
-    RegisterStore, RelatedWrite, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, Store, StoreError,
-    StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
-};
-use std::pin::Pin;
-use std::sync::Arc;
-use std::time::Duration;
+use saga_store::backend::{Operation, Outcome};
+use saga_store::wrappers::signatures::*;
 
 /// The delay of a late write to a register. It lets another run write the register first.
 const LATE_SWAP: Duration = Duration::from_millis(20);
@@ -109,22 +99,19 @@ impl SimulatedStore {
             restores::start_late(context).await;
             return context.chooser.die(self.worker).await;
         }
-        let (run, entries) = match first {
-            Some(Write::Create(new)) => (new.run, &new.entries),
-            Some(Write::Append(append))
-                if !context.pace().is_poll(append)
-                    && !handovers::leaves_run(append)
-                    && events::is_explored(context, append.run)
-                    && !context.record().long_retries.skips_commit(append) =>
-            {
-                (append.run, &append.entries)
+        let (run, entries, then) = match first {
+            Some(Write::Create(new)) => (new.run, &new.entries, None),
+            Some(Write::Append(append)) if self.is_choice_point(append) => {
+                (append.run, &append.entries, Some(append.then))
             }
             _ => return commit_and_wake(writes).await,
         };
         let description = describe_entries(entries) + describe_extras(writes.first().and_then(Operation::extras));
         let definition = context.definition(run).await;
         let mut options = self.options(first, definition);
-        if let Some(Write::Append(append)) = first.filter(|_| context.has_events) {
+        if context.has_events
+            && let Some(Write::Append(append)) = first
+        {
             reduction::filter_commit_faults(context, append, &mut options);
             options.extend(events::before_commit(context, append).await);
         }
@@ -132,11 +119,7 @@ impl SimulatedStore {
         if context.restores() == 0 {
             options.extend(restores::options(context));
         }
-        // The pending entries are recorded nowhere else, so they must be part of the state hash.
-        // So must an empty release, or it would look like a loop after the empty commit that precedes it at a limit.
-        let is_release = matches!(first, Some(Write::Append(Append { then: LeaseAction::Release(_), .. })));
-        let label = if entries.is_empty() && is_release { "a release" } else { &description };
-        let state = context.state_hash(run, label, entries).await;
+        let state = context.state_hash_before_commit(run, &description, entries, then).await;
         let choice = context.chooser.at(format!("worker {} commits {description}", self.worker), options, state).await;
         if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
             context.excuse_lost_worker();
@@ -155,18 +138,7 @@ impl SimulatedStore {
             Choice::Disconnect => context.disconnect(self.worker).await,
             Choice::Cancel | Choice::Post(_) => context.send(run, choice).await,
             Choice::Deadline if let Some(deadline) = definition.and_then(|definition| definition.deadline) => {
-                // Jump past the deadline. The leases are renewed below, as a healthy worker would have done in the
-                // skipped time.
-                context.clock.skip(deadline + Duration::from_secs(1));
-                context.record().jumped_to = Some(context.now());
-                // The worker's timers do not see the jump, so excuse their delay.
-                context.excuse_lost_worker();
-                if context.has_events {
-                    context.change();
-                }
-                if let Some(worker) = context.store.run(run).await?.and_then(|row| row.worker) {
-                    context.store.renew(&worker, context.lease).await?;
-                }
+                self.jump_past_deadline(run, deadline).await?;
             }
             Choice::Event(event) => {
                 events::perform(context, event).await;
@@ -179,19 +151,42 @@ impl SimulatedStore {
         commit_and_wake(writes).await
     }
 
+    fn is_choice_point(&self, append: &Append) -> bool {
+        let context = &self.context;
+        !context.pace().is_poll(append)
+            && !handovers::leaves_run(append)
+            && events::is_explored(context, append.run)
+            && !context.record().long_retries.skips_commit(append)
+    }
+
+    async fn jump_past_deadline(&self, run: RunId, deadline: Duration) -> Result<(), StoreError> {
+        let context = &self.context;
+        context.clock.skip(deadline + Duration::from_secs(1));
+        context.record().jumped_to = Some(context.now());
+        // The worker's timers do not see the jump, so excuse their delay.
+        context.excuse_lost_worker();
+        if context.has_events {
+            context.change();
+        }
+        // A healthy worker would have renewed its leases in the skipped time.
+        if let Some(worker) = context.store.run(run).await?.and_then(|row| row.worker) {
+            context.store.renew(&worker, context.lease).await?;
+        }
+        Ok(())
+    }
+
     async fn write(&self, operations: Vec<Operation>, next_turn: Option<NewRun>) -> CommitResults {
         let context = &self.context;
         let writes: Vec<Write> = operations.iter().filter_map(Operation::as_write).cloned().collect();
         let commit = if context.has_events { self.describe_commit(&writes, next_turn.as_ref()).await } else { None };
-        let with_extras =
-            context.store.operations().filter(|_| operations.iter().any(|write| write.extras().is_some()));
+        let has_extras = operations.iter().any(|write| write.extras().is_some());
         let outcome = |result: Result<Written, Refused>| result.map(Outcome::Written);
-        let results = match (&writes[..], next_turn, with_extras) {
+        let results = match (&writes[..], next_turn, context.store.operations()) {
             ([Write::Append(append)], Some(next), _) => {
                 vec![outcome(context.store.begin_again(append.clone(), next).await?)]
             }
-            (_, _, Some(store)) => {
-                store.commit_operations(operations.into_iter().map(|write| self.limit_claim(write)).collect()).await?
+            (_, _, Some(store)) if has_extras => {
+                store.commit_operations(operations.into_iter().map(|write| self.limit_leases(write)).collect()).await?
             }
             _ => {
                 let plain = operations.into_iter().filter_map(Operation::into_write).collect();
@@ -226,27 +221,28 @@ impl SimulatedStore {
             Ok(Outcome::Delivered(_, deliveries)) => deliveries.as_slice(),
             _ => &[],
         });
-        let claimant = deliveries.filter_map(|delivery| delivery.claimed.as_ref()?.row.worker.clone()).next();
-        if let Some(worker) = claimant {
-            self.note_claim(&worker).await?;
+        let lessee = deliveries.filter_map(|delivery| delivery.claimed.as_ref()?.row.worker.clone()).next();
+        if let Some(worker) = lessee {
+            self.note_leases(&worker).await?;
         }
         Ok(results)
     }
 
     /// During a deploy, the simulator decides which worker claims a run. A worker that does not serve all runs then
     /// claims none in its commits, as if it were full.
-    fn limit_claim(&self, operation: Operation) -> Operation {
+    fn limit_leases(&self, operation: Operation) -> Operation {
         let serves_all = self.context.record().rollout.generations() == [self.generation];
-        let Some((write, extras)) = operation.as_write().zip(operation.extras()).filter(|_| !serves_all) else {
+        if serves_all {
             return operation;
-        };
+        }
+        let (Some(write), Some(extras)) = (operation.as_write(), operation.extras()) else { return operation };
         let mut extras = extras.clone();
         extras.claim.iter_mut().for_each(|claim| claim.capacity = 0);
         Operation::with_extras(write.clone(), extras)
     }
 
-    /// Records that this worker has claimed runs.
-    async fn note_claim(&self, worker: &WorkerId) -> Result<(), StoreError> {
+    /// Records that this worker has leased runs.
+    async fn note_leases(&self, worker: &WorkerId) -> Result<(), StoreError> {
         let context = &self.context;
         context.pace().claim(context.now());
         handovers::announce_new_worker(context, self.generation).await?;
@@ -277,13 +273,17 @@ impl SimulatedStore {
             }
             Write::Post(_) => return None,
         };
-        let entries: Vec<_> = entries.iter().map(|entry| (entry.kind, entry.call)).collect();
-        (!entries.is_empty()).then_some(Commit { run, entries, previous, generation: self.generation })
+        if entries.is_empty() {
+            return None;
+        }
+        let entries = entries.iter().map(|entry| (entry.kind, entry.call)).collect();
+        Some(Commit { run, entries, previous, generation: self.generation })
     }
 
     /// Claims due runs, and the runs of killed workers. Those keep their shares of limits until their leases end.
     async fn claim_with_takeovers(&self, claim: Claim) -> Result<Vec<Claimed>, StoreError> {
-        let (store, now) = (&self.context.store, self.context.now());
+        let store = &self.context.store;
+        let now = self.context.now();
         let killed = self.context.record().killed_at(now);
         for Killed { worker, .. } in &killed {
             store.renew(worker, Duration::ZERO).await?;
@@ -303,7 +303,8 @@ impl SimulatedStore {
         holder: Holder,
         swap: impl Future<Output = Result<bool, StoreError>>,
     ) -> Result<bool, StoreError> {
-        let (context, description) = (&self.context, format!("{verb} the `once` claim of call {}", holder.call));
+        let context = &self.context;
+        let description = format!("{verb} the `once` claim of call {}", holder.call);
         let mut options = vec![
             Choice::Go,
             Choice::Late,
@@ -337,35 +338,54 @@ impl SimulatedStore {
         }
     }
 
+    /// Forwards a request that is not a choice point. It blocks only if the worker is dead or frozen.
+    fn gated<'a, T: 'a>(
+        &'a self,
+        _method: &str,
+        request: impl FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T> + Send + 'a,
+    ) -> StoreFuture<'a, T> {
+        Box::pin(async move {
+            self.context.chooser.gate(self.worker).await;
+            request(&*self.context.store).await
+        })
+    }
+
     fn register_store(&self) -> Result<&dyn RegisterStore, StoreError> {
         self.context.store.registers().ok_or_else(|| StoreError::Unavailable("the store has no registers".to_owned()))
     }
 
     fn options(&self, write: Option<&Write>, definition: Option<&Definition>) -> Vec<Choice> {
         let mut options = vec![Choice::Go, Choice::DieBefore, Choice::DieAfter, Choice::StoreFails];
-        if let (Some(Write::Append(_)), Some(definition)) = (write, definition) {
-            options.push(Choice::Freeze);
-            options.extend(reduction::may_disconnect(&self.context, false).then_some(Choice::Disconnect));
-            if !self.context.chooser.was_cancelled() {
-                options.push(Choice::Cancel);
-            }
-            // With events, do not jump the clock while an attempt occupies a limit that competitors need.
-            let is_congested = {
-                let record = self.context.record();
-                !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
-            };
-            // A late request does not see the jump, so it would arrive after its quiet time.
-            let nodes = self.context.definitions.values().flat_map(|saga| saga.nodes);
-            let mut steps = nodes.filter_map(|node| node.kind.contract());
-            let skips_quiet_time = self.context.world.has_requests_in_flight()
-                && (self.context.has_events || steps.any(|step| step.verification.is_some()));
-            let can_jump = !(skips_quiet_time || self.context.has_events && is_congested);
-            let can_jump = can_jump && self.context.record().faults.in_progress().next().is_none();
-            options.extend(definition.deadline.filter(|_| can_jump).map(|_| Choice::Deadline));
-            let signals = definition.signals();
-            options.extend(self.context.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Post));
+        let (Some(Write::Append(_)), Some(definition)) = (write, definition) else { return options };
+        options.push(Choice::Freeze);
+        if reduction::may_disconnect(&self.context, false) {
+            options.push(Choice::Disconnect);
         }
+        if !self.context.chooser.was_cancelled() {
+            options.push(Choice::Cancel);
+        }
+        if definition.deadline.is_some() && self.can_jump_clock() {
+            options.push(Choice::Deadline);
+        }
+        let signals = definition.signals();
+        options.extend(self.context.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Post));
         options
+    }
+
+    fn can_jump_clock(&self) -> bool {
+        let context = &self.context;
+        // An attempt occupies a limit that a competitor needs.
+        let is_congested = {
+            let record = context.record();
+            let is_limit_occupied = record.limited.iter().any(|attempt| attempt.ended.is_none());
+            context.has_events && !record.competitors.is_empty() && is_limit_occupied
+        };
+        // A late request does not see the jump, so it would arrive after its quiet time.
+        let nodes = context.definitions.values().flat_map(|saga| saga.nodes);
+        let mut steps = nodes.filter_map(|node| node.kind.contract());
+        let skips_quiet_time = context.world.has_requests_in_flight()
+            && (context.has_events || steps.any(|step| step.verification.is_some()));
+        !is_congested && !skips_quiet_time && context.record().faults.in_progress().next().is_none()
     }
 }
 
@@ -389,161 +409,110 @@ fn describe_extras(extras: Option<&Extras>) -> &'static str {
     }
 }
 
-/// Forwards methods that are not choice points. They block only if the worker is dead or frozen.
-macro_rules! forward {
-    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
-        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $result> {
+wrap_store!(
+    #[policies(
+        through(gated):
+            now, journal, inbox, run, list, reviews, notices, sweep, quarantined, workers, health, paused, journals,
+            ended, has_removed_runs, recent_open_runs, runs_matching, query_runs, ended_reviews, describe, trouble,
+            supports, renew, leave;
+        // These never block, even if the worker is dead or frozen.
+        forward(context.store):
+            find, notified, remind, report, described, changed, news, has_one_writer, deduplication;
+        trait_default("forwarding it could renumber saved schedules"): runs_by_id, last_entries, open_runs;
+        trait_default("it reads through the other methods"): descriptions, key_registers;
+        trait_default("a simulated worker has no shards, failovers or isolation levels"):
+            shards, shard_of_tenant, server_identity, transaction_warning;
+    )]
+    impl Store for SimulatedStore {
+        fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
             Box::pin(async move {
-                self.context.chooser.gate(self.worker).await;
-                self.context.store.$name($($argument),*).await
+                let results = self.commit_each(writes.into_iter().map(Operation::from).collect()).await?;
+                Ok(results.into_iter().map(|result| result.and_then(Outcome::into_written)).collect())
             })
         }
-    )*};
-}
 
-/// Forwards methods that never block, even if the worker is dead or frozen.
-macro_rules! forward_ungated {
-    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
-        fn $name(&self, $($argument: $type),*) -> $result {
-            self.context.store.$name($($argument),*)
+        fn operations(&self) -> Option<&dyn OperationStore> {
+            let has_operations = self.context.store.operations().is_some() && self.context.record().has_direct_claims;
+            if has_operations { Some(self) } else { None }
         }
-    )*};
-}
 
-impl Store for SimulatedStore {
-    fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        Box::pin(async move {
-            let results = self.commit_each(writes.into_iter().map(Operation::from).collect()).await?;
-            Ok(results.into_iter().map(|result| result.and_then(Outcome::into_written)).collect())
-        })
-    }
-
-    fn operations(&self) -> Option<&dyn OperationStore> {
-        self.context.store.operations().filter(|_| self.context.record().has_direct_claims).and(Some(self))
-    }
-
-    fn begin_again(&self, append: Append, mut next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
-        Box::pin(async move {
-            if self.context.with_run(append.run, |run| run.turn >= self.context.turns).await.unwrap_or(true) {
-                (next.then, next.head.state) = (LeaseAction::Release(Due::Never), State::Waiting);
-            }
-            self.commit_append(append, Some(next), &|| ()).await
-        })
-    }
-
-    forward! {
-        now() -> Timestamp;
-        journal(run: RunId, after: u64, limit: u32) -> Vec<StoredEntry>;
-        inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
-        run(run: RunId) -> Option<RunRow>;
-        list(filter: RunFilter, page: Page) -> Vec<RunRow>;
-        reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
-        notices(wait: Duration, limit: u32) -> Vec<Notice>;
-        sweep(grace: Duration, limit: u32) -> Vec<RunId>;
-        quarantined(page: Page) -> Vec<Quarantined>;
-        workers() -> Vec<WorkerRow>;
-        health() -> Health;
-        paused() -> Vec<PausedRow>;
-        journals(runs: Vec<RunId>, limit: u32) -> Vec<Vec<StoredEntry>>;
-        ended(runs: Vec<RunId>) -> Vec<RunId>;
-        has_removed_runs(since: Timestamp) -> bool;
-        recent_open_runs(saga: String, from: Timestamp) -> Vec<RunRow>;
-        runs_matching(pattern: RunIdPattern) -> Vec<RunId>;
-        query_runs(query: RunQuery, page: Page) -> Vec<RunRow>;
-        ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> Vec<(RunId, u32, Timestamp)>;
-        describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
-        trouble() -> Option<String>;
-        supports(capability: Capability) -> bool;
-    }
-
-    forward_ungated! {
-        find(tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>>;
-        notified(notice: &Notice) -> StoreFuture<'_, ()>;
-        remind(notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()>;
-        report(worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()>;
-        described(definition: &DefinitionRow) -> StoreFuture<'_, Option<String>>;
-        changed() -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
-        news() -> Option<RunUpdates>;
-        has_one_writer() -> bool;
-        deduplication() -> Option<&dyn DeduplicationStore>;
-    }
-
-    fn claim(&self, mut claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        Box::pin(async move {
-            let context = &self.context;
-            context.chooser.gate(self.worker).await;
-            claim.definitions.retain(|definition| context.record().is_served_by(self.generation, definition));
-            let worker = claim.worker.clone();
-            let claimed = self.claim_with_takeovers(claim).await?;
-            if !claimed.is_empty() {
-                self.note_claim(&worker).await?;
-            }
-            Ok(claimed)
-        })
-    }
-
-    fn takes_over_early(&self) -> bool {
-        !self.context.record().killed_at(self.context.now()).is_empty()
-    }
-
-    fn registers(&self) -> Option<&dyn RegisterStore> {
-        Some(self)
-    }
-
-    fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
-        Box::pin(async move {
-            self.context.chooser.gate(self.worker).await;
-            let context = &self.context;
-            let rollout = context.record().rollout;
-            let is_outdated = self.generation == Generation::Old && rollout != Rollout::Before;
-            let was_quarantined = context.store.run(request.run).await?.is_some_and(|row| row.quarantined.is_some());
-            // A worker that was frozen may have lost the run, in which case the store refuses the quarantine.
-            let result = context.store.quarantine(request.clone(), retry_in).await;
-            if is_outdated {
-                context.record().excuse_until(context.now().plus(retry_in));
-                context.chooser.wake_driver.notify_one();
-            }
-            if matches!(result, Ok(Ok(()))) {
-                context.record().handed_over.remove(&request.run);
-                // An old worker that meets a run in quarantine leaves it there, which tells nobody anything new.
-                let is_repeated = is_outdated && was_quarantined;
-                if !is_repeated && let Some(violation) = quarantines::check(&request, self.generation, rollout) {
-                    context.chooser.report_violation(violation);
+        fn begin_again(&self, append: Append, mut next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
+            Box::pin(async move {
+                if self.context.with_run(append.run, |run| run.turn >= self.context.turns).await.unwrap_or(true) {
+                    next.then = LeaseAction::Release(Due::Never);
+                    next.head.state = State::Waiting;
                 }
-            }
-            result
-        })
-    }
-
-    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
-        let worker = worker.clone();
-        Box::pin(async move {
-            self.context.chooser.gate(self.worker).await;
-            self.context.store.renew(&worker, lease).await
-        })
-    }
-
-    fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
-        let worker = worker.clone();
-        Box::pin(async move {
-            self.context.chooser.gate(self.worker).await;
-            self.context.store.leave(&worker).await
-        })
-    }
-
-    #[cfg(feature = "schedules")]
-    fn schedules(&self) -> Option<&dyn saga_store::ScheduleStore> {
-        Some(self)
-    }
-
-    fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
-        match self.generation {
-            Generation::Old => self.context.record().old_definitions.clone_from(&definitions),
-            Generation::New => self.context.record().new_worker = Some(worker.clone()),
+                self.commit_append(append, Some(next), &|| ()).await
+            })
         }
-        self.context.store.enroll(worker, definitions, lease)
+
+        fn claim(&self, mut claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+            Box::pin(async move {
+                let context = &self.context;
+                context.chooser.gate(self.worker).await;
+                claim.definitions.retain(|definition| context.record().is_served_by(self.generation, definition));
+                let worker = claim.worker.clone();
+                let claimed = self.claim_with_takeovers(claim).await?;
+                if !claimed.is_empty() {
+                    self.note_leases(&worker).await?;
+                }
+                Ok(claimed)
+            })
+        }
+
+        fn takes_over_early(&self) -> bool {
+            !self.context.record().killed_at(self.context.now()).is_empty()
+        }
+
+        fn registers(&self) -> Option<&dyn RegisterStore> {
+            Some(self)
+        }
+
+        fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+            Box::pin(async move {
+                self.context.chooser.gate(self.worker).await;
+                let context = &self.context;
+                let rollout = context.record().rollout;
+                let is_outdated = self.generation == Generation::Old && rollout != Rollout::Before;
+                let was_quarantined =
+                    context.store.run(request.run).await?.is_some_and(|row| row.quarantined.is_some());
+                // A worker that was frozen may have lost the run, in which case the store refuses the quarantine.
+                let result = context.store.quarantine(request.clone(), retry_in).await;
+                if is_outdated {
+                    context.record().excuse_until(context.now().plus(retry_in));
+                    context.chooser.wake_driver.notify_one();
+                }
+                if matches!(result, Ok(Ok(()))) {
+                    context.record().handed_over.remove(&request.run);
+                    // An old worker that meets a run in quarantine leaves it there, which tells nobody anything new.
+                    let is_repeated = is_outdated && was_quarantined;
+                    if !is_repeated && let Some(violation) = quarantines::check(&request, self.generation, rollout) {
+                        context.chooser.report_violation(violation);
+                    }
+                }
+                result
+            })
+        }
+
+        #[cfg(feature = "schedules")]
+        fn schedules(&self) -> Option<&dyn ScheduleStore> {
+            Some(self)
+        }
+
+        fn enroll(
+            &self,
+            worker: &WorkerId,
+            definitions: Vec<DefinitionRow>,
+            lease: Duration,
+        ) -> StoreFuture<'_, Vec<u64>> {
+            match self.generation {
+                Generation::Old => self.context.record().old_definitions.clone_from(&definitions),
+                Generation::New => self.context.record().new_worker = Some(worker.clone()),
+            }
+            self.context.store.enroll(worker, definitions, lease)
+        }
     }
-}
+);
 
 impl OperationStore for SimulatedStore {
     fn commit_operations(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
@@ -553,11 +522,12 @@ impl OperationStore for SimulatedStore {
 
 impl RegisterStore for SimulatedStore {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
-        let (context, from) = (&self.context, from.to_owned());
+        let context = &self.context;
+        let from = from.to_owned();
         Box::pin(async move {
-            let is_polled = !from.starts_with(once::REGISTER_PREFIX) && !saga_store::breakers::is_register(&from);
-            let delay = context.pace().throttle(context.now()).filter(|_| is_polled);
-            if let Some(delay) = delay {
+            let is_polled = !from.starts_with(once::REGISTER_PREFIX) && !breakers::is_register(&from);
+            let delay = context.pace().throttle(context.now());
+            if is_polled && let Some(delay) = delay {
                 let _ = tokio::time::timeout(delay, context.changed.notified()).await;
             }
             context.chooser.gate(self.worker).await;
@@ -569,8 +539,10 @@ impl RegisterStore for SimulatedStore {
         let name = name.to_owned();
         Box::pin(async move {
             self.context.chooser.gate(self.worker).await;
-            let text = value.as_ref().or(expected.as_ref()).filter(|_| name.starts_with(once::REGISTER_PREFIX));
-            let claim = text.and_then(|text| serde_json::from_str::<ClaimRecord>(text).ok());
+            let claim: Option<ClaimRecord> = match value.as_ref().or(expected.as_ref()) {
+                Some(text) if name.starts_with(once::REGISTER_PREFIX) => serde_json::from_str(text).ok(),
+                _ => None,
+            };
             let verb = if value.is_some() { "takes" } else { "releases" };
             let swap = async { self.register_store()?.swap_register(&name, expected, value).await };
             match claim.filter(|claim| events::is_explored(&self.context, claim.holder.run)) {

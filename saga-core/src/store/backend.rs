@@ -108,3 +108,5 @@ pub use saga_store::start_keys::KEY_POLICY_REGISTER;
 #[doc(hidden)]
 pub use saga_store::start_keys::KeyRegisters;
 pub use saga_store::{MemoryBackend, impl_store};
+#[doc(hidden)]
+pub use saga_store::{wrap_store, wrappers::signatures};

@@ -43,6 +43,8 @@ mod schedules;
 pub mod start_keys;
 mod updates;
 pub mod working;
+#[doc(hidden)]
+pub mod wrappers;
 mod writes;
 
 pub use access::Access;

@@ -1,8 +1,7 @@
 //! A read-only view of the part of a store that an [`Access`] allows.
 //!
 //! An operator with limited access reads only through this view, so every list, count and search is limited in one
-//! place. A trait method that is not implemented here falls back to its default, which reads through the other methods
-//! or returns nothing. Actions are checked by `actions::access`, and then use the whole store.
+//! place. Actions are checked by `actions::access`, and then use the whole store.
 
 mod operators;
 mod runs;
@@ -14,6 +13,8 @@ use saga_store::limits::LONGEST_BATCH;
 use saga_store::{Access, OperatorStore, Page, ReviewFilter, ReviewQuery, RunQuery, RunRow, StoreError};
 use std::collections::HashSet;
 use std::sync::Arc;
+
+const READ_ONLY: &str = "the store of an operator with limited access is read-only: use the operator's actions";
 
 pub(crate) struct LimitedStore {
     pub(crate) whole: Arc<dyn OperatorStore>,
@@ -30,8 +31,11 @@ impl LimitedStore {
 
     /// Applies the rule of [`RunQuery::access`] to one run.
     async fn allows(&self, row: &RunRow) -> Result<bool, StoreError> {
-        if !self.access.allows_tenant(&row.tenant) || self.access.allows_owner(&row.owner) {
-            return Ok(self.access.allows_tenant(&row.tenant));
+        if !self.access.allows_tenant(&row.tenant) {
+            return Ok(false);
+        }
+        if self.access.allows_owner(&row.owner) {
+            return Ok(true);
         }
         let mut reviews = ReviewQuery::from(ReviewFilter { settled: true, run: Some(row.run), ..Default::default() });
         reviews.access = self.access.clone();
@@ -51,10 +55,13 @@ impl LimitedStore {
 
     /// Returns those of the runs that exist and are allowed.
     async fn visible(&self, runs: Vec<RunId>) -> Result<HashSet<RunId>, StoreError> {
-        let (runs, mut visible) = (Vec::from_iter(HashSet::<RunId>::from_iter(runs)), HashSet::new());
+        let runs = Vec::from_iter(HashSet::<RunId>::from_iter(runs));
+        let mut visible = HashSet::new();
         for runs in runs.chunks(LONGEST_BATCH as usize) {
             for row in self.whole.runs_by_id(runs.to_vec()).await? {
-                visible.extend(self.allows(&row).await?.then_some(row.run));
+                if self.allows(&row).await? {
+                    visible.insert(row.run);
+                }
             }
         }
         Ok(visible)
@@ -67,14 +74,3 @@ impl LimitedStore {
         Ok(items)
     }
 }
-
-/// Implements methods that would change the store. They always fail.
-macro_rules! read_only {
-    ($($name:ident($($type:ty),*) -> $output:ty;)*) => {$(
-        fn $name(&self, $(_: $type),*) -> saga_store::StoreFuture<'_, $output> {
-            let message = "the store of an operator with limited access is read-only: use the operator's actions";
-            Box::pin(std::future::ready(Err(saga_store::StoreError::NotAStore(message.to_owned()))))
-        }
-    )*};
-}
-use read_only;

@@ -1,17 +1,9 @@
-//! [`OperatorStore`] for [`LimitedStore`]. It has no warnings, because those can name any tenant.
+//! [`OperatorStore`] for [`LimitedStore`].
 
-use super::{LimitedStore, read_only};
-use saga_model::decide::State;
-use saga_model::run::{RunId, Timestamp};
-use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
+use super::{LimitedStore, READ_ONLY};
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{
-    BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageContent, OperatorStore, Page, Refused,
-    ReviewFilter, ReviewQuery, RunFilter, RunQuery, Store, StoreError, StoreFuture, UndeliveredRow, WorkerRow,
-    filtered,
-};
+use saga_store::wrappers::signatures::*;
 use std::collections::{BTreeSet, HashSet};
-use uuid::Uuid;
 
 impl LimitedStore {
     /// A batch is visible if all of its runs exist and are allowed. The tenant of a purged run is unknown. Its creator
@@ -66,91 +58,94 @@ impl LimitedStore {
     }
 }
 
-impl OperatorStore for LimitedStore {
-    fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
-        self.count_runs(filter.into())
-    }
+wrap_store!(
+    #[policies(
+        forward(whole): known_workers;
+        refuse(READ_ONLY): act;
+        trait_default("it calls `act`, which refuses"): settle_message, change_review, remove;
+        trait_default("warnings can name any tenant"): warnings;
+        trait_default("it does not reveal the whole store"): named_shards, operator_state;
+    )]
+    impl OperatorStore for LimitedStore {
+        fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
+            self.count_runs(filter.into())
+        }
 
-    fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
-        self.whole.count_runs(self.limit(query))
-    }
+        fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
+            self.whole.count_runs(self.limit(query))
+        }
 
-    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
-        self.query_reviews(filter.into(), page)
-    }
+        fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+            self.query_reviews(filter.into(), page)
+        }
 
-    fn query_reviews(&self, mut query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
-        Box::pin(async move {
-            match query.filter.run {
-                // A visible run shows all of its reviews, because another owner's review may be what it waits for.
-                Some(run) if self.is_visible(run).await? => {}
-                Some(_) => return Ok(Vec::new()),
-                None => query.access = query.access.within(&self.access),
-            }
-            self.whole.query_reviews(query, page).await
-        })
-    }
+        fn query_reviews(&self, mut query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+            Box::pin(async move {
+                match query.filter.run {
+                    // A visible run shows all of its reviews, because another owner's review may be what it waits for.
+                    Some(run) if self.is_visible(run).await? => {}
+                    Some(_) => return Ok(Vec::new()),
+                    None => query.access = query.access.within(&self.access),
+                }
+                self.whole.query_reviews(query, page).await
+            })
+        }
 
-    fn audit(&self, filter: AuditFilter, mut after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
-        Box::pin(async move {
-            let (mut found, limit) = (Vec::new(), limit.min(LONGEST_BATCH) as usize);
-            while found.len() < limit
-                && let page = self.whole.audit(filter.clone(), after, LONGEST_BATCH).await?
-                && let Some(last) = page.last()
-            {
-                after = last.recorded.number;
-                found.extend(self.retain_records(page).await?);
-            }
-            found.truncate(limit);
-            Ok(found)
-        })
-    }
+        fn audit(&self, filter: AuditFilter, mut after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
+            Box::pin(async move {
+                let (mut found, limit) = (Vec::new(), limit.min(LONGEST_BATCH) as usize);
+                while found.len() < limit
+                    && let page = self.whole.audit(filter.clone(), after, LONGEST_BATCH).await?
+                    && let Some(last) = page.last()
+                {
+                    after = last.recorded.number;
+                    found.extend(self.retain_records(page).await?);
+                }
+                found.truncate(limit);
+                Ok(found)
+            })
+        }
 
-    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
-        Box::pin(async move {
-            let (mut rows, open) = (self.whole.machines().await?, self.open_runs(Timestamp(0)).await?);
-            for row in &mut rows {
-                row.open = open.iter().filter(|runs| runs.definition == row.definition).map(|runs| runs.open).sum();
-            }
-            Ok(rows)
-        })
-    }
+        fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
+            Box::pin(async move {
+                let (mut rows, open) = (self.whole.machines().await?, self.open_runs(Timestamp(0)).await?);
+                for row in &mut rows {
+                    row.open = open.iter().filter(|runs| runs.definition == row.definition).map(|runs| runs.open).sum();
+                }
+                Ok(rows)
+            })
+        }
 
-    fn known_workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
-        self.whole.known_workers()
-    }
+        fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
+            let keep = |rows| -> StoreFuture<'_, _> { Box::pin(self.retain_batches(rows)) };
+            Box::pin(filtered(|page| self.whole.batches(page), keep, page))
+        }
 
-    fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
-        let keep = |rows| -> StoreFuture<'_, _> { Box::pin(self.retain_batches(rows)) };
-        Box::pin(filtered(|page| self.whole.batches(page), keep, page))
-    }
+        fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
+            Box::pin(
+                async move { Ok(self.retain_batches(Vec::from_iter(self.whole.batch(batch).await?)).await?.pop()) },
+            )
+        }
 
-    fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
-        Box::pin(async move { Ok(self.retain_batches(Vec::from_iter(self.whole.batch(batch).await?)).await?.pop()) })
-    }
+        fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
+            let keep = |rows| -> StoreFuture<'_, _> { Box::pin(self.retain_messages(rows)) };
+            Box::pin(filtered(|page| self.whole.undelivered_messages(page), keep, page))
+        }
 
-    fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
-        let keep = |rows| -> StoreFuture<'_, _> { Box::pin(self.retain_messages(rows)) };
-        Box::pin(filtered(|page| self.whole.undelivered_messages(page), keep, page))
-    }
+        fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
+            Box::pin(async move {
+                Ok(self.retain_messages(Vec::from_iter(self.whole.undelivered_message(message).await?)).await?.pop())
+            })
+        }
 
-    fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
-        Box::pin(async move {
-            Ok(self.retain_messages(Vec::from_iter(self.whole.undelivered_message(message).await?)).await?.pop())
-        })
-    }
+        fn message_contents(&self, messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>> {
+            Box::pin(async move {
+                self.retain(self.whole.message_contents(messages, max_bytes).await?, |content| content.run).await
+            })
+        }
 
-    fn message_contents(&self, messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>> {
-        Box::pin(async move {
-            self.retain(self.whole.message_contents(messages, max_bytes).await?, |content| content.run).await
-        })
+        fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+            Box::pin(async move { self.retain(self.whole.removable(runs).await?, |run| Some(*run)).await })
+        }
     }
-
-    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
-        Box::pin(async move { self.retain(self.whole.removable(runs).await?, |run| Some(*run)).await })
-    }
-
-    read_only! {
-        act(Change, AuditRecord) -> Result<Changed, Refused>;
-    }
-}
+);

@@ -1,11 +1,10 @@
 //! [`ScheduleStore`] for [`LimitedStore`]. A schedule is visible if the runs that it starts are.
 
-use super::{LimitedStore, read_only};
+use super::{LimitedStore, READ_ONLY};
 use saga_model::definition::StoredDefinition;
-use saga_model::run::Timestamp;
 use saga_model::schedule::plan::Plan;
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, StoreError, StoreFuture};
+use saga_store::wrappers::signatures::*;
 
 impl LimitedStore {
     async fn retain_schedules(&self, mut rows: Vec<ScheduleRow>) -> Result<Vec<ScheduleRow>, StoreError> {
@@ -25,40 +24,41 @@ impl LimitedStore {
     }
 }
 
-impl ScheduleStore for LimitedStore {
-    fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>> {
-        let mut from = from.to_owned();
-        Box::pin(async move {
-            let mut found = Vec::new();
-            while found.len() < limit as usize
-                && let Some(table) = self.whole.schedules()
-                && let rows = table.schedules_from(&from, LONGEST_BATCH).await?
-                && let Some(last) = rows.last()
-            {
-                // Names contain no character below a space, so this is the first possible name after the last one.
-                from = format!("{} ", last.name);
-                found.extend(self.retain_schedules(rows).await?);
-            }
-            found.truncate(limit as usize);
-            Ok(found)
-        })
-    }
+wrap_store!(
+    #[policies(
+        refuse(READ_ONLY): write_schedule;
+    )]
+    impl ScheduleStore for LimitedStore {
+        fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>> {
+            let mut from = from.to_owned();
+            Box::pin(async move {
+                let mut found = Vec::new();
+                while found.len() < limit as usize
+                    && let Some(table) = self.whole.schedules()
+                    && let rows = table.schedules_from(&from, LONGEST_BATCH).await?
+                    && let Some(last) = rows.last()
+                {
+                    // Names contain no character below a space, so this is the first possible name after the last one.
+                    from = format!("{} ", last.name);
+                    found.extend(self.retain_schedules(rows).await?);
+                }
+                found.truncate(limit as usize);
+                Ok(found)
+            })
+        }
 
-    fn due_schedules(
-        &self,
-        sagas: Option<Vec<String>>,
-        at: Timestamp,
-        limit: u32,
-    ) -> StoreFuture<'_, Vec<ScheduleRow>> {
-        Box::pin(async move {
-            let Some(table) = self.whole.schedules() else { return Ok(Vec::new()) };
-            let mut rows = self.retain_schedules(table.due_schedules(sagas, at, LONGEST_BATCH).await?).await?;
-            rows.truncate(limit as usize);
-            Ok(rows)
-        })
+        fn due_schedules(
+            &self,
+            sagas: Option<Vec<String>>,
+            at: Timestamp,
+            limit: u32,
+        ) -> StoreFuture<'_, Vec<ScheduleRow>> {
+            Box::pin(async move {
+                let Some(table) = self.whole.schedules() else { return Ok(Vec::new()) };
+                let mut rows = self.retain_schedules(table.due_schedules(sagas, at, LONGEST_BATCH).await?).await?;
+                rows.truncate(limit as usize);
+                Ok(rows)
+            })
+        }
     }
-
-    read_only! {
-        write_schedule(ScheduleWrite) -> bool;
-    }
-}
+);

@@ -11,7 +11,6 @@ pub mod backlog;
 mod claims;
 pub mod columns;
 mod kernel;
-mod macros;
 mod mutation;
 mod query;
 mod typed;
@@ -20,8 +19,6 @@ pub use claims::{DueRuns, select_due};
 #[doc(hidden)]
 pub use kernel::{FastWrite, OperationStore};
 pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, execute_write, fast_path_candidates};
-#[doc(hidden)]
-pub use macros::signatures;
 pub use mutation::{Assignment, Handover, Mutation, NoticeSchedule};
 pub use query::{Load, OpenReview, Query, Rows, SEARCHED_KINDS};
 pub use typed::{Responder, TypedLoad, TypedQuery};

@@ -2,18 +2,8 @@
 
 use super::runs::{is_paused, sum_by_state};
 use super::{ShardedStore, paginate};
-use saga_model::decide::State;
-use saga_model::run::{RunId, Timestamp};
-use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{
-    BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageAction, MessageContent, OperatorStateStore,
-    OperatorStore, Page, Refused, ReviewChange, ReviewFilter, ReviewQuery, RunFilter, RunQuery, StateChange,
-    StoreError, StoreFuture, UndeliveredRow, WorkerRow,
-};
-use std::sync::Arc;
-use std::time::Duration;
-use uuid::Uuid;
+use saga_store::wrappers::signatures::*;
 
 type ActionResult = Result<Result<Changed, Refused>, StoreError>;
 type ActionFuture<'a> = StoreFuture<'a, Result<Changed, Refused>>;
@@ -79,207 +69,217 @@ impl ShardedStore {
     }
 }
 
-impl OperatorStore for ShardedStore {
-    fn act(&self, change: Change, record: AuditRecord) -> ActionFuture<'_> {
-        match change {
-            Change::Purge { ended_for, limit } => Box::pin(self.purge(ended_for, limit, record)),
-            change => Box::pin(self.act_on_all(change, record)),
+wrap_store!(
+    #[policies()]
+    impl OperatorStore for ShardedStore {
+        fn act(&self, change: Change, record: AuditRecord) -> ActionFuture<'_> {
+            match change {
+                Change::Purge { ended_for, limit } => Box::pin(self.purge(ended_for, limit, record)),
+                change => Box::pin(self.act_on_all(change, record)),
+            }
+        }
+
+        fn change_review(&self, run: RunId, change: ReviewChange, record: AuditRecord) -> ActionFuture<'_> {
+            Box::pin(async move {
+                let shard = self.shard_of(run).await?;
+                self.on(shard, |store| store.change_review(run, change, record)).await
+            })
+        }
+
+        fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+            Box::pin(self.joined(move |store| store.removable(runs)))
+        }
+
+        fn remove(&self, runs: Vec<RunId>, record: AuditRecord) -> ActionFuture<'_> {
+            Box::pin(async move {
+                let mut removed: Vec<RunId> = Vec::new();
+                // Each shard ignores the runs that it does not have.
+                for shard in self.indices() {
+                    match self.on(shard, |store| store.remove(runs.clone(), record.clone())).await? {
+                        Ok(Changed::Purged(runs)) => removed.extend(runs),
+                        other => return Ok(other),
+                    }
+                }
+                Ok(Ok(Changed::Purged(removed)))
+            })
+        }
+
+        fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
+            Box::pin(self.audit_page(filter, after, limit.min(LONGEST_BATCH)))
+        }
+
+        fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
+            self.count_runs(filter.into())
+        }
+
+        fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
+            Box::pin(async move { Ok(sum_by_state(&self.joined(move |store| store.count_runs(query)).await?)) })
+        }
+
+        fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+            self.query_reviews(filter.into(), page)
+        }
+
+        fn query_reviews(&self, query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+            Box::pin(async move {
+                if let Some(run) = query.filter.run {
+                    return self.read(self.shard_of(run).await?, |store| store.query_reviews(query, page)).await;
+                }
+                let oldest_first = |row: &ListedReview| row.review.sort_key();
+                self.merged(page, move |store, page| store.query_reviews(query.clone(), page), oldest_first).await
+            })
+        }
+
+        fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
+            Box::pin(async move {
+                let mut rows = self.joined(|store| store.machines()).await?;
+                rows.sort_by_key(|row| {
+                    (row.definition.saga.clone(), row.definition.version, row.definition.fingerprint.0)
+                });
+                rows.dedup_by(|row, kept| {
+                    let is_same = row.definition == kept.definition;
+                    kept.open += if is_same { row.open } else { 0 };
+                    is_same
+                });
+                Ok(rows)
+            })
+        }
+
+        fn known_workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
+            Box::pin(self.joined(|store| store.known_workers()))
+        }
+
+        fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
+            Box::pin(self.merged_batches(page))
+        }
+
+        fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
+            Box::pin(self.merged_batch(batch))
+        }
+
+        fn named_shards(&self) -> Vec<(String, Arc<dyn OperatorStore>)> {
+            self.shards.iter().map(|(name, store)| (name.to_owned(), store.clone())).collect()
+        }
+
+        fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
+            Box::pin(self.all_warnings())
+        }
+
+        fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
+            Box::pin(self.merged(page, |store, page| store.undelivered_messages(page), UndeliveredRow::sort_key))
+        }
+
+        fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
+            Box::pin(
+                async move { Ok(self.any(move |store| store.undelivered_message(message)).await?.map(|(_, row)| row)) },
+            )
+        }
+
+        fn message_contents(&self, messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>> {
+            Box::pin(self.joined(move |store| store.message_contents(messages, max_bytes)))
+        }
+
+        fn settle_message(&self, message: Uuid, action: MessageAction, record: AuditRecord) -> ActionFuture<'_> {
+            Box::pin(async move {
+                let found = self.any(move |store| store.undelivered_message(message)).await?;
+                self.on(found.map_or(0, |(shard, _)| shard), |store| store.settle_message(message, action, record))
+                    .await
+            })
+        }
+
+        fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
+            self.shards.values.iter().all(|store| store.operator_state().is_some()).then_some(self)
         }
     }
-
-    fn change_review(&self, run: RunId, change: ReviewChange, record: AuditRecord) -> ActionFuture<'_> {
-        Box::pin(async move {
-            let shard = self.shard_of(run).await?;
-            self.on(shard, |store| store.change_review(run, change, record)).await
-        })
-    }
-
-    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
-        Box::pin(self.joined(move |store| store.removable(runs)))
-    }
-
-    fn remove(&self, runs: Vec<RunId>, record: AuditRecord) -> ActionFuture<'_> {
-        Box::pin(async move {
-            let mut removed: Vec<RunId> = Vec::new();
-            // Each shard ignores the runs that it does not have.
-            for shard in self.indices() {
-                match self.on(shard, |store| store.remove(runs.clone(), record.clone())).await? {
-                    Ok(Changed::Purged(runs)) => removed.extend(runs),
-                    other => return Ok(other),
-                }
-            }
-            Ok(Ok(Changed::Purged(removed)))
-        })
-    }
-
-    fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
-        Box::pin(self.audit_page(filter, after, limit.min(LONGEST_BATCH)))
-    }
-
-    fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
-        self.count_runs(filter.into())
-    }
-
-    fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
-        Box::pin(async move { Ok(sum_by_state(&self.joined(move |store| store.count_runs(query)).await?)) })
-    }
-
-    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
-        self.query_reviews(filter.into(), page)
-    }
-
-    fn query_reviews(&self, query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
-        Box::pin(async move {
-            if let Some(run) = query.filter.run {
-                return self.read(self.shard_of(run).await?, |store| store.query_reviews(query, page)).await;
-            }
-            let oldest_first = |row: &ListedReview| row.review.sort_key();
-            self.merged(page, move |store, page| store.query_reviews(query.clone(), page), oldest_first).await
-        })
-    }
-
-    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
-        Box::pin(async move {
-            let mut rows = self.joined(|store| store.machines()).await?;
-            rows.sort_by_key(|row| (row.definition.saga.clone(), row.definition.version, row.definition.fingerprint.0));
-            rows.dedup_by(|row, kept| {
-                let is_same = row.definition == kept.definition;
-                kept.open += if is_same { row.open } else { 0 };
-                is_same
-            });
-            Ok(rows)
-        })
-    }
-
-    fn known_workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
-        Box::pin(self.joined(|store| store.known_workers()))
-    }
-
-    fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
-        Box::pin(self.merged_batches(page))
-    }
-
-    fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
-        Box::pin(self.merged_batch(batch))
-    }
-
-    fn named_shards(&self) -> Vec<(String, Arc<dyn OperatorStore>)> {
-        self.shards.iter().map(|(name, store)| (name.to_owned(), store.clone())).collect()
-    }
-
-    fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
-        Box::pin(self.all_warnings())
-    }
-
-    fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
-        let dead_first = |row: &UndeliveredRow| (row.dead_since.unwrap_or(Timestamp::LATEST), row.written, row.message);
-        Box::pin(self.merged(page, |store, page| store.undelivered_messages(page), dead_first))
-    }
-
-    fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
-        Box::pin(
-            async move { Ok(self.any(move |store| store.undelivered_message(message)).await?.map(|(_, row)| row)) },
-        )
-    }
-
-    fn message_contents(&self, messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>> {
-        Box::pin(self.joined(move |store| store.message_contents(messages, max_bytes)))
-    }
-
-    fn settle_message(&self, message: Uuid, action: MessageAction, record: AuditRecord) -> ActionFuture<'_> {
-        Box::pin(async move {
-            let found = self.any(move |store| store.undelivered_message(message)).await?;
-            self.on(found.map_or(0, |(shard, _)| shard), |store| store.settle_message(message, action, record)).await
-        })
-    }
-
-    fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
-        self.shards.values.iter().all(|store| store.operator_state().is_some()).then_some(self)
-    }
-}
+);
 
 fn state_of(store: &dyn OperatorStore) -> Result<&dyn OperatorStateStore, StoreError> {
     store.operator_state().ok_or_else(|| StoreError::NotAStore("it does not support operator state".to_owned()))
 }
 
-/// Operator state is stored on the shard that audits the action: the run's shard, or else the first shard.
-impl OperatorStateStore for ShardedStore {
-    fn states_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
-        let from = from.to_owned();
-        Box::pin(async move {
-            let states =
-                self.joined(move |store| Box::pin(async move { state_of(store)?.states_from(&from, limit).await }));
-            let mut states = states.await?;
-            states.sort();
-            Ok(paginate(states, Page::first(limit)))
-        })
-    }
-
-    fn run_state_from(&self, run: RunId, from: &str) -> StoreFuture<'_, Vec<(String, String)>> {
-        let from = from.to_owned();
-        Box::pin(async move {
-            // The shard of a purged run is unknown, so search all shards.
-            let Some((shard, _)) = self.locate(run).await? else { return self.states_from(&from, 1).await };
-            self.read(shard, |store| Box::pin(async { state_of(store)?.states_from(&from, 1).await })).await
-        })
-    }
-
-    fn last_audit_number(&self, run: RunId) -> StoreFuture<'_, Option<u64>> {
-        Box::pin(async move {
-            let shard = self.shard_of(run).await?;
-            self.read(shard, |store| Box::pin(async move { state_of(store)?.last_audit_number(run).await })).await
-        })
-    }
-
-    fn change_review_with_state(
-        &self,
-        run: RunId,
-        change: ReviewChange,
-        state: StateChange,
-        record: AuditRecord,
-    ) -> ActionFuture<'_> {
-        Box::pin(async move {
-            self.on(self.shard_of(run).await?, |store| {
-                Box::pin(async move { state_of(store)?.change_review_with_state(run, change, state, record).await })
+// Operator state is stored on the shard that audits the action: the run's shard, or else the first shard.
+wrap_store!(
+    #[policies()]
+    impl OperatorStateStore for ShardedStore {
+        fn states_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+            let from = from.to_owned();
+            Box::pin(async move {
+                let states =
+                    self.joined(move |store| Box::pin(async move { state_of(store)?.states_from(&from, limit).await }));
+                let mut states = states.await?;
+                states.sort();
+                Ok(paginate(states, Page::first(limit)))
             })
-            .await
-        })
-    }
+        }
 
-    fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionFuture<'_> {
-        Box::pin(async move {
-            if state.is_on_every_shard() {
-                let mut changed = Err(Refused::StateChanged);
-                for shard in self.indices() {
-                    let (change, state, record) = (change.clone(), state.clone(), record.clone());
-                    let copied = self.on(shard, |store| {
-                        Box::pin(async move {
-                            let Some(state) = state.for_shard(store).await? else { return Ok(None) };
-                            state_of(store)?.act_with_state(change, state, record).await.map(Some)
-                        })
-                    });
-                    match copied.await? {
-                        Some(Err(refused)) => return Ok(Err(refused)),
-                        other => changed = other.unwrap_or(changed),
-                    }
-                }
-                return Ok(changed);
-            }
-            let mut parts = self.split(&change, &record).await?;
-            if parts.len() > 1 || matches!(change, Change::Purge { .. }) {
-                let message = "an action with stored state must concern one shard, because no transaction spans two";
-                return Err(StoreError::NotAStore(message.to_owned()));
-            }
-            let (mut shard, change) = parts.pop().unwrap_or((0, change));
-            // `split` falls back to the first shard for a purged run, but the run's state is still on its own shard.
-            // Only `Change::Record` needs this lookup, because other changes fail without the run.
-            if let (0, Change::Record, Some(run)) = (shard, &change, record.run)
-                && self.locate(run).await?.is_none()
-            {
-                shard = self.shard_of_purged(run).await?;
-            }
-            self.on(shard, |store| Box::pin(async { state_of(store)?.act_with_state(change, state, record).await }))
+        fn run_state_from(&self, run: RunId, from: &str) -> StoreFuture<'_, Vec<(String, String)>> {
+            let from = from.to_owned();
+            Box::pin(async move {
+                // The shard of a purged run is unknown, so search all shards.
+                let Some((shard, _)) = self.locate(run).await? else { return self.states_from(&from, 1).await };
+                self.read(shard, |store| Box::pin(async { state_of(store)?.states_from(&from, 1).await })).await
+            })
+        }
+
+        fn last_audit_number(&self, run: RunId) -> StoreFuture<'_, Option<u64>> {
+            Box::pin(async move {
+                let shard = self.shard_of(run).await?;
+                self.read(shard, |store| Box::pin(async move { state_of(store)?.last_audit_number(run).await })).await
+            })
+        }
+
+        fn change_review_with_state(
+            &self,
+            run: RunId,
+            change: ReviewChange,
+            state: StateChange,
+            record: AuditRecord,
+        ) -> ActionFuture<'_> {
+            Box::pin(async move {
+                self.on(self.shard_of(run).await?, |store| {
+                    Box::pin(async move { state_of(store)?.change_review_with_state(run, change, state, record).await })
+                })
                 .await
-        })
+            })
+        }
+
+        fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionFuture<'_> {
+            Box::pin(async move {
+                if state.is_on_every_shard() {
+                    let mut changed = Err(Refused::StateChanged);
+                    for shard in self.indices() {
+                        let (change, state, record) = (change.clone(), state.clone(), record.clone());
+                        let copied = self.on(shard, |store| {
+                            Box::pin(async move {
+                                let Some(state) = state.for_shard(store).await? else { return Ok(None) };
+                                state_of(store)?.act_with_state(change, state, record).await.map(Some)
+                            })
+                        });
+                        match copied.await? {
+                            Some(Err(refused)) => return Ok(Err(refused)),
+                            other => changed = other.unwrap_or(changed),
+                        }
+                    }
+                    return Ok(changed);
+                }
+                let mut parts = self.split(&change, &record).await?;
+                if parts.len() > 1 || matches!(change, Change::Purge { .. }) {
+                    let message =
+                        "an action with stored state must concern one shard, because no transaction spans two";
+                    return Err(StoreError::NotAStore(message.to_owned()));
+                }
+                let (mut shard, change) = parts.pop().unwrap_or((0, change));
+                // `split` falls back to the first shard for a purged run, but the run's state is still on its own
+                // shard.
+                // Only `Change::Record` needs this lookup, because other changes fail without the run.
+                if let (0, Change::Record, Some(run)) = (shard, &change, record.run)
+                    && self.locate(run).await?.is_none()
+                {
+                    shard = self.shard_of_purged(run).await?;
+                }
+                self.on(shard, |store| Box::pin(async { state_of(store)?.act_with_state(change, state, record).await }))
+                    .await
+            })
+        }
     }
-}
+);

@@ -1,27 +1,10 @@
 //! [`Store`] for [`ShardedStore`]. It serves clients but rejects workers, as leases and clocks belong to one shard.
 
 use super::ShardedStore;
-use saga_model::decide::State;
-use saga_model::run::{RunId, Timestamp};
-use saga_store::start_keys::KeyRegisters;
-use saga_store::{
-    Claim, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease, Notice, Page, PausedRow,
-    QuarantineRequest, Quarantined, Refused, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, ScheduleStore,
-    Store, StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
-};
-use std::time::Duration;
+use saga_store::wrappers::signatures::*;
 
 const NO_WORKERS: &str =
     "a `ShardedStore` cannot run workers: start an engine on the store of each shard, with `Shards::try_map`";
-
-/// Implements methods that only a worker calls. They always fail.
-macro_rules! no_workers {
-    ($($name:ident($($type:ty),*) -> $output:ty;)*) => {$(
-        fn $name(&self, $(_: $type),*) -> StoreFuture<'_, $output> {
-            Box::pin(std::future::ready(Err(StoreError::NotAStore(NO_WORKERS.to_owned()))))
-        }
-    )*};
-}
 
 /// Sums the counts of each state, in the order of [`State::ALL`].
 pub(super) fn sum_by_state(counts: &[(State, u64)]) -> Vec<(State, u64)> {
@@ -74,148 +57,158 @@ impl ShardedStore {
     }
 }
 
-impl Store for ShardedStore {
-    fn now(&self) -> StoreFuture<'_, Timestamp> {
-        Box::pin(async { Ok(self.available(|store| store.now()).await?.into_iter().max().unwrap_or(Timestamp(0))) })
-    }
+wrap_store!(
+    #[policies(
+        refuse(NO_WORKERS): enroll, leave, claim, renew, notices, notified, quarantine, sweep;
+        trait_default("it reads through the methods below"):
+            runs_by_id, ended, recent_open_runs, ended_reviews, descriptions, open_runs, supports;
+        trait_default("only a worker calls it"):
+            operations, begin_again, changed, remind, report, describe, has_removed_runs, takes_over_early,
+            has_one_writer, transaction_warning;
+        trait_default("each shard has its own"): registers, server_identity;
+        trait_default("a client then polls, and reads the runs one by one"): news, last_entries;
+    )]
+    impl Store for ShardedStore {
+        fn now(&self) -> StoreFuture<'_, Timestamp> {
+            Box::pin(async { Ok(self.available(|store| store.now()).await?.into_iter().max().unwrap_or(Timestamp(0))) })
+        }
 
-    fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        Box::pin(async move {
-            let mut results = Vec::new();
-            match self.commit_into(writes, &mut results).await {
-                Err(error) if results.is_empty() => Err(error),
-                _ => Ok(results),
-            }
-        })
-    }
-
-    fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
-        Box::pin(async move { self.read(self.shard_of(run).await?, |store| store.journal(run, after, limit)).await })
-    }
-
-    /// A shard has no entries for the runs of other shards. The runs from the first missing journal on are left out.
-    fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
-        Box::pin(async move {
-            let count = runs.len();
-            // A single run is read from its own shard, so that it does not wait for a shard that is down.
-            if count < 2 {
-                return Ok(Vec::new());
-            }
-            let mut shards = self.available(move |store| store.journals(runs, limit)).await?;
-            let take = |index: usize| {
-                let mut found = shards.iter_mut().filter_map(|journals| journals.get_mut(index));
-                found.find(|journal| !journal.is_empty()).map(std::mem::take)
-            };
-            Ok((0..count).map_while(take).collect())
-        })
-    }
-
-    fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
-        Box::pin(async move { self.read(self.shard_of(run).await?, |store| store.inbox(run, after, limit)).await })
-    }
-
-    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
-        Some(self)
-    }
-
-    fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
-        Box::pin(async move { Ok(self.locate(run).await?.map(|(_, row)| row)) })
-    }
-
-    /// Returns a shard's error only if no other shard has a match.
-    fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
-        Box::pin(async move {
-            let results = self.each(move |store| store.runs_matching(pattern)).await;
-            let runs: Vec<RunId> = results.iter().flatten().flatten().copied().collect();
-            results.into_iter().find_map(Result::err).filter(|_| runs.is_empty()).map_or(Ok(runs), Err)
-        })
-    }
-
-    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
-        let (shard, tenant, key) = (self.shards.table.index_of(tenant), tenant.to_owned(), key.to_owned());
-        Box::pin(async move { self.read(shard, |store| store.find(&tenant, &key)).await })
-    }
-
-    fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        Box::pin(self.merged(page, move |store, page| store.list(filter.clone(), page), RunRow::sort_key))
-    }
-
-    fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        Box::pin(self.merged(page, move |store, page| store.query_runs(query.clone(), page), RunRow::sort_key))
-    }
-
-    fn key_registers<'a>(&'a self, tenant: &'a str, key: &'a str) -> StoreFuture<'a, KeyRegisters> {
-        Box::pin(self.read(self.shards.table.index_of(tenant), move |store| store.key_registers(tenant, key)))
-    }
-
-    fn shards(&self) -> Vec<&dyn Store> {
-        self.shards.values.iter().map(|store| &**store as &dyn Store).collect()
-    }
-
-    fn shard_of_tenant(&self, tenant: &str) -> Option<&dyn Store> {
-        Some(&**self.shards.of(tenant))
-    }
-
-    fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
-        Box::pin(self.merged(page, move |store, page| store.reviews(only_open, page), ReviewRow::sort_key))
-    }
-
-    fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>> {
-        Box::pin(self.merged(page, |store, page| store.quarantined(page), |row: &Quarantined| row.run.clone()))
-    }
-
-    fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
-        let definition = definition.clone();
-        Box::pin(async move { Ok(self.any(move |store| store.described(&definition)).await?.map(|(_, text)| text)) })
-    }
-
-    fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
-        Box::pin(async move { Ok(paused_anywhere(&self.available(|store| store.paused()).await?)) })
-    }
-
-    fn schedules(&self) -> Option<&dyn ScheduleStore> {
-        self.shards.values.iter().all(|store| store.schedules().is_some()).then_some(self)
-    }
-
-    fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
-        Box::pin(async move { Ok(self.available(|store| store.workers()).await?.concat()) })
-    }
-
-    fn trouble(&self) -> StoreFuture<'_, Option<String>> {
-        Box::pin(async move {
-            let mut all = self.each(|store| store.trouble()).await.into_iter().enumerate();
-            let found = all.find_map(|(shard, trouble)| Some((shard, trouble.ok()??)));
-            Ok(found.map(|(shard, message)| format!("shard `{}`: {message}", self.name(shard))))
-        })
-    }
-
-    fn health(&self) -> StoreFuture<'_, Health> {
-        Box::pin(async move {
-            let all = self.all(|store| store.health()).await?;
-            let sum = |figure: fn(&Health) -> u64| all.iter().map(figure).sum();
-            let runs: Vec<(State, u64)> = all.iter().flat_map(|health| health.runs.clone()).collect();
-            Ok(Health {
-                runs: sum_by_state(&runs),
-                due: sum(|health| health.due),
-                open_reviews: sum(|health| health.open_reviews),
-                quarantined: sum(|health| health.quarantined),
-                workers: sum(|health| health.workers),
-                without_worker: sum(|health| health.without_worker),
+        fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
+            Box::pin(async move {
+                let mut results = Vec::new();
+                match self.commit_into(writes, &mut results).await {
+                    Err(error) if results.is_empty() => Err(error),
+                    _ => Ok(results),
+                }
             })
-        })
-    }
+        }
 
-    no_workers! {
-        enroll(&WorkerId, Vec<DefinitionRow>, Duration) -> Vec<u64>;
-        leave(&WorkerId) -> ();
-        claim(Claim) -> Vec<Claimed>;
-        renew(&WorkerId, Duration) -> Vec<Lease>;
-        notices(Duration, u32) -> Vec<Notice>;
-        notified(&Notice) -> ();
-        quarantine(QuarantineRequest, Duration) -> Result<(), Refused>;
-        sweep(Duration, u32) -> Vec<RunId>;
+        fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
+            Box::pin(
+                async move { self.read(self.shard_of(run).await?, |store| store.journal(run, after, limit)).await },
+            )
+        }
+
+        /// A shard has no entries for the runs of other shards. The runs from the first missing journal on are left
+        /// out.
+        fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
+            Box::pin(async move {
+                let count = runs.len();
+                // A single run is read from its own shard, so that it does not wait for a shard that is down.
+                if count < 2 {
+                    return Ok(Vec::new());
+                }
+                let mut shards = self.available(move |store| store.journals(runs, limit)).await?;
+                let take = |index: usize| {
+                    let mut found = shards.iter_mut().filter_map(|journals| journals.get_mut(index));
+                    found.find(|journal| !journal.is_empty()).map(std::mem::take)
+                };
+                Ok((0..count).map_while(take).collect())
+            })
+        }
+
+        fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
+            Box::pin(async move { self.read(self.shard_of(run).await?, |store| store.inbox(run, after, limit)).await })
+        }
+
+        fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+            Some(self)
+        }
+
+        fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
+            Box::pin(async move { Ok(self.locate(run).await?.map(|(_, row)| row)) })
+        }
+
+        /// Returns a shard's error only if no other shard has a match.
+        fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
+            Box::pin(async move {
+                let results = self.each(move |store| store.runs_matching(pattern)).await;
+                let runs: Vec<RunId> = results.iter().flatten().flatten().copied().collect();
+                match results.into_iter().find_map(Result::err) {
+                    Some(error) if runs.is_empty() => Err(error),
+                    _ => Ok(runs),
+                }
+            })
+        }
+
+        fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
+            let (shard, tenant, key) = (self.shards.table.index_of(tenant), tenant.to_owned(), key.to_owned());
+            Box::pin(async move { self.read(shard, |store| store.find(&tenant, &key)).await })
+        }
+
+        fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
+            Box::pin(self.merged(page, move |store, page| store.list(filter.clone(), page), RunRow::sort_key))
+        }
+
+        fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
+            Box::pin(self.merged(page, move |store, page| store.query_runs(query.clone(), page), RunRow::sort_key))
+        }
+
+        fn key_registers<'a>(&'a self, tenant: &'a str, key: &'a str) -> StoreFuture<'a, KeyRegisters> {
+            Box::pin(self.read(self.shards.table.index_of(tenant), move |store| store.key_registers(tenant, key)))
+        }
+
+        fn shards(&self) -> Vec<&dyn Store> {
+            self.shards.values.iter().map(|store| &**store as &dyn Store).collect()
+        }
+
+        fn shard_of_tenant(&self, tenant: &str) -> Option<&dyn Store> {
+            Some(&**self.shards.of(tenant))
+        }
+
+        fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
+            Box::pin(self.merged(page, move |store, page| store.reviews(only_open, page), ReviewRow::sort_key))
+        }
+
+        fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>> {
+            Box::pin(self.merged(page, |store, page| store.quarantined(page), |row: &Quarantined| row.run.clone()))
+        }
+
+        fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
+            let definition = definition.clone();
+            Box::pin(
+                async move { Ok(self.any(move |store| store.described(&definition)).await?.map(|(_, text)| text)) },
+            )
+        }
+
+        fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
+            Box::pin(async move { Ok(paused_anywhere(&self.available(|store| store.paused()).await?)) })
+        }
+
+        fn schedules(&self) -> Option<&dyn ScheduleStore> {
+            let all_have_schedules = self.shards.values.iter().all(|store| store.schedules().is_some());
+            if all_have_schedules { Some(self) } else { None }
+        }
+
+        fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
+            Box::pin(async move { Ok(self.available(|store| store.workers()).await?.concat()) })
+        }
+
+        fn trouble(&self) -> StoreFuture<'_, Option<String>> {
+            Box::pin(async move {
+                let mut all = self.each(|store| store.trouble()).await.into_iter().enumerate();
+                let found = all.find_map(|(shard, trouble)| Some((shard, trouble.ok()??)));
+                Ok(found.map(|(shard, message)| format!("shard `{}`: {message}", self.name(shard))))
+            })
+        }
+
+        fn health(&self) -> StoreFuture<'_, Health> {
+            Box::pin(async move {
+                let all = self.all(|store| store.health()).await?;
+                let sum = |figure: fn(&Health) -> u64| all.iter().map(figure).sum();
+                let runs: Vec<(State, u64)> = all.iter().flat_map(|health| health.runs.clone()).collect();
+                Ok(Health {
+                    runs: sum_by_state(&runs),
+                    due: sum(|health| health.due),
+                    open_reviews: sum(|health| health.open_reviews),
+                    quarantined: sum(|health| health.quarantined),
+                    workers: sum(|health| health.workers),
+                    without_worker: sum(|health| health.without_worker),
+                })
+            })
+        }
     }
-}
+);
 
 impl DeduplicationStore for ShardedStore {
     fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
