@@ -1,4 +1,7 @@
 //! Retention: deletes ended runs by the rule that [`OperatorStore::removable`](crate::OperatorStore::removable) states.
+//!
+//! PostgreSQL's `saga_is_removable` and SQLite's `saga_removable_runs` repeat the rule for purges in SQL. A change to
+//! it needs a migration of both, and a case in `tests/databases/sql_purge.rs`.
 
 use super::{Reader, key_registers, load};
 use crate::backend::{Load, Mutation, OpenReview, Query, Transaction};
@@ -19,7 +22,8 @@ type RunKey = (RunId, String, String, bool);
 
 /// Deletes up to `limit` removable runs that ended before `before`, oldest first.
 pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: u32) -> Result<Vec<RunId>, T::Error> {
-    let (limit, mut locked) = (rules::page(limit), Vec::new());
+    let limit = rules::page(limit);
+    let mut locked = Vec::new();
     let mut after = (Timestamp(0), RunId(uuid::Uuid::nil()));
     while locked.len() < limit && before > Timestamp(0) {
         let page: Vec<RunRow> = tx.rows(Query::OldRuns { before, after, limit: LONGEST_BATCH }).await?;
@@ -36,7 +40,8 @@ pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: 
 }
 
 pub(super) async fn remove<T: Transaction>(tx: &mut T, runs: &[RunId]) -> Result<Vec<RunId>, T::Error> {
-    let (candidates, mut locked) = (forecast(tx, runs).await?, Vec::new());
+    let candidates = forecast(tx, runs).await?;
+    let mut locked = Vec::new();
     for chunk in candidates.chunks(LONGEST_BATCH as usize) {
         locked.extend(lock(tx, chunk).await?);
     }
@@ -80,7 +85,8 @@ async fn remember_keys<T: Transaction>(tx: &mut T, mut rows: Vec<RunRow>) -> Res
         return Ok(());
     }
     let maybe_children = Vec::from_iter(rows.iter().filter(may_be_child).map(|row| row.run));
-    let (parents, until) = (read_parents(tx, &maybe_children).await?, tx.now().await?.plus(period));
+    let parents = read_parents(tx, &maybe_children).await?;
+    let until = tx.now().await?.plus(period);
     rows.retain(|row| !parents.contains_key(&row.run));
     // A permanent digest comes last, and so replaces that of a later turn.
     rows.sort_by_key(|row| is_keyed_run(row.run));
@@ -88,7 +94,7 @@ async fn remember_keys<T: Transaction>(tx: &mut T, mut rows: Vec<RunRow>) -> Res
     for row in &rows {
         let name = PurgedKey::register(&row.tenant, key_of(row).1);
         if stored.get::<PurgedKey>(&name).map_err(damaged)?.is_none_or(|old| old.until.is_some()) {
-            let purged = PurgedKey { run: row.run, until: (!is_keyed_run(row.run)).then_some(until) };
+            let purged = PurgedKey { run: row.run, until: if is_keyed_run(row.run) { None } else { Some(until) } };
             values.insert(name, serde_json::json!(purged).to_string());
         }
     }
@@ -125,24 +131,26 @@ fn in_order(rows: Vec<RunRow>, order: &[RunId]) -> Vec<RunRow> {
 
 /// Returns the runs in `ended` that are no longer needed.
 async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Removable>, R::Error> {
-    let mut heirs = open_turns(reader, ended).await?;
+    let mut open_turn_of = open_turns(reader, ended).await?;
     // Each purge meets the first turn of every open endless saga, so skip the other queries for those.
-    let firsts = first_turns(reader, &heirs).await?;
-    heirs.retain(|turn, _| !firsts.contains(turn));
+    let firsts = first_turns(reader, &open_turn_of).await?;
+    open_turn_of.retain(|turn, _| !firsts.contains(turn));
     let ended = &Vec::from_iter(ended.iter().filter(|row| !firsts.contains(&row.run)).cloned());
     let runs: Vec<RunId> = ended.iter().map(|row| row.run).collect();
     let mut needed = HashSet::new();
     for review in reader.rows_for::<_, OpenReview>(&runs, Query::OpenReviews).await? {
         // A review that cannot be decoded may be about a discrepancy, so keep its run.
-        needed.extend(review.row.is_none_or(|row| row.reason == Reason::Discrepancy).then_some(review.run));
+        if review.row.is_none_or(|row| row.reason == Reason::Discrepancy) {
+            needed.insert(review.run);
+        }
     }
     for entry in reader.rows_for::<_, StoredEntry>(&runs, Query::BlobUses).await? {
         needed.extend(String::from_utf8_lossy(&entry.body).split('"').filter_map(|text| text.parse::<RunId>().ok()));
     }
     needed.extend(in_open_recovery(reader, ended).await?);
     needed.extend(in_open_families(reader, ended).await?);
-    needed.extend(holding_answers(reader, ended, &heirs).await?);
-    Ok(runs.into_iter().filter(|run| !needed.contains(run)).map(|run| (run, heirs.get(&run).copied())).collect())
+    needed.extend(holding_answers(reader, ended, &open_turn_of).await?);
+    Ok(runs.into_iter().filter(|run| !needed.contains(run)).map(|run| (run, open_turn_of.get(&run).copied())).collect())
 }
 
 /// Returns the runs in `ended` that an open recovery may list as unguarded.
@@ -180,7 +188,9 @@ async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
         parents.extend(read_parents(reader, &runs).await?);
         for (run, tenant, _, is_open) in started.into_iter().filter(|(run, ..)| parents.contains_key(run)) {
             // `is_open` was read before this run's children are. If the run had ended by then, no child is missed.
-            open.extend(is_open.then_some(run));
+            if is_open {
+                open.insert(run);
+            }
             downwards.push((run, tenant));
         }
     }
@@ -220,21 +230,24 @@ async fn open_turns<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashM
     // Read the key's current holder and its state in one query. If the next turn started between two queries, the saga
     // would appear to have ended.
     let holders: Vec<RunKey> = reader.rows_for(&ranges, Query::RunKeys).await?;
-    let mut heirs = HashMap::new();
+    let mut open_turn_of = HashMap::new();
     for (holder, tenant, key, _) in holders.into_iter().filter(|(.., is_open)| *is_open) {
-        heirs.extend(turns.remove(&(tenant, key)).into_iter().flatten().map(|turn| (turn, holder)));
+        open_turn_of.extend(turns.remove(&(tenant, key)).into_iter().flatten().map(|turn| (turn, holder)));
     }
-    Ok(heirs)
+    Ok(open_turn_of)
 }
 
 /// Returns the first turns of open endless sagas. Callers keep their IDs, and only their rows lead to the saga's key.
-async fn first_turns<R: Reader>(reader: &mut R, heirs: &HashMap<RunId, RunId>) -> Result<HashSet<RunId>, R::Error> {
-    let turns = Vec::from_iter(heirs.keys().chain(heirs.values()).copied().collect::<HashSet<_>>());
+async fn first_turns<R: Reader>(
+    reader: &mut R,
+    open_turn_of: &HashMap<RunId, RunId>,
+) -> Result<HashSet<RunId>, R::Error> {
+    let turns = Vec::from_iter(open_turn_of.keys().chain(open_turn_of.values()).copied().collect::<HashSet<_>>());
     // Every later turn has this entry. Sagas that an earlier release started have no `first_turn` entry.
     let began: Vec<(RunId, StoredEntry)> =
         reader.rows_for(&turns, |runs| Query::EntriesOfKind { runs, kind: "turn_began" }).await?;
     let later: HashSet<RunId> = began.into_iter().map(|(run, _)| run).collect();
-    Ok(heirs
+    Ok(open_turn_of
         .iter()
         .filter(|(turn, open)| !later.contains(turn) && later.contains(open))
         .map(|(turn, _)| *turn)
@@ -245,10 +258,10 @@ async fn first_turns<R: Reader>(reader: &mut R, heirs: &HashMap<RunId, RunId>) -
 async fn holding_answers<R: Reader>(
     reader: &mut R,
     ended: &[RunRow],
-    heirs: &HashMap<RunId, RunId>,
+    open_turn_of: &HashMap<RunId, RunId>,
 ) -> Result<Vec<RunId>, R::Error> {
     let created: HashMap<RunId, Timestamp> = ended.iter().map(|row| (row.run, row.created)).collect();
-    let turns: Vec<RunId> = heirs.keys().copied().collect();
+    let turns: Vec<RunId> = open_turn_of.keys().copied().collect();
     let mut items: Vec<(RunId, Timestamp)> = reader.rows_for(&turns, Query::RememberedItems).await?;
     // Ignore items consumed before the turn was created: the turn inherited those items from a deleted turn.
     items.retain(|(run, consumed)| created.get(run).is_some_and(|created| consumed >= created));
